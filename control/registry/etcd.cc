@@ -54,7 +54,10 @@ etcd::etcd(const discovery_settings& from)
       instances_prefix_("/wirebird/" + from.service + ".http/") {}
 
 void etcd::log_in() {
-  if (settings_.etcd_user.empty() || is_logged_in_) return;
+  if (settings_.etcd_user.empty()) return;
+  const file_version current = version_of_file(settings_.etcd_password_file);
+  if (std::exchange(password_version_, current) != current) is_logged_in_ = false;
+  if (is_logged_in_) return;
   http_.set_header("Authorization", "");
   const std::string password = read_secret(settings_.etcd_password_file);
   const json::value asked{{"name", settings_.etcd_user}, {"password", password}};

@@ -2,6 +2,7 @@
 
 #include "control/common/http_client.hh"
 #include "control/registry/registry.hh"
+#include "protocol/credentials/secret_file.hh"
 
 #include <cstdint>
 #include <string>
@@ -24,8 +25,8 @@ class etcd final : public registry {
   [[nodiscard]] std::vector<server_entry> next_view() override;
 
  private:
-  /// Logs in if there is a user. A refused request is repeated once after a new login, because
-  /// tokens expire.
+  /// Logs in if there is a user, and again when its password file changes. A refused request is
+  /// repeated once after a new login, because tokens expire.
   [[nodiscard]] http_client::answer post(const std::string& target, const boost::json::value&);
   /// As post(), and throws for every status but 200.
   [[nodiscard]] boost::json::value call(const std::string& target, const boost::json::value&);
@@ -42,7 +43,8 @@ class etcd final : public registry {
   std::string lease_;     ///< empty: none
   std::string revision_;  ///< of the last view; empty: there was none
   bool is_logged_in_ = false;
-  bool may_read_ = true;  ///< a role that only announces may lack the permission
+  file_version password_version_{};  ///< of the password file at the last login
+  bool may_read_ = true;             ///< a role that only announces may lack the permission
 };
 
 }  // namespace wirebird::control

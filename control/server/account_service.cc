@@ -86,8 +86,13 @@ void account_service::start() {
 void account_service::reload(const config::options& options) {
   if (resolver_ == nullptr) return;
   pin(options);
-  is_reloading_ = true;
-  resolver_->reload(options.operators);
+  ++open_reloads_;
+  const config::jetstream_options before = std::exchange(jetstream_, options.jetstream);
+  std::vector<std::string> remapped;
+  if (before.default_domains != jetstream_.default_domains || before.is_on != jetstream_.is_on)
+    for (const auto* const domains : {&before.default_domains, &options.jetstream.default_domains})
+      for (const auto& [account, domain] : *domains) remapped.push_back(account);
+  resolver_->reload(options.operators, std::move(remapped));
 }
 
 void account_service::describe_server() {
@@ -159,7 +164,8 @@ void account_service::apply(resolver_news news) {
 void account_service::conclude(resolver_news& news) {
   if (news.jetstream) engine_.set_accounts(std::move(*news.jetstream), news.jetstream_version);
   for (const accounts::account_change& each : news.changes) engine_.tokens().add(each.name);
-  if (news.is_reloaded) is_reloading_ = false;
+  open_reloads_ -= news.reloads;
+  if (news.reloads > 0) reload_error_ = std::move(news.reload_error);
 
   const accounts::account_table& table = *snapshots_.now().rules.account_table;
   std::vector<std::pair<std::function<void(account_lookup)>, account_lookup>> answers;

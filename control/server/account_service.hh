@@ -44,7 +44,9 @@ class account_service final : public account_source {
   void start();
   void reload(const config::options&);
   /// The accounts of the last reload are not applied yet.
-  [[nodiscard]] bool is_reloading() const noexcept { return is_reloading_; }
+  [[nodiscard]] bool is_reloading() const noexcept { return open_reloads_ > 0; }
+  /// What the last finished reload has not applied; empty if it has applied everything.
+  [[nodiscard]] const std::string& reload_error() const noexcept { return reload_error_; }
   /// Passes the server's current identity to the resolver, for its replies.
   void describe_server();
   /// Passes the storage engine's progress to the resolver. Call it in each turn.
@@ -68,11 +70,12 @@ class account_service final : public account_source {
   worker_pool& workers_;
   control_link& control_;
   storage_engine& engine_;
-  config::jetstream_options jetstream_;  ///< for its domains, which no reload changes
+  config::jetstream_options jetstream_;  ///< for its domains
   std::unique_ptr<resolver_thread> resolver_;
   engine_progress progress_;  ///< as the resolver knows it
   bool is_started_ = false;
-  bool is_reloading_ = false;
+  unsigned open_reloads_ = 0;
+  std::string reload_error_;
 
   std::mutex mutex_;                 ///< guards the members below
   std::vector<std::string> pinned_;  ///< sorted; empty: all accounts may log in

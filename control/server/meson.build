@@ -51,7 +51,8 @@ server_ocsp_lib = static_library('server_ocsp',
   'ocsp/staples.cc', 'ocsp/stored_file.cc', 'ocsp/nats_cache.cc',
   include_directories: root_include, cpp_args: control_args,
   dependencies: server_deps, override_options: control_groups)
-server_dep = declare_dependency(link_with: [server_lib, server_ocsp_lib, server_base_lib],
+server_dep = declare_dependency(
+  link_with: [server_lib, server_ocsp_lib, server_base_lib, secret_file_lib],
   dependencies: server_deps)
 
 # `git archive` replaces this placeholder. --git-dir keeps Git out of an enclosing repository.

@@ -24,8 +24,8 @@ void server::serve_reloads() {
   const auto outcome = reload_steps_.empty() ? std::nullopt : reload_steps_.advance();
   if (outcome) {
     engine_.discard_start();
-    // The next reload does not wait for the engine's confirmation of this one.
-    if (*outcome && engine_.progress().has_engine)
+    // The next reload does not wait until the engine and the resolver have confirmed this one.
+    if (*outcome && (engine_.progress().has_engine || options_.operators.is_on()))
       reloads_.add(answer_reload_, engine_.progress(), event_loop::now());
     else
       report_reload(answer_reload_, *outcome);
@@ -33,8 +33,11 @@ void server::serve_reloads() {
   }
   loop_.wake_at(reloads_.deadline());
   if (auto confirmed = reloads_.outcome(accounts_.is_reloading() || engine_.is_changing(),
-                                        engine_.progress(), event_loop::now()))
+                                        engine_.progress(), event_loop::now())) {
+    if (*confirmed && !accounts_.reload_error().empty())
+      *confirmed = error_result(accounts_.reload_error());
     report_confirmation(*confirmed);
+  }
 }
 
 void server::cancel_reloads() {
@@ -48,7 +51,7 @@ void server::cancel_reloads() {
 void server::report_confirmation(result<> outcome) {
   if (!outcome) outcome.error += "; all other changes are in effect";
   for (const reload_answer& each : reloads_.take()) {
-    if (outcome) log_.info("Reloaded the storage engine");
+    if (outcome && engine_.progress().has_engine) log_.info("Reloaded the storage engine");
     report_reload(each, outcome);
   }
 }

@@ -67,7 +67,9 @@ class services_process {
       std::array<char, 1> letter{};
       const received_packet got = receive_packet(control_.native_handle(), letter);
       if (error || got.size == 0) return loop_.stop();
-      if (letter[0] == services_packet::reloaded && !broker_.is_logged_in()) renew_login();
+      if (letter[0] == services_packet::reloaded &&
+          (!broker_.is_logged_in() || secret_versions() != read_versions_))
+        renew_login();
       for (const int each : got.descriptors) take(letter[0], each);
       receive();
     });

@@ -69,10 +69,10 @@ class cluster {
   route_registry routes_;
   route_policy route_policy_{routes_};
   gateway_policy gateway_policy_{routes_};
-  leaf_policy leaf_policy_;
+  leaf_policy leaf_policy_{routes_};
   std::array<std::string, protocol::link_kinds> hosts_;  ///< as configured
   std::array<std::uint16_t, protocol::link_kinds> ports_{};
-  std::string name_;
+  std::string name_;  ///< empty without routes and gateways
   server_urls urls_;
   server_urls websocket_urls_;
 };

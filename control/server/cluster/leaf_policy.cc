@@ -114,6 +114,24 @@ protocol::plane::leaf_settings leaf_settings_of(const config::options& options,
   return made;
 }
 
+void leaf_policy::use(const config::options& next) {
+  remotes_ = next.leaf.remotes;
+  uses_one_worker_ = !next.jetstream.is_on && !next.jetstream.domain.empty();
+  const auto dialled = std::exchange(dialled_credentials_, {});
+  for (const config::remote_hub& each : remotes_) {
+    const auto last = dialled.find(each.key);
+    if (last == dialled.end()) continue;
+    dialled_credentials_.insert(*last);
+    const std::string text = config::system_sources(false).open(each.credentials).text;
+    if (sha256(text) == last->second || !jwt::read_credentials(text)) continue;
+    registry_.take_events();  // so that the registry knows a connection that has just opened
+    registry_.close_if(
+        protocol::link_kind::leaf,
+        [&each](const route_registry::link& one) { return one.remote == each.key; }, "",
+        "Credentials Changed");
+  }
+}
+
 /// A URL from gossip has the login of the first configured URL that has one.
 dial_terms leaf_policy::dial(const protocol::plane::dial_route& order) const {
   const auto remote = std::ranges::find(remotes_, order.remote, &config::remote_hub::key);
@@ -128,6 +146,7 @@ dial_terms leaf_policy::dial(const protocol::plane::dial_route& order) const {
   said.nkey = remote->seed.reveal();
   if (!remote->credentials.empty()) {
     said.jwt = config::system_sources(false).open(remote->credentials).text;
+    dialled_credentials_[remote->key] = sha256(said.jwt);
     // The worker reports it like any other invalid file.
     if (said.jwt.empty() || said.jwt.size() > credentials_bytes_max) said.jwt = "unreadable";
   }

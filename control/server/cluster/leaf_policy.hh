@@ -2,13 +2,17 @@
 
 #include "control/config/options.hh"
 #include "control/server/cluster/link_policy.hh"
+#include "control/server/cluster/route_registry.hh"
+#include "control/server/network/sha256.hh"
 #include "dataplane/broker/options.hh"
 #include "protocol/plane/settings.hh"
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -24,10 +28,10 @@ namespace wirebird::agent {
 /// The secrets of dialled leaf connections. Accepted ones never reach the registry. Main thread.
 class leaf_policy final : public link_policy {
  public:
-  void use(const config::options& next) {
-    remotes_ = next.leaf.remotes;
-    uses_one_worker_ = !next.jetstream.is_on && !next.jetstream.domain.empty();
-  }
+  explicit leaf_policy(route_registry& registry) noexcept : registry_(registry) {}
+
+  /// Closes the connections whose credentials file has other valid credentials now.
+  void use(const config::options& next);
 
   [[nodiscard]] std::size_t links_max() const override { return 4096; }
   [[nodiscard]] std::optional<link_login> login() const override { return std::nullopt; }
@@ -36,7 +40,10 @@ class leaf_policy final : public link_policy {
   [[nodiscard]] bool keeps_info(std::string_view) const override { return true; }
 
  private:
+  route_registry& registry_;
   std::vector<config::remote_hub> remotes_;
+  /// The digest of the credentials file at the last dial, by the key of the remote.
+  mutable std::map<std::string, sha256_digest> dialled_credentials_;
   bool uses_one_worker_ = false;  ///< the connections share its broker::remote_accounts
 };
 

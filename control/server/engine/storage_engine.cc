@@ -242,6 +242,7 @@ void storage_engine::on_report(const keeper_link::packet& report) {
 }
 
 void storage_engine::on_engine_started(const std::string& report) {
+  started_program_ = version_of_file(program_);
   bool has_unlimited_links = false;
   std::uint16_t client_port = 0;
   std::istringstream(report) >> started_id_ >> has_unlimited_links >> client_port;

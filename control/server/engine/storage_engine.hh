@@ -9,6 +9,7 @@
 #include "control/server/engine/remote_outages.hh"
 #include "control/server/log/log.hh"
 #include "control/server/network/transport.hh"
+#include "protocol/credentials/secret_file.hh"
 #include "protocol/server_info.hh"
 
 #include <optional>
@@ -119,6 +120,7 @@ class storage_engine {
   engine_progress progress_;
   std::uint64_t accounts_version_ = 0;
   std::string program_;
+  file_version started_program_{};  ///< of that file when the running engine started
   unsigned api_level_ = 0;
   std::string failure_;  ///< that the keeper has reported
   engine_status status_;

@@ -152,6 +152,8 @@ void storage_engine::prepare_reload(step_sequence& steps, const config::options&
     return add_start(steps, next, [] { return false; });
   }
   if (!is_on()) return;
+  if (!started_id_.empty() && version_of_file(program_) != started_program_)
+    log_.warning(program_ + " has changed: restart the server to run it as the storage engine");
   steps.attempt([this, &next] { return check_advisories(next, plan_.terms.version, program_); });
   const configured_accounts before = plan_.terms.accounts;
   if (const auto command = needed_measurement(options_, next, before)) {

@@ -13,8 +13,8 @@
 
 namespace wirebird::agent {
 
-/// Reloads that are in effect, except that the storage engine has not confirmed them. They share
-/// one result and the deadline of the first. Main thread.
+/// Reloads that are in effect, except that the storage engine or the account resolver has not
+/// confirmed them. They share one result and the deadline of the first. Main thread.
 class waiting_reloads {
  public:
   void add(reload_answer answer, const engine_progress& before, instant now) {
@@ -29,7 +29,10 @@ class waiting_reloads {
   [[nodiscard]] std::optional<result<>> outcome(bool is_changing, const engine_progress& engine,
                                                 instant now) const {
     if (answers_.empty() || (is_changing && now < deadline_)) return std::nullopt;
-    if (is_changing) return result<>{false, "the storage engine has not confirmed the change yet"};
+    if (is_changing)
+      return result<>{false,
+                      std::string(engine.has_engine ? "the storage engine" : "the resolver") +
+                          " has not confirmed the change yet"};
     if (!engine.error.empty()) return result<>{false, engine.error};
     for (const std::string& account : engine.refused)
       if (!refused_before_.contains(account))

@@ -64,23 +64,33 @@ void account_resolver::need_at_once(const std::string& key) {
   if (loaded_.find(key) == nullptr && wanted_.try_emplace(key).second) unresolved_.push_back(key);
 }
 
-void account_resolver::apply_preload(const preload& tokens, bool is_start) {
+std::string account_resolver::apply_preload(const preload& tokens, bool is_start) {
   const preload before = std::exchange(preloaded_, tokens);
   if (before != nullptr && options_.kind == resolver_kind::memory)
     for (const config::preloaded_token& each : *before)
       if (find_preloaded(tokens, each.key) == nullptr) static_cast<void>(remove(each.key));
-  if (tokens == nullptr) return;
+  if (tokens == nullptr) return "";
+  std::string first_error;
+  std::vector<config::preloaded_token> accepted;
   for (const config::preloaded_token& each : *tokens) {
     const config::preloaded_token* const old = find_preloaded(before, each.key);
-    if (old != nullptr && *old == each) continue;
     // A directory usually has a newer token of the system account than the configuration.
     const bool is_expected = is_start && store_.knows(each.key);
-    const verdict result =
-        admit(each.token, each.key, is_start ? token_origin::preload : token_origin::edited);
-    if (!result.error.empty())
-      report(is_expected ? log_level::debug : log_level::warning,
-             "Ignoring the preloaded JWT of " + jwt::excerpt(each.key) + ": " + result.error);
+    const token_origin origin = is_start ? token_origin::preload : token_origin::reloaded;
+    const std::string error =
+        old != nullptr && *old == each ? "" : admit(each.token, each.key, origin).error;
+    if (error.empty() || is_start)
+      accepted.push_back(each);
+    else if (old != nullptr)
+      accepted.push_back(*old);
+    if (error.empty()) continue;
+    const std::string text = "preloaded JWT of " + jwt::excerpt(each.key) + ": " + error;
+    report(is_expected ? log_level::debug : log_level::warning, "Ignoring the " + text);
+    if (first_error.empty()) first_error = "cannot apply the " + text;
   }
+  if (is_start || first_error.empty()) return "";
+  preloaded_ = std::make_shared<const std::vector<config::preloaded_token>>(std::move(accepted));
+  return first_error;
 }
 
 void account_resolver::use(const config::resolver_options& next) {
@@ -91,11 +101,26 @@ void account_resolver::use(const config::resolver_options& next) {
 }
 
 void account_resolver::reload(const preload& tokens) {
-  news_.is_reloaded = true;
-  apply_preload(tokens, false);
-  if (store_.directory() == nullptr) return;
-  std::string error = store_.directory()->list([this](std::string_view key) { adopt_file(key); });
+  ++news_.reloads;
+  news_.reload_error = apply_preload(tokens, false);
+  if (store_.directory() != nullptr) review_directory();
+}
+
+void account_resolver::review_directory() {
+  const token_directory& files = *store_.directory();
+  std::string error = files.list([this](std::string_view key) { adopt_file(key); });
   if (!error.empty()) report(log_level::error, std::move(error));
+  const auth::unix_seconds now = clock_.wall_seconds();
+  for (std::string key; !(key = store_.key_after(key, now)).empty();)
+    if (loaded_.find(key) != nullptr && !store_.read(key).error.empty())
+      report(log_level::warning, files.path_of(key) +
+                                     " was removed or replaced by an unusable file: the previous "
+                                     "JWT stays in effect until the server is restarted");
+}
+
+void account_resolver::republish(const std::string& key) {
+  if (const jwt::account_claims* const current = loaded_.find(key))
+    loaded_.set(std::make_shared<const jwt::account_claims>(*current));
 }
 
 void account_resolver::adopt_file(std::string_view key) {

@@ -30,10 +30,11 @@ struct resolver_news {
   std::vector<std::pair<std::string, std::string>> answers;
   std::optional<jetstream_accounts> jetstream;  ///< set if it has changed
   std::uint64_t jetstream_version = 0;
-  bool is_reloaded = false;  ///< this includes the effects of reload()
+  unsigned reloads = 0;      ///< the calls of reload() whose effects this includes
+  std::string reload_error;  ///< what the last of those has not applied
 
   [[nodiscard]] bool empty() const noexcept {
-    return lines.empty() && changes.empty() && answers.empty() && !jetstream && !is_reloaded;
+    return lines.empty() && changes.empty() && answers.empty() && !jetstream && reloads == 0;
   }
 };
 
@@ -55,6 +56,8 @@ class account_resolver {
   void use(const config::resolver_options&);
   /// Applies the preloaded tokens of a new configuration, and files that were changed by hand.
   void reload(const preload&);
+  /// Reports the account as changed if it is loaded, so that it gets new options of the server.
+  void republish(const std::string& key);
 
   /// A login needs the account. An entry of resolver_news::answers follows within the timeout.
   void fetch(const std::string& key);
@@ -117,7 +120,9 @@ class account_resolver {
   };
 
   verdict admit(std::shared_ptr<const std::string> token, std::string_view key, token_origin);
-  void apply_preload(const preload&, bool is_start);
+  /// returns: why a token was not applied at a reload, or an empty text.
+  std::string apply_preload(const preload&, bool is_start);
+  void review_directory();
   void adopt_file(std::string_view key);
   void note_jetstream(const jwt::account_claims&);
   [[nodiscard]] bool is_needed(std::string_view key) const;
@@ -138,7 +143,7 @@ class account_resolver {
   account_trust trust_;
   token_store store_{options_, trust_};
   loaded_accounts loaded_;
-  preload preloaded_;
+  preload preloaded_;  ///< in place of a token that a reload has refused, it has the earlier one
   lookup_sender send_lookup_;
   jetstream_accounts jetstream_;
   std::uint64_t jetstream_version_ = 0;

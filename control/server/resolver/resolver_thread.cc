@@ -110,8 +110,10 @@ void resolver_thread::describe_server(protocol::server_description server) {
   if (claims_) loop_.post([this, server] { claims_->describe_server(server); });
 }
 
-void resolver_thread::reload(const config::operator_options& options) {
-  loop_.post([this, options] {
+void resolver_thread::reload(const config::operator_options& options,
+                             std::vector<std::string> republished) {
+  loop_.post([this, options, keys = std::move(republished)] {
+    for (const std::string& each : keys) resolver_.republish(each);
     tls_ = options.tls;
     resolver_.use(options.resolver);
     resolver_.reload(options.preloaded);

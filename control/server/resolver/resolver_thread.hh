@@ -50,7 +50,8 @@ class resolver_thread final : public accounts::account_demand {
   void on_applied();
   void describe_server(protocol::server_description);
   void on_engine(const engine_progress&);
-  void reload(const config::operator_options&);
+  /// `republished`: accounts that other options of the server affect.
+  void reload(const config::operator_options&, std::vector<std::string> republished);
   void stop();
 
   // Any thread.

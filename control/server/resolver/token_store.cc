@@ -74,21 +74,26 @@ std::optional<token_store::entry> token_store::deleted_on_disk(std::string_view 
 }
 
 std::string token_store::refusal_of(const entry& known, const entry& offered, token_origin origin) {
-  if (offered.issued_at < known.issued_at)
+  if (origin == token_origin::reloaded && known.is_configured) return "";
+  const bool is_same = offered.digest == known.digest;
+  if (const auto oldest = std::max(known.issued_at, known.replay_limit);
+      offered.issued_at < oldest && !is_same)
     return "the token is older than the stored one: issued at " +
-           std::to_string(offered.issued_at) + ", not " + std::to_string(known.issued_at) +
-           " or later";
+           std::to_string(offered.issued_at) + ", not " + std::to_string(oldest) + " or later";
+  const bool was_replaced =
+      std::equal(known.replaced.begin(), known.replaced.end(), offered.digest.begin());
+  // A peer that has not reloaded yet still has the newer token that a reload has withdrawn here.
+  if (offered.issued_at > known.issued_at && was_replaced && origin == token_origin::peer)
+    return "a reload of resolver_preload has replaced this token";
   if (offered.issued_at > known.issued_at || origin == token_origin::pushed) return "";
   if (known.is == state::deleted)
     return origin == token_origin::peer ? "the account was deleted" : "";
-  if (offered.digest == known.digest) return "";
+  if (is_same) return "";
   // Issue times have whole seconds, so the order of these two is unknown. A token never returns
   // after it was replaced. Otherwise all servers choose alike, and no revocation is lost.
-  const bool was_replaced =
-      std::equal(known.replaced.begin(), known.replaced.end(), offered.digest.begin());
   const bool wins = offered.revocations != known.revocations
                         ? offered.revocations > known.revocations
-                        : origin == token_origin::edited ||
+                        : origin == token_origin::edited || origin == token_origin::reloaded ||
                               (origin == token_origin::peer && offered.digest > known.digest);
   return wins && !was_replaced ? "" : "another token of the same second is stored";
 }
@@ -104,11 +109,16 @@ token_store::outcome token_store::put(const jwt::account_claims& claims,
   const std::optional<entry> known = indexed != nullptr ? *indexed : deleted_on_disk(key);
   const bool was_stored = known && known->is == state::stored;
   const bool is_same = indexed != nullptr && indexed->digest == offered.digest;
+  offered.is_configured = origin == token_origin::preload || origin == token_origin::reloaded ||
+                          (is_same && indexed->is_configured);
   if (known) {
     if (std::string why = refusal_of(*known, offered, origin); !why.empty())
       return {.error = std::move(why)};
     offered.is_in_use = known->is_in_use;
     offered.replaced = known->replaced;
+    offered.replay_limit = known->replay_limit;
+    if (!known->is_configured && known->digest != offered.digest)
+      offered.replay_limit = std::max(known->replay_limit, known->issued_at);
     if (known->digest != offered.digest)
       std::copy_n(known->digest.begin(), offered.replaced.size(), offered.replaced.begin());
   }

@@ -20,14 +20,15 @@ using token_digest = std::array<std::uint8_t, 32>;  ///< SHA-256
 
 /// How a token has arrived.
 enum class token_origin : std::uint8_t {
-  pushed,   ///< by an administrator's request
-  preload,  ///< in the configuration, at the start
-  edited,   ///< in the configuration or the directory, while the server runs
-  peer,     ///< by a lookup or a comparison with another server
+  pushed,    ///< by an administrator's request
+  preload,   ///< in the configuration, at the start
+  reloaded,  ///< in the configuration, at a reload
+  edited,    ///< in the directory, while the server runs
+  peer,      ///< by a lookup or a comparison with another server
 };
 
 /// The newest trusted token of each account, in a directory or in memory. With a directory, an
-/// account costs about 130 bytes of memory. Keys may be any text. Times count from 1970. One thread
+/// account costs about 140 bytes of memory. Keys may be any text. Times count from 1970. One thread
 /// at a time.
 class token_store {
  public:
@@ -45,7 +46,8 @@ class token_store {
     bool is_new = false;  ///< the token differs from the one known before
     std::string error{};
   };
-  /// Stores a verified token, unless it is older than the one known.
+  /// Stores a verified token, unless it is older than the one known. A reloaded token replaces a
+  /// token from the configuration whatever their ages.
   outcome put(const jwt::account_claims&, std::shared_ptr<const std::string> text, token_origin,
               duration now);
   /// returns: the text of the stored token, or an empty text with or without an error.
@@ -82,10 +84,14 @@ class token_store {
     token_digest digest{};
     std::array<std::uint8_t, 8> replaced{};  ///< the start of the previous token's digest
     auth::unix_seconds issued_at = 0;
+    /// The latest issue time among the tokens that did not come from the configuration. It keeps
+    /// their predecessors out after a reload has restored an older token.
+    auth::unix_seconds replay_limit = 0;
     auth::unix_seconds expires = 0;
     std::uint32_t revocations = 0;
     state is = state::stored;
     bool is_in_use = false;
+    bool is_configured = false;  ///< `resolver_preload` has or had this token
 
     [[nodiscard]] bool is_current(auth::unix_seconds now) const noexcept {
       return is == state::stored && (expires <= 0 || now <= expires);

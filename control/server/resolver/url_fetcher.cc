@@ -7,19 +7,27 @@
 
 namespace wirebird::agent {
 
+namespace {
+
+/// libcurl caches authorities, connections and TLS sessions under the path of a file, but compares
+/// a text by its content. So a renewed file takes effect only if it is passed as a text.
+http_pool::pem_file current_content(const std::string& path) {
+  return {path, path.empty() ? "" : config::system_sources(false).open(path).text};
+}
+
+}  // namespace
+
 void url_fetcher::fetch(const config::resolver_options& server, const config::resolver_tls& tls,
                         const std::string& key, std::function<void(result<std::string>)> done) {
   const std::string url = server.url + (server.url.ends_with('/') ? "" : "/") + key;
   http_pool::request asked{.url = url,
                            .timeout = server.timeout,
                            .bytes_max = jwt::token_bytes_max,
-                           .ca = {tls.ca_file},
-                           .certificate = {tls.cert_file},
-                           .key = {tls.key_file},
+                           .ca = current_content(tls.ca_file),
+                           .certificate = current_content(tls.cert_file),
+                           .key = current_content(tls.key_file),
                            .verifies_server = !tls.is_insecure};
-  if (!tls.key_file.empty())
-    asked.key.text =
-        protocol::with_correct_key_labels(config::system_sources(false).open(tls.key_file).text);
+  asked.key.text = protocol::with_correct_key_labels(std::move(asked.key.text));
   const auto entry = open_.emplace(open_.end());
   *entry = pool_.send(std::move(asked), [this, entry, url, done](http_pool::response got) {
     open_.erase(entry);
