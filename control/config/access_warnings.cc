@@ -1,5 +1,6 @@
 #include "control/config/access_warnings.hh"
 
+#include "control/config/letters.hh"
 #include "dataplane/auth/permission.hh"
 
 #include <algorithm>
@@ -20,6 +21,13 @@ struct protection {
   bool tls = false;
   bool certificate = false;
   bool pinned_key = false;
+};
+
+struct protected_listener {
+  const char* name;
+  protection by;
+  const listener_options* address = nullptr;      ///< null for the HTTP gateway
+  const auth::listener_logins* logins = nullptr;  ///< if it has a `no_auth_user` of its own
 };
 
 protection protection_by(const std::optional<tls_block>& block, anonymous_access anonymous) {
@@ -49,31 +57,54 @@ protection protection_of_servers(const std::optional<tls_block>& block, const st
                        block || !user.empty() ? anonymous_access::none : anonymous_access::full);
 }
 
-std::vector<std::pair<const char*, protection>> other_listeners(const options& run) {
+std::vector<protected_listener> other_listeners(const options& run) {
   const auth::rules& rules = run.authorization;
   const auth::listener_logins& web = rules.over_websocket;
-  std::vector<std::pair<const char*, protection>> all;
+  std::vector<protected_listener> all;
   if (run.websocket.port)
-    all.emplace_back("websocket", protection_by(run.websocket.tls, access_of_clients(rules, web)));
+    all.push_back({"websocket", protection_by(run.websocket.tls, access_of_clients(rules, web)),
+                   &run.websocket, &web});
   if (run.leaf.port)
-    all.emplace_back("leafnodes", protection_by(run.leaf.tls, access_of_leaves(run)));
+    all.push_back({"leafnodes", protection_by(run.leaf.tls, access_of_leaves(run)), &run.leaf});
   if (run.cluster.port)
-    all.emplace_back("cluster", protection_of_servers(run.cluster.tls, run.cluster.user));
+    all.push_back(
+        {"cluster", protection_of_servers(run.cluster.tls, run.cluster.user), &run.cluster});
   if (run.gateways.is_on())
-    all.emplace_back("gateway", protection_of_servers(run.gateways.tls, run.gateways.user));
+    all.push_back(
+        {"gateway", protection_of_servers(run.gateways.tls, run.gateways.user), &run.gateways});
   if (const mqtt_options& mqtt = run.mqtt; mqtt.port)
-    all.emplace_back("mqtt", protection_by(mqtt.tls, access_of_clients(rules, mqtt.logins)));
+    all.push_back({"mqtt", protection_by(mqtt.tls, access_of_clients(rules, mqtt.logins)), &mqtt,
+                   &mqtt.logins});
   if (run.services.gateway) {
     const bool has_login = !run.services.user.empty() || !run.services.token_file.empty();
-    all.emplace_back("services gateway",
-                     protection{has_login ? anonymous_access::as_user : anonymous_access::none});
+    all.push_back(
+        {"services gateway", {has_login ? anonymous_access::as_user : anonymous_access::none}});
   }
   return all;
 }
 
+bool is_loopback_host(const std::string& host) {
+  const std::optional<ip_address> address = parse_ip(host);
+  if (!address) return lower_case(host) == "localhost";
+  return address->is_v4() ? address->v4() >> 24 == 127 : address == parse_ip("::1");
+}
+
+/// A `no_auth_user` with permissions is a deliberate guest login, and counts as a protection.
+bool is_open_to_network(const protected_listener& one, const auth::rules& rules) {
+  if (one.address == nullptr || is_loopback_host(one.address->host) || one.by.certificate)
+    return false;
+  if (one.by.anonymous != anonymous_access::as_user)
+    return one.by.anonymous == anonymous_access::full;
+  const bool has_own = one.logins != nullptr && !one.logins->no_auth_user.empty();
+  const auto guest = std::ranges::find(
+      rules.users, has_own ? one.logins->no_auth_user : rules.no_auth_user, &auth::user::name);
+  return guest != rules.users.end() && !guest->may;
+}
+
 void warn_of_weaker_listeners(const options& run, std::vector<std::string>& warnings) {
   const protection clients = protection_by(run.tls, access_of_clients(run.authorization, {}));
-  for (const auto& [name, other] : other_listeners(run)) {
+  for (const protected_listener& each : other_listeners(run)) {
+    const protection& other = each.by;
     std::string missing;
     for (const auto& [lacks, what] :
          {std::pair{clients.tls && !other.tls, "no TLS"},
@@ -82,7 +113,7 @@ void warn_of_weaker_listeners(const options& run, std::vector<std::string>& warn
           std::pair{clients.anonymous > other.anonymous, "no login"}})
       if (lacks) missing.append(missing.empty() ? "" : ", ").append(what);
     if (!missing.empty())
-      warnings.push_back(std::string("The ") + name +
+      warnings.push_back(std::string("The ") + each.name +
                          " port is less protected than the client port: it requires " + missing);
   }
 }
@@ -158,6 +189,25 @@ std::vector<std::string> access_warnings(const options& run) {
   if (run.websocket.port) warn_of_websocket_paths(run, warnings);
   warn_of_missing_passwords(run, warnings);
   if (run.leaf.port) warn_of_leaf_options(run, warnings);
+  return warnings;
+}
+
+std::vector<std::string> deployment_warnings(const options& run) {
+  const listener_options client_address{run.host, run.port, {}};
+  std::vector<protected_listener> all = other_listeners(run);
+  all.insert(all.begin(),
+             {"client", protection_by(run.tls, access_of_clients(run.authorization, {})),
+              &client_address});
+  std::vector<std::string> warnings;
+  for (const protected_listener& each : all)
+    if (is_open_to_network(each, run.authorization))
+      warnings.push_back(std::string("The ") + each.name + " port on " + each.address->host +
+                         " is open to the network without a login: require one, or listen on "
+                         "127.0.0.1");
+  if (run.proxy_protocol && run.proxy_protocol_trusted.empty())
+    warnings.emplace_back(
+        "proxy_protocol without proxy_protocol_trusted refuses direct clients, which nats-server "
+        "admits: list the load balancers in proxy_protocol_trusted");
   return warnings;
 }
 

@@ -103,13 +103,14 @@ std::optional<command> judge(const resolved& result, const std::string& program,
   return std::nullopt;
 }
 
-/// Prints the warnings that a start would log. They do not fail the check.
+/// Prints the warnings that a start would log, and some more. They do not fail the check.
 command finish_check(const options& run, const std::string& program, further_check check) {
   std::string said;
   const auto warn = [&](const std::string& text) {
     said.append(program).append(": warning: ").append(text) += '\n';
   };
   for (const std::string& note : run.notes) warn(note);
+  for (const std::string& each : deployment_warnings(run)) warn(each);
   if (check != nullptr) {
     const auto warnings = check(run);
     if (!warnings) return fail(program, warnings.error);
@@ -135,7 +136,11 @@ command read_options_of(const parsed_flags& flags, const std::string& program, c
   if (result.errors.empty())
     if (std::string error = load_operators(result.run, from); !error.empty())
       result.conflicts.insert(result.conflicts.begin(), std::move(error));
-  if (auto refusal = judge(result, program, is_check)) return *std::move(refusal);
+  if (auto refusal = judge(result, program, is_check)) {
+    for (const std::string& note : read.notes)  // they may explain the error
+      refusal->error.append(program).append(": warning: ").append(note) += '\n';
+    return *std::move(refusal);
+  }
   for (std::string& warning : access_warnings(result.run))
     result.run.notes.push_back(std::move(warning));
   if (is_check) return finish_check(result.run, program, check);

@@ -19,6 +19,11 @@ constexpr char lower(char one) noexcept {
   return one >= 'A' && one <= 'Z' ? static_cast<char>(one - 'A' + 'a') : one;
 }
 
+[[nodiscard]] inline std::string lower_case(std::string text) {
+  std::ranges::transform(text, text.begin(), lower);
+  return text;
+}
+
 /// returns: nothing unless the whole text is a number that fits.
 template <typename Number>
 [[nodiscard]] std::optional<Number> parse_number(std::string_view text, int base = 10) noexcept {

@@ -14,13 +14,13 @@ config_rows = files('rows/accounts.cc', 'rows/address.cc',
   'rows/callout.cc',
   'rows/jetstream.cc', 'engine/fields.cc', 'rows/mqtt.cc',
   'rows/compression.cc', 'rows/leaf_proxy.cc', 'rows/ocsp.cc', 'rows/trusted_proxies.cc',
-  'rows/unix_socket.cc', 'rows/monitor_logins.cc')
+  'rows/unix_socket.cc', 'rows/monitor_logins.cc', 'rows/meanings.cc')
 config_sources = files('command_line.cc', 'cpu_list.cc', 'duration.cc', 'effective.cc',
   'host_port.cc', 'openness.cc', 'option_list.cc', 'reload.cc', 'resolve.cc', 'url.cc',
   'file/expansion.cc', 'file/file_reader.cc', 'file/scalar_reader.cc', 'file/text_cursor.cc',
   'file/value.cc', 'flags/go_flags.cc', 'flags/usage.cc', 'certificates.cc', 'operators.cc',
   'engine/derivation.cc', 'engine/domains.cc', 'engine/version.cc', 'access_warnings.cc',
-  'flags/client_commands.cc', 'nics.cc')
+  'flags/client_commands.cc', 'nics.cc', 'file/system_sources.cc')
 version_args = ['-DWIREBIRD_VERSION="@0@"'.format(meson.project_version())]
 # GCC 12 takes a variant's other members for uninitialised when sanitized (its bug 105562).
 config_args = control_args + version_args \

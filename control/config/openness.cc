@@ -1,6 +1,7 @@
 #include "control/config/openness.hh"
 
 #include "control/config/file/value.hh"
+#include "control/config/rows/meanings.hh"
 
 #include <algorithm>
 #include <map>
@@ -65,6 +66,11 @@ std::string lost_limits(const auth::user& now, const auth::user& next, unsigned 
   return "";
 }
 
+/// An empty list of networks admits every address.
+bool is_limit_lost(const std::vector<std::string>& now, const std::vector<std::string>& next) {
+  return next.empty() && !now.empty() && !has_every_address(now);
+}
+
 }  // namespace
 
 std::string opened_by_absence(const options& now, const options& next) {
@@ -73,11 +79,10 @@ std::string opened_by_absence(const options& now, const options& next) {
   if (!before.is_open() && after.is_open())
     return "no client would have to log in any more, because the configuration has no logins: "
            "is an included file empty? To admit every client, restart the server";
-  if (!now.control.allow.empty() && next.control.allow.empty())
+  if (is_limit_lost(now.control.allow, next.control.allow))
     return "every address could read the monitoring pages, because monitor_allow is missing: is an "
            "included file empty? If you mean that, say monitor_allow: [\"0.0.0.0/0\", \"::/0\"]";
-  if (next.services.gateway && !now.services.proxy_allow.empty() &&
-      next.services.proxy_allow.empty())
+  if (next.services.gateway && is_limit_lost(now.services.proxy_allow, next.services.proxy_allow))
     return "the gateway could connect to every address, because proxy_allow is missing: is an "
            "included file empty? If you mean that, restart the server";
   if (!before.token.empty() && !after.token.empty())

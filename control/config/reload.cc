@@ -59,6 +59,7 @@ void compare(const option_path& path, const reload_rule& rule, reload_plan& plan
       if (rule.by() != nullptr) rule.by()(plan, now, next);
       break;
     case reload_rule::action::refuse:
+      if (path.back()->is_unchanged != nullptr && path.back()->is_unchanged(now, next)) break;
       plan.refuse_change(said.empty() ? name : said, current_text(path, now),
                          current_text(path, next));
       break;
@@ -67,6 +68,16 @@ void compare(const option_path& path, const reload_rule& rule, reload_plan& plan
         plan.add_change(said.empty() ? "Reloaded: " + name + " = " + text : said);
       break;
   }
+}
+
+void compare_table(const option_table& table, reload_plan& plan, const options& now,
+                   const options& next) {
+  const bool is_unused = table.is_used != nullptr && !table.is_used(now) && !table.is_used(next);
+  const bool was_refused = !plan.refusal.empty();
+  for (const option& row : table.rows) compare({&row}, table.rule_of(row), plan, now, next);
+  if (!is_unused || was_refused || plan.refusal.empty()) return;
+  plan.refusal.clear();
+  plan.add_change("Reloaded: " + std::string(table.block) + ", which is not enabled");
 }
 
 }  // namespace
@@ -87,8 +98,7 @@ void reload_plan::refuse_change(const std::string& name, const std::string& now,
 
 reload_plan plan_reload(const options& now, const options& next) {
   reload_plan plan;
-  for (const option_table& table : all_options())
-    for (const option& row : table.rows) compare({&row}, table.rule_of(row), plan, now, next);
+  for (const option_table& table : all_options()) compare_table(table, plan, now, next);
   if (plan.refusal.empty()) plan.refusal = opened_by_absence(now, next);
   for (const std::string& note : next.notes)
     if (std::ranges::find(now.notes, note) == now.notes.end()) plan.warnings.push_back(note);

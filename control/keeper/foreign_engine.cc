@@ -113,7 +113,9 @@ class other_process {
       return config::system_sources(false).open(file);
     };
     const auto environment = [this](const std::string& name) { return variable(name); };
-    return config::read_configuration(configuration, {open_file, environment}).content;
+    const config::sources its{
+        .open = open_file, .environment = environment, .cuts_variables = true};
+    return config::read_configuration(configuration, its).content;
   }
 
   std::filesystem::path directory_;

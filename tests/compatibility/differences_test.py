@@ -41,6 +41,7 @@ MIGRATION = [
     ('uncompressed', True, False, probes.spoke_compresses, ''),
     ('each remote', True, False, probes.spoke_compresses, 'compression: s2_fast'),
     ('wirebird -t', True, False, probes.is_valid, logins('users: []')),
+    ('proxy_protocol_trusted', True, False, probes.admits_a_direct_client, 'proxy_protocol: true'),
     ('SIGTERM', 0, 1, probes.exit_code_of_sigterm),
 ]
 # The first row depends on timing, and the last is no difference from 2.15.1.

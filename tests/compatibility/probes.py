@@ -50,6 +50,11 @@ def admits_a_client(binary, config):
     return dialogue(binary, config, 'CONNECT {}\r\n') == 'PONG'
 
 
+def admits_a_direct_client(binary, config):
+    """The client speaks first, because a server that expects a PROXY header sends no INFO."""
+    return answer(Connection(start(binary, config)), 'CONNECT {}\r\n') == 'PONG'
+
+
 def accepts_certificate(binary, *options):
     path, key, issuer = folder() / 'own.pem', folder() / 'own.key', certificates.pair('ca')
     certificates.openssl('req', '-x509', '-nodes', '-subj', '/CN=own', '-out', path, '-keyout', key,

@@ -85,5 +85,33 @@ TEST(access_warnings, invalid_domain_of_a_server_without_jetstream_is_ignored) {
   EXPECT_FALSE(valid.jetstream.is_on);
 }
 
+/// returns: the second word of each warning, which names a port.
+std::string open_ports(const std::string& file) {
+  std::string names;
+  for (const std::string& each : deployment_warnings(options_of(file)))
+    names += each.substr(4, each.find(' ', 4) - 3);
+  return names;
+}
+
+TEST(access_warnings, port_is_open_to_the_network_without_a_login) {
+  const std::string guest = "no_auth_user: a, authorization {users: [{user: a, password: a";
+  const std::string tls = "tls {cert_file: a, key_file: b";
+  for (const std::string& file :
+       {std::string(), std::string("host: 192.0.2.1"), std::string("host: \"::\""),
+        std::string("host: nats.example"), tls + "}", tls + ", verify: true}, allow_non_tls: true",
+        guest + "}]}", std::string("accounts {$SYS {users: [{user: s, password: s}]}}")})
+    EXPECT_EQ(open_ports(file), "client ") << file;
+  for (const std::string& file :
+       {std::string("host: 127.0.0.2"), std::string("host: \"::1\""),
+        std::string("host: localhost"), std::string("authorization {token: t}"),
+        tls + ", verify: true}", guest + ", permissions: {publish: a}}]}"})
+    EXPECT_EQ(open_ports(file), "") << file;
+  const std::string others =
+      "host: 127.0.0.1, websocket {port: 1, no_tls: true}, leafnodes {port: 2}, cluster {port: 3}\n"
+      "gateway {name: a, port: 4}, mqtt {port: 5}\n";
+  EXPECT_EQ(open_ports(others), "websocket leafnodes cluster gateway mqtt ");
+  EXPECT_EQ(open_ports(others + "authorization {token: t}"), "cluster gateway ");
+}
+
 }  // namespace
 }  // namespace wirebird::config

@@ -43,6 +43,16 @@ def test_warnings_about_storage_and_the_websocket_port():
         assert warning in check(config) and warning not in check(corrected), warning
 
 
+def test_only_the_check_warns_of_an_open_port_and_of_refused_direct_clients():
+    local = 'host: 127.0.0.1, proxy_protocol: true\n'
+    for warning, config, corrected in (
+            ('open to the network without a login', '', 'authorization { token: t }'),
+            ('refuses direct clients', local, local + 'proxy_protocol_trusted: [192.0.2.1]')):
+        assert warning in (found := check(config)) and found.endswith(' is valid\n'), found
+        assert 'warning' not in check(corrected), corrected
+    assert not Server(config=local).has_logged('refuses direct clients')
+
+
 def test_errors_say_what_to_write():
     for config, hint in (
             ('workers: 2', 'write dataplane { workers: ... }'),

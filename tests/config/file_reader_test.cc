@@ -13,6 +13,7 @@ struct memory {
   std::map<std::string, std::string> files;
   std::map<std::string, std::string> variables;
   bounds most{1'000'000, 64U << 20U};  // lower than the real ones, to keep the tests small
+  bool cuts_variables = false;
 
   [[nodiscard]] read_result read(const std::string& text) {
     files["main.conf"] = text;
@@ -27,7 +28,7 @@ struct memory {
                                  if (found == variables.end()) return std::nullopt;
                                  return found->second;
                                },
-                               most});
+                               most, cuts_variables});
   }
 };
 
@@ -98,6 +99,53 @@ TEST(file_reader, inner_variables_hide_outer_ones_and_the_environment) {
   const read_result result = files.read("a: $x\nx: 1\nm { x: 2, b: $x }\nc: $x\nd: $y");
   ASSERT_EQ(result.error, "");
   EXPECT_EQ(printed({result.content, {}, false}), "map[a:outside x:1 m:map[x:2 b:2] c:1 d:[1 1]]");
+}
+
+/// returns: the value of a variable with this text, or the error.
+std::string variable_with(const std::string& text, bool cuts = false) {
+  memory files{
+      .files = {}, .variables = {{"P", text}, {"INNER", "k7,Qw3"}}, .cuts_variables = cuts};
+  const read_result result = files.read("a: $P");
+  return result.error.empty() ? printed(result.content.front().content) : result.error;
+}
+
+TEST(file_reader, a_variable_counts_whole_or_is_refused_without_its_value) {
+  const std::string refusal = variable_with("k7,Qw3");
+  ASSERT_TRUE(refusal.starts_with("variable reference for 'P' on line 1 could not be parsed"));
+  // Every character at every place, also before what could pass for a comment or another entry.
+  for (int code = 1; code < 256; ++code) {
+    const std::string one(1, static_cast<char>(code));
+    const bool is_space = one.find_first_of(" \t\r\n") == 0;
+    for (const std::string& text :
+         {"k7" + one + "Qw3", "k7" + one + "#Qw3", "k7" + one + "//Qw3", "k7" + one + "Qw3=1",
+          "\"k7\"" + one + "Qw3", is_space ? "k7" : "k7" + one, is_space ? "k7" : one + "Qw3"}) {
+      const std::string found = variable_with(text);
+      const bool is_compound = text.starts_with('[') || text.starts_with('{');
+      if (found == text || found == refusal) continue;
+      EXPECT_TRUE(is_compound && found.find("is invalid at line 1") != found.npos) << text;
+      EXPECT_EQ(found.find("Qw3"), found.npos) << found;
+    }
+  }
+  for (const char* const text : {"1,000,000", "12;34", "true,x", "[a],b", "{a: 1} b", "$2b$10$abc",
+                                 "123456789012345678901234", "k7 # Qw3", "'k7' # Qw3"})
+    EXPECT_EQ(variable_with(text), refusal) << text;
+  EXPECT_NE(variable_with("[$INNER]").find("'INNER' on line 1 could not"), std::string::npos);
+  EXPECT_EQ(variable_with("{password: $Qw3}").find("Qw3"), std::string::npos);
+  EXPECT_EQ(variable_with("k7,Qw3", true), "k7");
+}
+
+TEST(file_reader, a_variable_may_hold_any_one_value) {
+  for (const auto& [text, meaning] : std::map<std::string, std::string>{
+           {"", ""},
+           {" k7\r\n", "k7"},
+           {"\"k7,Qw3 #;'\"", "k7,Qw3 #;'"},
+           {"'k7,\\Qw3\"'\n", "k7,\\Qw3\""},
+           {"$2a$10$abc", "$2a$10$abc"},
+           {"1KB # a comment", "1024"},
+           {"yes;", "true"},
+           {"[a, \"b,c\"], # a comment\n// and another\n", "[a b,c]"},
+           {"{\n  user: a # a comment\n  pass: b\n}\n", "map[user:a pass:b]"}})
+    EXPECT_EQ(variable_with(text), meaning);
 }
 
 TEST(file_reader, a_variable_of_itself_is_refused) {

@@ -55,6 +55,9 @@ def test_encodings_are_read_or_named():
     lab.path_of('part.conf').write_bytes(LOGIN.replace('\n', '\r').encode('utf-8-sig'))
     expect(run('# main\rinclude part.conf\r', '--effective'), clean)
     assert 'no-break space' in run('port:\u00a04222', '-t')[1]
+    for text, code in ('listen:\u00a0"127.0.0.1:1"', 1), ('server_name:\u00a0a', 0):
+        found = run(text, '-t')
+        assert found[0] == code and 'begins with a no-break space' in found[1], found
     assert 'UTF-16' in run(LOGIN.encode('utf-16'), '-t')[1]
     assert 'checked.conf:3:' in run('# a\rport: 1\rmisspelt: 1\r', '-t')[1]
 

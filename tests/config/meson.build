@@ -6,11 +6,11 @@ test('config', executable('config_test', 'accounts_test.cc', 'cluster_test.cc',
   'duration_test.cc', 'effective_test.cc', 'file_reader_test.cc', 'host_port_test.cc',
   'open_door_test.cc', 'openness_test.cc', 'option_list_test.cc', 'reload_test.cc',
   'resolve_test.cc', 'samples.cc', 'account_links_test.cc', 'access_warnings_test.cc',
-  'settings_test.cc',
+  'settings_test.cc', 'respelling_test.cc',
   cpp_args: test_args,
   dependencies: [config_dep, login_dep, base_dep, gtest_dep, gmock_dep],
   override_options: in_test_groups),
-  env: config_test_environment)
+  env: config_test_environment, timeout: 300)
 
 # Needs nats-server, which judges; without it the test skips itself.
 config_environment = environment()
@@ -41,3 +41,8 @@ test('config_effects', find_program('python3'), args: files('effects_test.py'),
 
 test('config_slow_links', find_program('python3'), args: files('slow_links_test.py'),
   env: pages_environment, depends: [wirebird_exe, control_exe], suite: 'system', timeout: 600)
+
+foreach name : ['cluster_name', 'renewed_files']
+  test('config_' + name, find_program('python3'), args: files(name + '_test.py'),
+    env: pages_environment, depends: [wirebird_exe, control_exe], suite: 'system', timeout: 300)
+endforeach

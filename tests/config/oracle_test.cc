@@ -80,7 +80,6 @@ class oracle : public testing::Test {
     ::setenv("WB_TEXT", "abc", 1);
     ::setenv("WB_NUMBER", "5", 1);
     ::setenv("WB_QUOTED", "\"x y\"", 1);
-    ::setenv("WB_TWO", "a b", 1);
   }
   void write(const std::string& name, std::string_view text) const {
     std::ofstream(folder_ / name, std::ios::binary) << text;

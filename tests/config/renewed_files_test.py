@@ -4,6 +4,7 @@ effect, or the reload says that they need a restart."""
 import contextlib
 import http.server
 import json
+import math
 import re
 import shutil
 import socket
@@ -12,7 +13,7 @@ import threading
 
 from tests.auth.token_lab import despite_timeouts
 from tests.harness import (PATIENCE, Client, Connection, Server, certificates, cleanup, expect,
-                           folder, free_port, main, minting, newest, retry, wait_for)
+                           expect_end, folder, free_port, main, minting, newest, retry, wait_for)
 from tests.harness.programs import ROOT
 from tests.resolver.operators import REFUSED, Operator, file_of, now
 
@@ -239,6 +240,7 @@ def test_secrets_of_the_catalogue():
         server = Server(config=config, workers=1)
         server.wait_for_status('/servicez')
         secret.write_text('wrong')
+        expect_end('wirebird-control', math.inf)  # its successor reads the secret again
         assert server.reload(config)
         server.wait_for_line('Authorization Violation')
 

@@ -25,6 +25,16 @@ def check(text, code, part, *flags):
     return done.stderr
 
 
+def test_the_engine_accepts_a_reload_with_another_spelling():
+    store = folder()
+    config = f'jetstream_engine: "{NEWEST}", jetstream {{ store_dir: "{store}%s", %s }}'
+    server = Server(workers=1, config=config % (
+        '', 'limits { max_ack_pending: 5, duplicate_window: "1m" }'))
+    assert server.reload(config % ('/', 'sync_interval: "120s", cipher: chacha, '
+                                   'limits { duplicate_window: "60s", max_ack_pending: 5 }'))
+    expect(server.log.count('The storage engine is ready'), 1)
+
+
 def store_of_level(level):
     store = folder()
     file = store / 'jetstream/OTHER/streams/S/meta.inf'
@@ -76,7 +86,7 @@ def test_beside_a_memory_stream_a_reload_may_only_raise_a_limit_of_the_store(bin
 
 def test_the_check_refuses_what_the_start_would():
     store = folder()
-    assert 'warning' not in check(settings(store) + FLAGS, 0, '')
+    assert 'warning' not in check(settings(store) + FLAGS, 0, '', '-a', '127.0.0.1')
     too_new = settings(store, OLDEST, 'sync_interval: always')
     check(too_new, 1, 'unknown field "sync_interval"')
     check(too_new, 0, 'jetstream and mqtt are ignored', '--ignore_unsupported')

@@ -119,6 +119,17 @@ def test_reload_changes_pins_but_neither_operator_nor_resolver():
         client.flush()
 
 
+def test_reload_accepts_the_same_operators_in_another_order_and_form():
+    with Operator() as op:
+        other, path = minting.operator(minting.Key('O')), lab.path_of('same-operator.jwt')
+        path.write_text(op.token)
+        text = op.configuration('MEMORY', more=f'system_account: {op.system.public}')
+        both = text.replace(f'"{op.token}"', f'[{op.token}, {other}]')
+        with lab.Server(lab.ours(), both) as node:
+            assert node.reload(text.replace(f'"{op.token}"', f'[{other}, "{path}", {op.token}]'))
+            assert not node.reload(text)
+
+
 def test_reload_gives_a_cache_a_time_to_live():
     with Operator() as op:
         account = op.account()

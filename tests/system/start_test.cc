@@ -101,7 +101,7 @@ TEST_P(start, obeys_its_configuration_file) {
 TEST_P(start, checks_a_file_and_says_what_is_wrong_with_it) {
   const std::string binary = setting_for(GetParam()).binary;
   const std::string program = std::filesystem::path(binary).filename().string();
-  const std::string good = write("good.conf", "port: 4222\n");
+  const std::string good = write("good.conf", "listen: 127.0.0.1:4222\n");
   const std::string bad = write("bad.conf", "port: 4222\n  foo: 1\n");
   process checks_good({binary, "-t", "-c", good}, sanitizer_environment());
   EXPECT_EQ(checks_good.wait(), (exit_status{.code = 0, .signal = 0}));

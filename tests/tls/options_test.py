@@ -35,7 +35,8 @@ def complaints(binary, texts):
     path, found = lab.path_of('checked.conf'), []
     for text in texts:
         path.write_text(text)
-        ended = subprocess.run([binary, '-t', '-c', path], capture_output=True, check=False)
+        ended = subprocess.run([binary, '-t', '-a', '127.0.0.1', '-c', path], capture_output=True,
+                               check=False)
         error = ended.stderr.split(b': ', 1)[1].split(b'; hint: ')[0]  # nats-server gives no hints
         found.append((text, ended.returncode, error.strip()))
     return found

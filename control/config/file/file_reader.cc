@@ -2,14 +2,10 @@
 
 #include "control/config/file/scalar_reader.hh"
 #include "control/config/file/text_cursor.hh"
+#include "control/config/letters.hh"
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
-#include <cstdlib>
-#include <cstring>
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <new>
 #include <string_view>
@@ -20,20 +16,19 @@ namespace wirebird::config {
 
 namespace {
 
-std::string lowered(std::string text) {
-  for (char& one : text)
-    if (one >= 'A' && one <= 'Z') one = static_cast<char>(one - 'A' + 'a');
-  return text;
-}
-
 std::optional<bool> truth_of(const std::string& text) {
-  const std::string word = lowered(text);
+  const std::string word = lower_case(text);
   for (const std::string_view known : {"true", "yes", "on"})
     if (word == known) return true;
   for (const std::string_view known : {"false", "no", "off"})
     if (word == known) return false;
   return std::nullopt;
 }
+
+/// An error whose message quotes no value, so it may describe a variable that holds a secret.
+struct valueless_error : syntax_error {
+  using syntax_error::syntax_error;
+};
 
 /// Reads one text, and makes others like itself for what that includes.
 class reader {
@@ -42,6 +37,12 @@ class reader {
     const sources& from;
     expansion used;
     std::vector<std::string> notes{};
+
+    /// Keeps the first note of each kind.
+    void note(const position& where, const std::string& text) {
+      const auto is_alike = [&text](const std::string& each) { return each.ends_with(text); };
+      if (std::ranges::none_of(notes, is_alike)) notes.push_back(placed(where, text));
+    }
   };
   /// How deep this text stands in others, and in their maps and arrays.
   struct depth {
@@ -71,16 +72,46 @@ class reader {
     return std::move(content).take();
   }
 
-  /// What the environment's text means where it replaces a variable of `scopes`.
+  /// Reads the text of an environment variable, which may refer to the variables of `scopes`.
+  /// throws: valueless_error unless the whole text is one value.
   value read_alone(std::vector<growing_map*> scopes) {
     scopes_ = std::move(scopes);
     at_.skip_blanks();
-    value alone = read_value();
-    end_top_value();
-    return alone;
+    const bool is_compound = at_.peek() == '[' || at_.peek() == '{';
+    try {
+      if (std::optional<value> whole = read_whole_value()) return std::move(*whole);
+    } catch (const valueless_error&) {
+      throw;
+    } catch (const syntax_error&) {  // its message may quote a part of the text
+      if (is_compound)
+        throw valueless_error("its list or block is invalid at line " + std::to_string(at_.line()) +
+                              ", column " + std::to_string(at_.here().column));
+    }
+    throw valueless_error(
+        "it is not a single value; text with spaces or punctuation needs quotes inside the "
+        "variable, as in NAME='\"a,b\"'");
   }
 
  private:
+  /// returns: nothing if the value leaves out a part of the text.
+  std::optional<value> read_whole_value() {
+    const std::string_view text = at_.ahead(std::string_view::npos);
+    value first = read_value();
+    if (all_.from.cuts_variables) return first;
+    const std::size_t length = text.size() - at_.ahead(std::string_view::npos).size();
+    // An apostrophe ends unquoted text and is dropped.
+    if (!text.starts_with('\'') && text.substr(0, length).ends_with('\'')) return std::nullopt;
+    // After any other type of value, a separator or a comment cannot be a part of that value.
+    if (first.as<std::string>() == nullptr) {
+      at_.skip_blanks();
+      if (at_.peek() == ',' || at_.peek() == ';') at_.take();
+      at_.skip_between();
+    }
+    at_.skip_space();
+    if (!at_.at_end()) return std::nullopt;
+    return first;
+  }
+
   void read_entry(growing_map& into, bool in_map) {
     const char first = at_.peek();
     if (first == '=' || first == ':') {
@@ -97,21 +128,22 @@ class reader {
       at_.take();
     } else {
       key = read_bare_key();
-      if (lowered(key) == "include" && (at_.at_blank() || at_.peek() == '\n')) {
+      if (lower_case(key) == "include" && (at_.at_blank() || at_.peek() == '\n')) {
         include(into, in_map);
         return;
       }
     }
     if (!skip_to_value(in_map)) {
-      if (key != "}" && all_.notes.empty())
-        all_.notes.push_back(
-            placed(where, "the last word has no value and is ignored: is the file cut short?"));
+      if (key != "}")
+        all_.note(where, "the last word has no value and is ignored: is the file cut short?");
       return;
     }
     if (in_map && (at_.peek() == ',' || at_.peek() == '}')) {
       const std::string terminator(1, at_.take());
       at_.fail("Unexpected map value terminator \"" + terminator + "\".");
     }
+    if (at_.starts_with("\u00a0"))
+      all_.note(where, "the value begins with a no-break space (U+00A0), which is a part of it");
     value content = read_value();
     content.where = std::move(where);
     into.set({std::move(key), std::move(content)});
@@ -198,11 +230,11 @@ class reader {
     if (!text) throw syntax_error(start + "can not be found");
     try {
       if (depth_ >= includes_nested_max)
-        throw syntax_error("variables are nested too deeply: the limit is " +
-                           std::to_string(includes_nested_max));
+        throw valueless_error("variables are nested too deeply: the limit is " +
+                              std::to_string(includes_nested_max));
       return reader(all_, path_, *text, {depth_ + 1, nested_}).read_alone(scopes_);
-    } catch (const syntax_error& error) {
-      throw syntax_error(start + "could not be parsed: " + error.what());
+    } catch (const valueless_error& error) {
+      throw valueless_error(start + "could not be parsed: " + error.what());
     }
   }
 
@@ -265,7 +297,7 @@ class reader {
     fail_of_size("values are nested too deeply: the limit is " + std::to_string(values_nested_max));
   }
   [[noreturn]] void fail_of_size(const std::string& what) {
-    throw syntax_error(placed(at_.here(), what));
+    throw valueless_error(placed(at_.here(), what));
   }
 
   /// After a value of a map or an array. returns: whether its end stands here.
@@ -338,41 +370,7 @@ class reader {
   std::vector<growing_map*> scopes_;  ///< the maps being read, the innermost last
 };
 
-sources::file without_byte_order_mark(std::string text) {
-  if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff"))
-    return {"", "the file is encoded in UTF-16 or UTF-32: save it as UTF-8"};
-  if (constexpr std::string_view mark = "\xef\xbb\xbf"; text.starts_with(mark))
-    text.erase(0, mark.size());
-  return {std::move(text), ""};
-}
-
 }  // namespace
-
-sources system_sources(bool may_wait) {
-  return {[may_wait](const std::string& path) -> sources::file {
-            std::error_code unknown;
-            const auto kind = std::filesystem::status(path, unknown).type();
-            if (kind == std::filesystem::file_type::directory) return {"", "is a directory"};
-            if (!may_wait && kind == std::filesystem::file_type::fifo)
-              return {"", "is a FIFO, which only a start can read"};
-            std::ifstream stream(path, std::ios::binary);
-            if (!stream) return {"", lowered(std::strerror(errno))};
-            std::string text;
-            std::array<char, 16 * 1024> piece{};
-            while (stream && text.size() <= file_bytes_max) {
-              stream.read(piece.data(), piece.size());
-              text.append(piece.data(), static_cast<std::size_t>(stream.gcount()));
-            }
-            if (text.size() > file_bytes_max)
-              return {"", "file too large: the limit is " + std::to_string(file_bytes_max >> 20) +
-                              " MiB"};
-            return without_byte_order_mark(std::move(text));
-          },
-          [](const std::string& name) -> std::optional<std::string> {
-            const char* const text = std::getenv(name.c_str());
-            return text == nullptr ? std::nullopt : std::optional<std::string>(text);
-          }};
-}
 
 read_result read_configuration(const std::string& path, const sources& from) {
   reader::shared all{from, expansion(from.most)};

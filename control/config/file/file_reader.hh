@@ -19,6 +19,9 @@ struct sources {
   std::function<file(const std::string& path)> open;
   std::function<std::optional<std::string>(const std::string& name)> environment;
   bounds most = {};
+  /// Uses the first value of a variable that has more text, as nats-server does. Only for reading
+  /// the configuration of another program.
+  bool cuts_variables = false;
 };
 /// The file system and this process's environment. `may_wait`: a FIFO is read as well, which takes
 /// as long as its writer likes.

@@ -4,6 +4,7 @@
 #include "control/config/rows/authorization.hh"
 #include "control/config/rows/compression.hh"
 #include "control/config/rows/link_fields.hh"
+#include "control/config/rows/meanings.hh"
 #include "control/config/rows/permissions.hh"
 #include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
@@ -177,7 +178,8 @@ constexpr auto cluster_rows = rows_for<options, &options::cluster>({
      "For implicit routes, number of connect retries", with_flag("connect_retries", "number")},
     {"", unprinted<read_cluster_url>("URL"), "Cluster url from which members can solicit routes",
      with_flag("cluster_listen", "url")},
-    {"host net", as_text<&cluster_options::host>, "Address for routes", refused_as("cluster host")},
+    {"host net", as_text<&cluster_options::host>, "Address for routes", refused_as("cluster host"),
+     compared_as<canonical_host, &options::cluster, &listener_options::host>},
     {"port", as_port, "Port for routes", refused_as("cluster port")},
     {"listen", as_listen<&options::cluster>, "Host and port in one"},
     {"authorization",
@@ -211,7 +213,11 @@ constexpr auto cluster_rows = rows_for<options, &options::cluster>({
 
 }  // namespace
 
-constexpr option_table cluster_table{"Cluster Options", "cluster", cluster_rows,
-                                     applied_as("Reloaded: cluster")};
+constexpr option_table cluster_table{"Cluster Options",
+                                     "cluster",
+                                     cluster_rows,
+                                     applied_as("Reloaded: cluster"),
+                                     "",
+                                     [](const options& of) { return of.cluster.port.has_value(); }};
 
 }  // namespace wirebird::config

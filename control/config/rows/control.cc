@@ -1,4 +1,5 @@
 #include "control/config/rows/address.hh"
+#include "control/config/rows/meanings.hh"
 #include "control/config/rows/monitor_logins.hh"
 #include "control/config/rows/types.hh"
 #include "control/config/rows/unix_socket.hh"
@@ -33,9 +34,11 @@ constexpr auto control_rows = rows_for<options, &options::control>({
      with_flag("control", "mode")},
     {"control_link", read_by<read_socket_path, &control_plane::link>("path, 107 bytes at most"),
      "Socket on which an external wirebird-control connects", refused,
+     compared_as<canonical_path, &options::control, &control_plane::link>,
      with_flag("control_link", "path")},
     {"control_socket", read_by<read_socket_path, &control_plane::socket>("path, 107 bytes at most"),
      "HTTP of wirebird-control for operators of this machine, with commands", refused,
+     compared_as<canonical_path, &options::control, &control_plane::socket>,
      with_flag("control_socket", "path")},
     {"control_listen", read_by<read_control_listen, &control_plane::listen>("address:port"),
      "HTTP of wirebird-control on the kernel's network", refused,

@@ -1,6 +1,11 @@
 #include "control/config/cpu_list.hh"
 #include "control/config/rows/address.hh"
+#include "control/config/rows/meanings.hh"
 #include "control/config/rows/types.hh"
+
+#include <algorithm>
+#include <set>
+#include <tuple>
 
 namespace wirebird::config {
 
@@ -176,18 +181,62 @@ std::optional<value> idle(const options& of) {
   return as_value(std::string(of.idle == idle_strategy::spin ? "spin" : "adaptive"));
 }
 
+/// The order of parameters counts only among those of one name.
+std::vector<std::string> canonical_driver(const nic_options& of) {
+  std::vector<std::string> parts = split(of.nic, ',');
+  std::stable_sort(parts.begin() + 1, parts.end(),
+                   [](std::string_view one, std::string_view other) {
+                     return one.substr(0, one.find('=')) < other.substr(0, other.find('='));
+                   });
+  return parts;
+}
+
+template <typename Address>
+std::set<std::string> address_set(const std::vector<Address>& addresses) {
+  std::set<std::string> all;
+  for (const Address& each : addresses) all.insert(printed(*as_value(each)));
+  return all;
+}
+
+/// The first address of each family is its source address, and `host=` shares the very first one.
+std::pair<std::set<std::string>, std::set<std::string>> canonical_addresses(const nic_options& of) {
+  if (!of.interface) return {{}, address_set(of.more_addresses)};
+  std::vector<interface_address> leading{*of.interface}, others;
+  for (const interface_address& each : of.more_addresses) {
+    const bool leads = leading.size() == 1 && of.nic.find(",host=") == std::string::npos &&
+                       each.address.is_v4() != of.interface->address.is_v4();
+    (leads ? leading : others).push_back(each);
+  }
+  return {address_set(leading), address_set(others)};
+}
+
+/// `nic`, `ip` and `gateway` describe the devices together. The order of the devices counts,
+/// because workers and routes follow it.
+constexpr unchanged_if same_devices([](const options& now, const options& next) {
+  const auto canonical = [](const nic_options& of) {
+    return std::tuple(canonical_driver(of), of.dhcp, canonical_addresses(of), of.gateway,
+                      of.other_gateway, of.node);
+  };
+  return !now.nics.empty() && std::ranges::equal(now.nics, next.nics, {}, canonical, canonical);
+});
+
+std::pair<bool, std::multiset<unsigned>> canonical_cores(const options& of) {
+  return {of.pin_workers, {of.cores.begin(), of.cores.end()}};
+}
+
 constexpr auto dataplane_rows = rows_for<options>({
     {"nic", custom<read_nics, nics>("list of devices"),
-     "Devices for Wirebird's own stack, e.g. tap:wirebird0 (default: kernel sockets)",
+     "Devices for Wirebird's own stack, e.g. tap:wirebird0 (default: kernel sockets)", same_devices,
      with_flag("nic", "spec")},
     {"ip", custom<read_own_addresses, own_addresses>("list of address/length"),
      "Our addresses there, e.g. 10.0.0.2/24,fd00::2/64 or dhcp (af_xdp: the interface's)",
-     with_flag("ip", "addr/len")},
+     same_devices, with_flag("ip", "addr/len")},
     {"gateway", custom<read_gateways, gateways>("list of addresses"),
      "Next hop beyond those prefixes, one for each family (default: IPv6 learns its own)",
-     with_flag("gateway", "addr")},
+     same_devices, with_flag("gateway", "addr")},
     {"virtual_ip", custom<read_virtual_addresses, virtual_addresses>("list of addresses"),
      "Serve these addresses of a load balancer, too, and never announce them",
+     compared_as<address_set<ip_address>, &options::virtual_addresses>,
      with_flag("virtual_ip", "addr")},
     {"trust_rx_checksum", as_boolean<&options::trust_receive_checksums>,
      "Do not verify received checksums: for local peers that leave them unfinished",
@@ -210,7 +259,7 @@ constexpr auto dataplane_rows = rows_for<options>({
      with_flag("workers", "count")},
     {"cores", custom<read_cores, cores>("list of CPUs or any"),
      "CPUs of the workers, e.g. 2,4-7, or any (default: as --topology shows)",
-     with_flag("cores", "list")},
+     compared_as<canonical_cores>, with_flag("cores", "list")},
     {"", command(flag_kind::boolean), "Show which CPUs the workers get and why",
      with_flag("topology")},
     {"idle", custom<read_idle, idle>("spin or adaptive"),

@@ -3,6 +3,7 @@
 #include "control/config/rows/address.hh"
 #include "control/config/rows/authorization.hh"
 #include "control/config/rows/link_fields.hh"
+#include "control/config/rows/meanings.hh"
 #include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
 #include "protocol/route/gateway.hh"
@@ -128,7 +129,8 @@ constexpr auto gateway_rows = rows_for<options, &options::gateways>({
     {"name", read_by<read_gateway_name, &gateway_options::name>("text"), "Name of this cluster",
      refused_as("gateway name")},
     {"host net", as_text<&gateway_options::host>, "Address for gateways",
-     refused_as("gateway host")},
+     refused_as("gateway host"),
+     compared_as<canonical_host, &options::gateways, &listener_options::host>},
     {"port", as_port, "Port for gateways", refused_as("gateway port")},
     {"listen", as_listen<&options::gateways>, "Host and port in one"},
     {"advertise", as_text<&gateway_options::advertise>, "host[:port] that other clusters dial"},
@@ -186,8 +188,12 @@ void settle_gateway_tls(options& run) {
 
 }  // namespace
 
-constexpr option_table gateway_table{"Gateway Options", "gateway", gateway_rows,
-                                     applied_as("Reloaded: gateway")};
+constexpr option_table gateway_table{"Gateway Options",
+                                     "gateway",
+                                     gateway_rows,
+                                     applied_as("Reloaded: gateway"),
+                                     "",
+                                     [](const options& of) { return of.gateways.is_on(); }};
 
 bool drop_faulty_gateways(options& run, const std::string& error) {
   if (!run.ignore_unsupported) return false;

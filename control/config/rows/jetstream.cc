@@ -1,6 +1,8 @@
 #include "control/config/rows/jetstream.hh"
 
+#include "control/config/duration.hh"
 #include "control/config/engine/fields.hh"
+#include "control/config/rows/meanings.hh"
 #include "control/config/rows/mqtt.hh"
 #include "control/config/rows/types.hh"
 
@@ -244,6 +246,33 @@ void judge_feature_flags(reload_plan& plan, const options& now, const options& n
                        printed({next.jetstream.feature_flags}));
 }
 
+/// The text of a field for the engine, which ignores the case of names and the order of entries.
+std::string canonical_field(const value& of) {
+  if (const auto* const text = of.as<std::string>()) {
+    const auto length = parse_duration(*text);
+    return length ? to_text(*length) : lower_case(*text);
+  }
+  const map* const fields = of.as<map>();
+  if (fields == nullptr) return printed(of);
+  std::set<std::string> sorted;
+  for (const entry& each : *fields)
+    sorted.insert(lower_case(each.key) + "{" + canonical_field(each.content) + "}");
+  std::string joined;
+  for (const std::string& each : sorted) joined += each;
+  return joined;
+}
+
+/// Of the defaults, it knows only those that all releases of the engine share.
+std::string meaning_of_field(const map& fields, const std::string& name) {
+  const auto found = std::ranges::find(fields, name, &entry::key);
+  if (found == fields.end()) return "";
+  if (is_encryption_key(*found) || name == "unique_tag") return printed(found->content);
+  std::string text = canonical_field(found->content);
+  const bool is_default = (name == "sync_interval" && text == to_text(std::chrono::minutes(2))) ||
+                          (name == "cipher" && is_named("chacha chachapoly", text));
+  return is_default ? "" : text;
+}
+
 void judge_jetstream(reload_plan& plan, const options& now, const options& next) {
   const jetstream_options& before = now.jetstream;
   const jetstream_options& after = next.jetstream;
@@ -251,25 +280,28 @@ void judge_jetstream(reload_plan& plan, const options& now, const options& next)
   if (before.is_on != after.is_on)
     return plan.add_change(std::string("Reloaded: jetstream = ") +
                            (after.is_on ? "true" : "false"));
-  plan.refuse_change("JetStream store_dir", before.store_dir, after.store_dir);
+  if (canonical_path(before.store_dir) != canonical_path(after.store_dir))
+    plan.refuse_change("JetStream store_dir", before.store_dir, after.store_dir);
   for (const option& field : engine_rows) {
     const std::string name(field.name());
-    const auto text = [&name](const map& fields) {
-      const auto found = std::ranges::find(fields, name, &entry::key);
-      return found == fields.end() ? "" : printed(found->content);
-    };
-    if (text(before.passed) == text(after.passed)) continue;
+    const std::string text = meaning_of_field(after.passed, name);
+    if (meaning_of_field(before.passed, name) == text) continue;
     if (field.reload.what() == applied_by_engine.what())
-      plan.add_change("Reloaded: jetstream " + name + " = " + text(after.passed));
+      plan.add_change("Reloaded: jetstream " + name + " = " + text);
     else  // without the values, since some are keys
       plan.refuse("config reload not supported for JetStream: its " + name + " has changed");
   }
 }
 
 void judge_engine_program(reload_plan& plan, const options& now, const options& next) {
+  const auto program = [](const options& of) {
+    const std::string name = of.jetstream.engine.empty() ? "nats-server" : of.jetstream.engine;
+    return name.find('/') == name.npos ? name : canonical_path(name);
+  };
+  if (program(now) == program(next)) return;
   if (now.jetstream.is_on && next.jetstream.is_on)
     plan.refuse_change("jetstream_engine", now.jetstream.engine, next.jetstream.engine);
-  else if (now.jetstream.engine != next.jetstream.engine)
+  else
     plan.add_change("Reloaded: jetstream_engine = " + next.jetstream.engine);
 }
 
@@ -350,7 +382,7 @@ void settle_jetstream(reading& to) {
 }
 
 bool has_clustered_engine(const options& run) noexcept {
-  return run.cluster.port || run.gateways.is_on();
+  return !run.is_standalone();
 }
 
 value limits_value(const jetstream_limits& limits) {

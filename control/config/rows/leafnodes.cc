@@ -5,6 +5,7 @@
 #include "control/config/rows/authorization.hh"
 #include "control/config/rows/compression.hh"
 #include "control/config/rows/link_fields.hh"
+#include "control/config/rows/meanings.hh"
 #include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
 #include "dataplane/accounts/account.hh"
@@ -158,7 +159,8 @@ void read_leaf_reconnect(reading& to, const entry& one, duration& pause) {
 
 constexpr auto leaf_rows = rows_for<options, &options::leaf>({
     {"host net", as_text<&leaf_options::host>, "Address for leaf nodes",
-     refused_as("LeafNode host")},
+     refused_as("LeafNode host"),
+     compared_as<canonical_host, &options::leaf, &listener_options::host>},
     {"port", as_port,
      "Port for leaf nodes, usually 7422; the WebSocket listener then accepts them too",
      refused_as("LeafNode port")},
@@ -248,8 +250,12 @@ void settle_leaf_logins(options& run) {
 
 }  // namespace
 
-constexpr option_table leaf_table{"Leaf Node Options", "leafnodes", leaf_rows,
-                                  applied_as("Reloaded: LeafNode"), "leaf"};
+constexpr option_table leaf_table{"Leaf Node Options",
+                                  "leafnodes",
+                                  leaf_rows,
+                                  applied_as("Reloaded: LeafNode"),
+                                  "leaf",
+                                  [](const options& of) { return of.leaf.is_on(); }};
 
 bool drop_faulty_leaf_nodes(options& run, const std::string& error) {
   if (!run.ignore_unsupported) return false;

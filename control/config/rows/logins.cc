@@ -4,6 +4,7 @@
 #include "control/config/rows/accounts.hh"
 #include "control/config/rows/authorization.hh"
 #include "control/config/rows/flow_rules.hh"
+#include "control/config/rows/meanings.hh"
 #include "control/config/rows/trusted_proxies.hh"
 #include "control/config/rows/types.hh"
 
@@ -66,10 +67,22 @@ void judge_no_auth_user(reload_plan& plan, const options& now, const options& ne
   if (before.empty() || !after.empty() || stays) plan.refuse_change("NoAuthUser", before, after);
 }
 
+bool is_same_callout(const auth::rules& one, const auth::rules& other) {
+  if (!one.callout || !other.callout) return !one.callout && !other.callout;
+  const auto canonical = [](auth::callout_rules of) {
+    for (std::vector<std::string>* const list : {&of.auth_users, &of.allowed_accounts}) {
+      const std::set<std::string> distinct = as_set(*list);
+      list->assign(distinct.begin(), distinct.end());
+    }
+    return of;
+  };
+  return canonical(*one.callout) == canonical(*other.callout);
+}
+
 void judge_authorization(reload_plan& plan, const options& before, const options& after) {
   const auth::rules& now = before.authorization;
   const auth::rules& next = after.authorization;
-  if (now.callout != next.callout) plan.refuse("config reload not supported for AuthCallout");
+  if (!is_same_callout(now, next)) plan.refuse("config reload not supported for AuthCallout");
   const auth::user* const one = single_user(now);
   const auth::user* const other = single_user(next);
   const auto say_if = [&plan](bool changed, const char* what) {

@@ -3,6 +3,7 @@
 #include "control/config/engine/fields.hh"
 #include "control/config/rows/address.hh"
 #include "control/config/rows/authorization.hh"
+#include "control/config/rows/meanings.hh"
 #include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
 
@@ -69,7 +70,9 @@ std::optional<value> mqtt_address(const mqtt_options& of) {
 
 void judge_mqtt_listener(reload_plan& plan, const options& now, const options& next) {
   const auto listener = [](const mqtt_options& of) {
-    return of.port ? (of.tls ? "tls://" : "mqtt://") + join_address(of.host, *of.port) : "off";
+    return of.port
+               ? (of.tls ? "tls://" : "mqtt://") + join_address(canonical_host(of.host), *of.port)
+               : "off";
   };
   plan.refuse_change("MQTT", listener(now.mqtt), listener(next.mqtt));
 }

@@ -2,6 +2,7 @@
 // operator tokens and checks the combination.
 #include "control/config/duration.hh"
 #include "control/config/file/file_reader.hh"
+#include "control/config/rows/meanings.hh"
 #include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
 #include "control/config/url.hh"
@@ -239,7 +240,12 @@ std::optional<value> preload_value(const options& of) {
 }
 
 void judge_operators(reload_plan& plan, const options& now, const options& next) {
-  if (!std::ranges::is_permutation(now.operators.trusted, next.operators.trusted))
+  const auto tokens = [](const options& of) {
+    std::set<std::string_view> all;
+    for (const trusted_operator& each : of.operators.trusted) all.insert(each.token);
+    return all;
+  };
+  if (tokens(now) != tokens(next))
     plan.refuse("config reload not supported for TrustedOperators: restart the server");
 }
 
@@ -249,7 +255,8 @@ void judge_resolver(reload_plan& plan, const options& now, const options& next) 
   const resolver_options& after = next.operators.resolver;
   if (before == after) return;
   plan.add_change("Reloaded: resolver");
-  if ((before.kind != after.kind || before.directory != after.directory))
+  if (before.kind != after.kind || (after.has_directory() && canonical_path(before.directory) !=
+                                                                 canonical_path(after.directory)))
     plan.refuse("config reload not supported for resolver: its type or dir has changed");
 }
 
@@ -283,7 +290,7 @@ constexpr auto operator_rows = rows_for<options, &options::operators>({
     {"trusted trusted_keys",
      read_by<read_trusted_keys, &operator_options::trusted_keys>("key, or a list of keys"),
      "Public keys that sign accounts, in place of operator tokens", refused_as("TrustedKeys"),
-     omit_default},
+     compared_as<as_set, &options::operators, &operator_options::trusted_keys>, omit_default},
     {"resolver account_resolver accounts_resolver",
      custom<read_resolver, resolver_value>("MEMORY, URL(address) or a block"),
      "Where account tokens come from (default: the operator's account_server_url)",

@@ -70,6 +70,9 @@ enum option_trait : std::uint8_t {
   unless_variable = 4,  ///< an entry that the file uses as a variable does not set the option
 };
 
+/// Whether an option means the same in both configurations, although it is printed differently.
+using equivalence = bool (*)(const options& now, const options& next);
+
 struct nested_block;
 
 /// One option at any depth, without the type of the struct that it fills. See row.hh.
@@ -83,6 +86,7 @@ struct option {
   reload_rule reload = inherited;
   const nested_block* inner = nullptr;  ///< the fields of its value
   unsigned traits = 0;
+  equivalence is_unchanged = nullptr;  ///< of a refused option; null: the printed values decide
 
   /// The name in messages and in `--effective`.
   [[nodiscard]] std::string_view name() const noexcept;
@@ -110,6 +114,8 @@ struct option_table {
   std::span<const option> rows;
   reload_rule reload = inherited;  ///< of the rows that have no rule of their own
   std::string_view alias{};        ///< another name of the block
+  /// Whether the block has an effect; null: always. While it has none, a reload refuses no change.
+  bool (*is_used)(const options&) = nullptr;
 
   [[nodiscard]] reload_rule rule_of(const option& row) const noexcept {
     if (row.reload.what() != reload_rule::action::inherit) return row.reload;

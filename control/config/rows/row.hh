@@ -84,9 +84,15 @@ struct defaults_to {
   std::string_view text;
 };
 
+struct unchanged_if {
+  constexpr explicit unchanged_if(equivalence function) noexcept : test(function) {}
+
+  equivalence test;
+};
+
 /// Names, type and description, and then in any order: a reload rule, traits, `with_flag`,
-/// `defaults_to`, and the fields of the value if `Print` does not name them. Paths begin at `Block`
-/// or at its member `Part`.
+/// `defaults_to`, `unchanged_if`, and the fields of the value if `Print` does not name them. Paths
+/// begin at `Block` or at its member `Part`.
 template <typename Block, auto... Part>
 class typed_row {
  public:
@@ -106,6 +112,7 @@ class typed_row {
   constexpr void add(const reload_rule& rule) noexcept { erased.reload = rule; }
   constexpr void add(option_trait trait) noexcept { erased.traits |= trait; }
   constexpr void add(const defaults_to& given) noexcept { erased.default_text = given.text; }
+  constexpr void add(const unchanged_if& given) noexcept { erased.is_unchanged = given.test; }
   constexpr void add(const nested_block& fields) noexcept { erased.inner = &fields; }
   constexpr void add(const with_flag& flag) noexcept {
     erased.flags = flag.names;

@@ -1,7 +1,9 @@
 // How the server is reached, and what belongs to its process.
 #include "control/config/rows/address.hh"
+#include "control/config/rows/meanings.hh"
 #include "control/config/rows/proxy_protocol.hh"
 #include "control/config/rows/types.hh"
+#include "control/config/version.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -46,9 +48,25 @@ void judge_monitor_address(reload_plan& plan, const options& now, const options&
     const bool is_off = !number || of.monitor.tls.has_value() != has_tls;
     return is_off ? "0" : *number == 0 ? "-1" : std::to_string(*number);
   };
-  plan.refuse_change("HTTPHost", now.monitor.host, next.monitor.host);
+  const auto host = [](const options& of) {
+    return canonical_host(of.monitor.host.empty() ? of.host : of.monitor.host);
+  };
+  if (now.monitor.http_port && host(now) != host(next))
+    plan.refuse_change("HTTPHost", now.monitor.host, next.monitor.host);
   plan.refuse_change("HTTPPort", port(now, false), port(next, false));
   plan.refuse_change("HTTPSPort", port(now, true), port(next, true));
+}
+
+std::string_view without_outer_slashes(std::string_view path) {
+  while (path.starts_with('/')) path.remove_prefix(1);
+  while (path.ends_with('/')) path.remove_suffix(1);
+  return path;
+}
+
+/// With JetStream, the default depends on the storage engine.
+std::string_view version_in_use(const options& of) {
+  return of.reported_version.empty() && !of.jetstream.is_on ? std::string_view(nats_version)
+                                                            : of.reported_version;
 }
 
 /// A name, or a number without quotes.
@@ -163,7 +181,8 @@ constexpr read_by<read_report_number, &options::cluster, Field> as_report_number
 
 constexpr auto server_rows = rows_for<options>({
     {"host net", as_text<&options::host>, "Bind to host address (default: 0.0.0.0)",
-     refused_as("Host"), with_flag("a addr net", "host")},
+     refused_as("Host"), compared_as<canonical_host, &options::host>,
+     with_flag("a addr net", "host")},
     {"port",
      custom<read_client_port, optional_port_value, &options::port>("port; -1: any free one",
                                                                    flag_kind::number),
@@ -185,7 +204,8 @@ constexpr auto server_rows = rows_for<options>({
     {"https_port", unprinted<read_https_port>("port; 0: off; -1: any free one", flag_kind::number),
      "Use port for https monitoring", with_flag("ms https_port", "port")},
     {"http_base_path", as_text<&options::monitor, &monitoring::base_path>,
-     "Path prefix of the monitoring endpoints", refused_as("HTTPBasePath")},
+     "Path prefix of the monitoring endpoints", refused_as("HTTPBasePath"),
+     compared_as<without_outer_slashes, &options::monitor, &monitoring::base_path>},
     {"", command(flag_kind::text), "Configuration file", with_flag("c config", "file")},
     {"", command(flag_kind::boolean), "Test configuration and exit", with_flag("t")},
     {"", command(flag_kind::boolean), "Print file and flags as one configuration file, and exit",
@@ -207,7 +227,7 @@ constexpr auto server_rows = rows_for<options>({
     {"reported_version",
      read_by<read_reported_version, &options::reported_version>("MAJOR.MINOR.PATCH"),
      "Version of nats-server to report to clients and peers (default: as --version prints)",
-     refused, with_flag("reported_version", "version")},
+     refused, compared_as<version_in_use>, with_flag("reported_version", "version")},
     {"proxy_protocol", as_boolean<&options::proxy_protocol>,
      "Expect a PROXY protocol header on every client connection: for load balancers",
      refused_as("ProxyProtocol"), with_flag("proxy_protocol")},
@@ -217,7 +237,8 @@ constexpr auto server_rows = rows_for<options>({
     {"proxy_protocol_trusted",
      read_by<read_trusted_senders, &options::proxy_protocol_trusted>("list of ADDRESS/LENGTH"),
      "Load balancers that send PROXY protocol headers; other addresses connect without one",
-     refused, omit_default, with_flag("proxy_protocol_trusted", "networks")},
+     refused, compared_as<canonical_networks, &options::proxy_protocol_trusted>, omit_default,
+     with_flag("proxy_protocol_trusted", "networks")},
     {"user", read_by<read_system_user, &options::user>("text or number"),
      "Become this user of the system after a start as root", refused, with_flag("run_as", "user")},
     {"lame_duck_duration",

@@ -1,5 +1,6 @@
 #include "control/config/rows/unix_socket.hh"
 
+#include "control/config/rows/meanings.hh"
 #include "control/config/rows/types.hh"
 #include "protocol/shm/ring.hh"
 
@@ -68,6 +69,7 @@ void read_shm_ring_size(reading& to, const entry& one) {
 constexpr auto unix_socket_rows = rows_for<options, &options::unix_socket>({
     {"path", read_by<read_unix_path, &unix_socket_options::path>("path, 107 bytes at most"),
      "Unix socket for clients on this machine (default: none)", refused_as("unix_socket path"),
+     compared_as<canonical_path, &options::unix_socket, &unix_socket_options::path>,
      with_flag("unix_socket", "path")},
     {"mode", custom<read_unix_mode, unix_mode>("octal digits"),
      "Permissions of the socket; a client needs write access", refused_as("unix_socket mode")},
@@ -84,7 +86,10 @@ constexpr auto unix_socket_rows = rows_for<options, &options::unix_socket>({
 
 }  // namespace
 
-constexpr option_table unix_socket_table{"Unix Socket Options", "unix_socket", unix_socket_rows};
+constexpr option_table unix_socket_table{
+    "Unix Socket Options", "unix_socket", unix_socket_rows, inherited, "", [](const options& of) {
+      return !of.unix_socket.path.empty();
+    }};
 
 void read_socket_path(reading& to, const entry& one, std::string& field) {
   constexpr std::size_t path_bytes_max = 107;

@@ -2,12 +2,14 @@
 
 #include "control/config/rows/address.hh"
 #include "control/config/rows/authorization.hh"
+#include "control/config/rows/meanings.hh"
 #include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
 #include "control/config/url.hh"
 
 #include <algorithm>
 #include <chrono>
+#include <set>
 #include <string_view>
 #include <tuple>
 
@@ -44,8 +46,34 @@ void read_origins(reading& to, const entry& one) {
       to.error(each.where,
                "error parsing allowed origins: unsupported type " +
                    std::string(list != nullptr ? "in array " : "").append(type_name(each)));
-  std::ranges::sort(to.into.websocket.allowed_origins);  // another order is no change for a reload
+  std::ranges::sort(to.into.websocket.allowed_origins);
 }
+
+/// The handshake compares the scheme, the host and the port.
+std::set<std::string> canonical_origins(const std::vector<std::string>& origins) {
+  std::set<std::string> all;
+  for (const std::string& each : origins) {
+    const url parts = parse_url(each);
+    std::string address = lower_case(parts.host);
+    if (address.find(':') == address.npos || address.ends_with(']'))
+      address += parts.scheme == "https" ? ":443" : ":80";
+    all.insert(parts.scheme + "://" + address);
+  }
+  return all;
+}
+
+duration handshake_time(duration configured) {
+  return configured == duration::zero() ? std::chrono::seconds(10) : configured;
+}
+
+/// Zero stands for the interval of other clients, which the same reload may change.
+constexpr unchanged_if same_ping_interval([](const options& now, const options& next) {
+  const auto interval = [](const options& of) {
+    const duration own = of.websocket.ping_interval;
+    return own == duration::zero() ? of.limits.ping_interval : own;
+  };
+  return interval(now) == interval(next);
+});
 
 void read_ws_headers(reading& to, const entry& one) {
   const map* const fields = to.fields(one.content);
@@ -56,7 +84,12 @@ void read_ws_headers(reading& to, const entry& one) {
 }
 
 void judge_ws_headers(reload_plan& plan, const options& now, const options& next) {
-  if (now.websocket.headers != next.websocket.headers)
+  const auto canonical = [](const options& of) {
+    std::multiset<std::pair<std::string, std::string>> all;
+    for (const auto& [name, content] : of.websocket.headers) all.emplace(lower_case(name), content);
+    return all;
+  };
+  if (canonical(now) != canonical(next))
     plan.refuse("config reload not supported for Websocket: its headers have changed");
 }
 
@@ -73,15 +106,24 @@ std::optional<value> ws_authorization(const options& of) {
 void judge_ws_authorization(reload_plan& plan, const options& now, const options& next) {
   const auto all = [](const options& of) {
     const auth::listener_logins& logins = of.authorization.over_websocket;
-    return std::tuple(logins.holder.name, logins.holder.password.reveal(), logins.token.reveal(),
-                      logins.timeout);
+    return std::tuple(logins.holder.name, logins.holder.password.reveal(), logins.token.reveal());
   };
-  if (all(now) != all(next))
+  const auto own_timeout = [](const options& of) {
+    return of.authorization.over_websocket.timeout;
+  };
+  const auto timeout = [&own_timeout](const options& of) {
+    for (const duration each : {own_timeout(of), of.authorization.timeout})
+      if (each != duration::zero()) return each;
+    return auth::default_timeout;
+  };
+  if (all(now) != all(next) ||
+      (own_timeout(now) != own_timeout(next) && timeout(now) != timeout(next)))
     plan.refuse("config reload not supported for Websocket: its authorization has changed");
 }
 
 constexpr auto websocket_rows = rows_for<options, &options::websocket>({
-    {"host net", as_text<&ws::host>, "Address for WebSocket clients"},
+    {"host net", as_text<&ws::host>, "Address for WebSocket clients",
+     compared_as<canonical_host, &options::websocket, &listener_options::host>},
     {"port", as_port, "Port for WebSocket clients"},
     {"listen", unprinted<read_ws_listen, &options::websocket>("host:port or port"),
      "Host and port in one"},
@@ -96,12 +138,14 @@ constexpr auto websocket_rows = rows_for<options, &options::websocket>({
      "A browser's page must come from the host and port that it connects to"},
     {"allowed_origins allowed_origin allow_origins allow_origin origins origin",
      read_by<read_origins, &ws::allowed_origins>("URL or list of URLs"),
-     "A browser's page must come from one of these (default: from anywhere)"},
+     "A browser's page must come from one of these (default: from anywhere)",
+     compared_as<canonical_origins, &options::websocket, &ws::allowed_origins>},
     {"compression compress", as_boolean<&ws::compression>, "Agree to permessage-deflate"},
     {"handshake_timeout", as_seconds_or_duration<&ws::handshake_timeout>,
-     "Time for the HTTP request (0: 10s)"},
+     "Time for the HTTP request (0: 10s)",
+     compared_as<handshake_time, &options::websocket, &ws::handshake_timeout>},
     {"ping_interval", as_seconds_or_duration<&ws::ping_interval>,
-     "Time between PINGs (0: as for other clients)"},
+     "Time between PINGs (0: as for other clients)", same_ping_interval},
     {"authorization authentication",
      custom<read_ws_authorization, ws_authorization>("block: user, password, token, timeout"),
      "The login on this port (default: as for other clients)",
@@ -133,8 +177,13 @@ bool is_free_header(std::string_view name, std::string_view content) {
 
 }  // namespace
 
-constexpr option_table websocket_table{"WebSocket Options", "websocket", websocket_rows,
-                                       refused_as("Websocket"), "ws"};
+constexpr option_table websocket_table{
+    "WebSocket Options",
+    "websocket",
+    websocket_rows,
+    refused_as("Websocket"),
+    "ws",
+    [](const options& of) { return of.websocket.port.has_value(); }};
 
 result<> check_websocket(const options& run) {
   const ws& asked = run.websocket;
