@@ -14,6 +14,7 @@ from tests.harness.processes import arguments_of, children_of
 OLDEST = nodes.OLDEST
 NEWEST = nodes.NEWER[-1] if nodes.NEWER else ''
 NO_PEERS = 10005  # the leader of a new cluster has not heard from enough servers yet
+NOT_ENABLED = 10039
 STILL_STORING = 10158  # the answer to a repeated publish while the first one is being replicated
 
 

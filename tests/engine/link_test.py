@@ -277,8 +277,8 @@ def test_a_leaf_node_without_jetstream_uses_that_of_its_hub():
     Site(f'{shared}leafnodes {{listen: "127.0.0.1:{port}"}}')
     remote = f'leafnodes {{remotes: [{{url: "nats://127.0.0.1:{port}"}}]}}'
     client = Server(NEWEST, config=shared + remote).client()
-    engines.insist(client, 'INFO')
-    engines.insist(client, 'STREAM.NAMES')
+    for call_name in 'INFO', 'STREAM.NAMES':  # the leaf node may answer until it is connected
+        engines.insist(client, call_name, despite=[engines.NOT_ENABLED])
     add_bucket(client)
     check_bucket(client, 'one')
     check_deletion(client)

@@ -17,6 +17,8 @@ from tests.engine.engines import (NEWEST, OLDEST, Node, add_stream, api, call, p
 from tests.harness import Client, folder, nodes
 from tests.harness.processes import status_of
 
+WRITE_FAILED = 10077  # on a full disk, and afterwards until the engine has restarted
+
 
 def files_of(store):
     return {each: each.read_bytes() for each in store.rglob('*') if each.is_file()}
@@ -283,7 +285,7 @@ def test_a_full_disk_fails_publishes_and_nothing_else():
         filler.write_bytes(bytes(2 << 20))
     session.publish('S', 'x' * 100_000)  # fails in the engine, unless it is refused already
     node.wait_for_line('publishes to streams are refused')
-    engines.repeat(session, 'S', lambda answer: answer.headers.startswith('NATS/1.0 503'))
+    engines.repeat(session, 'S', lambda answer: answer.is_no_responders, despite=[WRITE_FAILED])
     assert_core_traffic_flows(session)
     engines.insist(session, 'STREAM.NAMES')
     assert session.request('S', 'x').headers.startswith('NATS/1.0 503')
@@ -292,7 +294,7 @@ def test_a_full_disk_fails_publishes_and_nothing_else():
     node.wait_for_line('has room again')
     server.wait_for('the metric of a free disk', lambda: node.metrics()['disk_full'] == 0)
     engines.repeat(session, 'S', lambda answer: '"seq"' in answer.body
-                   and '"error"' not in answer.body)
+                   and '"error"' not in answer.body, despite=[WRITE_FAILED])
     engines.repeat(session, '$JS.API.STREAM.MSG.GET.S', lambda answer: '"YmVmb3Jl"' in answer.body,
                    '{"seq": 1}')  # the engine's restart may still be ahead
 
@@ -312,7 +314,7 @@ def test_a_disk_without_inodes_counts_as_full():
         session.publish('S', 'x' * 30_000)
         return 'publishes to streams are refused' in node.read_log()
     server.wait_for('the refusal of publishes', is_refused)
-    engines.repeat(session, 'KEPT', lambda answer: answer.headers.startswith('NATS/1.0 503'))
+    engines.repeat(session, 'KEPT', lambda answer: answer.is_no_responders, despite=[WRITE_FAILED])
     engines.repeat(session, '$JS.API.STREAM.MSG.GET.KEPT',
                    lambda answer: '"YmVmb3Jl"' in answer.body, '{"seq": 1}')
     assert node.engine() == engine
@@ -320,7 +322,7 @@ def test_a_disk_without_inodes_counts_as_full():
         each.unlink()
     node.wait_for_line('Restarting the storage engine')
     engines.repeat(session, 'S', lambda answer: '"seq"' in answer.body
-                   and '"error"' not in answer.body)
+                   and '"error"' not in answer.body, despite=[WRITE_FAILED])
 
 
 def test_lame_duck_mode_keeps_the_engine_until_the_last_client_has_left():

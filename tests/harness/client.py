@@ -10,7 +10,8 @@ import time
 from .connection import Connection, as_bytes, as_text
 from .waits import Failure, retry, wait_for
 
-UNAVAILABLE = 10008  # JetStream has no leader at the moment, and clients retry
+# JetStream has no leader at the moment, or a stream or a consumer is offline. Clients retry these.
+UNAVAILABLE = 10008, 10118, 10119
 
 marks = itertools.count()
 
@@ -196,7 +197,7 @@ def repeat(client, subject, is_wanted, body='', headers='', most=240, despite=()
     """Sends a request four times a second until an answer is wanted, and returns that answer.
 
     This is for servers that are known to drop requests, such as a cluster without a leader. A
-    JetStream error fails the test, unless its code is UNAVAILABLE or is named in `despite`."""
+    JetStream error fails the test, unless its code is in UNAVAILABLE or in `despite`."""
     inbox, answers, sent = client.new_inbox(), [], 0
     client.subscribe(inbox, inbox)
 
@@ -217,7 +218,7 @@ def repeat(client, subject, is_wanted, body='', headers='', most=240, despite=()
         client.publish(subject, body, inbox, headers)
         if found := wanted_within(0.25):
             return found
-        refusals = [one for one in answers if one.error_code not in (None, UNAVAILABLE, *despite)]
+        refusals = [one for one in answers if one.error_code not in (None, *UNAVAILABLE, *despite)]
         # A slow request can succeed after the server has refused a repetition of it.
         if refusals and not (found := len(answers) < sent and wanted_within(client.patience)):
             raise Failure(f'{subject} has failed: {refusals[0].body}')

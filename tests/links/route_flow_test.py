@@ -5,6 +5,7 @@ import json
 import os
 import signal
 
+from tests.engine.engines import NO_PEERS
 from tests.harness import (WIREBIRD, Connection, Server, certificates, cluster, expect, free_port,
                            main, newest, repeat, settle, wait_for)
 from tests.harness.processes import children_of
@@ -116,7 +117,8 @@ def test_a_burst_waits_for_the_storage_engine_of_another_node():
     plain, *storing = cluster([WIREBIRD] * 3, config)
     client = plain.client()
     stream = json.dumps({'name': 'S', 'subjects': ['burst'], 'storage': 'memory', 'max_msgs': 10})
-    repeat(client, '$JS.API.STREAM.CREATE.S', lambda answer: '"config"' in answer.body, stream)
+    repeat(client, '$JS.API.STREAM.CREATE.S', lambda answer: '"config"' in answer.body, stream,
+           despite=[NO_PEERS])
     repeat(client, 'burst', lambda answer: '"seq"' in answer.body)
     engines = [children_of(each.child_named('wirebird-keeper'))[0] for each in storing]
     with frozen(engines):

@@ -4,13 +4,11 @@
 import os
 
 from tests.engine import engines
-from tests.engine.engines import add_stream, api, call, store_message, store_when_heard
+from tests.engine.engines import NOT_ENABLED, add_stream, api, call, store_message, store_when_heard
 from tests.harness import (WIREBIRD, Server, expect, folder, free_port, main, minting, newest,
                            wait_for)
 from tests.resolver.operators import UPDATE, Operator
 from tests.resolver.url_test import AccountServer
-
-NOT_ENABLED = 10039
 
 
 def insist(client, subject, **body):

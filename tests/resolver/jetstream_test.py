@@ -25,7 +25,7 @@ def call(client, subject, prefix='$JS.API.', **body):
     """Repeats the request until it has a responder that is ready: one may be lost while the engine
     restarts, and a cluster first needs its leader and all its peers."""
     return server.repeat(client, prefix + subject, lambda answer: (
-        answer.body and answer.error_code not in (UNAVAILABLE, NO_PEERS)),
+        answer.body and answer.error_code not in (*UNAVAILABLE, NO_PEERS)),
         json.dumps(body) if body else '', despite=[NO_PEERS]).json
 
 

@@ -163,8 +163,8 @@ def test_it_connects_to_allowed_addresses_only():
 
 
 def test_it_has_the_permissions_of_its_user():
-
     server.expect_end('wirebird-control', math.inf)  # its successor reads the secret again
+
     def users(password, denied):
         return ('authorization { timeout: 30, users: [{user: app, password: app}, {user: gate, '
                 f'password: {password}, permissions: {{publish: {{deny: {denied}}}}}}}] }}')

@@ -8,6 +8,7 @@ import itertools
 import json
 import random
 
+from tests.engine.engines import NOT_ENABLED
 from tests.harness import drain, repeat, settle, wait_for
 
 from .deployment import PROBE
@@ -16,6 +17,7 @@ from .normal_form import is_compared, normal_message
 ODD_TOKENS = ['plain', 'alice@example.com', '@', 'a@b@c', 'grüße', '$JS.ACK.x', 'a*b', 'q"\\',
               '1.2.3.4.5.6.7.8.9@x', 200 * 'l', 'watched']
 NEVER = 3600 * 10 ** 9
+WRONG_STREAM = 10060  # the answer of a stream to a probe, as long as that stream exists
 
 
 @dataclasses.dataclass
@@ -246,7 +248,8 @@ class Conversation:
         self.api('STREAM.DELETE.' + stream.name)
         for subject in f'in.{stream.name}.x', '$JS.API.DIRECT.GET.' + stream.name:
             self.site.wait_for_answer(subject, lambda each: each.is_no_responders,
-                                      headers={'Nats-Expected-Stream': 'none'})
+                                      headers={'Nats-Expected-Stream': 'none'},
+                                      despite=[WRONG_STREAM])
         self.request(f'in.{stream.name}.x')
         self.api('DIRECT.GET.' + stream.name, seq=1)
 
@@ -255,4 +258,5 @@ class Conversation:
         if 'b' in self.site.tenancy.users:
             client = self.site.login(f'late{self.site.generation}', self.place)
             self.note(repeat(client, '$JS.API.INFO',
-                             lambda each: each.body and 'error' not in each.json, PROBE))
+                             lambda each: each.body and 'error' not in each.json, PROBE,
+                             despite=[NOT_ENABLED]))  # the reload may still be under way

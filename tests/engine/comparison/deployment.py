@@ -118,10 +118,10 @@ class Deployment:
     def login(self, user, place):
         return self.tenancy.login(self.servers[place], user)
 
-    def wait_for_answer(self, subject, is_wanted, body=PROBE, headers=''):
+    def wait_for_answer(self, subject, is_wanted, body=PROBE, headers='', despite=()):
         """Returns when each server gives that answer: interest takes time to spread."""
         for each in self.probes:
-            repeat(each, subject, is_wanted, body, headers)
+            repeat(each, subject, is_wanted, body, headers, despite=despite)
             each.messages.clear()
 
     def state_of(self, subject):
