@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -24,7 +25,8 @@ struct broker_client_options {
   bool no_fast_producer_stall = false;
   /// Time that output may wait for a client that acknowledges none of it.
   std::chrono::nanoseconds write_deadline = std::chrono::seconds(10);
-  std::chrono::nanoseconds max_publisher_wait{};  ///< for one subscriber; 0: no limit
+  /// For one subscriber. 0: no limit; nothing: no limit unless other callers of a service wait.
+  std::optional<std::chrono::nanoseconds> max_publisher_wait{};
   bool leaf_back_pressure = false;  ///< publishers wait for subscribers behind leaf connections
   bool gateway_back_pressure = false;
 };

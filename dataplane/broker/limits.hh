@@ -51,6 +51,9 @@ inline constexpr std::size_t routes_max = 4096;
 inline constexpr std::size_t route_connections_max = 256;
 /// The largest window of a connection between Wirebird servers: 160 MB/s over a path of 100 ms.
 inline constexpr std::uint64_t route_window_bytes_max = std::uint64_t{16} << 20U;
+/// While requests cross a route, its buffer holds the traffic of this time. The rest of a second is
+/// for messages that are under way when the buffer is full, and for errors of the measured rate.
+inline constexpr duration buffer_time_beside_requests = 700ms;
 /// The first PING measures the round trip: at most this long after the registration.
 inline constexpr duration first_route_ping_max = 1s;
 /// A dead server, or a dead storage engine, takes its share of requests until it is found.
@@ -149,6 +152,8 @@ inline constexpr int link_deadline_factor = 6;
 inline constexpr duration stall_gap_max = 2s;
 inline constexpr duration reported_stall_min = 2s;
 inline constexpr duration stall_report_interval = 10s;
+/// A service stops waiting for a caller when another caller's request has waited so long for that.
+inline constexpr duration request_wait_max = 5s;
 
 // Rate limits (rate_limiter.hh).
 /// A throttled client waits at least so long, so that its wake-ups cost other clients little. One

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "dataplane/crossing/recent_requests.hh"
+
 #include <array>
 #include <atomic>
 #include <cstddef>
@@ -38,9 +40,15 @@ class route_numbers {
     return announcements_[number].load(std::memory_order_acquire);
   }
 
+  [[nodiscard]] recent_requests& requests_on(unsigned number) noexcept { return requests_[number]; }
+  /// A gateway has one connection for each direction, and they do not know each other.
+  [[nodiscard]] recent_requests& requests_on_gateways() noexcept { return gateway_requests_; }
+
  private:
   std::array<std::atomic<std::uint8_t>, count> holders_{};
   std::array<std::atomic<std::uint64_t>, count> announcements_{};
+  std::array<recent_requests, count> requests_{};
+  recent_requests gateway_requests_;
 };
 
 }  // namespace wirebird::crossing

@@ -24,6 +24,13 @@ inline constexpr std::uint64_t flow_wants_pace = 1;
 inline constexpr std::uint64_t flow_does_not_wait = 2;
 inline constexpr unsigned flow_level_shift = 2;
 inline constexpr std::uint64_t flow_level_mask = 7U << flow_level_shift;
+/// The publisher is a service that keeps another caller than its slow one waiting for too long...
+inline constexpr std::uint64_t flow_callers_wait = 32;
+/// ...and the requests of the two callers have reached it on different connections.
+inline constexpr std::uint64_t flow_callers_wait_elsewhere = 64;
+/// The flags that a publisher sets for its subscribers.
+inline constexpr std::uint64_t flow_pace_mask =
+    flow_wants_pace | flow_level_mask | flow_callers_wait | flow_callers_wait_elsewhere;
 
 struct flow_op {
   flow_word word = flow_word::bye;

@@ -32,6 +32,7 @@ struct flow_offer {
   unsigned worker = 0;           ///< the sender's worker that serves it
   unsigned workers = 0;
   unsigned connections_max = 0;  ///< for one peer, with the route
+  bool counts_passes = false;    ///< the sender counts how often a queue message is passed on
 
   [[nodiscard]] bool empty() const noexcept { return connection == 0; }
 
@@ -40,6 +41,7 @@ struct flow_offer {
     of.add("worker", self.worker);
     of.add("workers", self.workers);
     of.add("connections_max", self.connections_max);
+    of.add_if_set("counts_passes", self.counts_passes);
   }
 };
 

@@ -1,7 +1,7 @@
 """Reports and limits of stalls, and back-pressure on leaf connections and gateways."""
 
 from tests.harness import Connection, Server, expect, free_port, main, newest, settle, wait_for
-from tests.links.burst import read_burst, start_burst
+from tests.links.burst import read_burst, start_answers, start_burst
 from tests.links.pairs import linked
 
 SMALL_BUFFERS = 'max_pending: 2MB, write_deadline: "10m"\n'
@@ -60,6 +60,18 @@ def test_the_most_specific_limit_ends_a_stall():
             tap.close()
 
 
+def test_a_max_pending_above_the_default_applies():
+    config = 'max_pending: 256MB, write_deadline: "10m", dataplane { memory_limit: 16GB }'
+    with Server(workers=2, config=config) as server:
+        assert server.reload(config + ', ping_max: 3')
+        expect(server.json_of('/varz')['max_pending'], 256 << 20)
+        subscriber, publisher = server.client().subscribe('burst', 1), server.client()
+        start_burst(publisher, 100).join()
+        publisher.flush()
+        expect(sum(server.samples('broker_publishers_throttled_total')), 0)
+        expect(read_burst(subscriber, 100), 1)
+
+
 def test_a_burst_waits_for_a_subscriber_behind_a_link():
     for kind in 'leaf', 'hub', 'gateway':
         near, far = (Server(workers=2, config=SMALL_BUFFERS + each)
@@ -70,6 +82,21 @@ def test_a_burst_waits_for_a_subscriber_behind_a_link():
             start_burst(publisher, 60)
             wait_for('a wait', lambda: any(near.samples('broker_route_waits_received_total')))
             expect(read_burst(subscriber, 60), 1)
+
+
+def test_a_service_tells_unnamed_callers_apart_by_their_inboxes():
+    near, far = (Server(workers=2, config=SMALL_BUFFERS + each)
+                 for each in linked('leaf', 'back_pressure: true'))
+    with near, far:
+        service, slow, other = near.client().subscribe('get'), far.client(), far.client()
+        settle([slow], [service])
+        replies = []
+        for caller in slow, other:
+            caller.send_request('get')
+            replies.append(service.take('get').reply)
+        start_answers(service, *replies)
+        expect(other.take(replies[1]).body, 'done')
+        far.wait_for_line('because other callers wait for its answers')
 
 
 def test_nats_server_ignores_the_offer():

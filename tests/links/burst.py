@@ -26,6 +26,16 @@ def start_burst(publisher, megabytes):
     return thread
 
 
+def start_answers(service, slow_reply, other_reply):
+    """Publishes 60 MB for one caller, and then `done` for another one."""
+    def run():
+        for _ in range(600):
+            service.publish(slow_reply, bytes(100_000))
+        service.publish(other_reply, 'done')
+
+    threading.Thread(target=run, daemon=True).start()
+
+
 def read_burst(subscriber, megabytes, megabytes_per_second=None):
     """Returns the share of the burst that arrives in order. The sid has to be 1."""
     begin, count = time.monotonic(), pieces_in(megabytes)

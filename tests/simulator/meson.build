@@ -43,6 +43,7 @@ foreach name : [
   'order',
   'planned_stop',
   'pressure',
+  'requests',
 ]
   program = executable(name + '_test', 'scenarios' / name + '_test.cc', cpp_args: test_args,
     dependencies: simulator_dep)

@@ -1,4 +1,5 @@
 // What clients may use, with nats-server's defaults.
+#include "control/config/rows/flow_rules.hh"
 #include "control/config/rows/types.hh"
 
 #include <limits>
@@ -20,6 +21,12 @@ void read_max_connections(reading& to, const entry& one, std::uint32_t& field,
     to.note("max_connections: " + std::to_string(*number) + " means " +
             (*number == 0 ? "the default limit" : "no limit") +
             " here, whereas nats-server 2.15 admits no client with it");
+}
+
+void read_max_pending(reading& to, const entry& one, std::uint64_t& field, std::uint64_t usual) {
+  read_number<usual_if_zero>(to, one, field, usual);
+  const auto* const number = one.content.as<std::int64_t>();
+  to.into.limits.is_max_pending_set = number != nullptr && *number > 0;
 }
 
 /// The server keeps so many rows of about 1 KiB.
@@ -78,7 +85,9 @@ constexpr auto limit_rows = rows_for<options, &options::limits>({
      as_number<number_rule{unusual::negative_has_no_limit, int32_most},
                &client_limits::max_payload>,
      "Bytes of one message; max_pending at most", applied},
-    {"max_pending", as_number<usual_if_zero, &client_limits::max_pending>,
+    {"max_pending",
+     read_by<read_max_pending, &client_limits::max_pending>(name_of(unusual::zero_is_default),
+                                                            flag_kind::number),
      "Bytes that may wait for one client before it is closed", refused_as("MaxPending")},
     {"ping_interval", as_deadline<&client_limits::ping_interval>,
      "Time between two PINGs to a quiet client", applied},
@@ -87,9 +96,10 @@ constexpr auto limit_rows = rows_for<options, &options::limits>({
     {"write_deadline", as_deadline<&client_limits::write_deadline>,
      "Time for a client to take its output before it is closed", applied},
     {"write_timeout", as_write_timeout<&client_limits::write_timeout>, write_timeout_help, applied},
-    {"max_publisher_wait", as_seconds_or_duration<&client_limits::max_publisher_wait>,
-     "Time that publishers wait for one slow subscriber (0: no limit)", applied, omit_default,
-     unless_variable},
+    {"max_publisher_wait",
+     read_by<read_publisher_wait, &client_limits::max_publisher_wait>("seconds or duration"),
+     "Time that publishers wait for one slow subscriber (0: no limit, also for a service's caller)",
+     applied, omit_default, unless_variable},
     {"no_fast_producer_stall", as_boolean<&client_limits::no_fast_producer_stall>,
      "Drop messages for a client that lags, instead of slowing down its publishers", applied,
      lenient},

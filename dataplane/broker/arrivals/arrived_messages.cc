@@ -158,8 +158,8 @@ inline const char* arrived_messages::take_link_text(publication& message, const 
   const std::string_view text(at + sizeof head, head.bytes);
   messages_ += head.tally >> 32U;
   with_.output.enter(message, now);
-  if (char* const room =
-          with_.output.links.take(head.peer, text.size(), head.has_headers, head.tally))
+  if (char* const room = with_.output.links.take(head.peer, text.size(), head.has_headers,
+                                                 head.has_request, head.tally))
     std::memcpy(room, text.data(), text.size());
   else
     deliver_singly(message, head, text, now);
@@ -212,7 +212,7 @@ inline const char* arrived_messages::take_link_text(publication& message, const 
   bool has_plain = head.is_for_plain;
   for (std::uint32_t i = 0; i < head.destinations; ++i) {
     const auto next = take_structure<lane_destination>(at);
-    const destination one{next.peer, take_text(at, next.group_bytes), next.passes};
+    const destination one{next.peer, take_text(at, next.group_bytes), next.passes, next.is_refused};
     has_plain = has_plain || one.group.empty();
     if (is_whole && one.group.empty())
       links_.own_links.push_back(one);
@@ -243,8 +243,9 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
                                                      const destination& chosen,
                                                      std::uint64_t question, instant now) {
   if (chosen.is_link() && with_.output.links.accepts(chosen, message))
-    return links_.own_links.push_back(
-        {chosen.peer, chosen.group, std::max<std::uint8_t>(chosen.passes, origin_.tried != 0)});
+    return links_.own_links.push_back({chosen.peer, chosen.group,
+                                       std::max<std::uint8_t>(chosen.passes, origin_.tried != 0),
+                                       chosen.is_refused});
   const match_ref plan = with_.interest.match(message.key());
   // Another link may already have a redirected message for its plain subscriptions.
   if (chosen.is_link() && origin_.tried == 0)
@@ -276,7 +277,7 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
   if (const auto next = gives_up ? std::nullopt : next_member(message, chosen, origin.tried)) {
     if (next->worker() == self)
       return links_.own_links.push_back(
-          {next->peer, chosen.group, std::max<std::uint8_t>(next->passes, 1)});
+          {next->peer, chosen.group, std::max<std::uint8_t>(next->passes, 1), next->is_refused});
     if (with_.output.lanes.redirect(message, *next, origin, question)) {
       if (message.from.here != nullptr) message.from.here->note_change(with_.lanes.note_question());
       return;

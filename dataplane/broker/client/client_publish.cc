@@ -64,6 +64,7 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
   const char* at = front.data();
   client_state& state = state_;
   bool is_direct = publishes_directly();
+  const bool is_unchecked = terms_.may == nullptr && !is_service();
   const account_id id = account().id;
   const auto scan = [&](const char* line, protocol::batch_item& out, std::uint64_t& hash,
                         std::string_view*) {
@@ -76,8 +77,7 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
     match_result& plan = state.interest.plan_for(next.key());
     if (is_direct && plan.is_direct() && item.count == 1 && !item.is_large() &&
         (item.reply.empty() || !is_reserved_reply(item.reply)) &&
-        (terms_.may == nullptr || login_->is_permitted_in(state.interest.rules_of_last())))
-        [[likely]] {
+        (is_unchecked || admits_directly(item))) [[likely]] {
       at += item.stride;
       count_published(item, now);
       if (state.fanouts.append<false>(next, plan, {}, now)) [[likely]]
@@ -101,6 +101,13 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
 inline bool client_session::publishes_directly() const noexcept {
   return !verbose_ && limiter_ == nullptr && !account().is_inspected && state_.routed.empty() &&
          state_.fanouts.may_append();
+}
+
+inline bool client_session::admits_directly(const protocol::batch_item& item) {
+  if (terms_.may != nullptr && !login_->is_permitted_in(state_.interest.rules_of_last()))
+    return false;
+  note_answer(item.subject, 1);
+  return true;
 }
 
 [[gnu::noinline]] const char* client_session::take_item(publication& next, match_result& plan,
@@ -154,7 +161,7 @@ publication client_session::begin_publishing(instant now) noexcept {
 
 inline void client_session::publish(publication& next, match_result& plan, instant now) {
   last_input_ = now;
-
+  note_answer(next.item.subject, next.item.count);
   if (account().is_inspected) [[unlikely]]
     publish_inspected(next, plan, now);
   else
@@ -190,6 +197,7 @@ inline bool client_session::publish_as_named(publication& next, match_result& pl
 void client_session::publish_checked(publication& next, const audience& those, instant now) {
   next.from = begin_publishing(now).from;
   next.received = now;
+  note_answer(next.item.subject, 1);
   const match_ref plan = next.match(state_.interest);
   if (!state_.routed.empty() && state_.rerouted.publish_with_prefix(next, now)) {
     // The response to another cluster has gone its own way.

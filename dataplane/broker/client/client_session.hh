@@ -153,6 +153,9 @@ class client_session final : public publisher {
   [[nodiscard]] bool take_batch(std::string_view& input, instant now);
   /// Whether nothing but its permissions stands between its messages and the fan-out.
   [[nodiscard]] bool publishes_directly() const noexcept;
+  /// returns: whether the plan that was looked up last permits the message, which then counts as
+  /// published for the requests that the client serves.
+  [[nodiscard]] bool admits_directly(const protocol::batch_item&);
   /// Publishes the messages of the item at `line` until the client has to stop. returns: the
   /// position behind the last one. The parser has to read a message that is left.
   [[nodiscard]] const char* take_item(publication&, match_result& plan, const char* line,
@@ -243,6 +246,6 @@ class client_session final : public publisher {
   std::unique_ptr<client_dialect> dialect_;  ///< null: it speaks the NATS protocol
 };
 
-static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1512);
+static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1536);
 
 }  // namespace wirebird::broker

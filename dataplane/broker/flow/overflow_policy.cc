@@ -127,7 +127,7 @@ void overflow_policy::throttle(const publisher_ref& from, std::uint64_t bytes, i
   // A link never waits as a publisher, so it is part of no cycle and needs no levels.
   const unsigned from_level =
       owner_.terms().link == link_class::none ? std::min(from.level(), backlog_levels) : 0;
-  const duration allowed = stall_.allow(alive_for(now), now);
+  const duration allowed = stall_.allow(alive_for(now), from, now);
   // Only a watched message shows its publisher which other subscribers a long wait would starve.
   const laggard self{with_level(owner_.id(), from_level),
                      pace_.rate(output().begin_position(), now), pace_.offered(),

@@ -52,6 +52,7 @@ void publisher::stop() {
   keepalive_.disarm();
   flow_.memory_use.forget(*this);
   barrier_.unlink();
+  if (requests_ != nullptr) requests_->stop();
   if (paced_ != nullptr) {
     paced_->for_subscriber.forget();
     paced_->for_window.forget();
@@ -156,12 +157,31 @@ bool publisher::wait_for(const laggard& behind, std::uint64_t at_peer, instant n
   wait.since = now;
   pause(pause_reason::subscriber);
   flow_.stopped.add(wait, until, flow_.timers);
+  if (requests_ != nullptr) requests_->on_wait(now);
   return true;
 }
 
 std::uint8_t publisher::pace_flags() const noexcept {
-  return static_cast<std::uint8_t>(protocol::flow_wants_pace | wait_level()
-                                                                   << protocol::flow_level_shift);
+  const unsigned level = wait_level() << protocol::flow_level_shift;
+  const unsigned callers = requests_ == nullptr ? 0 : requests_->flags();
+  return static_cast<std::uint8_t>(protocol::flow_wants_pace | level | callers);
+}
+
+void publisher::on_request(std::string_view reply) {
+  // The storage engine is no caller: it delivers again what is not acknowledged.
+  if (reply.starts_with("$JS")) return;
+  const open_batch& batch = flow_.batch;
+  if (requests_ == nullptr) [[unlikely]] {
+    requests_ = std::make_unique<open_requests>(*this);
+    if (awaited() != nullptr) requests_->on_wait(batch.now);
+  }
+  requests_->on_request(batch.from, reply, batch.now);
+}
+
+const laggard* publisher::awaited() const noexcept {
+  if (paced_ == nullptr) return nullptr;
+  if (paced_->for_subscriber.is_stopped()) return &paced_->for_subscriber.waits_for;
+  return paced_->for_window.is_stopped() ? &paced_->for_window.waits_for : nullptr;
 }
 
 bool publisher::has_outgrown(const laggard& behind) const noexcept {

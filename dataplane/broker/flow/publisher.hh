@@ -5,6 +5,7 @@
 #include "dataplane/broker/flow/barrier.hh"
 #include "dataplane/broker/flow/input_drain.hh"
 #include "dataplane/broker/flow/keepalive.hh"
+#include "dataplane/broker/flow/open_requests.hh"
 #include "dataplane/broker/flow/subscriber.hh"
 #include "dataplane/broker/flow/waiting_publishers.hh"
 
@@ -70,6 +71,13 @@ class publisher : public subscriber,
   /// returns: publisher_ref::pace_flags for a watched message.
   [[nodiscard]] std::uint8_t pace_flags() const noexcept;
 
+  // For the requests that it serves.
+  void on_request(std::string_view reply) final;
+  /// returns: the subscriber or the window that it waits for, or null.
+  [[nodiscard]] const laggard* awaited() const noexcept;
+  /// Ends those waits. This may close the connection.
+  void stop_waiting(instant now);
+
   // For the memory budget.
   void pause_for_memory(instant now) noexcept;
   void on_memory(instant now);
@@ -129,7 +137,6 @@ class publisher : public subscriber,
 
   // For its input_drain.
   void end_drain() noexcept { drain_.reset(); }
-  void stop_waiting(instant now);
   /// A lower bound of the input that its messages have taken.
   [[nodiscard]] std::uint64_t published_bytes() const noexcept {
     constexpr std::uint64_t framing_bytes_min = 5;
@@ -168,6 +175,12 @@ class publisher : public subscriber,
     return paced_ == nullptr ? nullptr : &paced_->rule;
   }
 
+  /// Each message that a client publishes may be the answer to a request.
+  void note_answer(std::string_view subject, std::uint32_t count) noexcept {
+    if (requests_ != nullptr) requests_->on_published(subject, count);
+  }
+  [[nodiscard]] bool is_service() const noexcept { return requests_ != nullptr; }
+
   barrier barrier_{*this};
   keepalive keepalive_{*this};
   bool no_responders_ = false;  ///< wants a 503 when a request finds no responder
@@ -189,6 +202,7 @@ class publisher : public subscriber,
   std::uint32_t admitted_bytes_ = 0;
   std::unique_ptr<std::string> pending_replies_;  ///< replies that wait for memory
   std::unique_ptr<paced_publisher> paced_;        ///< null: no subscriber ever lagged
+  std::unique_ptr<open_requests> requests_;       ///< null: it never got a request
   std::unique_ptr<input_drain> drain_;
 };
 

@@ -24,7 +24,8 @@ struct publisher_ref {
   [[nodiscard]] bool is_watched() const noexcept { return pace_flags != 0; }
   /// returns: the level of a backlog from which the publisher waits; 0 if that is unknown.
   [[nodiscard]] unsigned level() const noexcept {
-    return unsigned{pace_flags} >> protocol::flow_level_shift;
+    return static_cast<unsigned>((pace_flags & protocol::flow_level_mask) >>
+                                 protocol::flow_level_shift);
   }
 
   publisher* here = nullptr;          ///< null: it is gone, or on another worker
@@ -34,7 +35,7 @@ struct publisher_ref {
   std::uint64_t at_peer = 0;          ///< a route's name for the client behind it; 0: none
   std::uint64_t remote = 0;           ///< id of a publisher on another worker; 0: none...
   std::uint8_t worker = 0;            ///< ...and the number of that worker
-  std::uint8_t pace_flags = 0;        ///< flow_wants_pace and the level, as in FLOW FROM
+  std::uint8_t pace_flags = 0;        ///< those of flow_pace_mask, as in FLOW FROM
   bool is_imported = false;    ///< it came through a service import, so no stream export carries it
   bool names_subject = false;  ///< its reply gives subscribers another subject (route/ack_reply.hh)
   bool needs_checks = false;   ///< `names_subject`, `trace` or a `_GR_` reply: one test for all

@@ -11,6 +11,21 @@ duration stall_meter::allow(duration wanted, instant now) noexcept {
   return std::min(wanted, owner_.max_publisher_wait() - stalled_for_);
 }
 
+duration stall_meter::allow(duration wanted, const publisher_ref& from, instant now) noexcept {
+  // Closing a slow link would not help the callers behind the same link.
+  const std::uint64_t reason = owner_.terms().link == link_class::none
+                                   ? protocol::flow_callers_wait
+                                   : protocol::flow_callers_wait_elsewhere;
+  if ((from.pace_flags & reason) == 0 || owner_.publisher_wait_setting()) return allow(wanted, now);
+  if (now >= next_callers_report_at_) {
+    next_callers_report_at_ = now + stall_report_interval;
+    owner_.flow().events.on_client_error(
+        owner_.identity(),
+        "A service stops waiting for this connection, because other callers wait for its answers");
+  }
+  return duration::zero();
+}
+
 duration stall_meter::sample_interval() const noexcept {
   return std::clamp<duration>(owner_.max_publisher_wait() / 8, timer_wheel::tick, 100ms);
 }

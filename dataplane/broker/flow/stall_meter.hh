@@ -8,6 +8,7 @@
 namespace wirebird::broker {
 
 class subscriber;
+struct publisher_ref;
 
 /// Measures how long one connection stalls its publishers, reports a long stall, and enforces
 /// `max_publisher_wait`. A stall consists of many short waits, so a timer samples them.
@@ -20,6 +21,9 @@ class stall_meter final : private timer {
 
   /// returns: the part of the wanted wait that the limit allows.
   [[nodiscard]] duration allow(duration wanted, instant now) noexcept;
+  /// The same for a publisher of this message. Without a setting, a service whose other callers
+  /// have waited too long does not wait.
+  [[nodiscard]] duration allow(duration wanted, const publisher_ref&, instant now) noexcept;
   void on_wait(cause, duration length, instant now);
   void on_released(cause of) noexcept { waits_until_[static_cast<std::size_t>(of)] = {}; }
   void stop() noexcept { disarm(); }
@@ -35,6 +39,7 @@ class stall_meter final : private timer {
   duration stalled_for_{};
   instant active_at_{};  ///< when a publisher last waited, or would have without the limit
   instant next_report_at_{};
+  instant next_callers_report_at_{};
 };
 
 }  // namespace wirebird::broker

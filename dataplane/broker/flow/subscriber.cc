@@ -160,13 +160,17 @@ unsigned subscriber::wait_level() const noexcept {
   return overflow_ == nullptr || !is_open() ? 1 : overflow_->wait_level();
 }
 
+std::optional<duration> subscriber::publisher_wait_setting() const noexcept {
+  if (terms_.account == nullptr || terms_.is_control) return duration::zero();
+  if (const auth::flow_rules* const user = flow_rules_of_user(); user && user->max_publisher_wait)
+    return user->max_publisher_wait;
+  if (const auto& account = terms_.account->defined; account && account->flow.max_publisher_wait)
+    return account->flow.max_publisher_wait;
+  return flow_.rules.max_publisher_wait;
+}
+
 duration subscriber::max_publisher_wait() const noexcept {
-  if (terms_.account == nullptr || terms_.is_control) return duration::max();
-  duration limit = flow_.rules.max_publisher_wait;
-  if (const auto& account = terms_.account->defined)
-    limit = account->flow.max_publisher_wait.value_or(limit);
-  if (const auth::flow_rules* const user = flow_rules_of_user())
-    limit = user->max_publisher_wait.value_or(limit);
+  const duration limit = publisher_wait_setting().value_or(duration::zero());
   return limit > duration::zero() ? limit : duration::max();
 }
 

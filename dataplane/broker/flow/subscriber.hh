@@ -17,8 +17,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 namespace wirebird::auth {
 struct flow_rules;
@@ -44,7 +46,8 @@ struct delivery_terms {
   bool is_websocket = false;         ///< it came through the WebSocket listener
   bool is_mqtt = false;              ///< it gets PUBLISH packets, and no text of the NATS protocol
   link_class link = link_class::none;
-  bool is_local = false;  ///< it came through the Unix socket
+  bool is_local = false;       ///< it came through the Unix socket
+  bool counts_passes = false;  ///< a route whose peer keeps destination::passes
 };
 
 /// returns: the reason of a connection that its transport ended.
@@ -107,6 +110,17 @@ class subscriber : public stream::handler,
     else
       flow_.flushes.add_messages(*this, is_shared ? 0 : bytes, flow_.batch.from.is_busy, now);
   }
+  /// The client has got a request of the open batch.
+  virtual void on_request(std::string_view /*reply*/) {}
+  /// The same for a request that is written through the outlet, where `reply` lies. Only the last
+  /// one of a batch counts, which end_requests() passes on.
+  void on_request_in_outlet(std::string_view reply) {
+    if (last_reply_.empty()) flow_.batch.asked.push_back(this);
+    last_reply_ = reply;
+  }
+  void end_requests() {
+    if (const std::string_view reply = std::exchange(last_reply_, {}); is_open()) on_request(reply);
+  }
   /// With so many bytes more in output() it lags, and its publishers have to wait.
   [[nodiscard]] bool would_lag(std::size_t more_bytes) const noexcept {
     return output_->size() + more_bytes > marks_->lag;
@@ -124,6 +138,8 @@ class subscriber : public stream::handler,
   [[nodiscard]] const drop_totals& dropped() const noexcept { return dropped_; }
   /// returns: how long publishers may wait for it in one stall, or duration::max().
   [[nodiscard]] duration max_publisher_wait() const noexcept;
+  /// returns: the setting that applies to it, if there is one. 0 stands for no limit.
+  [[nodiscard]] std::optional<duration> publisher_wait_setting() const noexcept;
   virtual void report_stall(const publisher_stall&, instant now);
   /// It is a link to the storage engine, which is no slow consumer however much it lags.
   [[nodiscard]] bool is_engine() const noexcept { return terms_.link == link_class::inner; }
@@ -239,6 +255,7 @@ class subscriber : public stream::handler,
   }
 
   outlet outlet_;
+  std::string_view last_reply_;  ///< see on_request_in_outlet()
   instant last_delivery_{};
   stream::send_queue* output_;
   const backlog_marks* marks_;  ///< the worker's, or `own_marks_`

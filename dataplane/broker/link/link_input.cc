@@ -64,6 +64,8 @@ void link_input::parse(link_session& owner, const slice& piece, std::string_view
     if (is_ordinary && plan->is_direct()) [[likely]] {
       at += item.stride;
       tally += outlet::tally_of(1, item.total_size);
+      if (is_reply_of_client(item.reply))
+        owner.output_form().on_request(state, *next.from.account, now);
       state.traffic.on_link_message(item, next.from.account->id, now);
       if (state.fanouts.append<true>(next, *plan, queues, now)) [[likely]]
         continue;

@@ -39,6 +39,7 @@ link_session::link_session(links& all, broker_state& shared, stream::connection&
       links_(all) {
   terms_.link = of;
   output_form_.takes_bare_replies = of == link_class::inner;
+  if (of == link_class::gateway) output_form_.requests = &shared.routes.requests_on_gateways();
   all.add(*this);
 }
 

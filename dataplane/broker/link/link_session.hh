@@ -74,8 +74,8 @@ class link_session : public publisher,
   /// The peer's next messages are from this publisher.
   void set_publisher(std::uint64_t name, std::uint64_t flags) noexcept {
     sender_.at_peer = name;
-    constexpr std::uint64_t pace_mask = protocol::flow_wants_pace | protocol::flow_level_mask;
-    sender_.pace_flags = static_cast<std::uint8_t>(name == 0 ? 0 : flags & pace_mask);
+    sender_.pace_flags =
+        static_cast<std::uint8_t>(name == 0 ? 0 : flags & protocol::flow_pace_mask);
     sender_.does_not_wait = name == 0 || (flags & protocol::flow_does_not_wait) != 0;
   }
   /// returns: whether input has arrived since the last call, or may be waiting unread.

@@ -122,6 +122,19 @@ std::string mqtt_client::reply_for(const mqtt::message& message) {
   return v5_->inbox + std::to_string(v5_->last_request);
 }
 
+namespace {
+
+/// Behind a service import, only the reply subject leads back. Only servers set a reserved one.
+std::string_view response_subject_of(const outgoing_message& message,
+                                     const mqtt::message_properties& properties) noexcept {
+  const std::string_view named = properties.response_subject;
+  return named.empty() || is_reserved_reply(named) || message.reply.starts_with("_R_.")
+             ? message.reply
+             : named;
+}
+
+}  // namespace
+
 void mqtt_client::encode(const outgoing_message& message, std::string& packets, instant now) {
   service_.now = now;
   mqtt::message_properties properties = mqtt::properties_in(message.headers);
@@ -134,6 +147,9 @@ void mqtt_client::encode(const outgoing_message& message, std::string& packets, 
       properties.response_subject.clear();
   }
   if (message.sid != mqtt_inbox_sid) {
+    if (const std::string_view response = response_subject_of(message, properties);
+        !response.empty() && owner_.is_open())
+      owner_.on_request(response);
     const bool retains =
         mqtt::sparkplug_kind_of(message.subject) == mqtt::sparkplug_kind::birth_certificate;
     return append_packet(packets, message, std::move(properties), {.retains = retains}, 0);
@@ -159,10 +175,8 @@ void mqtt_client::append_packet(std::string& out, const outgoing_message& messag
     return;
   }
   if (options.keeps_retain && properties.retains) flags.retains = true;
-  // Behind a service import, only the reply subject leads back. Only servers set a reserved one.
   std::string& response = properties.response_subject;
-  if (response.empty() || is_reserved_reply(response) || message.reply.starts_with("_R_."))
-    response = message.reply;
+  response = std::string(response_subject_of(message, properties));
   std::string topic;
   mqtt::topic_of_subject(message.subject, topic);
   const std::string section = properties.section(options.identifier, service_.unix_ms());

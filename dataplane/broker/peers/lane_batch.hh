@@ -59,6 +59,7 @@ struct [[gnu::packed, gnu::may_alias]] lane_link_text {
   lane_entry kind;
   bool asks;         ///< as above, for each of the messages
   bool has_headers;  ///< any of the messages has
+  bool has_request;  ///< likewise; see is_reply_of_client()
   bool is_leaf;      ///< the lines name no account
   std::uint32_t bytes;
   std::uint64_t peer;
@@ -87,6 +88,7 @@ struct [[gnu::packed]] lane_destination {
   std::uint64_t peer;
   std::uint32_t group_bytes;
   std::uint8_t passes;
+  bool is_refused;
 };
 
 }  // namespace wirebird::broker

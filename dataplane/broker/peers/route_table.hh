@@ -37,6 +37,13 @@ class route_table {
     return std::nullopt;
   }
 
+  [[nodiscard]] crossing::recent_requests& requests_on(unsigned route) noexcept {
+    return numbers_.requests_on(route);
+  }
+  [[nodiscard]] crossing::recent_requests& requests_on_gateways() noexcept {
+    return numbers_.requests_on_gateways();
+  }
+
   // A data connection of this worker calls these.
   /// Grows with each change of this worker's interest, and with each line of interest on the route.
   [[nodiscard]] std::uint64_t interest_version(unsigned route) const noexcept {
@@ -54,6 +61,7 @@ class route_table {
   }
   /// Other workers learn of a route before its interest, and before its peer can expect messages.
   void on_registered(const crossing::route_state& registered) {
+    requests_on(registered.route).forget();
     change(registered);
     peers_[registered.route] = 0;
   }

@@ -7,10 +7,11 @@
 namespace wirebird::broker {
 namespace {
 
-/// A wait for a window must not suppress a wait for a subscriber.
+/// A wait for a window must not suppress a wait for a subscriber, and a wait that the publisher may
+/// refuse must not suppress the one for a full buffer.
 std::uint64_t report_key(const publisher_address& to, wait_cause cause) noexcept {
   const std::uint64_t key = to.connection ^ to.at_peer << 24U;
-  return cause == wait_cause::subscriber ? key : key + (std::uint64_t{1} << 62U);
+  return key + (static_cast<std::uint64_t>(cause) << 62U);
 }
 
 }  // namespace

@@ -46,8 +46,14 @@ void subscriber::commit_outlet() {
   on_delivered(messages, bytes, batch.is_bulk, batch.received, batch.now);
 }
 
+[[gnu::noinline]] void batch_output::end_requests() {
+  for (subscriber* const each : batch_.asked) each->end_requests();
+  batch_.asked.clear();
+}
+
 [[gnu::noinline, gnu::flatten]] void batch_output::end() {
   open_batch& batch = batch_;
+  if (!batch.asked.empty()) end_requests();
   ++number_;
   is_open_ = false;
   for (subscriber* const each : batch.opened) {

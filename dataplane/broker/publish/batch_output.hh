@@ -41,6 +41,7 @@ class batch_output {
   /// still follow.
   void end_record() {
     if (batch_.has_links || !is_anonymous(batch_.from, batch_.is_bulk)) return end();
+    if (!batch_.asked.empty()) end_requests();
     ++number_;
     is_open_ = false;
     workers_.close_outlets();
@@ -58,6 +59,7 @@ class batch_output {
     return from.here == nullptr && !from.is_watched() && !is_bulk;
   }
   void join(const publication&, bool is_bulk, instant now);
+  void end_requests();
 
   open_batch& batch_;
   worker_links& workers_;

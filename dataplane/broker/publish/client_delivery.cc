@@ -84,6 +84,7 @@ inline std::uint32_t client_delivery::append_repeats(subscription& by, const pub
     last = &by;
   }
   by.delivered += done;
+  if (!item.reply.empty()) by.owner->on_request(item.reply);
   writer_.on_written(*by.owner, *message.from.account, done, done * item.total_size, last != &by);
   return done;
 }
@@ -194,6 +195,7 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
     trace_delivery(target, text);
   }
   permit_reply(target, shown.reply, now);
+  if (!shown.reply.empty() && target.is_open()) target.on_request(shown.reply);
   if (const char* const reply = message.item.reply.data(); shown.reply.data() != reply)
     with_.routed.remember(target.id(), {reply, protocol::routed_prefix_bytes + shown.reply.size()},
                           now);

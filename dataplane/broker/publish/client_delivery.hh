@@ -54,7 +54,11 @@ class client_delivery {
         if (!open(*by.owner, has_headers, bytes)) break;
       char* const front = out.take(bytes, tally);
       ++by.delivered;
-      char* const body = write_front(front, item, has_headers, sid);
+      char* body = write_names(front, item, has_headers, sid);
+      if (!item.reply.empty()) {
+        by.owner->on_request_in_outlet({body, item.reply.size()});
+        body = protocol::copy_argument(body, item.reply);
+      }
       std::memcpy(body, item.body, item.body_bytes);
     } while (++next != end);
     return next;
@@ -75,6 +79,12 @@ class client_delivery {
   /// requires: the sid lies in its subscription.
   static char* write_front(char* out, const protocol::batch_item& item, bool has_headers,
                            std::string_view sid) noexcept {
+    out = write_names(out, item, has_headers, sid);
+    return item.reply.empty() ? out : protocol::copy_argument(out, item.reply);
+  }
+  /// The same without the reply subject.
+  static char* write_names(char* out, const protocol::batch_item& item, bool has_headers,
+                           std::string_view sid) noexcept {
     *out = 'H';
     out += has_headers ? 1 : 0;
     protocol::move_bytes<4>(out, "MSG ");
@@ -85,7 +95,7 @@ class client_delivery {
     } else {
       out = protocol::copy_argument(out, sid);
     }
-    return item.reply.empty() ? out : protocol::copy_argument(out, item.reply);
+    return out;
   }
   [[nodiscard]] bool refuses_echo(const subscriber& target) const noexcept {
     return &target == with_.batch.from.here && !target.terms().echo;

@@ -20,6 +20,7 @@ struct destination {
   /// How often a server has passed the message on, because its member had gone or refused it. The
   /// peer may then have the message already, so this copy is not for its plain subscriptions.
   std::uint8_t passes = 0;
+  bool is_refused = false;  ///< the copy gets one more of the refusal_marks
 
   [[nodiscard]] unsigned worker() const noexcept { return worker_of_peer(peer); }
   [[nodiscard]] bool is_link() const noexcept { return peer != clients_of_worker(worker()); }

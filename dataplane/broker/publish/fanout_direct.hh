@@ -118,6 +118,7 @@ inline bool fanout::append_text(const publication& message, std::uint64_t peer,
   const protocol::batch_item& item = message.item;
   char* const room = worker_of_peer(peer) == with_.lanes.self()
                          ? with_.output.links.take(peer, text.bytes(), item.has_headers(),
+                                                   is_reply_of_client(item.reply),
                                                    outlet::tally_of(1, item.total_size))
                          : with_.output.lanes.take_for_link(peer, message, text.bytes(),
                                                             text.account.empty(), asks);

@@ -216,8 +216,9 @@ void lane_delivery::write(lane_outlet& out, const publication& message, const as
   at = protocol::copy_short(at, item.body, bodies_bytes);
   for (const destination& one : to.list) {
     const auto group_bytes = static_cast<std::uint32_t>(one.group.size());
-    at = protocol::put(put_structure(at, lane_destination{one.peer, group_bytes, one.passes}),
-                       one.group);
+    at = protocol::put(
+        put_structure(at, lane_destination{one.peer, group_bytes, one.passes, one.is_refused}),
+        one.group);
   }
   out.at = at;
 }

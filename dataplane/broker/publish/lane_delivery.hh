@@ -4,6 +4,7 @@
 #include "dataplane/broker/peers/lane_batch.hh"
 #include "dataplane/broker/peers/worker_links.hh"
 #include "dataplane/broker/publish/destinations.hh"
+#include "dataplane/broker/publish/link_output.hh"
 #include "dataplane/broker/publish/publication.hh"
 #include "protocol/put_text.hh"
 
@@ -69,11 +70,12 @@ class lane_delivery {
       if (at == nullptr) return nullptr;
       out.last_text = at;
       head = reinterpret_cast<lane_link_text*>(at);
-      *head = {lane_entry::text, asks, false, is_leaf, 0, peer, 0};
+      *head = {lane_entry::text, asks, false, false, is_leaf, 0, peer, 0};
     }
     char* const end = out.at;
     out.last_text_end = end;
     head->has_headers |= message.item.has_headers();
+    if (is_reply_of_client(message.item.reply)) head->has_request = true;
     head->bytes += static_cast<std::uint32_t>(bytes);
     head->tally += outlet::tally_of(1, message.item.total_size);
     return end - bytes;

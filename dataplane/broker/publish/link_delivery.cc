@@ -3,6 +3,7 @@
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/publish/link_text.hh"
+#include "dataplane/broker/publish/refusal_marks.hh"
 #include "protocol/route/gateway.hh"
 #include "protocol/route/writer.hh"
 
@@ -17,6 +18,10 @@ std::string_view origin_on(const link_output& link, const publication& message) 
   return source != nullptr && link.takes_origins ? source->origin_name() : std::string_view();
 }
 
+bool is_refused(std::span<const destination> list) noexcept {
+  return std::ranges::any_of(list, &destination::is_refused);
+}
+
 }  // namespace
 
 [[gnu::noinline, gnu::flatten]] bool link_delivery::to(std::span<const destination> of_one_peer,
@@ -25,12 +30,13 @@ std::string_view origin_on(const link_output& link, const publication& message) 
   const link_peer* const peer = linked_.find(first.peer);
   if (peer == nullptr || peer->output->connection == nullptr) return false;
   const link_output& link = *peer->output;
-  if (!peer->is_import && is_verbatim(link, message) &&
+  const bool is_single = of_one_peer.size() == 1 && first.passes == 0;
+  if (!peer->is_import && is_verbatim(link, message) && (is_single || !is_refused(of_one_peer)) &&
       (link.filter == nullptr || link.filter->lets_out(message.item.subject, first.group))) {
-    const bool is_single = of_one_peer.size() == 1 && first.passes == 0;
     const link_text text{message.item, link.names_account ? message.from.account->name : "",
                          is_single ? first.group : join_groups(of_one_peer)};
     if (char* const room = take(first.peer, text.bytes(), message.item.has_headers(),
+                                is_reply_of_client(message.item.reply),
                                 outlet::tally_of(1, message.item.total_size))) {
       text.write(room);
       return true;
@@ -90,10 +96,20 @@ bool link_delivery::is_verbatim(const link_output& link,
   for (const destination& one : list)
     if (subject.empty()) subject = subject_at(peer, message, one.group);
   if (subject.empty()) return false;
-  const target at{*peer.output, *peer.output->connection,
-                  peer.is_import ? *peer.importer : *message.from.account, subject,
-                  join_groups(list)};
-  if (at.link.statsz != nullptr && statsz_editor::is_event(subject) &&
+  target at{*peer.output, *peer.output->connection,
+            peer.is_import ? *peer.importer : *message.from.account, subject, join_groups(list)};
+  // A message that loses its headers gets a new size, and its mark at the next refusal.
+  if (!is_refused(list) || (message.item.has_headers() && !at.connection.terms().headers))
+    return write_for(peer, at, message);
+  const refusal_marks marks(message.item);
+  publication stripped = message.view();
+  marks.strip(stripped.item);
+  at.refusals = marks.count() + 1;
+  return write_for(peer, at, stripped);
+}
+
+bool link_delivery::write_for(const link_peer& peer, const target& at, const publication& message) {
+  if (at.link.statsz != nullptr && statsz_editor::is_event(at.subject) &&
       at.account.name == at.link.system_account)
     return write_edited_statsz(at, message);
   if (message.from.trace == nullptr) return write_with_requester(at, message);
@@ -112,12 +128,14 @@ bool link_delivery::write(const target& at, const publication& message) {
   if (!make_room(link)) return false;
   if (paced_link* const pacing = link.pacing()) pacing->before_messages(with_.batch.from);
   const protocol::route_message_op line = line_for(at, message);
-  protocol::write_front(writer_.new_front(protocol::size_of_front(line)), line);
+  char* const front = writer_.new_front(protocol::size_of_front(line) + at.refusals);
+  std::fill_n(protocol::write_front(front, line), at.refusals, '0');
   std::uint32_t done = 0;
   if (!message.is_shared() && line.has_headers == item.has_headers())
     done = writer_.write_repeats(link.output(), item);
   while (done < item.count && writer_.write_one(link, message.only(done))) ++done;
   if (done > 0) {
+    if (is_reply_of_client(item.reply)) at.link.on_request(link.flow(), at.account, now);
     if (at.link.takes_bare_replies && protocol::is_routed_reply(item.reply))
       with_.routed.remember(link.id(), item.reply, now);
     reply_permits* const permits = item.reply.empty() ? nullptr : link.terms().replies;

@@ -23,15 +23,18 @@ class link_delivery {
   /// a message. It has not if it is closed, or if it lacks the permission or the memory.
   bool to(std::span<const destination> of_one_peer, const publication&);
   /// returns: room for finished bytes in the outlet of the link, or null if the link is closed or
-  /// needs a checked delivery. `tally`: see outlet::tally_of().
+  /// needs a checked delivery. `tally`: see outlet::tally_of(). `has_request`: see
+  /// is_reply_of_client().
   [[nodiscard]] char* take(std::uint64_t peer, std::size_t bytes, bool has_headers,
-                           std::uint64_t tally) {
+                           bool has_request, std::uint64_t tally) {
     const link_peer* const found = linked_.find(peer);
     subscriber* const link = found == nullptr ? nullptr : found->output->connection;
     if (link == nullptr) [[unlikely]]
       return nullptr;
     if (!link->cursor().has_room(bytes, has_headers)) [[unlikely]]
       if (!open(*link, has_headers, bytes)) return nullptr;
+    if (has_request)
+      found->output->on_request(link->flow(), *with_.batch.from.account, with_.batch.now);
     return link->cursor().take(bytes, tally);
   }
   /// Whether the link is open and may get the message for this destination.
@@ -49,6 +52,7 @@ class link_delivery {
     account_state& account;
     std::string_view subject;
     std::string_view queues;
+    std::size_t refusals = 0;  ///< see refusal_marks
   };
 
   [[nodiscard]] static bool has_rules(const link_peer& peer) noexcept {
@@ -64,6 +68,8 @@ class link_delivery {
   [[nodiscard]] bool is_verbatim(const link_output&, const publication&) const noexcept;
   [[nodiscard]] bool open(subscriber&, bool has_headers, std::size_t bytes);
   [[nodiscard]] bool deliver(const link_peer&, std::span<const destination>, const publication&);
+  /// Writes the messages with the changes that the link needs.
+  [[nodiscard]] bool write_for(const link_peer&, const target&, const publication&);
   /// Writes the messages with their headers as they are.
   [[nodiscard]] bool write(const target&, const publication&);
   [[nodiscard]] bool make_room(subscriber& link);

@@ -1,6 +1,8 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
+#include "dataplane/broker/flow/flow_state.hh"
+#include "dataplane/crossing/recent_requests.hh"
 
 #include <optional>
 #include <string>
@@ -10,6 +12,12 @@ namespace wirebird::broker {
 
 class remote_accounts;
 class subscriber;
+
+/// Whether a client waits for an answer. Reply subjects that begin with `$` belong to servers and
+/// the storage engine, but an MQTT client waits while its message is stored.
+[[nodiscard]] inline bool is_reply_of_client(std::string_view reply) noexcept {
+  return !reply.empty() && (reply.front() != '$' || reply.starts_with("$MQTT."));
+}
 
 /// The permissions of a link that has any.
 class link_filter {
@@ -49,6 +57,12 @@ class statsz_editor {
 
 /// What a fan-out needs to write messages to one link. Lives in the link's session.
 struct link_output {
+  /// A message for which is_reply_of_client() holds crosses the link, in either direction.
+  void on_request(flow_state& flow, const account_state& account, instant now) const noexcept {
+    if (requests != nullptr && requests->is_due(now) && &account != &flow.tenants.system())
+      requests->note(now);
+  }
+
   subscriber* connection = nullptr;     ///< null: it takes no messages yet, or no longer
   const link_filter* filter = nullptr;  ///< null: every message may go there
   bool names_account = true;            ///< RMSG with the account; otherwise LMSG without it
@@ -66,8 +80,9 @@ struct link_output {
   const remote_accounts* requesters = nullptr;
   /// With `is_storage_engine`: set on the system account's link, where requests keep that header.
   api_observer* api = nullptr;
-  statsz_editor* statsz = nullptr;  ///< set on the route of a storage engine
-  std::string system_account{};     ///< with `statsz`
+  statsz_editor* statsz = nullptr;                ///< set on the route of a storage engine
+  std::string system_account{};                   ///< with `statsz`
+  crossing::recent_requests* requests = nullptr;  ///< set for gateways, and routes with FLOW
 };
 
 }  // namespace wirebird::broker

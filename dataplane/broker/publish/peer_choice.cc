@@ -1,6 +1,8 @@
 #include "dataplane/broker/publish/peer_choice.hh"
 
+#include "dataplane/broker/publish/refusal_marks.hh"
 #include "dataplane/broker/subjects/queue_choice.hh"
+#include "dataplane/broker/trace/message_trace.hh"
 
 #include <algorithm>
 #include <limits>
@@ -32,6 +34,21 @@ bool has_own_members(const match_result& plan, std::size_t group_index) noexcept
   return !plan.group(group_index).clients().all.empty() ||
          std::ranges::any_of(plan.link_members(group_index), is_own) ||
          std::ranges::any_of(plan.standby(group_index), is_own);
+}
+
+/// Whether the message may have been passed on more often than its line says. nats-server forgets
+/// the passes of a message, and an early release of Wirebird reports one at most.
+bool has_unknown_passes(const publisher_ref& from, std::uint8_t passes) noexcept {
+  return passes <= 1 && from.link != nullptr && from.link->of() == link_class::route &&
+         from.here != nullptr && !from.here->terms().counts_passes;
+}
+
+/// Each server gives a traced message new sizes, but the trace counts the hops itself.
+bool may_count_refusal(const publication& message) noexcept {
+  constexpr std::ptrdiff_t traced_hops_max = 15;
+  const message_trace* const trace = message.from.trace;
+  return refusal_marks(message.item).has_room() &&
+         (trace == nullptr || std::ranges::count(trace->record().hop, '.') < traced_hops_max);
 }
 
 }  // namespace
@@ -145,7 +162,13 @@ std::optional<std::uint64_t> peer_choice::way_back(const publication& message) c
   const publisher_ref& from = message.from;
   if (group_index == plan.groups() || (from.link != nullptr && from.link->of() == link_class::hub))
     return std::nullopt;
-  const bool may_return = from.here == nullptr || from.here->terms().echo;
+  // Servers whose own members refuse the message would pass it back and forth.
+  const bool refuses = has_own_members(plan, group_index);
+  const bool needs_mark = refuses && has_unknown_passes(from, passes);
+  if (needs_mark && !may_count_refusal(message)) return std::nullopt;
+  // The sender has been offered a marked message, so its members have refused it too.
+  const bool may_return = (from.here == nullptr || from.here->terms().echo) &&
+                          (!needs_mark || refusal_marks(message.item).count() == 0);
   const auto may_use = [&](unsigned route) {
     const std::uint64_t peer = routes_.peer_of(route);
     if (peer == 0) return false;
@@ -159,8 +182,6 @@ std::optional<std::uint64_t> peer_choice::way_back(const publication& message) c
       group.cluster(), choices_,
       [&](const subscription& one) { return !routes_.is_silent(one.number) && is_candidate(one); });
   if (chosen == nullptr) chosen = choose_weighted(group.cluster(), choices_, is_candidate);
-  // Servers whose own members refuse the message would pass it back and forth.
-  const bool refuses = has_own_members(plan, group_index);
   std::optional<destination> next;
   if (chosen != nullptr)
     next = destination{routes_.peer_of(chosen->number), chosen->group->text()};
@@ -171,6 +192,7 @@ std::optional<std::uint64_t> peer_choice::way_back(const publication& message) c
   if (passes == 0 && !refuses && !message.item.reply.empty() && passes_max_of(next->group) > 0)
     next->peer = way_back(message).value_or(next->peer);
   next->passes = passes == UINT8_MAX ? passes : static_cast<std::uint8_t>(passes + 1);
+  next->is_refused = needs_mark;
   return next;
 }
 

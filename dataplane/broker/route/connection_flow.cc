@@ -14,7 +14,7 @@ constexpr duration peer_silence_max = 1s;
 connection_flow::connection_flow(const collaborators& with) noexcept
     : with_(with),
       route_id_(with.table.state_of(with.route).link),
-      outbound_(with.session, with.worker, with.route),
+      outbound_(with.session, with.worker, with.route, &with.table.requests_on(with.route)),
       inbound_(with.session) {}
 
 bool connection_flow::has_route() const noexcept {

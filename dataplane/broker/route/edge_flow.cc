@@ -11,7 +11,7 @@ edge_flow::edge_flow(link_session& link, offers made, std::unique_ptr<leaf_mask>
       mask_(std::move(mask)),
       outbound_(link, link.flow().worker,
                 static_cast<unsigned>(routes_max + link.id() % (wait_peers_max - routes_max)),
-                mask_.get()),
+                link.output_form().requests, mask_.get()),
       inbound_(link, mask_.get()) {
   if (made.is_peers) link.write(protocol::flow_line({protocol::flow_word::go, {0}}).text());
 }

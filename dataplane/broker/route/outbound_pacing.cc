@@ -102,11 +102,13 @@ std::uint64_t outbound_pacing::under_way() const noexcept {
 }
 
 /// The buffer ends before the link lags, before the peer's allowance for messages under way, and
-/// before a PONG behind it would come too late.
-std::uint64_t outbound_pacing::buffer_bytes() const noexcept {
+/// before a PONG, a request or an answer behind it would come too late.
+std::uint64_t outbound_pacing::buffer_bytes(instant now) const noexcept {
   const peer_timeouts timeouts = link_.timeouts();
   duration time = timeouts.ping_interval / 3 * 2;
   if (timeouts.is_deadline_strict) time = std::min(time, timeouts.write_deadline / 2);
+  if (requests_ != nullptr && requests_->has_any(now))
+    time = std::min(time, buffer_time_beside_requests);
   const std::uint64_t lag = link_.flow().marks.lag;
   return std::min({lag - lag / 4, 2 * route_window_bytes_max,
                    window_.rate() / std::milli::den * static_cast<std::uint64_t>(time / 1ms)});
@@ -139,14 +141,14 @@ void outbound_pacing::on_full_window(const publisher_ref& from, std::uint64_t by
     full.rate = 1;
     full.wait_max = std::min(stopped_after() - window_.silence(now), shared_wait_max);
   } else if (is_leaf() || now - congested_since_ >= pace_period_min) {
-    if (is_leaf() || under_way() < buffer_bytes())
+    if (is_leaf() || under_way() < buffer_bytes(now))
       full.cause = wait_cause::slow_window;
     else
       is_buffer_full_ = true;
   }
   if (full.cause != wait_cause::window && !from.is_watched())
     full.wait_max = std::min(full.wait_max, first_wait_max);
-  if (is_leaf()) full.wait_max = link_.overflow().stall().allow(full.wait_max, now);
+  if (is_leaf()) full.wait_max = link_.overflow().stall().allow(full.wait_max, from, now);
   if (full.wait_max <= duration::zero()) return;
   ++window_waits_;
   link_.flow().counts.route_window_waits.add();
@@ -167,7 +169,8 @@ bool outbound_pacing::on_ack(std::uint64_t position, instant now) {
   if (window_.needs_sync(end)) send_sync(now);
   if (window_workers_ == 0) return true;
   full_at_ = now;
-  if (!window_.is_full(end) || (is_buffer_full_ && under_way() < buffer_bytes())) release_window();
+  if (!window_.is_full(end) || (is_buffer_full_ && under_way() < buffer_bytes(now)))
+    release_window();
   return true;
 }
 

@@ -5,6 +5,7 @@
 #include "dataplane/broker/flow/publisher_ref.hh"
 #include "dataplane/broker/flow/wait_rule.hh"
 #include "dataplane/broker/route/send_window.hh"
+#include "dataplane/crossing/recent_requests.hh"
 #include "protocol/route/flow.hh"
 
 #include <cstdint>
@@ -21,10 +22,11 @@ class subscriber;
 /// A leaf connection is not trusted: it gets no more consideration than a client.
 class outbound_pacing {
  public:
-  /// `peer` is the same for all connections to one server; see wait_ids.hh.
+  /// `peer` is the same for all connections to one server; see wait_ids.hh. `requests` is null for
+  /// a leaf connection, whose buffer has no limit of its own.
   outbound_pacing(subscriber& link, unsigned worker, unsigned peer,
-                  leaf_mask* mask = nullptr) noexcept
-      : link_(link), worker_(worker), peer_(peer), mask_(mask) {}
+                  const crossing::recent_requests* requests, leaf_mask* mask = nullptr) noexcept
+      : link_(link), worker_(worker), peer_(peer), requests_(requests), mask_(mask) {}
 
   void before_messages(const publisher_ref&);
   void after_messages(const publisher_ref&, instant now);
@@ -66,7 +68,7 @@ class outbound_pacing {
   [[nodiscard]] bool is_leaf() const noexcept;
   [[nodiscard]] std::uint64_t under_way() const noexcept;
   /// returns: the bytes that may be under way for the sake of other subscribers.
-  [[nodiscard]] std::uint64_t buffer_bytes() const noexcept;
+  [[nodiscard]] std::uint64_t buffer_bytes(instant now) const noexcept;
   [[nodiscard]] bool is_congested(instant now) const noexcept;
   /// Whether the window is full only because the ACKs wait behind the peer's own messages.
   [[nodiscard]] bool has_delayed_acks(instant now) const noexcept;
@@ -80,6 +82,7 @@ class outbound_pacing {
   subscriber& link_;
   unsigned worker_;
   unsigned peer_;
+  const crossing::recent_requests* requests_;
   leaf_mask* mask_;  ///< null unless the link is a leaf connection
   send_window window_;
   std::vector<sender> senders_;  ///< by a hash of the name; a collision only delays a wait

@@ -86,6 +86,7 @@ void route_session::on_info(std::string_view json, instant now) {
     if (info.lnocu) input_.parser().expect_unsubscribe_origins();
     if (state_.rules.route.connections_max > 0) peer_offer_ = info.flow;
     if (!peer_offer_.empty()) input_.parser().expect_flow();
+    terms_.counts_passes = peer_offer_.counts_passes;
     output_form_.takes_origins = info.lnoc;
     terms_.traces = info.proto >= protocol::tracing_route_proto;
   }

@@ -40,7 +40,7 @@ std::string route_session::own_info_line() const {
   if (const unsigned most = state_.rules.route.connections_max; most > 0) {
     const auto workers = static_cast<unsigned>(state_.peers.workers());
     own.append(R"(,"wirebird_flow":)")
-        .append(to_json(protocol::flow_offer{id(), state_.worker, workers, most}));
+        .append(to_json(protocol::flow_offer{id(), state_.worker, workers, most, true}));
   }
   return own.append(line, end);
 }
@@ -113,6 +113,7 @@ void route_session::register_peer(const route_peer& peer, instant now) {
   if (!register_link({.has_flow = !peer_offer_.empty()}))
     return close_for({}, "Maximum Connections Exceeded", now);
   if (const std::optional<unsigned> number = route_number(); number && !peer_offer_.empty()) {
+    output_form_.requests = &state_.routes.requests_on(*number);
     extension_ = std::make_unique<route_flow>(
         connection_flow::collaborators{*this, routes_, state_.routes, state_.worker, *number},
         state_.peers);
@@ -128,6 +129,7 @@ void route_session::register_data_connection(const route_peer& peer, instant now
   if (!number || peer_offer_.empty() || !register_link({.announces = false, .is_data = true}))
     return close_for({}, {}, now);
   is_data_ = true;
+  output_form_.requests = &state_.routes.requests_on(*number);
   keepalive_.disarm();  // a PONG could wait behind a fence, so heartbeats replace the PINGs
   extension_ = std::make_unique<data_flow>(
       connection_flow::collaborators{*this, routes_, state_.routes, state_.worker, *number},

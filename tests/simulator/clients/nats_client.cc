@@ -77,8 +77,8 @@ message& nats_client::request(const std::string& subject, std::size_t bytes) {
   return *inbox.request;
 }
 
-message& nats_client::respond(message& request, const std::string& reply) {
-  return send_message({.subject = reply, .response_to = &request});
+message& nats_client::respond(message& request, const std::string& reply, std::size_t bytes) {
+  return send_message({.subject = reply, .bytes = bytes, .response_to = &request});
 }
 
 void nats_client::flood(const std::string& subject, std::size_t bytes, std::size_t count) {

@@ -20,7 +20,7 @@ class nats_client final : public client {
   message& publish(const std::string& subject, std::size_t bytes = 0, bool has_headers = false);
   /// Subscribes to a new inbox, and publishes right behind that.
   message& request(const std::string& subject, std::size_t bytes = 0);
-  message& respond(message& request, const std::string& reply);
+  message& respond(message& request, const std::string& reply, std::size_t bytes = 0);
   /// Publishes `count` messages as fast as the server reads. It replaces an earlier flood.
   void flood(const std::string& subject, std::size_t bytes, std::size_t count);
   /// The same with `count` calls of a function that sends something.

@@ -2,6 +2,7 @@
 #include "dataplane/accounts/account_table.hh"
 #include "dataplane/broker/options.hh"
 #include "tests/simulator/checker/pressure_rules.hh"
+#include "tests/simulator/scenarios/pressure_paths.hh"
 
 #include <gtest/gtest.h>
 
@@ -9,26 +10,6 @@ namespace wirebird::simulator {
 namespace {
 
 constexpr std::size_t bulk_bytes = 10'000;
-
-void small_backlogs(broker::options& rules) {
-  rules.max_pending = std::uint64_t{2} << 20U;
-  rules.route.connections_max = 1;
-  rules.leaf_back_pressure = rules.gateway_back_pressure = true;
-}
-
-/// Publishers use the first node, and subscribers the last one.
-std::vector<node_options> nodes_for(const std::string& path) {
-  std::vector<node_options> nodes{{.workers = path == "worker" ? 1U : 2U}};
-  if (path == "route" || path == "route_and_leaf") nodes.push_back({.workers = 2});
-  if (path == "leaf" || path == "route_and_leaf") nodes.push_back({.cluster = 1, .hub = 0});
-  if (path == "hub") nodes = {{.workers = 2, .cluster = 1, .hub = 0}, {.workers = 2}};
-  if (path == "two_leaves")
-    nodes = {{.cluster = 1, .hub = 0}, {.workers = 2}, {.cluster = 2, .hub = 0}};
-  if (path == "gateway")
-    nodes = {{.workers = 2, .has_gateways = true}, {.cluster = 1, .has_gateways = true}};
-  for (node_options& each : nodes) each.configure = small_backlogs;
-  return nodes;
-}
 
 nats_client& add_reader(simulation& sim, std::size_t at, std::uint64_t rate,
                         const std::string& user = "") {
