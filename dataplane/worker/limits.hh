@@ -4,9 +4,9 @@
 
 namespace wirebird::worker {
 
-/// Memory of one worker's arena. Half of it is for output: eight clients that are max_pending (64
-/// MiB) behind. memory_shares.hh has the other shares. The kernel provides pages only when they are
-/// used.
+/// Memory of one worker's arena, unless max_pending is raised. Half of it is for output: eight
+/// clients that are max_pending (64 MiB) behind. memory_shares.hh has the other shares. The kernel
+/// provides pages only when they are used.
 inline constexpr std::size_t arena_bytes = std::size_t{16} * 64 * 1024 * 1024;
 
 /// Frames of one queue: a full receive ring (1024), a full transmit ring (1024), a full queue of

@@ -79,6 +79,41 @@ TEST(budgets, memory_limit_counts_instead_of_what_is_free) {
   EXPECT_THAT(text_of(there), HasSubstr("300 MiB to use, as memory_limit says"));
 }
 
+/// returns: the limit that applies, and the size of an arena.
+std::pair<std::uint64_t, std::size_t> fitted(std::uint64_t set_pending, std::uint64_t limit,
+                                             std::size_t workers) {
+  config::options asked;
+  asked.memory_limit = limit;
+  asked.limits.is_max_pending_set = set_pending != 0;
+  if (set_pending != 0) asked.limits.max_pending = set_pending;
+  broker::options rules = defaults();
+  rules.max_pending = asked.limits.max_pending;
+  const budget there = budget_of(asked, workers, many_files, {});
+  const memory_budget& shares = there.memory;
+  EXPECT_LE(shares.arena * workers + shares.heap + shares.kernel + shares.tables, limit);
+  const bool has_warning = std::ranges::any_of(
+      fit(there, rules), [](const std::string& note) { return note.starts_with("max_pending"); });
+  EXPECT_EQ(has_warning, rules.max_pending != asked.limits.max_pending);
+  EXPECT_LT(rules.max_pending, broker::shares_of(shares.arena).output);
+  return {rules.max_pending, shares.arena};
+}
+
+TEST(budgets, only_a_larger_max_pending_enlarges_the_arenas) {
+  constexpr std::uint64_t plenty = 1024 * 1024 * mebi;
+  EXPECT_EQ(fitted(0, plenty, 4), std::pair(64 * mebi, 1024 * mebi));
+  EXPECT_EQ(fitted(8 * mebi, plenty, 4), std::pair(8 * mebi, 1024 * mebi));
+  EXPECT_EQ(fitted(256 * mebi, plenty, 4), std::pair(256 * mebi, 4096 * mebi));
+  EXPECT_EQ(fitted(6000 * mebi, plenty, 4), std::pair(6000 * mebi, 96'000 * mebi));
+}
+
+TEST(budgets, a_max_pending_that_is_set_applies_as_far_as_the_memory_allows) {
+  EXPECT_LT(fitted(0, 1024 * mebi, 2).first, 16 * mebi);
+  EXPECT_EQ(fitted(64 * mebi, 1024 * mebi, 2).first, 64 * mebi);
+  EXPECT_EQ(fitted(1024 * mebi, 19 * 1024 * mebi, 3).first, 1024 * mebi);
+  for (const std::uint64_t limit : {128 * mebi, 1024 * mebi, 19 * 1024 * mebi})
+    EXPECT_GT(fitted(INT64_MAX, limit, 1).first, limit / 12) << limit;
+}
+
 TEST(budgets, too_little_memory_is_said) {
   broker::options rules = defaults();
   EXPECT_THAT(fit(budget_of({}, 16, many_files, {256 * mebi, ""}), rules),

@@ -1,5 +1,6 @@
 #include "control/server/placement/memory_budget.hh"
 
+#include "dataplane/broker/flow/memory/memory_shares.hh"
 #include "dataplane/crossing/mesh.hh"
 #include "dataplane/worker/limits.hh"
 
@@ -17,6 +18,8 @@ constexpr std::uint64_t programs = 40 * mebi;
 constexpr std::uint64_t each_worker = 14 * mebi;
 /// A quarter of it holds two messages of the default max_payload.
 constexpr std::uint64_t arena_least = 8 * mebi;
+/// An arena of this multiple of max_pending lets publishers run until a backlog is nearly full.
+constexpr std::uint64_t backlogs_per_arena = 16;
 constexpr std::uint64_t heap_least = 8 * mebi;
 /// The kernel's memory for an idle socket.
 constexpr std::uint64_t socket_bytes = 5 * 1024;
@@ -24,15 +27,19 @@ constexpr std::size_t list_bytes_most = 128 * mebi;
 
 }  // namespace
 
-memory_budget share_memory(std::uint64_t total, std::size_t workers,
-                           std::size_t frame_bytes) noexcept {
+memory_budget share_memory(std::uint64_t total, std::size_t workers, std::size_t frame_bytes,
+                           std::uint64_t set_pending) noexcept {
   memory_budget shares;
   shares.tables = workers * (each_worker + (workers - 1) * crossing::mesh::ring_bytes(workers));
   const std::uint64_t fixed = programs + shares.tables + workers * frame_bytes;
   const std::uint64_t rest = total - std::min(total, fixed);
   shares.least = fixed + workers * arena_least + heap_least;
   shares.total = total;
-  shares.arena = std::clamp<std::uint64_t>(rest / 2 / workers, arena_least, worker::arena_bytes);
+  const std::uint64_t available = rest / 2 / workers;
+  const std::uint64_t wanted =
+      std::min(set_pending, available / backlogs_per_arena) * backlogs_per_arena;
+  shares.arena = std::clamp<std::uint64_t>(available, arena_least,
+                                           std::max<std::uint64_t>(worker::arena_bytes, wanted));
   shares.kernel = rest / 8;
   const std::uint64_t taken = shares.arena * workers + shares.kernel;
   shares.heap = std::max(heap_least, rest - std::min(rest, taken));
@@ -47,7 +54,12 @@ std::uint32_t memory_budget::connections_max() const noexcept {
 
 std::uint64_t memory_budget::pending_max(std::uint32_t max_payload) const noexcept {
   return std::max<std::uint64_t>(
-      arena / 16, std::min<std::uint64_t>(arena / 4, std::uint64_t{2} * max_payload));
+      arena / backlogs_per_arena,
+      std::min<std::uint64_t>(arena / 4, std::uint64_t{2} * max_payload));
+}
+
+std::uint64_t memory_budget::set_pending_max() const noexcept {
+  return broker::shares_of(arena).output / 4 * 3;
 }
 
 sockets::kernel_buffers memory_budget::buffers() const noexcept {

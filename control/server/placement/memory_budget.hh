@@ -22,6 +22,8 @@ struct memory_budget {
   /// Default of max_pending: the same part of an arena as 64 MiB of 1 GiB, but at least two
   /// messages of `max_payload` if a quarter of the arena holds them.
   [[nodiscard]] std::uint64_t pending_max(std::uint32_t max_payload) const noexcept;
+  /// The largest max_pending that an operator can set: three quarters of the memory for output.
+  [[nodiscard]] std::uint64_t set_pending_max() const noexcept;
   /// Sizes of the kernel's buffers for one connection: some thousand clients that do not read, and
   /// some hundred that we do not read, fit at the same time.
   [[nodiscard]] sockets::kernel_buffers buffers() const noexcept;
@@ -31,9 +33,11 @@ struct memory_budget {
 
 /// Divides `total` bytes between `workers`, at least one. First come the fixed parts: the program,
 /// wirebird-control, and each worker's tables and `frame_bytes` of its port. No share is smaller
-/// than its minimum.
+/// than its minimum. `set_pending` is the max_pending that the operator has set, or 0; a large one
+/// raises the limit of the arenas.
 [[nodiscard]] memory_budget share_memory(std::uint64_t total, std::size_t workers,
-                                         std::size_t frame_bytes = 0) noexcept;
+                                         std::size_t frame_bytes = 0,
+                                         std::uint64_t set_pending = 0) noexcept;
 
 /// Memory that a server may use of `free` bytes. The rest is for other programs, the kernel, and
 /// memory that the allocator cannot give back.
