@@ -53,7 +53,25 @@ std::string lost_permissions(const std::string& holder, const char* what) {
          what + ": \">\"";
 }
 
-/// `served`: the kinds of connections that the server accepts.
+/// The kinds of connections that the server accepts.
+unsigned served_kinds(const options& of) {
+  unsigned kinds = auth::standard;
+  if (of.mqtt.port) kinds |= auth::mqtt;
+  if (of.leaf.port) kinds |= auth::leafnode;
+  if (!of.websocket.port) return kinds;
+  kinds |= auth::websocket;
+  if (of.mqtt.port) kinds |= auth::mqtt_websocket;
+  if (of.leaf.port) kinds |= auth::leafnode_websocket;
+  return kinds;
+}
+
+/// A list of all six kinds reads like a missing list, so only a restart can allow them all.
+const char* way_to_allow(unsigned served) {
+  if (served == auth::standard) return "say allowed_connection_types: STANDARD";
+  if (served == auth::every_connection_kind) return "restart the server";
+  return "list the types that this server accepts in allowed_connection_types";
+}
+
 std::string lost_limits(const auth::user& now, const auth::user& next, unsigned served) {
   const std::string holder = (now.key ? "nkey " : "user ") + quoted(now.name);
   if (const char* const what = unlimited(now.may, next.may)) return lost_permissions(holder, what);
@@ -61,8 +79,8 @@ std::string lost_limits(const auth::user& now, const auth::user& next, unsigned 
       next.connection_kinds == auth::every_connection_kind)
     return holder +
            " would have no allowed_connection_types any more and could come by every kind of "
-           "connection: is an included file empty? If you mean that, say "
-           "allowed_connection_types: STANDARD";
+           "connection: is an included file empty? If you mean that, " +
+           way_to_allow(served);
   return "";
 }
 
@@ -88,8 +106,7 @@ std::string opened_by_absence(const options& now, const options& next) {
   if (!before.token.empty() && !after.token.empty())
     if (const char* const what = unlimited(before.token_may, after.token_may))
       return lost_permissions("the token", what);
-  unsigned served = auth::standard;
-  if (next.websocket.port) served |= auth::websocket;
+  const unsigned served = served_kinds(next);
   using identity = std::pair<bool, std::string_view>;
   std::map<identity, const auth::user*> known;
   for (const auth::user& one : after.users)

@@ -92,5 +92,32 @@ TEST(openness, kinds_of_connections_and_networks_do_not_vanish) {
   EXPECT_THAT(refusal(pages + "monitor_allow: [10.0.0.0/8]", pages), HasSubstr("monitor_allow"));
 }
 
+TEST(openness, kinds_of_connections_do_not_vanish_on_any_listener) {
+  struct row {
+    std::string listeners;
+    const char* now;
+    const char* advice;  ///< null: the reload is accepted
+  };
+  const std::string devices = "server_name: s, jetstream: true, mqtt {port: 1}\n";
+  const std::string leaves = "leafnodes {port: 2}\n";
+  const std::string web = "websocket {port: 3, no_tls: true}\n";
+  for (const row& one : {row{"", "STANDARD", nullptr},
+                         {web, "STANDARD", "list the types"},
+                         {devices, "STANDARD", "list the types"},
+                         {leaves, "STANDARD", "list the types"},
+                         {devices + leaves, "[STANDARD, MQTT, LEAFNODE]", nullptr},
+                         {devices + web, "[STANDARD, WEBSOCKET, MQTT]", "list the types"},
+                         {leaves + web, "[STANDARD, WEBSOCKET, LEAFNODE]", "list the types"},
+                         {leaves + web, "[STANDARD, WEBSOCKET, LEAFNODE, LEAFNODE_WS]", nullptr},
+                         {devices + leaves + web, "STANDARD", "restart the server"}}) {
+    const std::string limited = user(std::string(", allowed_connection_types: ") + one.now);
+    const std::string said = refusal(one.listeners + limited, one.listeners + user(""));
+    if (one.advice == nullptr)
+      EXPECT_EQ(said, "") << one.listeners << one.now;
+    else
+      EXPECT_THAT(said, HasSubstr(one.advice)) << one.listeners << one.now;
+  }
+}
+
 }  // namespace
 }  // namespace wirebird::config
