@@ -90,6 +90,14 @@ def test_operator_file_may_come_from_any_editor():
         assert done.returncode == bool(error) and error in done.stderr, done
 
 
+def test_ignored_pins_of_resolver_tls_cause_a_warning():
+    op = Operator()
+    for pins in 'ab' * 32, '':
+        text = op.configuration('MEMORY', more=f'resolver_tls {{pinned_certs: [{pins}]}}')
+        done = run(lab.ours(), text, '-t')
+        lab.expect((done.returncode, 'pinned_certs has no effect' in done.stderr), (0, bool(pins)))
+
+
 def test_effective_options_can_be_read_again():
     op = Operator()
     directory = operators.new_directory()

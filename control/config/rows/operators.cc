@@ -175,6 +175,10 @@ void read_resolver_tls(reading& to, const entry& one) {
   const std::optional<tls_block> block = read_tls_block(to, one, tls_use::client);
   if (!block) return;
   if (block->checks_revocation()) to.note("ocsp_peer has no effect in resolver_tls");
+  if (!block->rules.pins.empty())
+    to.note(
+        "pinned_certs has no effect in resolver_tls: to trust only the account server, name an "
+        "authority that signs nothing else in ca_file");
   resolver_tls& made = to.into.operators.tls;
   made.ca_file = block->ca_file;
   made.is_insecure = !block->rules.verifies_servers;
