@@ -33,8 +33,8 @@ OUR_PROGRAM = re.compile(r'wirebird(-control|-client|-bench)?|driver')
 # Sanitizers also write harmless notes.
 SANITIZER_REPORT = (r'ERROR: \w+Sanitizer|WARNING: ThreadSanitizer|Sanitizer.*(fatal|CHECK failed)'
                     r'|: runtime error: ')
-# A session remains if its peer takes no last bytes, and the device may then still hold its output.
-LEAKED_RESOURCES = r'Leftovers:.*(timers=[1-9]|=[1-9].* sessions=0)'
+# A session remains, with its timer and its output, if its peer takes no last bytes.
+LEAKED_RESOURCES = r'Leftovers:.*=[1-9].* sessions=0'
 FAULT_LINE = re.compile(rf'{SANITIZER_REPORT}|{LEAKED_RESOURCES}|^wirebird: \S+\.(cc|hh):\d+: '
                         r'|system call \d+ is not allowed')
 # A server restarts these children. An external wirebird-control is a child of the test instead.

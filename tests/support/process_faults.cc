@@ -53,10 +53,9 @@ bool has_sanitizer_report(std::string_view text) {
 }
 
 bool is_fault_line(std::string_view line) {
-  // A session remains if its peer takes no last bytes, and the device may then hold its output.
+  // A session remains, with its timer and its output, if its peer takes no last bytes.
   if (const std::size_t at = line.find("Leftovers:"); at != line.npos)
-    return line.find_first_of("123456789", at) != line.npos &&
-           (mentions(line, "sessions=0") || !mentions(line, "timers=0"));
+    return line.find_first_of("123456789", at) != line.npos && mentions(line, "sessions=0");
   const bool is_failed_check =
       line.starts_with("wirebird: ") && (mentions(line, ".cc:") || mentions(line, ".hh:"));
   return is_failed_check || has_sanitizer_report(line) ||

@@ -30,11 +30,12 @@ class resource_log {
   void on_end(const transport& connections) {
     log_.debug(workers_.counters().text("Counters", false));
     if (const std::string losses = connections.losses(); !losses.empty()) log_.debug(losses);
-    // A session remains if its peer takes no last bytes, and the device may then still hold its
-    // output. Any other resource that is still in use has leaked, which is a bug.
+    // A session remains, with its timer and its output, if its peer takes no last bytes. Without a
+    // session, a resource that is still in use has leaked, which is a bug.
     const counter_sums left = workers_.leftovers();
-    const bool has_buffers = left.sum_of("frames") + left.sum_of("chunks") > 0;
-    if (left.sum_of("timers") > 0 || (has_buffers && left.sum_of("sessions") == 0))
+    const std::uint64_t held =
+        left.sum_of("frames") + left.sum_of("chunks") + left.sum_of("timers");
+    if (held > 0 && left.sum_of("sessions") == 0)
       log_.warning(left.text("Leftovers", true));
     else
       log_.debug(left.text("Leftovers", true));
