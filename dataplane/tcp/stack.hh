@@ -63,6 +63,8 @@ class stack final : public path_error_sink {
   /// Sends the ACKs that no output has carried, and wakes senders that waited for room in the port.
   /// Call it after the scheduler has run.
   void flush(instant now);
+  /// The receive ring is empty, and no input of an earlier iteration waits.
+  void on_input_drained(instant now) noexcept { env_.credit.on_input_drained(now); }
   /// Whether segments wait for flush().
   [[nodiscard]] bool owes_segments() const noexcept {
     return !env_.owing.empty() || !env_.blocked.empty();

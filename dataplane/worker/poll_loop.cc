@@ -25,9 +25,10 @@ std::size_t receive(port_path& port, stream::scheduler& tasks, instant now) {
   std::size_t bytes = 0;
   const counter& sent = port.tcp.counts().segments_out;
   const std::uint64_t sent_before = sent.value();
-  for (std::size_t count = burst_frames;
-       count > burst_frames - burst_slack && frames < receive_frames_max && bytes < bytes_max;) {
-    count = port.queue.receive(port.burst);
+  bool has_more = true;
+  while (has_more && frames < receive_frames_max && bytes < bytes_max) {
+    const std::size_t count = port.queue.receive(port.burst);
+    has_more = count > burst_frames - burst_slack;
     for (frame& received : std::span(port.burst).first(count)) {
       bytes += received.size() + received.attached_bytes();
       std::optional<datagram> segment = port.link.input(frame(std::move(received)), now);
@@ -38,6 +39,8 @@ std::size_t receive(port_path& port, stream::scheduler& tasks, instant now) {
     if (sent.value() != sent_before && !tasks.has_time()) break;
   }
   port.frames_in.add(frames);
+  if (!has_more && bytes < bytes_max && !tasks.has(stream::work_class::input))
+    port.tcp.on_input_drained(now);
   return bytes;
 }
 

@@ -61,8 +61,11 @@ if cpp.has_header('valgrind/callgrind.h')
 endif
 
 link_load_lib = static_library('simulator_link_load', 'scenarios/link_load.cc',
+  'scenarios/distant_load.cc',
   cpp_args: simulator_args, link_with: mixed_traffic_lib, dependencies: simulator_deps)
-executable('simulated_link', 'scenarios/simulated_link.cc', cpp_args: simulator_args,
-  link_with: [link_load_lib, simulator_libs], dependencies: simulator_deps)
+foreach name : ['simulated_link', 'simulated_distance']
+  executable(name, 'scenarios' / name + '.cc', cpp_args: simulator_args,
+    link_with: [link_load_lib, simulator_libs], dependencies: simulator_deps)
+endforeach
 test('simulated_full_link', executable('link_test', 'scenarios/link_test.cc', cpp_args: test_args,
   link_with: link_load_lib, dependencies: simulator_dep), suite: simulator_suites, timeout: 300)

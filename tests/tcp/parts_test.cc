@@ -151,6 +151,15 @@ TEST(rtt, follows_rfc_6298) {
   EXPECT_EQ(rtt.rto(), 100ms + 4 * 37500us) << "a sample ends the back-off";
 }
 
+TEST(rtt, a_coarse_sample_counts_for_the_shortest_round_trip_with_its_resolution) {
+  rtt_estimator rtt(options{});
+  rtt.sample(0ms, 1ms);
+  EXPECT_EQ(rtt.shortest() / 1us, 1000);
+  rtt.sample(600us);
+  rtt.sample(0ms, 1ms);
+  EXPECT_EQ(rtt.shortest(), 600us);
+}
+
 // A peer may delay an ACK on a long steady path as well as on a short one.
 TEST(rtt, the_timeout_keeps_its_slack_above_a_steady_round_trip) {
   for (const duration path : {duration(50us), duration(20ms), duration(250ms), duration(1s)}) {

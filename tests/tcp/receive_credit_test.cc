@@ -80,17 +80,32 @@ TEST_F(shared_windows, leave_a_distant_peer_its_whole_buffer) {
   EXPECT_GT(upload(1, 4), options{}.receive_buffer_bytes - 4 * segment_bytes);
 }
 
+TEST_F(shared_windows, shrink_for_a_client_that_stays_quiet_and_not_for_a_login) {
+  constexpr std::uint32_t credit = ring_frames * 1448 / 3;
+  join(1);
+  // Large reads make the connection busy.
+  for (std::uint32_t& sent = sent_[1]; sent < 40 * segment_bytes; iterate())
+    for (int i = 0; i < 4; ++i, sent += segment_bytes)
+      input(to_datagram({.seq = 1 + sent, .ack = 1, .text = std::string(segment_bytes, 'x')}, 1));
+  join(2);
+  upload(2, 4);
+  EXPECT_GT(upload(1, 1500), credit * 3 / 4);
+  upload(2, 6);
+  EXPECT_LT(upload(1, 200), credit / 2);
+}
+
 constexpr std::uint32_t usual_ring_frames = 1024;
 constexpr std::uint32_t usual_mss = 1448;
 
 /// returns: the sum of all windows after the senders have sent equally for a while.
-std::uint32_t all_windows(std::size_t senders, bool has_software_peer, bool has_quiet_clients) {
+std::uint32_t all_windows(std::size_t senders, bool has_software_peer, bool has_quiet_clients,
+                          std::uint32_t mss = usual_mss) {
   receive_credit credit(
       {.receive_ring_frames = usual_ring_frames, .has_software_peer = has_software_peer});
   std::vector<receive_credit::share> shares(senders);
   for (int round = 0; round < 2000; ++round)
     for (receive_credit::share& each : shares)
-      if (each.on_read(8192)) credit.renew(each, {.mss = usual_mss}, has_quiet_clients, {});
+      if (each.on_read(8192)) credit.renew(each, {.mss = mss}, has_quiet_clients, {});
   std::uint32_t sum = 0;
   for (const receive_credit::share& each : shares) sum += each.window();
   return sum;
@@ -104,6 +119,35 @@ TEST(software_peer, gets_larger_windows_only_without_quiet_clients) {
 TEST(software_peer, cannot_overflow_the_ring_with_its_windows) {
   for (std::size_t senders = 1; senders <= 150; ++senders)
     EXPECT_LT(all_windows(senders, true, false), usual_ring_frames * usual_mss) << senders;
+}
+
+TEST(jumbo_frames, give_each_sender_of_a_crowd_two_segments) {
+  constexpr std::uint32_t mss = 8948;
+  constexpr std::uint32_t senders = 200;
+  const std::uint32_t window = all_windows(senders, false, false, mss) / senders;
+  EXPECT_EQ((window >> limits::window_shift << limits::window_shift) / mss, 2U);
+}
+
+TEST(headroom, grows_while_the_worker_has_time_and_decays_when_it_has_none) {
+  constexpr duration round_trip = 1ms;
+  constexpr std::uint32_t path_bytes = 500'000;
+  receive_credit credit({.receive_ring_frames = usual_ring_frames});
+  receive_credit::share own;
+  instant now{1s};
+  const auto window_after_many_round_trips = [&](bool has_time, bool has_quiet_clients) {
+    for (int round = 0; round < 100; ++round) {
+      now += round_trip;
+      if (has_time) credit.on_input_drained(now);
+      if (own.on_read(path_bytes))
+        credit.renew(own, {usual_mss, round_trip}, has_quiet_clients, now);
+    }
+    return own.window();
+  };
+  const std::uint32_t saturated = window_after_many_round_trips(false, false);
+  EXPECT_NEAR(saturated, path_bytes + usual_ring_frames * usual_mss / 3, 10'000);
+  EXPECT_NEAR(window_after_many_round_trips(true, false), saturated + 3 * path_bytes, 100'000);
+  EXPECT_LT(window_after_many_round_trips(true, true), saturated + path_bytes);
+  EXPECT_NEAR(window_after_many_round_trips(false, false), saturated, 10'000);
 }
 
 }  // namespace

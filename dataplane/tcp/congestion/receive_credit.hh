@@ -13,6 +13,11 @@ namespace wirebird::tcp {
 /// Each connection gets a few segments, plus the same part of the credit as it had of the recent
 /// input. Nothing is reserved, so a peer that is idle, paused or gone takes nothing from the
 /// others. A window reopens as its input is read, which makes the scheduler's turns the peers' too.
+///
+/// A distant peer also gets the bytes that are on its path: its rate times its shortest round trip.
+/// That only sustains the rate, and only if no round trip takes longer, so the peer gets headroom
+/// in addition. Headroom grows while the worker has time to spare or the peer has less of the input
+/// than the other senders, and otherwise decays, because it would then only fill the ring.
 class receive_credit {
  public:
   /// A window cannot be taken back, and many new connections may begin to send at once.
@@ -38,6 +43,8 @@ class receive_credit {
     std::uint32_t epoch_ = 0;
     std::uint32_t sample_bytes_ = 0;  ///< since sampled_at_
     std::uint32_t path_bytes_ = 0;    ///< on their way at the recent rate, and so in no ring
+    std::uint32_t headroom_bytes_ = 0;
+    std::uint32_t quiet_reads_ = 0;  ///< since the connection was last busy
   };
   struct path {
     std::uint32_t mss = 0;
@@ -51,16 +58,40 @@ class receive_credit {
     const std::uint32_t buffer_bytes = settings.receive_buffer_bytes;
     return settings.receive_ring_frames == 0 ? buffer_bytes : std::min(buffer_bytes, window_min);
   }
+  /// The handler was offered new input. A client counts as quiet only after several such reads, in
+  /// none of which it was busy. Logins and the first writes of a publisher are over before smaller
+  /// windows could shorten their wait, and would cost the others many more segments.
+  void on_input(share& own, bool is_busy, instant now) noexcept {
+    if (is_busy)
+      own.quiet_reads_ = 0;
+    else if (own.quiet_reads_ < reads_of_quiet_client)
+      ++own.quiet_reads_;
+    else
+      quiet_at_ = now;
+  }
+  /// When a quiet client has last sent input.
+  [[nodiscard]] instant quiet_at() const noexcept { return quiet_at_; }
   /// Sets the share's window, after the handshake and whenever on_read() asks for it.
   void renew(share&, const path&, bool has_quiet_clients, instant now) noexcept;
+  /// The receive ring is empty, and no input of an earlier iteration waits.
+  void on_input_drained(instant now) noexcept { drained_at_ = now; }
 
  private:
-  static void measure_path(share&, duration round_trip, instant now) noexcept;
+  static constexpr std::uint32_t reads_of_quiet_client = 7;
+
+  void measure_path(share&, duration round_trip, std::uint32_t part, bool has_quiet_clients,
+                    instant now) const noexcept;
+  [[nodiscard]] std::uint32_t headroom_of(const share&, std::uint32_t part) const noexcept;
 
   std::uint32_t bytes_;
   std::uint32_t bulk_factor_;   ///< multiplies the parts while no quiet client is active
   std::uint32_t recent_bytes_;  ///< of all connections
   std::uint32_t epoch_ = 0;
+  // The means over the recent input, in which each connection counts by its bytes.
+  std::uint32_t mean_part_ = 0;
+  std::uint32_t mean_headroom_ = 0;
+  instant drained_at_ = instant::min();
+  instant quiet_at_ = instant::min();
 };
 
 }  // namespace wirebird::tcp

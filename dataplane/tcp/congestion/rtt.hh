@@ -15,9 +15,10 @@ class rtt_estimator {
       : rto_(settings.rto_initial), rto_min_(settings.rto_min), rto_max_(settings.rto_max) {}
 
   /// A measurement that no retransmission made ambiguous (Karn; RFC 6298 3). Ends the back-off.
-  void sample(duration rtt) noexcept {
+  /// The true round trip may be longer by up to `resolution`, so only that sum bounds shortest().
+  void sample(duration rtt, duration resolution = {}) noexcept {
     rtt = std::max(rtt, duration(1));
-    shortest_ = has_sample() ? std::min(shortest_, rtt) : rtt;
+    shortest_ = has_sample() ? std::min(shortest_, rtt + resolution) : rtt + resolution;
     latest_ = rtt;
     if (!has_sample()) {
       smoothed_ = rtt;

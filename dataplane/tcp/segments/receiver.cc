@@ -174,6 +174,7 @@ receiver::offered receiver::offer(stream::handler& user, instant now) {
   offering_ = true;
   withheld_bytes_ = withheld;
   meter.measure(env_.tasks, bytes, [&] {
+    env_.credit.on_input(credit_, env_.tasks.is_input_busy(), now);
     if (withheld > 0)
       offer_front(user, before - withheld, now);
     else
@@ -271,7 +272,9 @@ bool receiver::opens_window(std::uint32_t mss) noexcept {
     ++full_windows_;
   else
     meter.on_throttled(now);
-  env_.credit.renew(credit_, over, env_.tasks.has_quiet_clients(), now);
+  const bool has_quiet_clients =
+      env_.tasks.has_quiet_clients() && now < env_.credit.quiet_at() + stream::policy::active_time;
+  env_.credit.renew(credit_, over, has_quiet_clients, now);
 }
 
 void receiver::grow_window(std::uint32_t read_bytes, duration round_trip, instant now) noexcept {

@@ -257,7 +257,7 @@ void sender::measure(const segment& arrived, instant now) {
   const auto longest =
       std::chrono::duration_cast<std::chrono::milliseconds>(env_.settings.user_timeout);
   if (arrived.stamps->echo == 0 || ms > longest.count()) return;
-  rtt_.sample(std::chrono::milliseconds(ms));
+  rtt_.sample(std::chrono::milliseconds(ms), std::chrono::milliseconds(1));
 }
 
 void sender::take_window(const segment& arrived, instant now) noexcept {

@@ -1,5 +1,6 @@
 // Quiet clients beside a link or a receive ring that others fill. perf/line_rate has longer runs.
 #include "tests/simulator/network/cost_factors.hh"
+#include "tests/simulator/scenarios/distant_load.hh"
 #include "tests/simulator/scenarios/link_load.hh"
 
 #include <gtest/gtest.h>
@@ -78,6 +79,34 @@ TEST(receive_ring, holds_simultaneous_bursts) {
 
 TEST(receive_ring, does_not_limit_a_distant_publisher) {
   expect_within({.publishers = 1, .gigabits = 25, .publisher_delay = 500us}, {250us, 10});
+}
+
+/// The worker reads 1,190 MB/s. perf/distance has more round trips.
+class distant_publisher : public ::testing::Test {
+  void SetUp() override {
+    if (!cost_factors(1).are_fitted()) GTEST_SKIP() << "the rates hold for the fitted costs";
+  }
+};
+
+TEST_F(distant_publisher, gets_what_a_local_publisher_leaves_of_the_worker) {
+  for (const distant_load& load : {distant_load{.round_trip = 200us, .has_quiet_client = true},
+                                   distant_load{.added_round_trip = 1200us}})
+    EXPECT_GT(measure(load).distant_rate, 800e6) << load.round_trip / 1us;
+}
+
+TEST_F(distant_publisher, shares_a_saturated_worker_with_local_publishers) {
+  const distant_figures seen =
+      measure(distant_load{.round_trip = 2ms, .local_publishers = 8, .local_bytes_per_second = 0});
+  EXPECT_GT(seen.distant_rate, 105e6);
+  EXPECT_GT(seen.local_rate, 105e6);
+  EXPECT_EQ(seen.ring_drops, 0U);
+}
+
+TEST_F(distant_publisher, does_not_displace_local_publishers_from_a_full_link) {
+  const distant_figures seen =
+      measure(distant_load{.local_publishers = 8, .local_bytes_per_second = 0, .gigabits = 5});
+  EXPECT_GT(seen.distant_rate, 50e6);
+  EXPECT_GT(seen.local_rate, 45e6);
 }
 
 }  // namespace

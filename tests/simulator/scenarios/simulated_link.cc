@@ -1,41 +1,26 @@
 // Runs one load on a simulated wire and prints its figures as JSON, for perf/line_rate.
 #include "tests/simulator/scenarios/link_load.hh"
-
-#include <charconv>
-#include <iostream>
-#include <map>
-#include <span>
+#include "tests/simulator/scenarios/named_numbers.hh"
 
 int main(int count, char** words) {
   using namespace wirebird::simulator;
-  std::map<std::string_view, unsigned> given{{"fan_out", 0},
-                                             {"pairs", 0},
-                                             {"publishers", 8},
-                                             {"gigabits", 10},
-                                             {"workers", 1},
-                                             {"queues", 0},
-                                             {"quiet", 16},
-                                             {"quiet_bytes", 16},
-                                             {"interval_us", 0},
-                                             {"burst_writes", 1},
-                                             {"delay_us", 3},
-                                             {"warm_up_ms", 30},
-                                             {"length_ms", 60},
-                                             {"limits", 1},
-                                             {"reported_percent", 100},
-                                             {"unreported_packets", 32}};
-  for (const std::string_view word : std::span(words, static_cast<std::size_t>(count)).subspan(1)) {
-    const std::size_t equals = word.find('=');
-    const auto found = given.find(word.substr(0, equals));
-    if (found != given.end() &&
-        std::from_chars(word.begin() + (equals + 1), word.end(), found->second).ec == std::errc{} &&
-        given["publishers"] > 0 && given["gigabits"] > 0 && given["workers"] > 0)
-      continue;
-    std::cerr << "simulated_link: unknown name or bad number: " << word << "\nArguments:";
-    for (const auto& [name, value] : given) std::cerr << ' ' << name << '=' << value;
-    std::cerr << '\n';
-    return 2;
-  }
+  named_numbers given{{"fan_out", 0},
+                      {"pairs", 0},
+                      {"publishers", 8},
+                      {"gigabits", 10},
+                      {"workers", 1},
+                      {"queues", 0},
+                      {"quiet", 16},
+                      {"quiet_bytes", 16},
+                      {"interval_us", 0},
+                      {"burst_writes", 1},
+                      {"delay_us", 3},
+                      {"warm_up_ms", 30},
+                      {"length_ms", 60},
+                      {"limits", 1},
+                      {"reported_percent", 100},
+                      {"unreported_packets", 32}};
+  if (!read_numbers(count, words, given, {"publishers", "gigabits", "workers"})) return 2;
   link_load load{.publishers = given["publishers"],
                  .gigabits = given["gigabits"],
                  .server = {.workers = given["workers"], .queues = given["queues"]},
