@@ -6,7 +6,7 @@
 
 #include <algorithm>
 #include <bit>
-#include <functional>
+#include <utility>
 
 namespace wirebird::net {
 
@@ -61,6 +61,56 @@ const char* fault_of_addresses(const address_plan& plan, std::uint32_t mtu) noex
   return nullptr;
 }
 
+/// An address with a full-length prefix has no network, so any gateway lies outside it.
+bool can_be_gateway(const address_plan& plan, const ip_address& gateway) noexcept {
+  if (plan.is_neighbour(gateway)) return true;
+  const static_route* const route = plan.route_to(gateway);
+  const auto has_no_network = [&gateway](const local_address& one) {
+    return is_own_of_family(one, gateway) && one.prefix_length == bits_of(gateway);
+  };
+  return plan.is_other_host(gateway) && ((route != nullptr && route->kind == route_kind::on_link) ||
+                                         std::ranges::any_of(plan.all(), has_no_network));
+}
+
+/// The networks of one group never overlap, so a binary search finds the one that matches.
+std::pair<bool, int> group_of(const static_route& route) noexcept {
+  return {route.network.address.is_v4(), -route.network.prefix_length};
+}
+
+std::vector<static_route> routing_table_of(const link_options& options) {
+  std::vector<static_route> table = options.routes;
+  for (const static_route& learned : options.learned_routes) {
+    // A configured route does not hide the link of its own gateway.
+    const auto overrides = [&learned](const static_route& own) {
+      return is_subnet(learned.network, own.network) &&
+             !(learned.kind == route_kind::on_link &&
+               is_subnet({own.gateway, bits_of(own.gateway)}, learned.network));
+    };
+    if (std::ranges::none_of(options.routes, overrides))
+      table.emplace_back(learned).is_learned = true;
+  }
+  const auto order = [](const static_route& route) {
+    return std::pair(group_of(route), route.network.address.octets);
+  };
+  std::ranges::stable_sort(table, {}, order);
+  table.erase(std::ranges::unique(table, {}, order).begin(), table.end());
+  return table;
+}
+
+const static_route* longest_match(std::span<const static_route> table,
+                                  const ip_address& to) noexcept {
+  const auto octets_of = [](const static_route& route) { return route.network.address.octets; };
+  for (auto group = table.begin(); group != table.end();) {
+    const auto end = std::ranges::upper_bound(group, table.end(), group_of(*group), {}, group_of);
+    if (group->network.address.is_v4() == to.is_v4()) {
+      const auto behind = std::ranges::upper_bound(group, end, to.octets, {}, octets_of);
+      if (behind != group && is_in(behind[-1].network, to)) return &behind[-1];
+    }
+    group = end;
+  }
+  return nullptr;
+}
+
 }  // namespace
 
 const char* fault_of(const link_options& options) noexcept {
@@ -73,16 +123,14 @@ const char* fault_of(const link_options& options) noexcept {
       return "the gateway's address must be one that another single host can have";
   }
   for (const static_route& route : options.routes)
-    if (!plan.is_neighbour(route.gateway))
+    if (!can_be_gateway(plan, route.gateway))
       return "the gateway of each route= must be another host in a network of its device";
   if (options.mtu < mtu_min || options.mtu > mtu_max)
     return "the MTU must be between 576 and 9216 bytes";
   return nullptr;
 }
 
-address_plan::address_plan(const link_options& options) : routes_(options.routes) {
-  std::ranges::sort(routes_, std::greater{},
-                    [](const static_route& route) { return route.network.prefix_length; });
+address_plan::address_plan(const link_options& options) : routes_(routing_table_of(options)) {
   ours_.push_back({options.address, options.is_shared ? announced_by::kernel : announced_by::us});
   for (const interface_address& one : options.more_addresses)
     ours_.push_back({one, announced_by::us});
@@ -127,21 +175,22 @@ bool address_plan::is_neighbour(const ip_address& address) const noexcept {
 }
 
 const static_route* address_plan::route_to(const ip_address& to) const noexcept {
-  for (const static_route& route : routes_) {
-    if (route.gateway.is_v4() != to.is_v4() || !is_in(route.network, to)) continue;
-    const auto is_closer = [&](const local_address& one) {
-      return is_own_of_family(one, to) && is_in(one, to) &&
-             one.prefix_length >= route.network.prefix_length;
-    };
-    return is_ipv6_link_local(to) || std::ranges::any_of(ours_, is_closer) ? nullptr : &route;
-  }
-  return nullptr;
+  const static_route* const route = longest_match(routes_, to);
+  if (route == nullptr) return nullptr;
+  const auto is_closer = [&](const local_address& one) {
+    return is_own_of_family(one, to) && is_in(one, to) &&
+           one.prefix_length >= route->network.prefix_length;
+  };
+  return is_ipv6_link_local(to) || std::ranges::any_of(ours_, is_closer) ? nullptr : route;
 }
 
 const ip_address* address_plan::next_hop(const ip_address& destination,
                                          instant now) const noexcept {
   if (!is_other_host(destination)) return nullptr;
-  if (const static_route* const route = route_to(destination)) return &route->gateway;
+  if (const static_route* const route = route_to(destination)) {
+    if (route->kind == route_kind::unreachable) return nullptr;
+    return route->kind == route_kind::on_link ? &destination : &route->gateway;
+  }
   if (network_of(destination) != nullptr) return &destination;
   if (const auto& gateway = gateway_for(destination)) return &*gateway;
   return !destination.is_v4() && now < router_.until ? &router_.address : nullptr;
@@ -152,7 +201,7 @@ std::optional<ip_address> address_plan::source_for(const ip_address& peer) const
   // RFC 6724 5, rules 2 and 8. A gateway of IPv4 says more than the bits of a peer.
   ip_address like = peer.is_v4() ? gateway_v4_.value_or(peer) : peer;
   if (const static_route* const route = route_to(peer);
-      route != nullptr && !is_ipv6_link_local(route->gateway))
+      route != nullptr && route->kind == route_kind::gateway && !is_ipv6_link_local(route->gateway))
     like = route->gateway;
   const auto rank = [&like](const ip_address& ours) {
     return is_ipv6_link_local(ours) ? -1 : common_bits(ours, like);

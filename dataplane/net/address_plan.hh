@@ -22,7 +22,9 @@ struct link_options {
   std::optional<ip_address> other_gateway{};  ///< of the other family
   /// Of a load balancer that passes its packets on unchanged (direct server return).
   std::vector<ip_address> virtual_addresses{};
-  std::vector<static_route> routes{};
+  std::vector<static_route> routes{};  ///< from the configuration
+  /// From the kernel or a DHCP lease. Those that lie within one of `routes` are ignored.
+  std::vector<static_route> learned_routes{};
 };
 
 /// returns: one sentence on why a link cannot be had with these, for the operator; null when it
@@ -37,7 +39,8 @@ struct local_address : interface_address {
 };
 
 /// Our addresses, and the way to all others. A question takes time in proportion to the
-/// addresses and routes. One worker; all() never changes, so any thread may read it.
+/// addresses and to the prefix lengths of the routes. One worker; all() never changes, so any
+/// thread may read it.
 class address_plan {
  public:
   explicit address_plan(const link_options&);
@@ -55,9 +58,10 @@ class address_plan {
   [[nodiscard]] bool is_member_of(const ip_address& group) const noexcept;
   /// Whether another single host can have the address (RFC 1122 3.2.1.3).
   [[nodiscard]] bool is_other_host(const ip_address&) const noexcept;
-  /// Whether it is another host that is reached without a gateway.
+  /// Whether it is another host in one of our networks, or the default gateway.
   [[nodiscard]] bool is_neighbour(const ip_address&) const noexcept;
 
+  [[nodiscard]] std::span<const static_route> routes() const noexcept { return routes_; }
   /// returns: the static route with the longest matching prefix; null if there is none, or if one
   /// of our networks matches at least as well.
   [[nodiscard]] const static_route* route_to(const ip_address&) const noexcept;
@@ -92,7 +96,7 @@ class address_plan {
   }
 
   std::vector<local_address> ours_;
-  std::vector<static_route> routes_;  ///< the longest prefix first
+  std::vector<static_route> routes_;  ///< by family, the longest prefix first, then by address
   std::optional<ip_address> gateway_v4_;
   std::optional<ip_address> gateway_v6_;
   advertised_router router_;

@@ -9,6 +9,8 @@ bool dials_over_port(const net::address_plan& port, bool prefers_kernel, const i
   if (port.find(to) != nullptr || port.is_neighbour(to)) return true;
   const sockets::kernel_route route = sockets::find_kernel_route(to);
   if (route != sockets::kernel_route::through_router) return route == sockets::kernel_route::none;
+  if (const static_route* const own = port.route_to(to); own != nullptr && own->is_for_replies)
+    return false;
   // The choice must not depend on whether a router advertisement has arrived yet.
   const bool has_router =
       port.next_hop(to, now) != nullptr || (!to.is_v4() && port.learns_router());

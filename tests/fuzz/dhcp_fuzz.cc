@@ -24,6 +24,8 @@ void check_lease(const net::dhcp_lease& lease) {
   const net::ipv4_network network(terms.address, terms.prefix_length);
   require(network.is_host(terms.address) && terms.gateway != terms.address);
   require(terms.gateway == 0 || network.is_host(terms.gateway));
+  for (const net::dhcp_routes::route& each : terms.routes.all())
+    require(each.prefix_length <= 32 && (each.router == 0 || network.is_host(each.router)));
   require(terms.mtu == 0 || terms.mtu >= 576);
   require(lease.renews_at <= lease.rebinds_at && lease.rebinds_at < lease.ends_at);
 }

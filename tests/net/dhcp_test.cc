@@ -166,11 +166,38 @@ TEST_F(dhcp, reads_gateway_mtu_and_prefix_as_servers_write_them) {
   EXPECT_EQ(terms_of(ack_.with(1, {})).prefix_length, 8);
   // A /32 with a route to the gateway and a default route through it.
   const auto routed = ack_.with(1, hex("ffffffff")).with(121, hex("200a00000700000000000a000007"));
-  EXPECT_EQ(terms_of(routed), (net::lease_terms{v4("10.0.0.10"), 32, v4("10.0.0.7"), 0}));
+  EXPECT_EQ(
+      terms_of(routed),
+      (net::lease_terms{v4("10.0.0.10"), 32, v4("10.0.0.7"), 0, {{{{v4("10.0.0.7"), 32, 0}}}, 1}}));
   // An option whose second half is in the field for a file name.
   server_message split = ack_.with(52, {1}).with(3, hex("0a00"));
   split.file = hex("0003020009ff");
   EXPECT_EQ(terms_of(split).gateway, v4("10.0.0.9"));
+}
+
+TEST_F(dhcp, reads_classless_routes_and_notes_those_that_it_cannot_use) {
+  // Host bits, a route through the client itself, and one with three significant bytes.
+  const packet_bytes good =
+      hex("090aff0a000002"
+          "080b0a00000a"
+          "18c000020a000003");
+  net::dhcp_routes wanted{{{{v4("10.128.0.0"), 9, v4("10.0.0.2")},
+                            {v4("11.0.0.0"), 8, 0},
+                            {v4("192.0.2.0"), 24, v4("10.0.0.3")}}},
+                          3};
+  EXPECT_EQ(terms_of(ack_.with(121, good)).routes, wanted);
+  wanted.is_incomplete = true;
+  for (const char* const bad : {"080ce0000001", "210a000000000a000002", "18c000020a00"})
+    EXPECT_EQ(terms_of(ack_.with(121, good + hex(bad))).routes, wanted) << bad;
+
+  packet_bytes many;
+  for (std::uint8_t network = 0; network < 40; ++network)
+    many = many + packet_bytes{8, network} + hex("0a000002");
+  server_message in_two_parts = ack_.with(121, many);
+  in_two_parts.tail = packet_bytes{121, 240} + many + hex("ff");
+  const net::dhcp_routes kept = terms_of(in_two_parts).routes;
+  EXPECT_EQ(kept.count, kept.entries.size());
+  EXPECT_TRUE(kept.is_incomplete);
 }
 
 TEST_F(dhcp, renews_then_rebinds_then_expires) {

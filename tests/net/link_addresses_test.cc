@@ -95,6 +95,26 @@ TEST_F(link_addresses, longest_prefix_chooses_the_next_hop_and_the_source) {
   }
 }
 
+TEST_F(link_addresses, learned_routes_apply_outside_the_configured_ones) {
+  net::link_options routed = options();
+  routed.routes = {{{ip("172.16.0.0"), 12}, ip("172.16.0.1")}};
+  EXPECT_NE(net::fault_of(routed), nullptr);
+  routed.learned_routes = {{{ip("172.16.0.1"), 32}, {}, route_kind::on_link},
+                           {{ip("172.17.0.0"), 16}, ip("10.0.0.5")},
+                           {{ip("172.0.0.0"), 8}, ip("198.51.100.1")},
+                           {{ip("173.0.0.0"), 8}, {}, route_kind::on_link},
+                           {{ip("171.0.0.0"), 8}, {}, route_kind::unreachable}};
+  ASSERT_EQ(net::fault_of(routed), nullptr);
+  const net::address_plan plan(routed);
+  using row = std::array<const char*, 2>;
+  for (const auto& [to, hop] : {row{"172.17.0.9", "172.16.0.1"}, row{"172.32.0.9", "198.51.100.1"},
+                                row{"173.0.0.9", "173.0.0.9"}, row{"174.0.0.9", "10.0.0.1"}}) {
+    const ip_address destination = ip(to);
+    EXPECT_EQ(*plan.next_hop(destination, now_), ip(hop)) << to;
+  }
+  EXPECT_EQ(plan.next_hop(ip("171.0.0.9"), now_), nullptr);
+}
+
 TEST_F(link_addresses, unusable_lists_are_refused) {
   net::link_options wrong = options();
   for (const char* const text : {"10.0.0.10", "224.0.0.1", "fd00::9"}) {

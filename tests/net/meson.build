@@ -10,11 +10,14 @@ test('net_test', net_test, protocol: 'gtest')
 
 # The real binary, with Linux as its peer.
 if have_port
-  foreach name : ['addresses', 'dhcp', 'neighbours', 'ecn']
+  slow_clock = shared_module('slow_clock', 'slow_clock.cc',
+    override_options: ['b_sanitize=none'])
+  foreach name : ['addresses', 'dhcp', 'neighbours', 'ecn', 'routing', 'distance']
     test('net_' + name, find_program('python3'), args: files(name + '_test.py'),
       env: python_path + {'WIREBIRD_BINARY': wirebird_exe.full_path(),
+        'WIREBIRD_SLOW_CLOCK': slow_clock.full_path(),
         'LSAN_OPTIONS': 'print_suppressions=0:suppressions='
           + meson.project_source_root() / 'tests/system/leaks.supp'},
-      depends: [wirebird_exe, control_exe], suite: ['system', 'net'], timeout: 300)
+      depends: [wirebird_exe, control_exe, slow_clock], suite: ['system', 'net'], timeout: 300)
   endforeach
 endif

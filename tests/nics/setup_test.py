@@ -176,6 +176,12 @@ def test_the_host_gets_the_static_routes_that_it_can_use():
         assert b'10.9.0.0/16 via 10.227.0.9 ' in table and b'default via 10.227.0.1 ' in table
 
 
+def test_the_host_gets_a_gateway_outside_the_prefix():
+    with running('ice', ',host=lan0', more=('--gateway', '192.0.2.1')) as bench:
+        table = subprocess.check_output(f'nsenter -n -t {bench.child.pid} ip route'.split())
+        assert b'default via 192.0.2.1 ' in table, table
+
+
 def syn_over_ipv6(port, has_options_header, is_damaged):
     addresses = b''.join(socket.inet_pton(socket.AF_INET6, each) for each in (OUR_IPV6, IPV6))
     tcp = struct.pack('!HHIIBBHHH', port, 4222, 1, 0, 0x50, 2, 1000, 0, 0)

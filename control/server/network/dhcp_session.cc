@@ -80,7 +80,13 @@ void dhcp_session::log_lease(std::uint32_t device_mtu) {
   if (lease.terms.mtu != 0) line += ", MTU " + std::to_string(lease.terms.mtu);
   for (const net::ipv4_address server : lease.name_servers)
     if (server != 0) line += ", DNS " + dotted(server);
+  if (const std::size_t count = lease.terms.routes.count; count > 0)
+    line += ", " + std::to_string(count) + (count == 1 ? " route" : " routes");
   log_.info(line);
+  if (lease.terms.routes.is_incomplete)
+    log_.warning(lease_name() + " has routes that are malformed, unusable or more than " +
+                 std::to_string(lease.terms.routes.entries.size()) +
+                 "; the server cannot follow these routes unless you add route= to --nic");
   if (lease.terms.mtu > device_mtu)
     log_.warning("The DHCP server offers an MTU of " + std::to_string(lease.terms.mtu) + ", but " +
                  device_ + " was opened with " + std::to_string(device_mtu) +
@@ -110,7 +116,8 @@ std::string dhcp_session::check() {
     log_.info(lease_name() + " was extended");
   const bool has_other_terms = status_.has_other_terms.load(std::memory_order_relaxed);
   if (has_other_terms && !has_other_terms_)
-    log_.warning(lease_name() + " now has another prefix, gateway or MTU; a restart applies it");
+    log_.warning(lease_name() +
+                 " now has another prefix, gateway or MTU, or other routes; a restart applies it");
   has_other_terms_ = has_other_terms;
   return "";
 }

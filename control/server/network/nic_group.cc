@@ -12,7 +12,11 @@ enum class path_to_peer : std::uint8_t { none, learned_router, gateway, route, d
 path_to_peer path_from(const net::address_plan& plan, const ip_address& peer) {
   if (plan.find(peer) != nullptr) return path_to_peer::own;
   if (plan.is_neighbour(peer)) return path_to_peer::direct;
-  if (plan.route_to(peer) != nullptr) return path_to_peer::route;
+  if (const static_route* const route = plan.route_to(peer)) {
+    if (route->kind == route_kind::unreachable || route->is_for_replies) return path_to_peer::none;
+    const bool is_learned_default = route->is_learned && route->network.prefix_length == 0;
+    return is_learned_default ? path_to_peer::learned_router : path_to_peer::route;
+  }
   if (plan.next_hop(peer, {}) != nullptr) return path_to_peer::gateway;
   return !peer.is_v4() && plan.learns_router() ? path_to_peer::learned_router : path_to_peer::none;
 }
@@ -43,8 +47,9 @@ std::vector<std::size_t> workers_that_reach(std::span<const nic_group> nics, con
   for (const nic_group& nic : nics) {
     const net::address_plan plan(nic.link);
     const static_route* const route = plan.route_to(peer);
-    const std::tuple rank(path_from(plan, peer),
-                          route != nullptr ? route->network.prefix_length : 0,
+    const path_to_peer path = path_from(plan, peer);
+    const bool is_routed = route != nullptr && path != path_to_peer::none;
+    const std::tuple rank(path, is_routed ? route->network.prefix_length : 0,
                           nic.workers.front()->listeners.port(kind) != 0);
     if (rank < best) continue;
     if (std::exchange(best, rank) != rank) numbers.clear();

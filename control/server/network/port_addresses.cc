@@ -1,6 +1,7 @@
 #include "control/server/network/port_addresses.hh"
 
 #include "control/server/network/dhcp_session.hh"
+#include "control/server/network/kernel_routes.hh"
 #include "dataplane/port/port.hh"
 
 #include <algorithm>
@@ -9,6 +10,7 @@
 #include <fstream>
 #include <optional>
 #include <sstream>
+#include <utility>
 
 #include <arpa/inet.h>
 #include <ifaddrs.h>
@@ -93,9 +95,62 @@ bool is_shared_with_kernel(const ip_address& address, const port::nic_spec& nic)
   return !nic.host.empty() && (kernels.empty() || kernels == nic.host);
 }
 
+/// Adds the kernel's routes for our first address of each family.
+void add_routes_of_kernel(const config::nic_options& options, const port::nic_spec& nic,
+                          port_addresses& ours) {
+  net::link_options& link = ours.link;
+  std::string interface = nic.kind == port::nic_kind::af_xdp ? nic.name : nic.kernel_interface;
+  if (interface.empty() && link.is_shared) interface = kernels_interface_of(link.address.address);
+  if (interface.empty()) return;
+  const net::address_plan plan(link);
+  for (const bool is_v4 : {true, false}) {
+    const auto first = std::ranges::find_if(plan.all(), [is_v4](const net::local_address& one) {
+      return one.address.is_v4() == is_v4 && one.announcer != net::announced_by::balancer;
+    });
+    if (first == plan.all().end()) continue;
+    std::optional<ip_address> gateway;
+    for (const auto& each : {link.gateway, link.other_gateway})
+      if (each && each->is_v4() == is_v4) gateway = each;
+    const imported_routes found =
+        import_kernel_routes({.interface = interface,
+                              .address = first->address,
+                              .is_shared = first->announcer == net::announced_by::kernel,
+                              .mtu = link.mtu,
+                              .gateway = gateway,
+                              .is_gateway_explicit = gateway && options.gateway,
+                              .explicit_routes = link.routes});
+    link.learned_routes.insert(link.learned_routes.end(), found.routes.begin(), found.routes.end());
+    if (!found.warning.empty()) ours.warnings.push_back(found.warning);
+  }
+}
+
+/// A `host=` interface has only our first address, so it gets the routes that use this address.
+std::vector<static_route> routes_for_host(const net::address_plan& plan) {
+  std::vector<static_route> routes;
+  for (const static_route& route : plan.routes())
+    if (route.kind == route_kind::gateway ? plan.source_for(route.gateway) == plan.all()[0].address
+                                          : route.kind == route_kind::on_link)
+      if (route.network.address.is_v4()) routes.push_back(route);
+  return routes;
+}
+
+/// A default route on the link counts only if there is no gateway.
+std::vector<static_route> routes_of_lease(const net::lease_terms& terms, bool has_gateway) {
+  std::vector<static_route> routes;
+  for (const net::dhcp_routes::route& each : terms.routes.all()) {
+    const interface_address network{ip_address::from_v4(each.network), each.prefix_length};
+    if (each.router != 0)
+      routes.push_back({network, ip_address::from_v4(each.router)});
+    else if (each.prefix_length > 0 || !has_gateway)
+      routes.push_back({network, {}, route_kind::on_link});
+  }
+  return routes;
+}
+
 }  // namespace
 
-port_addresses addresses_for(const config::nic_options& options, const port::nic_spec& nic) {
+port_addresses addresses_for(const config::nic_options& options, const port::nic_spec& nic,
+                             std::vector<static_route> leased_routes) {
   port_addresses made;
   if (nic.kind == port::nic_kind::af_xdp && if_nametoindex(nic.name.c_str()) == 0) {
     made.fault =
@@ -125,8 +180,10 @@ port_addresses addresses_for(const config::nic_options& options, const port::nic
                .more_addresses = options.more_addresses,
                .other_gateway = options.other_gateway,
                .virtual_addresses = options.virtual_addresses,
-               .routes = nic.routes};
+               .routes = nic.routes,
+               .learned_routes = std::move(leased_routes)};
   if (!options.interface && !options.gateway) made.link.gateway = kernels_gateway_at(nic.name);
+  if (!options.dhcp) add_routes_of_kernel(options, nic, made);
   if (const char* const fault = net::fault_of(made.link)) made.fault = fault;
   if (!nic.host.empty() && !first.address.is_v4())
     made.fault = "the host shares the first address of --ip, which must be one of IPv4";
@@ -144,7 +201,7 @@ port_addresses addresses_for(const config::nic_options& options, const port::nic
                   .gateway = has_ipv4_gateway ? options.gateway : std::nullopt,
                   .more_addresses = {made.all.begin() + 1, made.all.end()},
                   .is_leased = options.dhcp,
-                  .routes = nic.routes};
+                  .routes = routes_for_host(plan)};
   return made;
 }
 
@@ -163,7 +220,8 @@ port_addresses leased_addresses(const config::nic_options& options, const port::
     leased.gateway = ip_address::from_v4(terms.gateway);
     leased.other_gateway = options.gateway;
   }
-  made = addresses_for(leased, nic);
+  const bool has_gateway = leased.gateway && leased.gateway->is_v4();
+  made = addresses_for(leased, nic, routes_of_lease(terms, has_gateway));
   made.link.mtu = queues.front()->capabilities().mtu;
   // IPv6 does not work with less than its minimum, whatever the IPv4 network can do.
   if (terms.mtu >= (made.traffic.has_ipv6() ? net::ipv6_mtu_min : 1))

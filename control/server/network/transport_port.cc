@@ -140,6 +140,7 @@ std::string transport::add_nic(opening_nic& opening, std::size_t nic_count) {
     ours.link.mtu = nic.queue(0).capabilities().mtu;
     if (const char* const why_not = net::fault_of(ours.link)) return why_not;
   }
+  for (const std::string& warning : ours.warnings) add_notice(warning);
   add_notice(nic.memory_notice());
   add_notice(nic.device_notice());
   const on_node here(workers.front()->node);

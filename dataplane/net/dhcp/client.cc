@@ -38,6 +38,15 @@ std::optional<dhcp_lease> lease_in(const dhcp_reply& reply, instant start) noexc
     return address != reply.address && network.is_host(address);
   };
   if (!network.is_host(reply.address) || !is_other_host(reply.server)) return std::nullopt;
+  dhcp_routes routes{.is_incomplete = reply.routes.is_incomplete};
+  for (dhcp_routes::route route : reply.routes.all()) {
+    // Some servers name the client itself as the router of a network on the link.
+    if (route.router == reply.address) route.router = 0;
+    if (route.router == 0 || is_other_host(route.router))
+      routes.entries[routes.count++] = route;
+    else
+      routes.is_incomplete = true;
+  }
 
   duration rebinding = std::chrono::seconds(reply.rebinding_seconds);
   if (rebinding == duration::zero() || rebinding >= length) rebinding = length - length / 8;
@@ -46,7 +55,8 @@ std::optional<dhcp_lease> lease_in(const dhcp_reply& reply, instant start) noexc
   return dhcp_lease{.terms = {.address = reply.address,
                               .prefix_length = *prefix_length,
                               .gateway = is_other_host(reply.router) ? reply.router : 0,
-                              .mtu = reply.mtu >= dhcp_mtu_min ? reply.mtu : 0},
+                              .mtu = reply.mtu >= dhcp_mtu_min ? reply.mtu : 0,
+                              .routes = routes},
                     .server = reply.server,
                     .name_servers = reply.name_servers,
                     .length = length,

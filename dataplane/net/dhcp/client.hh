@@ -16,6 +16,7 @@ struct lease_terms {
   std::uint8_t prefix_length = 0;
   ipv4_address gateway = 0;
   std::uint32_t mtu = 0;
+  dhcp_routes routes{};
 
   friend bool operator==(const lease_terms&, const lease_terms&) = default;
 };

@@ -109,19 +109,30 @@ class dhcp_options {
 
  private:
   std::array<byte_view, 3> fields_;
-  std::array<std::uint8_t, 512> value_{};
+  std::array<std::uint8_t, 1024> value_{};
   bool is_truncated_ = false;
 };
 
 /// Each route is a prefix length, the significant bytes of the destination, and a router.
-ipv4_address default_route_in(byte_view routes) noexcept {
-  while (!routes.empty() && routes[0] <= 32) {
-    const std::size_t size = 1 + (routes[0] + 7U) / 8 + 4;
-    if (size > routes.size()) break;
-    if (routes[0] == 0) return load_be32(routes.data() + 1);
-    routes = routes.subspan(size);
+void read_classless_routes(byte_view option, dhcp_reply& into) noexcept {
+  dhcp_routes& routes = into.routes;
+  while (!option.empty() && option[0] <= 32) {
+    const std::uint8_t length = option[0];
+    const std::size_t size = 1 + (length + 7U) / 8 + 4;
+    if (size > option.size()) break;
+    const auto mask = static_cast<ipv4_address>(~std::uint64_t{0} << (32 - length));
+    const dhcp_routes::route route{load_be32(option.data() + 1) & mask, length,
+                                   load_be32(option.data() + size - 4)};
+    option = option.subspan(size);
+    if (length == 0 && route.router != 0) {
+      if (into.router == 0) into.router = route.router;
+    } else if (routes.count < routes.entries.size()) {
+      routes.entries[routes.count++] = route;
+    } else {
+      routes.is_incomplete = true;
+    }
   }
-  return 0;
+  if (!option.empty()) routes.is_incomplete = true;
 }
 
 std::uint16_t udp_checksum(ipv4_address source, ipv4_address destination, byte_view udp) noexcept {
@@ -178,7 +189,7 @@ std::optional<dhcp_reply> parse_dhcp_reply(byte_view message) noexcept {
               reply.client.octets.data());
   reply.address = load_be32(message.data() + bootp::your_address_at);
   reply.mask = options.number(option_code::mask, 4);
-  reply.router = default_route_in(options.value(option_code::routes));
+  read_classless_routes(options.value(option_code::routes), reply);
   if (reply.router == 0) reply.router = options.address(option_code::routers, 0);
   for (std::size_t index = 0; index < reply.name_servers.size(); ++index)
     reply.name_servers[index] = options.address(option_code::name_servers, index);

@@ -6,12 +6,31 @@
 #include <array>
 #include <cstdint>
 #include <optional>
+#include <span>
 
 /// The messages of a DHCP client (RFC 2131, RFC 2132) and the UDP header around them. Pure
 /// functions over bytes; nothing is owned.
 namespace wirebird::net {
 
 enum class dhcp_type : std::uint8_t { discover = 1, offer = 2, request = 3, ack = 5, nak = 6 };
+
+/// The classless static routes of option 121 (RFC 3442), without a default route through a router.
+struct dhcp_routes {
+  struct route {
+    ipv4_address network = 0;
+    std::uint8_t prefix_length = 0;
+    ipv4_address router = 0;  ///< 0: the network is on the link
+
+    friend bool operator==(const route&, const route&) = default;
+  };
+
+  [[nodiscard]] std::span<const route> all() const noexcept { return {entries.data(), count}; }
+  friend bool operator==(const dhcp_routes&, const dhcp_routes&) = default;
+
+  std::array<route, 64> entries{};
+  std::size_t count = 0;
+  bool is_incomplete = false;  ///< the option was malformed or too long, or a router is unusable
+};
 
 /// A server's message. An option that is absent or has the wrong length is 0 here.
 struct dhcp_reply {
@@ -22,6 +41,7 @@ struct dhcp_reply {
   ipv4_address server = 0;
   ipv4_address mask = 0;
   ipv4_address router = 0;  ///< the default route of option 121 (RFC 3442), else the first router
+  dhcp_routes routes;
   std::array<ipv4_address, 2> name_servers{};
   std::uint32_t mtu = 0;
   std::uint32_t lease_seconds = 0;

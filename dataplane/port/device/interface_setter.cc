@@ -80,8 +80,11 @@ bool interface_setter::add_route(const static_route& wanted) const {
   rtentry route{};
   route.rt_dst = address_from(wanted.network.address.v4());
   route.rt_genmask = mask_of(wanted.network.prefix_length);
-  route.rt_gateway = address_from(wanted.gateway.v4());
-  route.rt_flags = RTF_UP | RTF_GATEWAY;
+  route.rt_flags = RTF_UP;
+  if (wanted.kind == route_kind::gateway) {
+    route.rt_gateway = address_from(wanted.gateway.v4());
+    route.rt_flags |= RTF_GATEWAY;
+  }
   route.rt_dev = device.data();
   return ioctl(socket_.get(), SIOCADDRT, &route) == 0 || errno == EEXIST;
 }

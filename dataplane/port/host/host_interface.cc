@@ -17,15 +17,16 @@ namespace wirebird::port {
 
 namespace {
 
-/// The kernel has only our first address, so it gets the routes whose gateway is in that network.
 bool add_kernel_routes(const interface_setter& interface, const own_traffic& ours) {
-  if (ours.gateway && !interface.add_route({{ip_address::from_v4(0), 0}, *ours.gateway}))
-    return false;
-  return std::ranges::all_of(ours.routes, [&](const static_route& route) {
-    const bool is_reachable = network_address({route.gateway, ours.address.prefix_length}) ==
-                              network_address(ours.address);
-    return !is_reachable || interface.add_route(route);
-  });
+  const auto add = [&](const static_route& route) {
+    // The kernel refuses a gateway outside our network until a route puts it on the link.
+    const interface_address gateway{route.gateway, 32};
+    const bool is_outside = route.kind == route_kind::gateway && !is_subnet(gateway, ours.address);
+    return (!is_outside || interface.add_route({gateway, {}, route_kind::on_link})) &&
+           interface.add_route(route);
+  };
+  return (!ours.gateway || add({{ip_address::from_v4(0), 0}, *ours.gateway})) &&
+         std::ranges::all_of(ours.routes, add);
 }
 
 }  // namespace
