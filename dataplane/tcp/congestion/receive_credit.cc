@@ -76,7 +76,12 @@ void receive_credit::measure_path(share& own, duration round_trip, std::uint32_t
     return;
   }
   std::uint32_t wanted = decayed(own.headroom_bytes_);
-  if (has_spare_time)
+  // Beside quiet clients, short iterations move a backlog from the ring to its connection. The main
+  // sender displaces nobody by that, and its small credit alone would not bridge a pause.
+  const bool is_main_sender = has_quiet_clients && part > bytes_ / quiet_divisor * 3 / 4;
+  if (is_main_sender)
+    wanted = limits::receive_window_max;
+  else if (has_spare_time)
     wanted = own.headroom_bytes_ + (part + window_min) / 2;
   else if (part < mean_part_ - mean_part_ / 16)
     wanted = std::max(wanted, std::min(mean_part_, part + window_min));
