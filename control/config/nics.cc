@@ -28,7 +28,9 @@ result<> check_gateway(const nic_options& device, const ip_address& gateway) {
   bool is_near = false;
   for (const auto& [address, length] : ours) {
     if (gateway == address) return error_result(start + "our own address");
-    is_near = is_near || share_prefix(gateway, address, is_link_local ? 0U : length);
+    // An address with a full-length prefix has no network, so any gateway lies outside it.
+    const bool may_be_outside = is_link_local || length == (address.is_v4() ? 32 : 128);
+    is_near = is_near || share_prefix(gateway, address, may_be_outside ? 0U : length);
     networks += (networks.empty() ? "" : ",") + to_string(address) + "/" + std::to_string(length);
   }
   if (is_near) return {};

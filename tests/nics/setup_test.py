@@ -177,9 +177,10 @@ def test_the_host_gets_the_static_routes_that_it_can_use():
 
 
 def test_the_host_gets_a_gateway_outside_the_prefix():
-    with running('ice', ',host=lan0', more=('--gateway', '192.0.2.1')) as bench:
+    flags = '--ip', IPV4 + '/32', '--gateway', '10.227.0.1'
+    with running('ice', ',host=lan0', more=flags) as bench:
         table = subprocess.check_output(f'nsenter -n -t {bench.child.pid} ip route'.split())
-        assert b'default via 192.0.2.1 ' in table, table
+        assert b'default via 10.227.0.1 ' in table and b'/24' not in table, table
 
 
 def syn_over_ipv6(port, has_options_header, is_damaged):
