@@ -28,16 +28,17 @@ bool shows_tier(json_ref info, const std::string& name, const expected_limits& e
          shows("max_consumers", expected.consumers);
 }
 
-result<std::string> request_account_info(const engine_access& engine, const std::string& account) {
+}  // namespace
+
+result<std::string> request_in_account(const engine_access& engine, const std::string& account,
+                                       std::string_view subject) {
   protocol::json_object_writer requester;
   requester.add("acc", account);
   requester.add("name", config::engine_supervisor_user);
   return request_from_engine(
-      engine.port, engine.secret, "$JS.API.INFO", "",
+      engine.port, engine.secret, subject, "",
       "NATS/1.0\r\nNats-Request-Info: " + std::move(requester).finish() + "\r\n\r\n");
 }
-
-}  // namespace
 
 result<> push_token(const engine_access& engine, const std::string& account,
                     const std::string& token) {
@@ -51,7 +52,7 @@ result<> push_token(const engine_access& engine, const std::string& account,
 
 result<account_status> check_account(const engine_access& engine, const std::string& account,
                                      const account_setup& expected) {
-  const auto reply = request_account_info(engine, account);
+  const auto reply = request_in_account(engine, account, "$JS.API.INFO");
   return read_reply(reply, "limits", [&](json_ref info) -> result<account_status> {
     const boost::json::value* const error = info.as_object().if_contains("error");
     if (error != nullptr && error->at("err_code").as_int64() != not_enabled_for_account)
@@ -79,7 +80,7 @@ bool has_loaded_account(const engine_access& engine, const std::string& account)
 }
 
 result<tier_usage> read_tier_usage(const engine_access& engine, const std::string& account) {
-  const auto reply = request_account_info(engine, account);
+  const auto reply = request_in_account(engine, account, "$JS.API.INFO");
   return read_reply(reply, "result", [&](json_ref info) -> result<tier_usage> {
     const boost::json::value* const error = info.as_object().if_contains("error");
     if (error != nullptr && error->at("err_code").as_int64() != not_enabled_for_account)

@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 /// The supervisor's requests about accounts and their storage. Each blocks for a few seconds at
 /// most.
@@ -51,5 +52,9 @@ result<account_status> check_account(const engine_access&, const std::string& ac
 /// Calls `$JS.API.INFO`, which the leader of the cluster answers.
 result<tier_usage> read_tier_usage(const engine_access&, const std::string& account);
 result<engine_capacity> read_capacity(const engine_access&);
+
+/// Sends an empty request to the JetStream API on behalf of the account. returns: the reply.
+result<std::string> request_in_account(const engine_access&, const std::string& account,
+                                       std::string_view subject);
 
 }  // namespace wirebird::agent

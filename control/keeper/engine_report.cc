@@ -5,19 +5,11 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <span>
 #include <utility>
 
 namespace wirebird::agent {
 
 namespace {
-
-/// The engine leaves out empty lists. throws: if a value has another type.
-std::span<const boost::json::value> jsz_list(json_ref parent, const char* key) {
-  const boost::json::value* const list = parent.as_object().if_contains(key);
-  if (list == nullptr || list->is_null()) return {};
-  return {list->as_array().data(), list->as_array().size()};
-}
 
 result<std::string> request_jsz(const engine_access& engine, std::string_view options) {
   return request_from_engine(engine.port, engine.secret, "$SYS.REQ.SERVER." + engine.id + ".JSZ",
@@ -42,8 +34,8 @@ bool shows_storage_limit(json_ref shown, std::int64_t limit) {
 result<bool> lists_memory_streams(std::string_view body) {
   const result<std::string> reply{std::string(body)};
   return read_reply(reply, "list of streams", [&](json_ref document) -> result<bool> {
-    for (json_ref account : jsz_list(document.at("data"), "account_details"))
-      for (json_ref detail : jsz_list(account, "stream_detail"))
+    for (json_ref account : json_list(document.at("data"), "account_details"))
+      for (json_ref detail : json_list(account, "stream_detail"))
         if (detail.at("config").at("storage").as_string() != "file") return {true};
     return {false};
   });
@@ -62,11 +54,11 @@ result<std::set<std::string>> accounts_with_silent_sources(const engine_access& 
   return read_reply(
       reply, "list of streams", [&](json_ref document) -> result<std::set<std::string>> {
         std::set<std::string> names;
-        for (json_ref account : jsz_list(document.at("data"), "account_details"))
-          for (json_ref detail : jsz_list(account, "stream_detail")) {
+        for (json_ref account : json_list(document.at("data"), "account_details"))
+          for (json_ref detail : json_list(account, "stream_detail")) {
             const boost::json::value* const mirror = detail.as_object().if_contains("mirror");
             if ((mirror != nullptr && is_silent_source(*mirror)) ||
-                std::ranges::any_of(jsz_list(detail, "sources"), is_silent_source))
+                std::ranges::any_of(json_list(detail, "sources"), is_silent_source))
               names.emplace(account.at("id").as_string().c_str());
           }
         return {std::move(names)};
@@ -81,7 +73,7 @@ result<account_status> check_clustered_account(const engine_access& engine,
   const auto reply = request_jsz(engine, std::move(options).finish());
   const bool is_wanted = !expected.tiers.empty();
   return read_reply(reply, "limits", [&](json_ref document) -> result<account_status> {
-    const auto listed = jsz_list(document.at("data"), "account_details");
+    const auto listed = json_list(document.at("data"), "account_details");
     // The engine fetches a token only when it needs the account.
     if (listed.empty() && !expected.token.empty()) return {account_status{is_wanted, true}};
     if (listed.empty()) return {account_status{false, !is_wanted}};
@@ -103,7 +95,7 @@ result<std::map<unsigned, std::string>> streams_by_replicas(const engine_access&
                     [&](json_ref document) -> result<std::map<unsigned, std::string>> {
                       std::map<unsigned, std::string> names;
                       json_ref listed = document.at("data").at("account_details").at(0);
-                      for (json_ref detail : jsz_list(listed, "stream_detail"))
+                      for (json_ref detail : json_list(listed, "stream_detail"))
                         names.emplace(detail.at("config").at("num_replicas").to_number<unsigned>(),
                                       detail.at("name").as_string().c_str());
                       return {std::move(names)};

@@ -39,15 +39,15 @@ result<std::string> read_engine_reply(int connection) {
   return error_result("there is no reply");
 }
 
-}  // namespace
-
-result<std::string> request_from_engine(std::uint16_t port, std::string_view secret,
-                                        std::string_view subject, std::string_view body,
-                                        std::string_view headers) {
-  // The keepers of a cluster share the system account, so each request has its own inbox.
+/// The keepers of a cluster share the system account, so each request has its own inbox.
+std::string new_keeper_inbox() {
   std::random_device random;
-  const std::string inbox =
-      "_INBOX.keeper-" + std::to_string(std::uniform_int_distribution<std::uint64_t>()(random));
+  return "_INBOX.keeper-" + std::to_string(std::uniform_int_distribution<std::uint64_t>()(random));
+}
+
+/// Sends the operations. returns: the body of the first message to the inbox.
+result<std::string> exchange_with_engine(std::uint16_t port, std::string_view secret,
+                                         std::string_view inbox, std::string_view operations) {
   protocol::json_object_writer login;
   login.add("verbose", false);
   login.add("headers", true);
@@ -56,8 +56,7 @@ result<std::string> request_from_engine(std::uint16_t port, std::string_view sec
   std::string request;
   protocol::append_connect(request, std::move(login).finish());
   protocol::append_subscribe(request, inbox, {}, 1);
-  protocol::append_publish(request,
-                           {.subject = subject, .reply = inbox, .headers = headers, .body = body});
+  request.append(operations);
 
   const owned_descriptor connection(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const timeval timeout{.tv_sec = engine_request_timeout.count(), .tv_usec = 0};
@@ -68,6 +67,34 @@ result<std::string> request_from_engine(std::uint16_t port, std::string_view sec
       send(connection.get(), request.data(), request.size(), MSG_NOSIGNAL) != std::ssize(request))
     return error_result("the request cannot be sent");
   return read_engine_reply(connection.get());
+}
+
+}  // namespace
+
+result<std::string> request_from_engine(std::uint16_t port, std::string_view secret,
+                                        std::string_view subject, std::string_view body,
+                                        std::string_view headers) {
+  const std::string inbox = new_keeper_inbox();
+  std::string operations;
+  protocol::append_publish(operations,
+                           {.subject = subject, .reply = inbox, .headers = headers, .body = body});
+  return exchange_with_engine(port, secret, inbox, operations);
+}
+
+result<> publish_to_engine(std::uint16_t port, std::string_view secret, std::string_view subject) {
+  // The echo of a second message confirms the first.
+  const std::string inbox = new_keeper_inbox();
+  std::string operations;
+  for (const std::string_view each : {subject, std::string_view(inbox)})
+    protocol::append_publish(operations, {.subject = each, .reply = {}, .headers = {}, .body = {}});
+  const result<std::string> echo = exchange_with_engine(port, secret, inbox, operations);
+  return {echo.error.empty(), echo.error};
+}
+
+std::span<const boost::json::value> json_list(json_ref parent, const char* key) {
+  const boost::json::value* const list = parent.as_object().if_contains(key);
+  if (list == nullptr || list->is_null()) return {};
+  return {list->as_array().data(), list->as_array().size()};
 }
 
 }  // namespace wirebird::agent

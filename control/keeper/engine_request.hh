@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <exception>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -17,7 +18,13 @@ result<std::string> request_from_engine(std::uint16_t port, std::string_view sec
                                         std::string_view subject, std::string_view body,
                                         std::string_view headers = {});
 
+/// The same for an empty message without a reply subject.
+result<> publish_to_engine(std::uint16_t port, std::string_view secret, std::string_view subject);
+
 using json_ref = const boost::json::value&;
+
+/// The engine leaves out empty lists. throws: if a value has another type.
+[[nodiscard]] std::span<const boost::json::value> json_list(json_ref parent, const char* key);
 
 /// Passes the JSON of a reply to `read`. If that throws, the error says what the reply lacks.
 template <typename Read>

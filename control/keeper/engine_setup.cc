@@ -35,6 +35,7 @@ void visit_fields(engine_setup& of, auto& visit) {
   visit(of.known);
   visit(of.accounts);
   visit(of.migrating);
+  visit(of.is_leaving);
 }
 
 struct setup_writer {

@@ -60,6 +60,7 @@ struct engine_setup {
   std::set<std::string> known;    ///< accounts that may get a link
   std::map<std::string, account_setup> accounts;
   std::set<std::string> migrating;  ///< accounts in which a clustered engine must lead nothing
+  bool is_leaving = false;          ///< a clustered engine's server is in lame duck mode
 };
 
 [[nodiscard]] std::string encode_setup(engine_setup);

@@ -61,6 +61,14 @@ void engine_updater::on_missed(std::string_view account) {
 
 instant engine_updater::next_time() const noexcept {
   if (stage_ == stage::starting || is_reloading_) return never;
+  return std::min(round_time(), departure_time());
+}
+
+instant engine_updater::departure_time() const noexcept {
+  return (next_ ? *next_ : setup_).is_leaving ? departure_.next_time() : never;
+}
+
+instant engine_updater::round_time() const noexcept {
   if (stage_ == stage::linking) return next_ ? instant() : never;
   if (stage_ != stage::idle) return due_;
   if (next_) return {};
@@ -68,6 +76,11 @@ instant engine_updater::next_time() const noexcept {
 }
 
 engine_updater::action engine_updater::advance(instant now) {
+  if (now >= departure_time()) {
+    if (departure_.advance(access_, setup_.links.system_account_in_engine, now))
+      report_(keeper_report::dispensable, "");
+    return action::none;
+  }
   if (stage_ == stage::idle && !next_ && now < due_ && now >= survey_.next_time()) {
     survey_.advance(access_, now);
     return action::none;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/keeper/account_requests.hh"
+#include "control/keeper/engine_departure.hh"
 #include "control/keeper/keeper_messages.hh"
 #include "control/keeper/source_waker.hh"
 #include "control/keeper/tier_survey.hh"
@@ -63,6 +64,9 @@ class engine_updater {
   enum class stage : std::uint8_t { starting, idle, accounts, opening, linking, restoring, ending };
   using link_set = std::optional<std::set<std::string>>;
 
+  /// The departure does not wait for a round, which may wait for a leader.
+  [[nodiscard]] instant departure_time() const noexcept;
+  [[nodiscard]] instant round_time() const noexcept;
   [[nodiscard]] action begin_round();
   void update_account(instant now);
   void survey_tiers(instant now);
@@ -78,6 +82,7 @@ class engine_updater {
   reporter report_;
   engine_access access_;
   source_waker waker_;
+  engine_departure departure_;
   std::set<std::string> first_accounts_;
   std::string text_;
   link_set linked_;

@@ -42,6 +42,7 @@ enum class keeper_report : char {
   applied = 'L',      ///< the engine has the setup with this serial number
   not_applied = 'P',  ///< `SERIAL CAUSE`
   replaced = 'R',     ///< the keeper was killed; its spare takes over and needs a configuration
+  dispensable = 'B',  ///< in lame duck mode: the cluster needs the engine no more
   disk = 'K',         ///< `full` or `free`; a new keeper assumes the latter
   /// Comes before `version`, and again if the engine logs it: the level of the engine's JetStream
   /// API.

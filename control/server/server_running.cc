@@ -105,6 +105,7 @@ void server::enter_lame_duck() {
                             .grace = grace,
                             .length = options_.leave.length - grace});
   control_.events().on_lame_duck();
+  engine_.on_lame_duck();
   next_progress_line_ = begin + first_progress_line_delay;
   workers_.when_confirmed([this, begin, grace] {
     if (route_registry* const routes = cluster_.routes()) routes->on_leaving();

@@ -3,7 +3,6 @@
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/client/client_state.hh"
 #include "dataplane/broker/lame_duck/lame_duck.hh"
-#include "dataplane/broker/lame_duck/queue_handover.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/mqtt/mqtt_client.hh"
 #include "dataplane/broker/mqtt/mqtt_service.hh"
@@ -224,7 +223,6 @@ bool broker::is_finishing_input() const noexcept {
 
 void broker::shutdown(instant now) {
   leaving_.reset();
-  handover_.reset();
   state_->is_shut_down = true;
   state_->bridge.shutdown();
   if (mqtt_ != nullptr) mqtt_->shutdown();

@@ -31,7 +31,6 @@ class client_session;
 struct client_state;
 class lame_duck;
 class mqtt_service;
-class queue_handover;
 class traffic_insight;
 
 /// The broker of one worker: accepts connections, speaks the NATS client protocol on them, and
@@ -180,7 +179,7 @@ class broker final : public stream::acceptor {
   void destroy(client_session&);
   void tell_next(instant now);
   void review_next(instant now);
-  [[nodiscard]] queue_handover& handover();
+  [[nodiscard]] lame_duck& leaving();
 
   std::unique_ptr<client_state> state_;
   links links_;
@@ -195,8 +194,7 @@ class broker final : public stream::acceptor {
   std::size_t to_review_ = 0;  ///< one past the highest place that was not reviewed yet
   stream::job<broker, &broker::tell_next> telling_{*this};
   stream::job<broker, &broker::review_next> reviewing_{*this};
-  std::unique_ptr<queue_handover> handover_;  ///< null until a client is to leave
-  std::unique_ptr<lame_duck> leaving_;
+  std::unique_ptr<lame_duck> leaving_;  ///< null until the server or a client is to leave
   std::vector<std::unique_ptr<client_session>> sessions_;
   std::unique_ptr<client_session> control_;  ///< wirebird-control; null: it is not connected
   std::vector<std::unique_ptr<client_session>> internals_;

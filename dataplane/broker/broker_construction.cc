@@ -4,7 +4,6 @@
 #include "dataplane/broker/engine/engine_api.hh"
 #include "dataplane/broker/engine/engine_session.hh"
 #include "dataplane/broker/lame_duck/lame_duck.hh"
-#include "dataplane/broker/lame_duck/queue_handover.hh"
 #include "dataplane/broker/leaf/accepted_leaf.hh"
 #include "dataplane/broker/leaf/dialled_leaf.hh"
 #include "dataplane/broker/link/fixed_interest.hh"
@@ -70,25 +69,26 @@ broker::broker(const options& rules, const protocol::server_info& identity, aren
       leaves_(make_leaves(*state_, links_)) {
   state_->destroy = [this](client_session& gone) { destroy(gone); };
   state_->on_client_moving = [this](std::uint64_t client, instant now) {
-    handover().add_moving_client(client, now);
+    leaving().on_client_moving(client, now);
   };
 }
 
-queue_handover& broker::handover() {
+lame_duck& broker::leaving() {
+  if (leaving_ != nullptr) return *leaving_;
   client_state& of = *state_;
-  if (handover_ == nullptr)
-    handover_ = std::make_unique<queue_handover>(queue_handover::collaborators{
-        of.timers, of.tasks, of.by_id, of.interest, of.linked, of.routes, of.worker});
-  return *handover_;
+  const auto find_open = [&of](std::uint64_t id) {
+    client_session* const found = of.find_client(id);
+    return found != nullptr && found->is_open() ? found : nullptr;
+  };
+  const queue_handover::collaborators groups{of, of.interest, of.linked, of.routes,
+                                             of.ids.lame_duck()};
+  leaving_ = std::make_unique<lame_duck>(lame_duck::collaborators{
+      groups, of.choices, of.ids, of.fanouts, of.peers, links_, sessions_, of.open, find_open});
+  return *leaving_;
 }
 
 void broker::leave(duration grace, duration length, instant now) {
-  client_state& of = *state_;
-  const auto find_client = [&of](std::uint64_t id) { return of.find_client(id); };
-  leaving_ = std::make_unique<lame_duck>(
-      lame_duck::collaborators{of.timers, of.tasks, of.choices, of.counts, of.ids, of.fanouts,
-                               of.peers, of.open, of.input_drains, find_client},
-      sessions_, links_, handover(), grace, length, now);
+  leaving().begin(grace, length, now);
 }
 
 }  // namespace wirebird::broker

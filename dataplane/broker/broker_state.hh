@@ -44,10 +44,10 @@ struct broker_state : flow_state {
   interest_mirror mirror{peers.alone() ? nullptr : &directory, interest, linked, tasks};
   route_table routes;
   subject_mapper mapper{*this, names, choices};
-  batch_output output{
-      {rules, counts, batch, messages, memory_use, heap, eviction, routed, subject_buffer, recent},
-      linked,
-      peers};
+  batch_output output{{rules, taps, counts, batch, messages, memory_use, heap, eviction, routed,
+                       subject_buffer, recent},
+                      linked,
+                      peers};
   peer_choice choice{peers.self(), routes, linked, output.links, choices};
   fanout fanouts{{tasks, interest, peers, output, choice, choices, counts, messages, memory_use,
                   flushes, marks, recent, is_shut_down}};

@@ -6,6 +6,7 @@
 #include "dataplane/broker/close_reason.hh"
 #include "dataplane/broker/link_class.hh"
 
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -17,6 +18,10 @@ namespace wirebird::broker {
 struct lame_duck_workers {
   std::atomic<std::size_t> without_ending_input{0};  ///< they publish for no closing client
   std::atomic<std::size_t> drained{0};               ///< they have nothing more for the links
+  std::atomic<instant> next_turn{};                  ///< of a client on any worker
+  std::atomic<bool> ends_group{false};  ///< a queue member without a successor has had its turn
+  /// The members that lame duck mode has put on standby, by the hash of their group.
+  std::array<std::atomic<std::uint32_t>, 1024> standby{};
 };
 
 /// Numbers the connections of all workers, and counts the clients that are open. Called on any

@@ -33,8 +33,8 @@ void orders::obey(worker& self, instant now) {
     }
     if (next.leaves) {
       leaving_ = true;
-      for (const listener_kind kind :
-           {listener_kind::client, listener_kind::websocket, listener_kind::mqtt}) {
+      for (const listener_kind kind : {listener_kind::client, listener_kind::websocket,
+                                       listener_kind::mqtt, listener_kind::leaf}) {
         if (self.sockets) self.sockets->stop_listening(self.listeners.of(kind));
         if (self.port) self.port->tcp.stop_listening(self.listeners.port(kind));
       }

@@ -1,9 +1,12 @@
 #!/usr/bin/env python3
 """The handover of queue members in lame duck mode, over each kind of link.
 
-The grace period outlasts most tests. tests/simulator checks the timing of the closes."""
+The grace period outlasts most tests, and is so close to the whole duration that all members go on
+standby at once. tests/simulator checks the timing."""
 
+import errno
 import signal
+import socket
 
 from tests.ends.ways import close, expect_numbers, numbered, reset
 from tests.harness import (WIREBIRD, Server, cleanup, cluster, drain, expect, free_port, main,
@@ -14,7 +17,7 @@ ACCOUNTS = '''no_auth_user: a, accounts {
     B { users: [{user: b, password: b}], imports: [{service: {account: A, subject: work}}] }
     C { users: [{user: c, password: c}], imports: [{stream: {account: A, subject: work}}] } }
     '''
-CONFIG = ACCOUNTS + 'lame_duck_grace_period: "100s"\n'
+CONFIG = ACCOUNTS + 'lame_duck_grace_period: "119s"\n'
 
 
 def member(server, login='a', subject='work'):
@@ -81,6 +84,23 @@ def test_members_of_a_leaf_node_are_handed_over_when_it_or_its_hub_stops():
         synchronize(*hubs, *leaves)
         check_handover((hubs if hub_stops else leaves)[0], hubs[1].client(), [leaving], staying)
         cleanup.close()
+
+
+def test_the_leaf_port_refuses_new_connections():
+    port = free_port()
+    hub = Server(workers=2, config=CONFIG + f'leafnodes {{ listen: "127.0.0.1:{port}" }}')
+    leaf = Server(config=ACCOUNTS + f'''leafnodes {{
+        remotes: [{{url: "nats://a:a@127.0.0.1:{port}", account: A}}] }}''')
+    publisher, subscriber = hub.client(), leaf.client().subscribe('news')
+    settle([publisher], [subscriber])
+    hub.signal(signal.SIGUSR2)
+
+    def is_refused():
+        with socket.socket() as probe:
+            return probe.connect_ex(('127.0.0.1', port)) == errno.ECONNREFUSED
+    wait_for('the leaf port to close', is_refused)
+    publisher.publish('news', 'still linked')
+    expect(subscriber.take().body, 'still linked')
 
 
 def test_a_subscriber_outlasts_the_input_of_an_ended_publisher():

@@ -1,14 +1,12 @@
 #!/usr/bin/env python3
 """Three nodes are replaced in turn under nats.go clients, and no request stays unanswered."""
 
-import os
-import pathlib
-import shutil
 import signal
 import subprocess
 
-from tests.harness import (WIREBIRD, Server, Skipped, certificates, cleanup, expect, folder,
-                           free_port, is_privileged, main, newest, settle, wait_for)
+from tests.ends.services import build
+from tests.harness import (WIREBIRD, Server, Skipped, certificates, cleanup, expect, free_port,
+                           is_privileged, main, newest, settle, wait_for)
 
 TAP_GATEWAY = '10.222.0.1'
 # A member may answer only on the connection of the request, so a reconnect hides no early close.
@@ -47,12 +45,9 @@ class Tier:
 
 
 def test_three_nodes_are_replaced_and_every_request_is_answered():
-    if not shutil.which('go') or not is_privileged():
-        raise Skipped('important: needs Go, and root for a TAP device')
-    program = folder() / 'service'
-    subprocess.run(['go', 'build', '-o', program, pathlib.Path(__file__).with_name('service.go')],
-                   env=os.environ | {'GO111MODULE': 'off', 'GOPATH': '/usr/share/gocode'},
-                   check=True)
+    if not is_privileged():
+        raise Skipped('important: needs root for a TAP device')
+    program = build('service')
     tier = Tier()
     tier.settle()
     clients = cleanup.enter_context(subprocess.Popen(

@@ -13,7 +13,7 @@ if nats_dep.found()
   engine_programs += libnats_calls
   engine_scripts += 'clients'
 endif
-engine_scripts += ['quorum', 'outages', 'store_rights']
+engine_scripts += ['quorum', 'outages', 'lame_duck', 'store_rights']
 engine_scripts += ['traffic', 'flood', 'comparison']
 engine_scripts += ['api_imports', 'health', 'hung_disk', 'reload_steps']
 foreach name : engine_scripts

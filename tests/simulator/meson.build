@@ -44,6 +44,7 @@ foreach name : [
   'planned_stop',
   'pressure',
   'requests',
+  'loaded_stop',
 ]
   program = executable(name + '_test', 'scenarios' / name + '_test.cc', cpp_args: test_args,
     dependencies: simulator_dep)

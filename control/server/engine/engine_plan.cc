@@ -95,8 +95,9 @@ bool engine_plan::update(const config::options& run) {
   const auto old_migrating = std::exchange(setup_.migrating, {});
   for (const auto& [name, account] : setup_.accounts)
     if (!account.tiers.empty() && cut_off_accounts.contains(name)) setup_.migrating.insert(name);
+  const bool was_leaving = std::exchange(setup_.is_leaving, is_leaving);
   if (setup_.body == old_body && setup_.accounts == old_accounts &&
-      setup_.migrating == old_migrating)
+      setup_.migrating == old_migrating && is_leaving == was_leaving)
     return false;
   ++setup_.serial;
   return true;

@@ -36,6 +36,7 @@ class engine_plan {
   jetstream_accounts token_accounts;
   std::set<std::string> stored_accounts;   ///< keys that have data in the store
   std::set<std::string> cut_off_accounts;  ///< the result of remote_outages::update()
+  bool is_leaving = false;                 ///< see engine_setup
 
  private:
   struct copied_account {

@@ -108,6 +108,12 @@ void storage_engine::follow_remotes(const std::set<std::string_view>& connected)
   reload();
 }
 
+void storage_engine::on_lame_duck() {
+  if (!is_on() || !arguments_.is_clustered) return;
+  gate_.is_leaving = plan_.is_leaving = true;
+  reload();
+}
+
 void storage_engine::begin_stop() {
   next_keeper_at_ = never;
   // A keeper that is still checking the store has no engine, so nothing has to wait for it.
@@ -131,6 +137,7 @@ bool storage_engine::finish_stop() {
   plan_.cut_off_accounts.clear();
   plan_.stored_accounts.clear();
   outages_ = {};
+  has_left_ = false;
   program_.clear();
   failure_.clear();
   gate_.is_full = gate_.is_starting = gate_.has_stored_streams = false;
@@ -224,6 +231,11 @@ void storage_engine::on_report(const keeper_link::packet& report) {
     case keeper_report::applied:
     case keeper_report::not_applied: changes_.on_report(report); break;
     case keeper_report::replaced: on_keeper_replaced(); break;
+    case keeper_report::dispensable:
+      log_.info("Stopping the storage engine: other servers hold all its streams and consumers");
+      has_left_ = true;
+      begin_stop();
+      break;
     case keeper_report::disk:
       gate_.is_full = text == "full";
       if (text == "full")
@@ -264,7 +276,7 @@ void storage_engine::on_keeper_replaced() {
 }
 
 void storage_engine::on_engine_gone() {
-  if (!started_id_.empty()) ++status_.restarts;
+  if (!started_id_.empty() && !has_left_) ++status_.restarts;
   started_id_.clear();
   status_.id.clear();
   changes_.on_engine_gone();

@@ -62,12 +62,14 @@ class storage_engine {
   [[nodiscard]] bool finish_stop();
   /// The engine has not applied the options and the accounts yet. progress() has the result.
   [[nodiscard]] bool is_changing() const noexcept {
-    return is_on() && (changes_.is_changing() || is_unsent_);
+    return is_on() && !has_left_ && (changes_.is_changing() || is_unsent_);
   }
   /// returns: the listener for the first worker, once; otherwise -1.
   [[nodiscard]] int take_listener() noexcept { return is_on() ? link_listener_.release() : -1; }
   /// Applies `js_cluster_migrate`, in each turn. `connected`: as in remote_outages.
   void follow_remotes(const std::set<std::string_view>& connected);
+  /// A clustered engine gives up its leaderships, and ends as soon as the cluster can spare it.
+  void on_lame_duck();
   /// The engine has not answered. The keeper restarts it if it hangs.
   void examine() {
     if (keeper_) keeper_->command(keeper_command::examine);
@@ -130,6 +132,7 @@ class storage_engine {
   std::optional<std::string> reply_;  ///< to the last query; empty if the keeper has ended
   instant admit_clients_at_ = never;  ///< even if the links are not up
   bool is_unsent_ = false;            ///< the keeper lacks the last setup
+  bool has_left_ = false;             ///< lame duck mode has ended the engine
   instant stop_by_ = never;           ///< set while the keeper is stopping
 };
 

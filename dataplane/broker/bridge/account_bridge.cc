@@ -308,6 +308,8 @@ void account_bridge::send_no_responders(publisher& to, std::string_view subject,
   protocol::write(new_headers_.data(), line);
   new_headers_.append(status).append(subject).append(end_of_headers).append("\r\n");
   flow_.counts.no_responders.add();
+  if (request_observer* const observer = flow_.taps.requests)
+    observer->on_delivered({to.id(), reply, {}, now}, false);
   to.reply(new_headers_, now);
 }
 

@@ -264,6 +264,10 @@ void client_session::publish_gathered(stored_handle whole, instant now) {
                                                          instant now) {
   protocol::batch_item& item = next.item;
   std::string_view subject = item.subject;
+  if (request_observer* const observer = state_.taps.requests) [[unlikely]] {
+    if (!item.reply.empty()) item.count = 1;
+    observer->on_published({id(), subject, item.reply, now}, item.count);
+  }
   if (const protocol::subject_mapping* const mapping = mapping_for(account(), subject)) {
     if (mapping->is_random()) item.count = 1;
     subject = state_.mapper.apply(*mapping, subject);

@@ -34,6 +34,8 @@ struct engine_gate {
   std::atomic<bool> has_advisories{false};
   /// The store had streams when it was opened. The main thread writes it.
   std::atomic<bool> has_stored_streams{false};
+  /// The server is in lame duck mode (leaving_statsz.hh). The main thread writes it.
+  std::atomic<bool> is_leaving{false};
   /// How often the engine has applied a change. The main thread writes it.
   std::atomic<std::uint32_t> reloads{0};
   /// Links on which the engine's first interest has arrived. The workers write it.

@@ -3,6 +3,7 @@
 #include "dataplane/auth/password.hh"
 #include "dataplane/broker/engine/engine_api.hh"
 #include "dataplane/broker/engine/engine_links.hh"
+#include "dataplane/broker/engine/leaving_statsz.hh"
 #include "dataplane/broker/engine/server_table.hh"
 #include "dataplane/broker/tenants/system_imports.hh"
 #include "protocol/json_writer.hh"
@@ -186,12 +187,32 @@ void engine_session::on_unsubscribe(const protocol::route_unsubscribe_op& op, in
 
 void engine_session::publish(publication& message, std::string_view queues, instant now) {
   if (message.from.account == &state_.tenants.system() &&
-      (is_claims_update(message.item.subject) || (!is_route() && owner_.api().take(message, now))))
+      ((message.item.subject.starts_with("$SYS.") && take_system_message(message, queues, now)) ||
+       (!is_route() && owner_.api().take(message, now))))
     return;
   if (const std::string_view account = message.from.account->name;
       is_source_reply(account, message.item.reply))
     sources_of(account).on_sent(message.item.reply, message.item.subject);
   link_session::publish(message, queues, now);
+}
+
+[[gnu::noinline]] bool engine_session::take_system_message(const publication& message,
+                                                           std::string_view queues, instant now) {
+  const protocol::batch_item& item = message.item;
+  if (is_claims_update(item.subject)) return true;
+  if (!gate_.is_leaving || !item.subject.starts_with("$SYS.SERVER.") ||
+      !item.subject.ends_with(".STATSZ") || item.has_headers())
+    return false;
+  std::string pieces;
+  const std::string event = leaving_statsz(std::string(payload_of(message, pieces)));
+  message_builder builder(state_.messages);
+  std::optional<publication> edited = builder.make(item.subject, event);
+  if (!edited) return false;
+  edited->hash = message.hash;
+  edited->from = message.from;
+  edited->received = message.received;
+  link_session::publish(*edited, queues, now);
+  return true;
 }
 
 bool engine_session::is_source_reply(std::string_view account, std::string_view subject) const {

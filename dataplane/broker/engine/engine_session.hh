@@ -96,6 +96,9 @@ class engine_session final : public link_session, private link_filter {
   /// `account`: as in a line of the engine, so it is empty on a leaf connection.
   [[nodiscard]] bool is_source_reply(std::string_view account, std::string_view subject) const;
   [[nodiscard]] source_requests& sources_of(std::string_view account);
+  /// Handles a message whose subject begins with `$SYS.` in the system account. returns: false if
+  /// the caller has to publish it.
+  [[nodiscard]] bool take_system_message(const publication&, std::string_view queues, instant now);
   void refuse(std::string_view error, instant now);
 
   engine_links& owner_;

@@ -42,8 +42,14 @@ flow_state::~flow_state() = default;
 
 void flow_state::apply(const options& next) noexcept {
   rules = next;
+  taps.is_any = rules.trace || taps.requests != nullptr;
   limits = enforceable(next.limits, memory);
   memory_use.set_message_bytes_max(limits.max_payload);
+}
+
+void flow_state::observe_requests(request_observer* observer) noexcept {
+  taps = {rules.trace || observer != nullptr, observer};
+  if (observer != nullptr) tenants.inspect_all();
 }
 
 void flow_state::make_room_for_replies(instant now) {

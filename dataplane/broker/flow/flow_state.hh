@@ -13,6 +13,7 @@
 #include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/flow/memory/memory_budget.hh"
 #include "dataplane/broker/flow/memory/stored_message.hh"
+#include "dataplane/broker/flow/message_taps.hh"
 #include "dataplane/broker/flow/other_workers.hh"
 #include "dataplane/broker/flow/outlet.hh"
 #include "dataplane/broker/flow/routed_replies.hh"
@@ -38,6 +39,8 @@ struct flow_state {
 
   /// Another snapshot of the configuration applies from now on. Between iterations.
   void apply(const options&) noexcept;
+  /// The observer sees the messages of NATS clients from now on; null: none. Between iterations.
+  void observe_requests(request_observer*) noexcept;
   /// Sets `marks` by the memory that is free. Once per iteration.
   void weigh_output() noexcept {
     memory_use.set_divided(tenants.has_several());
@@ -86,6 +89,7 @@ struct flow_state {
   waiting_publishers stopped{tasks};
   slow_consumer_eviction eviction;
   routed_replies routed;
+  message_taps taps{rules.trace};
   std::unique_ptr<recent_interest> recent;  ///< null without gateways
   /// Connections with traffic in this window of the traffic insight.
   intrusive_list<subscriber, metered_tag> metered;

@@ -1,96 +1,91 @@
 #pragma once
 
 #include "dataplane/base/random.hh"
-#include "dataplane/base/time.hh"
-#include "dataplane/base/timer_wheel.hh"
-#include "dataplane/broker/counters.hh"
-#include "dataplane/broker/events.hh"
+#include "dataplane/broker/lame_duck/queue_handover.hh"
+#include "dataplane/broker/lame_duck/request_ledger.hh"
 #include "dataplane/broker/summaries.hh"
-#include "dataplane/stream/scheduler.hh"
 
-#include <cstddef>
-#include <cstdint>
 #include <deque>
-#include <functional>
-#include <memory>
-#include <vector>
+#include <optional>
 
 namespace wirebird::broker {
 
 class client_session;
 class fanout;
 class links;
-class queue_handover;
 class worker_links;
 
-/// Lame duck mode on one worker, in bounded steps in the background.
-///
-/// After the grace period the clients get their turns, the newest first and with random gaps, so
-/// that they do not all connect to other servers at once. A client's queue members are handed over
-/// one grace period before its turn, and it is closed at its first quiet moment after the turn.
-/// When no worker has a client left, the peers of the links confirm the last messages.
+/// Lame duck mode on one worker, and its whole interface to the broker. It works in bounded steps
+/// in the background. After the grace period the clients get their turns, the newest first. At its
+/// turn, a client hands its queue members over, and is closed once it has no open request. When no
+/// worker has a client left, the peers of the links confirm the last messages.
 class lame_duck final : public timer {
  public:
-  using session_list = std::vector<std::unique_ptr<client_session>>;
   struct collaborators {
-    timer_wheel& timers;
-    stream::scheduler& tasks;
+    queue_handover::collaborators groups;
     random& choices;
-    counters& counts;
-    id_source& ids;
+    const id_source& ids;
     const fanout& fanouts;
     worker_links& peers;
+    links& all_links;
+    const std::vector<std::unique_ptr<client_session>>& sessions;
     const std::size_t& open_clients;
-    const std::size_t& input_drains;
-    std::function<client_session*(std::uint64_t id)> find_client;
+    std::function<client_session*(std::uint64_t id)> find_open;  ///< null for a closed client
   };
 
-  /// All references outlive it. It finishes at most `length` after the grace period.
-  lame_duck(const collaborators&, const session_list&, links&, queue_handover&, duration grace,
-            duration length, instant now);
+  /// All references outlive it.
+  explicit lame_duck(collaborators with) : with_(std::move(with)) {}
+  ~lame_duck() { flow_.observe_requests(nullptr); }
 
-  [[nodiscard]] lame_duck_progress progress() const noexcept;
+  /// The client has subscribed on another server. This may also happen before begin().
+  void on_client_moving(std::uint64_t id, instant now) { handover_.add_moving_client(id, now); }
+  /// It finishes at most `length` after the grace period.
+  void begin(duration grace, duration length, instant now);
+  [[nodiscard]] lame_duck_progress progress() const noexcept {
+    return {with_.open_clients, handover_.standby_members(), missing_receipts_,
+            flow_.counts.lame_duck_timeouts.value(), stage_ == stage::finished};
+  }
 
  private:
   enum class stage : std::uint8_t { clients, other_workers, links, finished };
-
+  /// The states of a client after its turn. Only the deadline closes one that is `needed`.
+  enum class client_phase : std::uint8_t { needed, awaiting_pause, closing };
   struct due_client {
     std::uint64_t id = 0;
-    instant since{};  ///< it waits only for a quiet moment since then; `never`: it is closing
+    instant since{};  ///< when it began to await a pause
+    client_phase state = client_phase::needed;
   };
 
-  void on_timer(instant now) override;
+  void on_timer(instant) override { flow_.tasks.wake(job_, stream::work_class::background); }
   void step(instant now);
-  void list_clients();
-  /// returns: null unless the client is open.
-  [[nodiscard]] client_session* find(std::uint64_t id) const noexcept;
+  [[nodiscard]] duration::rep clients_left() const noexcept {
+    return std::max<duration::rep>(static_cast<duration::rep>(with_.ids.open()), 1);
+  }
   void give_turns(instant now);
   /// Finds the clients whose last input is being processed, and tells the other workers.
   void watch_ending_input();
-  void close_quiet_clients(instant now);
-  /// returns: whether the client is closed, or will be after its input.
-  [[nodiscard]] bool try_to_close(client_session&, instant& since, instant now);
-  [[nodiscard]] bool is_quiet(client_session&, duration waited, instant now) const;
+  void close_due_clients(instant now);
+  void advance(due_client&, client_session&, instant now);
+  [[nodiscard]] bool is_serving(const client_session&, instant now);
+  [[nodiscard]] bool is_worth_waiting(const due_client&, const client_session&, instant now);
   /// Whether the other workers have taken what was published up to the first call after a reset of
   /// `mark`. With messages between links, the lanes may never be empty.
   [[nodiscard]] bool is_passed_on(std::uint64_t& mark) noexcept;
-  void await_receipts(instant now);
 
   collaborators with_;
-  const session_list& sessions_;
-  links& links_;
-  queue_handover& handover_;
-  duration grace_;
-  instant end_;
-  instant cutoff_;     ///< busy clients are closed, which leaves time for their input and the links
-  instant last_turn_;  ///< leaves time for a quiet moment
-  instant next_turn_;
-  duration interval_{};  ///< between turns
+  flow_state& flow_ = with_.groups.flow;
+  lame_duck_workers& workers_ = with_.groups.workers;
+  queue_handover handover_{with_.groups};
+  std::optional<request_ledger> ledger_;
+  duration grace_{}, gap_max_{};
+  instant first_turn_{}, end_{};
+  instant withdraw_by_{};  ///< leaves members the time for a withdrawal and a grace period
+  instant last_turn_{};    ///< leaves time for a pause
+  instant cutoff_{};  ///< busy clients are closed, which leaves time for their input and the links
   stage stage_ = stage::clients;
   std::vector<std::uint64_t> waiting_;  ///< client ids; the last has the next turn
-  std::size_t not_handed_over_ = 0;     ///< at the front of `waiting_`
   std::deque<due_client> due_;
-  std::size_t to_watch_ = 0;          ///< one past the next place in `sessions_`
+  std::size_t to_watch_ = 0;          ///< one past the next place in the sessions
   std::uint64_t ending_client_ = 0;   ///< one whose end lies behind unread input
   std::uint64_t empty_searches_ = 0;  ///< of all sessions, after the last such client
   bool has_ending_input_ = true;      ///< assumed until the searches show otherwise

@@ -1,111 +1,97 @@
 #pragma once
 
-#include "dataplane/base/time.hh"
-#include "dataplane/base/timer_wheel.hh"
-#include "dataplane/broker/subjects/subject_table.hh"
-#include "dataplane/stream/scheduler.hh"
+#include "dataplane/broker/flow/flow_state.hh"
 
-#include <cstddef>
-#include <cstdint>
-#include <unordered_map>
+#include <map>
 #include <vector>
 
 namespace wirebird::broker {
 
-class connection_index;
 class link_interest;
 class route_table;
-class subscriptions;
 
-/// Puts the queue members of leaving clients on standby, so that they can finish their requests,
-/// and makes them active again if their group needs them. One worker. It walks the queue groups
-/// repeatedly in the background, so the message path does no bookkeeping for it.
-///
-/// A *successor* is an active member on a server that stays. A group that has one needs no member
-/// here. In any other group, half of this server's members stay active while the rest leave.
+/// A client is in the last of these states that one of its members has.
+enum class member_state : std::uint8_t {
+  none,
+  irreplaceable,  ///< its group has no successor
+  standby,        ///< no more messages are under way to it
+  serving,        ///< it has a successor, but may still get messages
+};
+
+/// Puts the queue members of leaving clients on standby, a small part of each group at a time, and
+/// makes them active again if their group needs them. It walks the groups of one worker in the
+/// background. A *successor* is an active member on a server that stays.
 class queue_handover final : public timer {
  public:
   struct collaborators {
-    timer_wheel& timers;
-    stream::scheduler& tasks;
-    const connection_index& connections;
+    flow_state& flow;
     subscriptions& interest;
     link_interest& linked;
     const route_table& routes;
-    unsigned worker;
+    lame_duck_workers& workers;
+  };
+  struct members {
+    member_state state = member_state::serving;
+    bool has_irreplaceable = false;
+    instant withdrawn_at{};  ///< when the last message for its members on standby can arrive
   };
 
   explicit queue_handover(const collaborators& with) noexcept : with_(with) {}
 
   /// The client has subscribed on another server, and the other servers know that.
   void add_moving_client(std::uint64_t id, instant now);
-  /// The server stops, so the members behind its leaf nodes are handed over too. `grace` is the
-  /// time that a member gets for an answer.
-  void add_server(duration grace, instant now);
-  /// The client will be closed. requires: add_server().
+  /// The server stops. At `withdraw_by`, all members that have a successor go on standby.
+  void add_server(instant withdraw_by, instant now);
+  /// The client's turn has come. requires: add_server().
   void add_client(std::uint64_t id) { clients_[id].is_leaving = true; }
+  void remove_client(std::uint64_t id);
+  /// The server will end soon, so the members behind its leaf nodes are handed over too.
+  void add_leaf_nodes() noexcept { are_leaves_leaving_ = true; }
 
-  /// Whether closing the client now could lose a request that waiting would save.
-  [[nodiscard]] bool needs_client(const subscriber&, instant now) const noexcept;
-  /// The same for the connections of leaf nodes.
-  [[nodiscard]] bool needs_leaf_nodes(instant now) const noexcept;
-  /// Whether the client has an active queue member.
-  [[nodiscard]] bool is_serving(std::uint64_t id) const noexcept;
-  [[nodiscard]] std::size_t standby_members() const noexcept { return standby_members_; }
+  /// What the last complete walk has found. requires: add_client().
+  [[nodiscard]] const members& members_of(std::uint64_t id) { return clients_[id].known; }
+  /// The last time at which a replaceable member behind a leaf node may get a request.
+  [[nodiscard]] instant last_request_for_leaves() const noexcept { return known_.leaves_until; }
+  [[nodiscard]] bool has_successors() const noexcept { return known_.has_successors; }
+  [[nodiscard]] std::size_t standby_members() const noexcept { return known_.standby_members; }
 
  private:
   /// Ordered by what they allow. Behind a leaf node of this server, a successor replaces only
   /// clients. Only the peer of a route says whether it is in lame duck mode itself.
   enum class successor : std::uint8_t { none, own_leaf, other_cluster, cluster };
+  /// A counter of lame_duck_workers::standby, and the limit that a group sets for it.
+  using standby_quota = std::pair<std::atomic<std::uint32_t>*, std::uint32_t>;
 
-  // A member named `*_walk` holds the number of the last walk that has found its condition.
   struct client {
     bool is_leaving = false;
+    bool is_admitted = false;  ///< it counts against its `quotas`, and may go on standby
     instant moves_until{};
-    instant busy_until{};
-    instant member_at = instant::min();  ///< when it last had a member that others could replace
-    instant active_at = instant::min();  ///< the same for an active member
-    std::uint64_t seen_walk = 0;
-    std::uint64_t needed_walk = 0;
-    std::uint64_t serving_walk = 0;
-    std::uint64_t delivered = 0;         ///< to its members on standby, summed in `seen_walk`
-    std::uint64_t delivered_before = 0;  ///< the same in the walk before
+    members known, found;
+    std::vector<standby_quota> quotas;
   };
-  struct group_state {
-    instant clients_replaced_at = never;  ///< `never` without a successor
-    instant leaves_replaced_at = never;
-    instant expects_successor_until{};  ///< a member that has left may be reconnecting
+  struct totals {
+    std::size_t members = 0, standby_members = 0;
+    bool has_successors = false;
+    instant leaves_until = instant::min();
   };
 
-  void on_timer(instant now) override;
+  void on_timer(instant) override { with_.flow.tasks.wake(job_, stream::work_class::background); }
   void step(instant now);
+  static void conclude(client&);
   void review(const queue_group&, instant now);
-  void review_clients(const queue_group&, const group_state&, bool is_shared, instant now);
-  void review_leaves(const queue_group&, const group_state&, instant now);
-  [[nodiscard]] group_state& state_of(const queue_group&);
-  [[nodiscard]] client& client_of(const subscriber&);
+  void review_clients(const queue_group&, instant replaced_at, instant now);
+  void review_leaf(subscription& entry, instant& replaced_at, instant now);
   [[nodiscard]] successor find_successor(const queue_group&);
-  [[nodiscard]] successor as_successor(const subscription& entry) const noexcept;
-  /// Whether the walk is the present or the last complete one.
-  [[nodiscard]] bool is_recent(std::uint64_t walk) const noexcept { return walk + 1 >= walk_; }
-
-  static constexpr std::uint64_t first_walk = 2;
 
   collaborators with_;
-  duration grace_{};
-  bool is_server_leaving_ = false;
-  instant ends_at_{};
+  instant withdraw_by_ = never;  ///< `never` unless the server stops
+  bool are_leaves_leaving_ = false;
   subject_walk position_{{}, subject_walk::part::groups};
-  std::uint64_t walk_ = first_walk;
-  std::uint64_t leaves_needed_walk_ = 0;
-  instant leaves_busy_until_{};
-  std::size_t standby_members_ = 0;  ///< of the last complete walk
-  std::size_t standby_in_walk_ = 0;
-  std::size_t work_ = 0;  ///< members in this walk
-  std::unordered_map<std::uint64_t, client> clients_;
-  /// By queue_group::hash. The walk moves each group that still exists from the second map.
-  std::unordered_map<std::uint64_t, group_state> groups_, unvisited_groups_;
-  std::vector<subscription*> members_;  ///< for reuse
+  totals known_{.leaves_until = never}, found_;  ///< of the last walk, and of the present one
+  std::map<std::uint64_t, client> clients_;
+  /// When successors replace a group's clients and its leaf nodes, by queue_group::hash. The walk
+  /// moves each group that still exists from the second map.
+  std::map<std::uint64_t, std::pair<instant, instant>> groups_, unvisited_groups_;
   stream::job<queue_handover, &queue_handover::step> job_{*this};
 };
 

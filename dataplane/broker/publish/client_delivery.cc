@@ -188,12 +188,8 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
     return false;
   }
   ++by.delivered;
-  if (with_.rules.trace) [[unlikely]] {
-    const protocol::message_op line = line_for(by, shown);
-    std::string text(protocol::size_of(line), ' ');
-    protocol::write(text.data(), line);
-    trace_delivery(target, text);
-  }
+  if (with_.taps.is_any) [[unlikely]]
+    show_to_taps(by, message, shown);
   permit_reply(target, shown.reply, now);
   if (!shown.reply.empty() && target.is_open()) target.on_request(shown.reply);
   if (const char* const reply = message.item.reply.data(); shown.reply.data() != reply)
@@ -205,6 +201,20 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
     hold(target, message, line_for(by, shown));
   if (by.max != 0 && by.delivered >= by.max && !by.retired) target.retire(by);
   return true;
+}
+
+[[gnu::noinline]] void client_delivery::show_to_taps(const subscription& by,
+                                                     const publication& message,
+                                                     const protocol::batch_item& shown) const {
+  // A message from a stream answers a pull, although the client sees another subject.
+  if (request_observer* const observer = with_.taps.requests)
+    observer->on_delivered({by.owner->id(), message.item.subject, shown.reply, with_.batch.now},
+                           by.group != nullptr);
+  if (!with_.rules.trace) return;
+  const protocol::message_op line = line_for(by, shown);
+  std::string text(protocol::size_of(line), ' ');
+  protocol::write(text.data(), line);
+  trace_delivery(*by.owner, text);
 }
 
 bool client_delivery::make_room_and_write(subscription& by, const publication& message,

@@ -116,6 +116,8 @@ class client_delivery {
   [[nodiscard]] bool deliver_checked(subscription&, publication&, std::uint32_t first);
   /// `shown` is the item with the names that the client gets.
   [[nodiscard]] bool deliver_one(subscription&, publication&, const protocol::batch_item& shown);
+  void show_to_taps(const subscription&, const publication&,
+                    const protocol::batch_item& shown) const;
   [[nodiscard]] bool make_room_and_write(subscription&, const publication&,
                                          const protocol::batch_item& shown);
   /// Leaves the message to the slow-consumer policy of the subscriber.

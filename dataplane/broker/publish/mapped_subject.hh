@@ -13,11 +13,11 @@ namespace wirebird::broker {
 /// returns: null if the account does not map the subject.
 [[nodiscard]] inline const protocol::subject_mapping* mapping_for(
     const account_state& account, std::string_view subject) noexcept {
-  return account.is_inspected ? account.defined->mappings.find(subject) : nullptr;
+  return account.has_mappings ? account.defined->mappings.find(subject) : nullptr;
 }
 
 [[nodiscard]] inline bool has_mappings(const account_state& account) noexcept {
-  return account.is_inspected && !account.defined->mappings.empty();
+  return account.has_mappings;
 }
 
 /// Applies the subject mappings of accounts to messages from clients, links and imports.

@@ -15,6 +15,7 @@ namespace wirebird::broker {
 /// What the deliveries to clients and links use.
 struct delivery_collaborators {
   const options& rules;
+  const message_taps& taps;
   counters& counts;
   open_batch& batch;
   stored_message_pool& messages;
@@ -40,7 +41,7 @@ class message_writer {
     const std::size_t open_bytes = target.output().open_bytes();
     const delivery_terms& terms = target.terms();
     return (terms.headers || !has_headers) && terms.replies == nullptr &&
-           !target.would_lag(bytes) && !with_.rules.trace &&
+           !target.would_lag(bytes) && (!with_.taps.is_any || !is_tapped(terms)) &&
            (bytes < open_bytes || !with_.memory_use.output_is_full());
   }
 
@@ -69,6 +70,9 @@ class message_writer {
   }
 
  private:
+  [[nodiscard]] bool is_tapped(const delivery_terms& terms) const noexcept {
+    return with_.rules.trace || (terms.link == link_class::none && !terms.is_mqtt);
+  }
   void throttle(subscriber& target, std::size_t messages, std::size_t bytes) const;
 
   /// For moves of a fixed width, and for the size of a message that has lost its headers.

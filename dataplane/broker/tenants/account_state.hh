@@ -49,8 +49,10 @@ struct account_state : account_summary {
   [[nodiscard]] bool has_leaf_surplus() const noexcept;
   [[nodiscard]] bool take_leaf_surplus() noexcept;
 
-  /// What its clients publish needs a closer look: it has mappings, or tracks latency.
+  /// What its clients publish needs a closer look: it has mappings or tracks latency, or the
+  /// worker has a request_observer.
   bool is_inspected = false;
+  bool has_mappings = false;
   bool tracks_latency = false;        ///< one of its service exports does
   bool has_reply_interest = false;    ///< this worker has announced its reply prefix here
   std::uint32_t streams_version = 0;  ///< changes with `streams`

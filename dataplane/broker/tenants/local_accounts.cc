@@ -139,6 +139,12 @@ account_state* local_accounts::find(std::string_view name) {
   return id ? &(*this)[*id] : nullptr;
 }
 
+void local_accounts::inspect_all() noexcept {
+  inspects_all_ = true;
+  for (const auto& each : by_id_)
+    if (each != nullptr) each->is_inspected = true;
+}
+
 void local_accounts::resolve(account_state& account) const {
   if (account.record == nullptr && account.id < table_->size()) {
     account.record = table_->shared_record(account.id);
@@ -153,8 +159,8 @@ void local_accounts::resolve(account_state& account) const {
       defined != nullptr && std::ranges::any_of(defined->service_exports, [](const auto& each) {
         return each.latency.has_value();
       });
-  account.is_inspected =
-      account.tracks_latency || (defined != nullptr && !defined->mappings.empty());
+  account.has_mappings = defined != nullptr && !defined->mappings.empty();
+  account.is_inspected = inspects_all_ || account.tracks_latency || account.has_mappings;
   resolve_streams(account);
   resolve_services(account);
 }

@@ -35,6 +35,9 @@ class local_accounts final : public service_finder {
   /// it has changed are touched.
   [[nodiscard]] effects apply(table_pointer, const protocol::limits& limits);
 
+  /// Sets account_state::is_inspected in all present and future accounts.
+  void inspect_all() noexcept;
+
   /// Any id that a worker has used is valid, even before this worker's snapshot has it.
   [[nodiscard]] account_state& operator[](account_id id) {
     if (id < by_id_.size() && by_id_[id] != nullptr) [[likely]]
@@ -93,6 +96,7 @@ class local_accounts final : public service_finder {
   std::vector<service_target> system_services_;  ///< every other account imports them
   std::set<std::string, std::less<>> demanded_;  ///< names that have not arrived yet
   std::vector<std::string> unsent_;
+  bool inspects_all_ = false;
 };
 
 }  // namespace wirebird::broker

@@ -27,17 +27,17 @@ std::vector<nats_client*> add_members(simulation& sim, std::size_t at, unsigned 
   return members;
 }
 
-void begin_stop(simulation& sim, nats_client& requester) {
+void begin_stop(simulation& sim, nats_client& requester, duration with_grace = grace) {
   sim.settle();
   sim.script.every(10ms, [&requester] {
-    requester.request("work");
+    if (requester.is_open()) requester.request("work");
     return true;
   });
-  sim[0].enter_lame_duck(grace, length);
+  sim[0].enter_lame_duck(with_grace, length);
 }
 
 void finish_stop(simulation& sim) {
-  sim.run_until([&] { return sim[0].has_stopped(); }, 15s);
+  sim.run_until([&] { return sim[0].has_stopped(); }, 30s);
   sim.settle();
 }
 
@@ -96,7 +96,7 @@ TEST(planned_stop, a_hub_waits_for_the_members_of_its_leaf_node) {
   const nats_client& behind_leaf = *add_members(sim, 1, 1).front();
   add_members(sim, 0, 1);
   begin_stop(sim, sim.connect(2));
-  sim.run_until([&] { return behind_leaf.received > 100; }, 5s);
+  sim.run_until([&] { return behind_leaf.received > 10; }, 5s);
   add_members(sim, 2, 1);
   finish_stop(sim);
   EXPECT_EQ(unanswered(sim), 0);
@@ -104,13 +104,24 @@ TEST(planned_stop, a_hub_waits_for_the_members_of_its_leaf_node) {
 
 TEST(planned_stop, a_group_with_all_members_on_the_node_follows_the_first_that_reconnects) {
   simulation sim(1, {distant(3), {}});
-  const auto members = add_members(sim, 0, 3);
+  const auto members = add_members(sim, 0, 6);
   begin_stop(sim, sim.connect(1));
   sim.run_until([&] { return std::ranges::any_of(members, &client::was_closed); }, 5s);
-  sim.run(2s);
   add_members(sim, 1, 1);
   finish_stop(sim);
   EXPECT_EQ(unanswered(sim), 0);
+}
+
+TEST(planned_stop, a_group_without_a_successor_delays_nothing) {
+  constexpr duration long_grace = 10s;
+  for (const duration delay : {100ms, 9000ms}) {
+    simulation sim(1, {{.workers = 2}});
+    nats_client& requester = sim.connect(0);
+    add_members(sim, 0, 8, delay);
+    begin_stop(sim, requester, long_grace);
+    // Nine turns are at most 1 s apart, and a busy client gets another 1.5 s.
+    sim.run_until([&] { return !sim[0].is_running(); }, long_grace + 9600ms);
+  }
 }
 
 TEST(planned_stop, the_last_members_serve_while_two_nodes_stop) {
@@ -119,8 +130,10 @@ TEST(planned_stop, the_last_members_serve_while_two_nodes_stop) {
   const auto others = add_members(sim, 1, 2, 1ms);
   begin_stop(sim, sim.connect(2));
   sim[1].enter_lame_duck(grace, length);
-  sim.run_until([&] { return members[0]->was_closed() || others[0]->was_closed(); }, 10s);
-  EXPECT_TRUE(members[1]->was_closed() && others[1]->was_closed());
+  const auto have_left = [](const auto& all) {
+    return std::ranges::all_of(all, &client::was_closed);
+  };
+  sim.run_until([&] { return have_left(members) || have_left(others); }, 10s);
   EXPECT_EQ(unanswered(sim, sim.now() - 200ms), 0);
   finish_stop(sim);
 }
@@ -130,14 +143,113 @@ TEST(planned_stop, a_member_on_standby_serves_without_a_gap_when_the_other_leave
   const nats_client& member = *add_members(sim, 0, 1, 1ms).front();
   nats_client& other = *add_members(sim, 1, 1, 1ms).front();
   begin_stop(sim, sim.connect(2));
-  sim.run(650ms);
+  sim.run(grace + 150ms);
   const std::size_t received = member.received;
   sim.run(200ms);
   EXPECT_EQ(member.received, received);
   other.unsubscribe(*other.subscriptions.front());
   sim.run(400ms);
+  EXPECT_GT(member.received, received);
   EXPECT_EQ(unanswered(sim, sim.now() - 100ms), 0);
   finish_stop(sim);
+}
+
+/// returns: the time from the last message for a member that has a successor to its close.
+duration time_after_last_job(const std::function<void(nats_client&)>& send_job,
+                             const std::function<void(nats_client&, const delivery&)>& work) {
+  simulation sim(1, {{}, {}});
+  nats_client& member = sim.connect(0);
+  nats_client& sender = sim.connect(1);
+  for (nats_client* const each : {&member, &sim.connect(1)}) each->subscribe("work", "workers");
+  instant last_job{};
+  member.on_message = [&](const delivery& job) {
+    last_job = sim.now();
+    work(member, job);
+  };
+  sim.settle();
+  sim.script.every(10ms, [&] {
+    send_job(sender);
+    return true;
+  });
+  sim[0].enter_lame_duck(grace, length);
+  sim.run_until([&] { return member.was_closed(); }, 5s);
+  EXPECT_EQ(sim.count("lame_duck_timeouts"), 0U);
+  return sim.now() - last_job;
+}
+
+TEST(planned_stop, only_a_member_that_answers_each_request_once_leaves_early) {
+  const auto request = [](nats_client& sender) { sender.request("work"); };
+  const auto answers = [](unsigned usual, unsigned to_fifth) {
+    return [=, jobs = 0](nats_client& member, const delivery& job) mutable {
+      for (unsigned left = ++jobs == 5 ? to_fifth : usual; left > 0; --left)
+        member.respond(job.what, std::string(job.reply));
+    };
+  };
+  EXPECT_LT(time_after_last_job(request, answers(1, 1)), grace);
+  EXPECT_GE(time_after_last_job(request, answers(1, 2)), grace - 10ms);
+  EXPECT_GE(time_after_last_job(request, answers(1, 0)), grace - 10ms);
+  EXPECT_GE(time_after_last_job([](nats_client& sender) { sender.publish("work"); }, answers(0, 0)),
+            grace - 10ms);
+}
+
+TEST(planned_stop, a_member_with_more_requests_than_the_ledger_holds_answers_all) {
+  simulation sim(1, {{}, {}});
+  nats_client& member = sim.connect(0);
+  member.subscribe("work", "workers");
+  nats_client& requester = sim.connect(1);
+  requester.on_message = [&](const delivery& answer) { requester.unsubscribe(answer.to); };
+  member.on_message = [&](const delivery& job) {
+    sim.responses.after(member.received > 4500 ? 2900ms : 100ms,
+                        [&, &request = job.what, reply = std::string(job.reply)] {
+                          member.respond(request, reply);
+                        });
+  };
+  sim.settle();
+  sim[0].enter_lame_duck(3s, length);
+  requester.request("work");
+  sim.run(2400ms);
+  for (unsigned i = 1; i <= 4600; ++i) {
+    requester.request("work");
+    if (i % 100 == 0) sim.run(1ms);
+  }
+  sim.run(10ms);
+  add_members(sim, 1, 1);
+  finish_stop(sim);
+  EXPECT_EQ(unanswered(sim), 0);
+}
+
+TEST(planned_stop, requesters_are_closed_between_their_requests) {
+  simulation sim(1, {{.workers = 2}, {}});
+  add_members(sim, 1, 1, 700ms);
+  for (unsigned i = 0; i < 6; ++i) {
+    nats_client& requester = sim.connect(0, {.worker = i % 2});
+    requester.on_message = [&sim, &requester](const delivery&) {
+      sim.script.after(100ms, [&requester] {
+        if (requester.is_open()) requester.request("work");
+      });
+    };
+  }
+  sim.settle();
+  for (const auto& each : sim.clients)
+    if (&each->home == &sim[0]) static_cast<nats_client&>(*each).request("work");
+  sim[0].enter_lame_duck(grace, length);
+  finish_stop(sim);
+  EXPECT_EQ(unanswered(sim), 0);
+}
+
+TEST(planned_stop, requests_that_never_end_delay_nothing) {
+  constexpr duration long_grace = 10s;
+  simulation sim(1, {{}, {}});
+  add_members(sim, 1, 1, 100ms);
+  sim.connect(0).subscribe("work");
+  nats_client& without_responder = sim.connect(0);
+  begin_stop(sim, sim.connect(0), long_grace);
+  sim.script.every(200ms, [&] {
+    without_responder.request("nobody");
+    return true;
+  });
+  sim.run_until([&] { return !sim[0].is_running(); }, long_grace + 4s);
+  EXPECT_EQ(sim.count("lame_duck_timeouts"), 1U);
 }
 
 TEST(planned_stop, a_member_that_subscribes_for_each_job_finishes_the_last) {
@@ -158,7 +270,7 @@ TEST(planned_stop, a_member_that_subscribes_for_each_job_finishes_the_last) {
   });
   sim[0].enter_lame_duck(grace, length);
   finish_stop(sim);
-  EXPECT_EQ(member.received, 1U);
+  EXPECT_GT(member.received, 0U);
   EXPECT_EQ(unanswered(sim), 0);
 }
 

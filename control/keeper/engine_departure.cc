@@ -1,0 +1,142 @@
+#include "control/keeper/engine_departure.hh"
+
+#include "control/keeper/engine_request.hh"
+#include "dataplane/worker/clock.hh"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+namespace wirebird::agent {
+
+namespace {
+
+using raft_group = engine_departure::raft_group;
+
+/// Time for an election after a leader has stepped down.
+constexpr duration election_pause = std::chrono::milliseconds(200);
+constexpr duration survey_pause_min = std::chrono::milliseconds(500);
+/// Servers that all leave would otherwise pass a leadership around until they exit.
+constexpr unsigned step_downs_max = 5;
+
+// These functions throw if the JSON has another form.
+
+bool has_flag(json_ref object, const char* key) {
+  const boost::json::value* const flag = object.as_object().if_contains(key);
+  return flag != nullptr && flag->as_bool();
+}
+
+std::string text_member(json_ref object, const char* key) {
+  const boost::json::value* const text = object.as_object().if_contains(key);
+  return text == nullptr ? "" : text->as_string().c_str();
+}
+
+/// Only the leader of a group knows this.
+bool is_current_replica(json_ref replica) {
+  return has_flag(replica, "current") && !has_flag(replica, "offline");
+}
+
+raft_group read_raft_group(raft_group group, const boost::json::value* cluster,
+                           const std::string& own_name) {
+  if (cluster == nullptr) return group;
+  group.is_led_here = text_member(*cluster, "leader") == own_name;
+  for (json_ref replica : json_list(*cluster, "replicas")) {
+    group.other_servers.insert(text_member(replica, "name"));
+    group.has_current_follower = group.has_current_follower || is_current_replica(replica);
+  }
+  group.other_servers.erase(own_name);
+  return group;
+}
+
+/// returns: the group of the metadata, followed by those of the streams and consumers.
+std::vector<raft_group> read_raft_groups(json_ref jsz, const std::string& system_account) {
+  const std::string own_name = text_member(jsz.at("server"), "name");
+  std::vector<raft_group> all{read_raft_group({system_account, "$JS.API.META.LEADER.STEPDOWN"},
+                                              &jsz.at("data").at("meta_cluster"), own_name)};
+  for (json_ref account : json_list(jsz.at("data"), "account_details")) {
+    const auto add = [&](json_ref detail, const std::string& subject) {
+      all.push_back(read_raft_group({text_member(account, "id"), subject},
+                                    detail.as_object().if_contains("cluster"), own_name));
+    };
+    for (json_ref stream : json_list(account, "stream_detail")) {
+      const std::string name = text_member(stream, "name");
+      add(stream, "$JS.API.STREAM.LEADER.STEPDOWN." + name);
+      for (json_ref consumer : json_list(stream, "consumer_detail"))
+        add(consumer,
+            "$JS.API.CONSUMER.LEADER.STEPDOWN." + name + "." + text_member(consumer, "name"));
+    }
+  }
+  return all;
+}
+
+/// Whether the metadata and all groups of streams and consumers have a quorum without this engine.
+/// `leader`: the JSZ of the leader of the metadata.
+bool keeps_quorums(std::span<const raft_group> groups, const std::string& own_name,
+                   json_ref leader) {
+  json_ref metadata = leader.at("data").at("meta_cluster");
+  std::set<std::string> running{text_member(metadata, "leader")};
+  for (json_ref replica : json_list(metadata, "replicas"))
+    if (is_current_replica(replica)) running.insert(text_member(replica, "name"));
+  running.erase(own_name);
+  return running.size() > metadata.at("cluster_size").to_number<std::size_t>() / 2 &&
+         std::ranges::all_of(groups, [&running](const raft_group& group) {
+           const auto runs = [&running](const std::string& name) { return running.contains(name); };
+           return std::ranges::count_if(group.other_servers, runs) >
+                  (std::ssize(group.other_servers) + 1) / 2;
+         });
+}
+
+}  // namespace
+
+bool engine_departure::advance(const engine_access& engine, const std::string& system_account,
+                               instant now) {
+  if (!step_downs_.empty()) {
+    // The next survey shows the result.
+    const raft_group& group = step_downs_.back();
+    static_cast<void>(request_in_account(engine, group.account, group.step_down_subject));
+    step_downs_.pop_back();
+    if (step_downs_.empty()) due_ = worker::read_clock() + election_pause;
+    return false;
+  }
+  const bool may_end = survey(engine, system_account);
+  // A survey of many consumers must take only a small part of the engine's time.
+  const instant end = worker::read_clock();
+  if (step_downs_.empty())
+    due_ = may_end ? never : end + std::max(survey_pause_min, 10 * (end - now));
+  return may_end;
+}
+
+bool engine_departure::survey(const engine_access& engine, const std::string& system_account) {
+  const std::string prefix = "$SYS.REQ.SERVER." + engine.id;
+  // A request without a reply subject causes a STATSZ event, which the broker edits.
+  if (!has_announced_)
+    has_announced_ = publish_to_engine(engine.port, engine.secret, prefix + ".STATSZ").succeeded;
+  const auto own = request_from_engine(engine.port, engine.secret, prefix + ".JSZ",
+                                       R"({"accounts":true,"consumer":true,"limit":10000000})");
+  const auto decide = [&](json_ref jsz) -> result<> {
+    const std::vector<raft_group> all = read_raft_groups(jsz, system_account);
+    // The API refuses other requests while the metadata has no leader.
+    if (plan_step_down(all.front())) return {false};
+    const auto stored = std::span(all).subspan(1);
+    for (const raft_group& each : stored) plan_step_down(each);
+    const auto is_needed = [](const raft_group& group) { return group.other_servers.size() < 2; };
+    if (!step_downs_.empty() || std::ranges::any_of(stored, is_needed)) return {false};
+    const auto leader = request_from_engine(engine.port, engine.secret, "$SYS.REQ.SERVER.PING.JSZ",
+                                            R"({"leader_only":true})");
+    return read_reply(leader, "leader", [&](json_ref reply) {
+      return result<>{keeps_quorums(stored, text_member(jsz.at("server"), "name"), reply)};
+    });
+  };
+  return read_reply(own, "list of streams", decide).succeeded;
+}
+
+bool engine_departure::plan_step_down(const raft_group& group) {
+  if (!group.is_led_here || !group.has_current_follower) return false;
+  unsigned& attempts = attempts_[group.account + " " + group.step_down_subject];
+  if (attempts == step_downs_max) return false;
+  ++attempts;
+  step_downs_.push_back(group);
+  return true;
+}
+
+}  // namespace wirebird::agent
