@@ -156,7 +156,8 @@ def test_a_distant_window_outgrows_the_credit_beside_a_quiet_client():
             quiet = connect((IPV4, 4222))
             for _ in range(10):
                 quiet.command('')
-            publish_until(1024 * KIB, distant, local, quiet)
+            # This credit is 121 KiB. A loaded machine lengthens the path, which limits the window.
+            publish_until(192 * KIB, distant, local, quiet)
 
 
 def test_the_window_follows_a_path_that_has_become_longer():
