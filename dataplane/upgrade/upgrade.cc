@@ -178,6 +178,14 @@ std::string key_text(const request_terms& terms) {
   return {letters.begin(), letters.begin() + size};
 }
 
+/// returns: the first subprotocol of MQTT that the client offers; empty if there is none.
+std::string_view mqtt_subprotocol(const request& asked) {
+  for (const auto offer : elements_of(asked, http::field::sec_websocket_protocol, ','))
+    for (const std::string_view name : http::token_list(offer))
+      if (iequals(name, "mqtt") || iequals(name, "mqttv3.1")) return name;
+  return {};
+}
+
 outcome agree(const request& asked, const rules& by, bool is_leaf, bool is_mqtt) {
   outcome made;
   made.is_leaf = is_leaf;
@@ -196,7 +204,11 @@ outcome agree(const request& asked, const rules& by, bool is_leaf, bool is_mqtt)
         "Sec-WebSocket-Extensions: permessage-deflate; server_no_context_takeover; "
         "client_no_context_takeover\r\n";
   if (made.has_no_masking) made.response.append(no_masking_header).append(": true\r\n");
-  if (is_mqtt) made.response += "Sec-WebSocket-Protocol: mqtt\r\n";
+  if (is_mqtt) {
+    const std::string_view offered = mqtt_subprotocol(asked);
+    made.response.append("Sec-WebSocket-Protocol: ").append(offered.empty() ? "mqtt" : offered);
+    made.response += "\r\n";
+  }
   for (const auto& [name, value] : by.headers) made.response += name + ": " + value + "\r\n";
   made.response += "\r\n";
   return made;
@@ -225,10 +237,11 @@ outcome answer(std::string_view head, const rules& by) noexcept {
   if (const std::string_view fault = origin_fault(asked, by); !fault.empty())
     return refuse(http::status::forbidden, fault);
   const std::string_view path = asked.target().substr(0, asked.target().find('?'));
-  const bool is_mqtt = path.ends_with("/mqtt");
+  const bool is_leaf = path.ends_with("/leafnode");
+  const bool is_mqtt =
+      path.ends_with("/mqtt") || (by.serves_mqtt && !is_leaf && !mqtt_subprotocol(asked).empty());
   if (is_mqtt && !by.serves_mqtt)
     return refuse(http::status::not_found, "MQTT needs a port in the block mqtt");
-  const bool is_leaf = path.ends_with("/leafnode");
   if (is_leaf && !by.serves_leaf_nodes)
     return refuse(http::status::not_found, "leaf nodes need a port in the block leafnodes");
   return agree(asked, by, is_leaf, is_mqtt);

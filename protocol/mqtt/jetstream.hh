@@ -74,6 +74,11 @@ struct consumer_state {
   std::uint64_t delivered = 0;  ///< this and the next are sequences of the stream
   std::uint64_t ack_floor = 0;
   bool has_subscriber = false;
+
+  /// Whether a message up to this sequence of the stream may still lack its acknowledgement.
+  [[nodiscard]] bool has_backlog(std::uint64_t last) const noexcept {
+    return undelivered + unacknowledged > 0 && ack_floor < last;
+  }
 };
 
 [[nodiscard]] consumer_state read_consumer_state(std::string_view json);

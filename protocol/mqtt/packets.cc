@@ -142,13 +142,16 @@ connect_packet read_connect(std::string_view body) {
   const std::string_view name = fields.text();
   if (name != "MQTT" && name != "MQIsdp")
     return {.error = "expected connect packet with protocol name \"MQTT\""};
-  const auto level = static_cast<version>(fields.byte());
+  // A Mosquitto bridge sets the highest bit of the level. In MQTT 5 it uses the options instead.
+  const unsigned level_bits = fields.byte();
+  const auto level = static_cast<version>(level_bits & 0x7fU);
   if (!fields.is_cut() &&
       (name == "MQTT" ? level != version::v3_1_1 && level != version::v5 : level != version::v3_1))
     return {.error = "unacceptable protocol version: only MQTT 3.1, 3.1.1 and 5 are supported",
             .error_code = reason_code::unsupported_version};
   connect_packet packet = read_connect_fields(fields, level);
   packet.level = level;
+  packet.is_bridge = level_bits > 0x7fU && level != version::v5;
   return packet;
 }
 

@@ -82,6 +82,7 @@ struct connect_packet {
   std::optional<publish_packet> will{};
   property_set properties{};
   version level = version::v3_1_1;
+  bool is_bridge = false;  ///< its subscriptions have No Local and Retain As Published
   std::string_view error{};
   reason_code error_code = reason_code::malformed_packet;
 };
@@ -158,6 +159,13 @@ struct server_limits {
 /// Appends a PUBLISH without its payload. requires: fits_publish().
 void append_publish_front(std::string& out, publish_flags, std::uint16_t id, std::string_view topic,
                           std::size_t payload_size);
+/// The same with the payload.
+inline void append_publish(std::string& out, publish_flags flags, std::uint16_t id,
+                           std::string_view topic, std::string_view payload) {
+  out.reserve(out.size() + fixed_header_bytes_max + 4 + topic.size() + payload.size());
+  append_publish_front(out, flags, id, topic, payload.size());
+  out.append(payload);
+}
 /// Appends a whole PUBLISH of MQTT 5. returns: false if it would exceed `bytes_max`.
 [[nodiscard]] bool append_publish(std::string& out, const publish_packet&, std::size_t bytes_max);
 /// Changes such a packet if its properties begin with the Message Expiry Interval.

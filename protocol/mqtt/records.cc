@@ -188,6 +188,9 @@ std::optional<session_record> read_session(std::string_view json) {
   consumers[pubrel_sid] = members["pubrel"];
   for (const auto& [sid, configuration] : consumers)
     if (auto consumer = read_consumer(configuration)) found.consumers[sid] = std::move(*consumer);
+  for (const auto& [sid, sequence] : split_object(members["wirebird_backlogs"]))
+    if (sid != pubrel_sid && found.consumers.contains(sid))
+      found.backlog_ends[sid] = number_in(sequence);
   return found;
 }
 
@@ -208,6 +211,9 @@ std::string session_json(const session_record& record, std::string_view origin) 
   std::string consumers;
   for (const auto& [sid, consumer] : record.consumers)
     if (sid != pubrel_sid) append_member(consumers, sid, consumer.json);
+  std::string backlogs;
+  for (const auto& [sid, sequence] : record.backlog_ends)
+    append_member(backlogs, sid, std::to_string(sequence));
 
   json_object_writer out;
   out.add("origin", origin);
@@ -221,6 +227,7 @@ std::string session_json(const session_record& record, std::string_view origin) 
   out.add_if_set("wirebird_owner", record.owner);
   if (record.is_local) out.add("wirebird_local", true);
   if (!options.empty()) out.add_json("wirebird_options", options + "}");
+  if (!backlogs.empty()) out.add_json("wirebird_backlogs", backlogs + "}");
   if (record.may_expire()) out.add("wirebird_expiry", std::uint64_t{record.expiry_seconds});
   out.add_unless_zero("wirebird_ended", record.ended_at);
   return std::move(out).finish();

@@ -94,6 +94,8 @@ struct session_record {
   std::string owner{};    ///< the token behind reply_root at which the writer listens
   bool is_local = false;  ///< the writer is a server of the JetStream that stores the record
   std::map<std::string, filter_options> options{};  ///< of the filters that have any
+  /// By sid: a subscription that was lowered to QoS 0 keeps its consumer up to this sequence.
+  std::map<std::string, std::uint64_t> backlog_ends{};
   std::uint32_t expiry_seconds = never_expires;
   std::uint64_t ended_at = 0;  ///< in Unix milliseconds; 0 while connected, or without an expiry
 

@@ -209,13 +209,14 @@ class Device(Connection):
 class WebDevice(Device):
     """The same over WebSocket. Each send() is one frame. `headers` are lines that end in CRLF."""
 
-    def __init__(self, to, port=None, tls=None, headers=''):
+    def __init__(self, to, port=None, tls=None, headers='', path='/mqtt', protocols='mqtt'):
         super().__init__(to, port, tls)
         self.frames = Connection(self.socket)
         self.frames.send(
-            'GET /mqtt HTTP/1.1\r\nHost: localhost\r\nUpgrade: websocket\r\nConnection: Upgrade\r\n'
+            f'GET {path} HTTP/1.1\r\nHost: localhost\r\n'
+            'Upgrade: websocket\r\nConnection: Upgrade\r\n'
             'Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\nSec-WebSocket-Version: 13\r\n'
-            f'Sec-WebSocket-Protocol: mqtt\r\n{headers}\r\n')
+            f'Sec-WebSocket-Protocol: {protocols}\r\n{headers}\r\n')
         self.response = as_text(self.frames.read_through(b'\r\n\r\n'))
         assert self.response.startswith('HTTP/1.1 101'), self.response
 

@@ -99,5 +99,30 @@ def test_many_described_consumers_in_the_jetstream_of_a_hub():
            130 * ['MQTT client thermo-1'])
 
 
+def test_the_bridge_bit_means_no_local_and_retain_as_published():
+    server = Broker()
+    other = server.device().subscribe('t/+', qos=1)
+    for qos, level in enumerate([b'\0\4MQTT\x84', b'\0\6MQIsdp\x83', b'\0\4MQTT\x84']):
+        (bridge := server.dial()).send(mqtt.packet(mqtt.CONNECT, level, b'\2\0\0\0\1b'))
+        expect(bridge.connack(), 0)
+        bridge.subscribe(f't/{qos}', qos=qos).publish(f't/{qos}', 'own', qos)
+        expect(other.take().body, 'own')
+        for retain in True, False:
+            other.publish(f't/{qos}', 'foreign', qos, retain).take()
+            expect(bridge.take()[1:4], ('foreign', qos, retain))
+        bridge.disconnect()
+
+
+def test_an_mqtt_subprotocol_selects_mqtt_on_any_path():
+    server = Broker(more=accounts())
+    for path, offer, chosen in (('/mqtt', 'mqttv3.1', 'mqttv3.1'), ('/', 'mqtt', 'mqtt'),
+                                ('/ws?a=b', 'chat, mqttv3.1, mqtt', 'mqttv3.1')):
+        for user, code in ('a', 0), (None, mqtt.NOT_AUTHORIZED):
+            device = server.dial(True, path=path, protocols=offer)
+            assert f'Sec-WebSocket-Protocol: {chosen}\r\n' in device.response, device.response
+            expect(device.login(user=user), code)
+    assert 'Protocol:' not in server.dial(True, path='/', protocols='nats').response
+
+
 if __name__ == '__main__':
     main(globals())

@@ -170,5 +170,24 @@ def test_a_successor_waits_for_a_server_of_the_same_name():
     expect(bodies_before('back', watcher), numbers(200) + ['will'])
 
 
+def test_a_shutdown_stores_the_retained_wills_of_connected_devices():
+    server = Broker(mqtt=PATIENT)
+    server.device('reader', clean=False).subscribe('s/+', qos=1).disconnect()
+    devices = {f's/{qos}': server.device(will=(f's/{qos}', 'offline', qos, True))
+               for qos in range(3)}
+    delayed = 's/5', 'offline', 0, True, {'delay': 60}
+    devices['s/5'] = server.device5('d', session=60, will=delayed)
+    devices['s/plain'] = server.device(will=('s/plain', 'offline', 1))
+    for topic, each in devices.items():
+        each.publish(topic, 'online', 0, True).flush()
+    server.device(will=('s/polite', 'offline', 1, True)).disconnect()
+    server.stop()
+    expect(devices['s/5'].reason(), 0x8b)
+    server = Broker(mqtt=PATIENT, store=server.store)
+    server.wait_for_retained('s/+', dict.fromkeys(devices, 'offline') | {'s/plain': 'online'})
+    reader = server.device('reader', clean=False).publish('s/end', 'end', 1)
+    expect(bodies_before('end', reader), 2 * ['offline'])
+
+
 if __name__ == '__main__':
     main(globals())

@@ -165,5 +165,33 @@ def test_live_subscribers_get_a_release_once_when_storage_does_not_answer():
         expect([watcher.take().body, watcher.take().body], ['x', 'next'])
 
 
+def test_a_lower_qos_keeps_the_backlog():
+    server = Broker(mqtt=OPTIONS + ', max_ack_pending: 8')
+    client, source = server.client(), server.device()
+
+    def bodies():
+        return sorted(int(each.body) for each in device.flush().messages)
+    for reconnects in False, True:
+        device = server.device('d', clean=False).subscribe('t/#', qos=1)
+        device.acknowledges = False
+        for number in range(30):
+            source.publish('t', str(number), 1)
+        device.subscribe('t/#', qos=0)
+        source.publish('t', '30', 1)
+        live = wait_for('the live message', lambda: [
+            each for each in device.flush().messages if each.qos == 0])
+        if reconnects:
+            device.close()
+            (device := server.device('d', clean=False)).messages += live
+        else:
+            device.acknowledges = True
+            for each in [one for one in device.messages if one.qos]:
+                device.answer(PUBACK, each.id)
+        wait_for('the end of the consumers', lambda: bodies() and not consumers(client))
+        expect(bodies(), list(range(31)))
+        device.disconnect()
+        server.device('d').disconnect()
+
+
 if __name__ == '__main__':
     main(globals())

@@ -57,6 +57,10 @@ mqtt_client::mqtt_client(client_session& owner, mqtt_service& service) noexcept
 
 void mqtt_client::process_packet(const mqtt::fixed_header& header, std::string_view& input) {
   using type = mqtt::packet_type;
+  if (is_stopped_ && (header.type == type::publish || header.type == type::pubrel)) {
+    service_.state.counts.input_discarded_bytes.add(header.packet_size());
+    return input.remove_prefix(header.packet_size());
+  }
   if (header.type == type::publish) return on_publish(header, input);
   service_.state.output.end();
   const std::string_view body = input.substr(header.size, header.body_size);
@@ -112,6 +116,7 @@ void mqtt_client::on_connect(const mqtt::connect_packet& packet) {
   if (mqtt::subject_of_client_id(packet.client_id).size() > subject_limit())
     return refuse(invalid_client_id, "the client ID exceeds max_control_line");
   starts_clean_ = packet.is_clean;
+  is_bridge_ = packet.is_bridge;
   session_expiry_ = packet.is_clean ? 0 : mqtt::never_expires;
   if (is_version_5()) {
     session_expiry_ = packet.properties.session_expiry.value_or(0);
@@ -187,7 +192,9 @@ void mqtt_client::on_login(instant now) {
 }
 
 void mqtt_client::accept(bool has_session) {
-  if (std::exchange(phase_, phase::connected) == phase::connected) return;
+  if (!awaits_connack()) return;
+  if (service_.is_stopping && has_retained_will()) return close({}, close_reason::server_shutdown);
+  phase_ = phase::connected;
   if (silence_max_ != duration::zero())
     service_.state.timers.arm(*this, service_.now + silence_max_);
   if (!is_version_5()) return send(mqtt::connack_packet(version_, has_session, {}));
@@ -222,6 +229,10 @@ void mqtt_client::on_filters(mqtt::packet_type type, std::string_view body,
     packets.push_back(std::move(packet));
     rest.remove_prefix(next.packet_size());
   }
+  if (is_bridge_)
+    for (mqtt::filter_packet& packet : packets)
+      for (mqtt::topic_filter& filter : packet.filters)
+        filter.options = {.is_no_local = !mqtt::is_shared(filter.subject), .keeps_retain = true};
   if (type == mqtt::packet_type::subscribe)
     return run_alone([this, packets] { session_->subscribe(packets); });
   // What other workers have sent by now is still delivered.

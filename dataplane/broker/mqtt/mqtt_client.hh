@@ -109,6 +109,8 @@ class mqtt_client final : public client_dialect, private timer {
   void give_way(duration limit);
   [[nodiscard]] bool is_replaced() const noexcept { return is_replaced_; }
   void drop_will() noexcept { will_.reset(); }
+  /// For a shutdown, while the device is still connected. returns: false if it has no such will.
+  [[nodiscard]] bool publish_retained_will();
 
  private:
   enum class phase : std::uint8_t { expecting, connecting, connected, disconnected };
@@ -167,6 +169,10 @@ class mqtt_client final : public client_dialect, private timer {
   [[nodiscard]] bool is_waiting() const noexcept {
     return gate_ != gate::open || deferred_ != nullptr ||
            owner_.is_paused_for(pause_reason::storage);
+  }
+
+  [[nodiscard]] bool has_retained_will() const noexcept {
+    return will_ != nullptr && will_->flags.retains && !has_ended();
   }
 
   // mqtt_client_input.cc
@@ -270,6 +276,8 @@ class mqtt_client final : public client_dialect, private timer {
   gate gate_ = gate::open;
   phase phase_ = phase::expecting;
   bool starts_clean_ = false;
+  bool is_bridge_ = false;
+  bool is_stopped_ = false;  ///< its will is published, which no message may follow
   bool watches_pings_ = false;
   mqtt::version version_ = mqtt::version::v3_1_1;
   std::optional<mqtt::reason_code> closing_code_;  ///< more exact than the close_reason

@@ -175,10 +175,11 @@ void mqtt_client::append_packet(std::string& out, const outgoing_message& messag
     return;
   }
   if (options.keeps_retain && properties.retains) flags.retains = true;
-  std::string& response = properties.response_subject;
-  response = std::string(response_subject_of(message, properties));
   std::string topic;
   mqtt::topic_of_subject(message.subject, topic);
+  if (!is_version_5()) return mqtt::append_publish(out, flags, id, topic, message.payload);
+  std::string& response = properties.response_subject;
+  response = std::string(response_subject_of(message, properties));
   const std::string section = properties.section(options.identifier, service_.unix_ms());
   if (!mqtt::append_publish(out, {flags, id, topic, message.payload, section},
                             v5_->packet_bytes_max))
@@ -195,15 +196,13 @@ void mqtt_client::append_packet(std::string& out, const outgoing_message& messag
 std::string mqtt_client::packet_for(const outgoing_message& message, mqtt::publish_flags flags,
                                     std::uint16_t id) {
   std::string packet;
-  if (is_version_5()) {
+  if (is_version_5() || is_bridge_) {
     append_packet(packet, message, mqtt::properties_in(message.headers), flags, id);
     return packet;
   }
   std::string topic;
   mqtt::topic_of_subject(message.subject, topic);
-  packet.reserve(mqtt::fixed_header_bytes_max + 4 + topic.size() + message.payload.size());
-  mqtt::append_publish_front(packet, flags, id, topic, message.payload.size());
-  packet.append(message.payload);
+  mqtt::append_publish(packet, flags, id, topic, message.payload);
   return packet;
 }
 

@@ -39,6 +39,8 @@ void mqtt_client::on_publish(const mqtt::fixed_header& header, std::string_view&
   std::string lines;
   if (is_version_5() ? !read_version_5(packet, lines) : !read_topic(packet.topic, subject)) return;
   const std::size_t size = mqtt::publish_headers(0).size() + lines.size() + packet.payload.size();
+  if (is_bridge_ && size + publisher_line().size() <= owner_.limits().max_payload)
+    lines = publisher_line();
   std::size_t count = 1;
   if (size > owner_.limits().max_payload)
     refuse_size(packet, size, owner_.limits().max_payload);

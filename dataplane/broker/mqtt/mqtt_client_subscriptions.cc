@@ -60,7 +60,7 @@ mqtt::reason_code mqtt_client::subscribe(std::string_view subject, const std::st
                  : quota_exceeded;
     if (owner_.login_ != nullptr) owner_.login_->restart_review();
     found->has_consumer = qos > 0 || mqtt::is_shared(sid);
-    found->is_mqtt_5 = is_version_5();
+    found->is_mqtt_5 = is_version_5() || is_bridge_;
   }
   if (withheld_ == nullptr) withheld_ = std::make_unique<withheld_messages>();
   found->is_new = true;

@@ -29,15 +29,14 @@ struct last_will {
 
   [[nodiscard]] response_handler await(mqtt_session* session) const {
     client_state& state = service->state;
-    const auto count_failure = [&state](const mqtt::api_response& response) {
+    // A shutdown waits for the will. A session that has ended makes it wait anyway.
+    const std::size_t drains = session == nullptr || session->client() != nullptr ? 1 : 0;
+    state.input_drains += drains;
+    const auto on_stored = [&state, drains](const mqtt::api_response& response) {
       if (response.failed()) state.counts.mqtt_storage_errors.add();
+      state.input_drains -= drains;
     };
-    if (session != nullptr) return session->before_successor(count_failure);
-    ++state.input_drains;  // a shutdown waits for it
-    return [&state, count_failure](const mqtt::api_response& response) {
-      count_failure(response);
-      --state.input_drains;
-    };
+    return session == nullptr ? response_handler(on_stored) : session->before_successor(on_stored);
   }
 
   mqtt_service* service;
@@ -82,6 +81,15 @@ void mqtt_client::keep_login_for_will() {
   if (tls == nullptr || tls->peer == nullptr) return;
   question.certificate = {tls->peer->names(), tls->peer->subject};
   v5_->will_login->certificate.emplace().key_digest = tls->peer->key_digest;
+}
+
+bool mqtt_client::publish_retained_will() {
+  if (awaits_connack() || !has_retained_will()) return false;
+  is_stopped_ = true;
+  if (is_version_5()) v5_->will_delay = 0;
+  publish_will();
+  drop_will();
+  return true;
 }
 
 void mqtt_client::publish_will() {

@@ -1,7 +1,6 @@
 #include "dataplane/broker/mqtt/mqtt_service.hh"
 
-#include "dataplane/broker/client/client_session.hh"
-#include "dataplane/broker/mqtt/mqtt_session.hh"
+#include "dataplane/broker/mqtt/mqtt_client.hh"
 #include "dataplane/broker/mqtt/retained_messages.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
 
@@ -138,8 +137,24 @@ void mqtt_service::prepare_shutdown(instant time) {
   ++state.input_drains;
   soon([this] {
     for (auto& [account, store] : stores_) store.absent.prepare_shutdown();
-    delete_clean_consumers();
+    publish_retained_wills(now + live_input_time_max);
   });
+}
+
+/// A will follows the last input of its device, and takes effect before that device can reconnect.
+void mqtt_service::publish_retained_wills(instant input_deadline) {
+  constexpr std::size_t wills_per_turn = 256;
+  is_stopping = is_stopping || state.input_drains <= 1 || now >= input_deadline;
+  bool is_finished = is_stopping;
+  for (auto& [account, store] : stores_) {
+    std::size_t left = is_stopping && !store.is_busy() ? wills_per_turn : 0;
+    for (auto each = store.sessions.begin(); each != store.sessions.end() && left > 0; ++each)
+      if (mqtt_client* const client = each->second->client())
+        if (client->publish_retained_will()) --left;
+    is_finished = is_finished && left == wills_per_turn;
+  }
+  if (is_finished) return delete_clean_consumers();
+  after(1ms, [=, this] { publish_retained_wills(input_deadline); });
 }
 
 void mqtt_service::delete_clean_consumers() {

@@ -28,15 +28,17 @@ class mqtt_service final : public mqtt_context {
   [[nodiscard]] const auth::user_mapping* last_reload() const noexcept {
     return last_reload_.get();
   }
-  /// Publishes delayed wills and deletes the consumers of clean sessions, because this server may
-  /// never return.
+  /// Publishes delayed and retained wills, and deletes the consumers of clean sessions, because
+  /// this server may never return.
   void prepare_shutdown(instant);
 
+  bool is_stopping = false;  ///< it is too late for a new client with a retained will
   // For reuse by the client that is reading.
   std::string subject_buffer;
   std::string body_buffer;
 
  private:
+  void publish_retained_wills(instant input_deadline);
   void delete_clean_consumers();
 
   std::map<account_id, mqtt_store> stores_;

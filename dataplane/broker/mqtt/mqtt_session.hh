@@ -221,6 +221,10 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   [[nodiscard]] std::string configuration_of(const mqtt::consumer_record&) const;
   void request_consumer(const std::string& sid, const mqtt::consumer_record&, response_handler);
   void renew_consumers_later();
+  /// A subscription with a consumer gets QoS 0. The consumer stays until its messages are
+  /// delivered.
+  void keep_backlog(const std::string& sid);
+  void watch_backlog(const std::string& sid, std::uint64_t last, duration pause = 100ms);
 
   // mqtt_session_groups.cc
   [[nodiscard]] shared_group group_of(const std::string& sid) const;

@@ -134,6 +134,33 @@ void mqtt_session::renew_consumers_later() {
   store_.context().after(pause, [this, renew] { store_.when_free(renew); });
 }
 
+void mqtt_session::keep_backlog(const std::string& sid) {
+  client_->set_qos(sid, 0);
+  deliveries.free_window(consumer_of(sid));
+  ++job_->open_requests;
+  store_.find_backlog(consumer_of(sid), while_connected([this, sid](std::uint64_t last) {
+                        if (last > 0) record_.backlog_ends[sid] = last;
+                        if (last > 0 && job_->packet.id != 0) watch_backlog(sid, last);
+                        job_->has_changed = true;
+                        end_filter_request();
+                      }));
+}
+
+void mqtt_session::watch_backlog(const std::string& sid, std::uint64_t last, duration pause) {
+  const auto on_info = while_connected([=, this](const mqtt::api_response& info) {
+    const auto known = record_.backlog_ends.find(sid);
+    if (known == record_.backlog_ends.end() || known->second != last) return;
+    if (job_ != nullptr || info.is_outage() ||
+        mqtt::read_consumer_state(info.json).has_backlog(last))
+      return watch_backlog(sid, last, std::min<duration>(2 * pause, 2s));
+    drop_consumer(sid);
+    save([] {});
+  });
+  store_.context().after(pause, while_connected([this, sid, on_info] {
+                           if (!consumer_of(sid).empty()) store_.query(consumer_of(sid), on_info);
+                         }));
+}
+
 std::string mqtt_session::consumer_of(const std::string& sid) const {
   const auto found = record_.consumers.find(sid);
   return found == record_.consumers.end() ? std::string() : found->second.name;

@@ -112,6 +112,10 @@ void mqtt_session::add_filters() {
     if (job_->packet.id == 0 || !record_.filters.contains(filter.subject)) set_options(filter);
     if (filter.options.keeps_retain) await_retain_flags();
     job_->batch.push_back(job_->next);
+    for (const filter_part& part : parts)
+      if (part.qos == 0 && record_.consumers.contains(part.sid) &&
+          !record_.backlog_ends.contains(part.sid))
+        keep_backlog(part.sid);
     for (const filter_part& part : consumer_parts_of(filter)) {
       if (!needs_consumer(part) || !job_->requested.insert(part.sid).second) continue;
       ++job_->open_requests;
@@ -174,7 +178,13 @@ void mqtt_session::grant_filter(const mqtt::topic_filter& filter) {
                                !record_.filters.contains(filter.subject));
   for (filter_part& part : parts_of(filter)) {
     client_->set_qos(part.sid, part.qos);
-    if (part.qos == 0) stop_storing(part.sid);
+    const auto backlog = record_.backlog_ends.find(part.sid);
+    if (part.qos > 0)
+      record_.backlog_ends.erase(part.sid);
+    else if (backlog == record_.backlog_ends.end())
+      stop_storing(part.sid);
+    else if (job_->packet.id == 0)
+      watch_backlog(part.sid, backlog->second);
     part.wants_retained = wants_retained && !is_shared;
     job_->granted.push_back(std::move(part));
   }
@@ -193,7 +203,8 @@ void mqtt_session::refuse_filter(mqtt::topic_filter& filter, mqtt::reason_code r
       client_->unsubscribe(part.sid);
       remove_membership(part.sid);
     }
-    if (is_new || known->second == 0) stop_storing(part.sid);
+    if (is_new || (known->second == 0 && !record_.backlog_ends.contains(part.sid)))
+      stop_storing(part.sid);
   }
 }
 
@@ -209,9 +220,11 @@ void mqtt_session::stop_storing(const std::string& sid) {
 
 void mqtt_session::drop_consumer(const std::string& sid) {
   stop_listening(sid);
+  record_.backlog_ends.erase(sid);
   const auto consumer = record_.consumers.extract(sid);
   if (!consumer) return;
-  deliveries.forget(consumer.mapped().name);
+  deliveries.free_window(consumer.mapped().name);
+  deliveries.ledger.forget(consumer.mapped().name);
   obsolete_.push_back(consumer.mapped().name);
 }
 
@@ -313,8 +326,13 @@ void mqtt_session::listen(const filter_part& part) {
     if (sid == mqtt::pubrel_sid) return deliveries.on_stored_pubrel(message);
     const auto filter =
         sid.ends_with(" fwc") ? record_.filters.find(filter_of(sid)) : record_.filters.find(sid);
-    if (filter != record_.filters.end())
-      deliveries.on_message(sid, entry->second.name, filter->second, message);
+    if (filter == record_.filters.end()) return;
+    std::uint8_t qos = filter->second;
+    // The client has got the live copies of the messages behind the backlog.
+    if (const auto end = record_.backlog_ends.find(sid); end != record_.backlog_ends.end())
+      if (const auto info = mqtt::read_ack_subject(message.reply))
+        qos = info->sequence <= end->second ? 1 : 0;
+    deliveries.on_message(sid, entry->second.name, qos, message);
   };
   copies().on_consumer_started();
   listeners_[part.sid] = store_.listen(consumer->second.deliver_subject, on_message);

@@ -312,6 +312,29 @@ void mqtt_store::add_consumer(const mqtt::stream_names& in, const std::string& n
   });
 }
 
+void mqtt_store::query(const std::string& consumer, response_handler done) {
+  when_free([this, consumer, next = std::move(done)] {
+    call("CONSUMER.INFO", mqtt::message_stream, {}, next, consumer);
+  });
+}
+
+void mqtt_store::find_backlog(const std::string& consumer,
+                              const std::function<void(std::uint64_t)>& done) {
+  const auto on_stream = [=, this](const mqtt::api_response& stream) {
+    if (stream.is_outage()) return done(UINT64_MAX);
+    query(consumer, [done,
+                     last = mqtt::number_at(stream.json, "state", "last_seq")](const auto& info) {
+      done(info.is_outage() || mqtt::read_consumer_state(info.json).has_backlog(last) ? last : 0);
+    });
+  };
+  context().after_other_workers([=, this] {
+    await_writes(mqtt::message_stream, [=, this](const mqtt::api_response& barrier) {
+      if (barrier.is_outage()) return on_stream(barrier);
+      call("STREAM.INFO", mqtt::message_stream, {}, on_stream);
+    });
+  });
+}
+
 void mqtt_store::delete_consumer(const mqtt::stream_names& in, const std::string& name,
                                  int attempts) {
   const auto on_response = [=, this](const mqtt::api_response& response) {

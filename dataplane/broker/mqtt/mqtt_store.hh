@@ -49,6 +49,11 @@ class mqtt_store final : public internal_client {
   /// Creates or updates a durable consumer.
   void add_consumer(const mqtt::stream_names&, const std::string& name,
                     std::string_view configuration, response_handler);
+  /// Requests the state of a consumer of `$MQTT_msgs` when the store is not busy.
+  void query(const std::string& consumer, response_handler);
+  /// Finds the last sequence of `$MQTT_msgs` behind what all workers have published so far. The
+  /// result is 0 if the consumer has finished with those messages, and UINT64_MAX in an outage.
+  void find_backlog(const std::string& consumer, const std::function<void(std::uint64_t)>& done);
   /// Nothing waits for this, so it is repeated during an outage.
   void delete_consumer(const mqtt::stream_names&, const std::string& name, int attempts = 60);
 

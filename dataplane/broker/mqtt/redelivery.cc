@@ -79,11 +79,7 @@ void request_redelivery(mqtt_store& store, const std::string& consumer,
   job->consumer = consumer;
   job->known = std::move(known);
   job->done = std::move(done);
-  store.when_free([job] {
-    job->store.call(
-        "CONSUMER.INFO", mqtt::message_stream, {},
-        [job](const mqtt::api_response& info) { job->on_info(info); }, job->consumer);
-  });
+  store.query(consumer, [job](const mqtt::api_response& info) { job->on_info(info); });
 }
 
 }  // namespace wirebird::broker

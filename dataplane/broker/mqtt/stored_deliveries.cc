@@ -320,13 +320,12 @@ void stored_deliveries::repeat_pubrels() {
                 }));
 }
 
-void stored_deliveries::forget(const std::string& consumer) {
+void stored_deliveries::free_window(const std::string& consumer) {
   for (const auto& [id, each] : ledger.entries()) {
     if (each.consumer != consumer || each.at != stage::sent) continue;
     ledger.find(id)->at = stage::restored;
     --in_flight_;
   }
-  ledger.forget(consumer);
   session_.store().context().soon(session_.while_connected([this] { send_queued(); }));
 }
 

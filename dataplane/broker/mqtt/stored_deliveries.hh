@@ -34,8 +34,8 @@ class stored_deliveries {
   void on_stored_pubrel(const internal_message&);
   /// PUBACK, PUBREC or PUBCOMP.
   void on_acknowledged(mqtt::packet_type, std::uint16_t id);
-  /// The consumer is deleted, so its messages no longer count against `max_ack_pending`.
-  void forget(const std::string& consumer);
+  /// The sent messages of this consumer no longer count against `max_ack_pending`.
+  void free_window(const std::string& consumer);
   /// Sends the PUBRELs that an earlier connection has left open.
   void resume();
   /// Fetches the messages that earlier connections have not acknowledged, and puts them at the
