@@ -33,6 +33,7 @@ struct stop_result {
   std::size_t missed = 0;  ///< the timeout
   std::size_t lost = 0;
   duration length{};
+  duration longest{};  ///< of several runs
 };
 
 /// Each member serves one request at a time, and moves to node 1 when it is closed.
@@ -115,7 +116,7 @@ class loaded_stop {
     sim_.run(request_timeout + shape_.reconnect_time);
     is_sending_ = false;
     sim_.run(10s);
-    return {requests_, requests_ - in_time_, requests_ - answered_, length};
+    return {requests_, requests_ - in_time_, requests_ - answered_, length, length};
   }
 
   group_shape shape_;
@@ -134,20 +135,24 @@ stop_result sum_of_runs(const group_shape& shape, unsigned runs,
   for (std::uint64_t seed = first; seed < first + runs; ++seed) {
     const stop_result one = (loaded_stop(seed, shape).*stop)();
     sum = {sum.requests + one.requests, sum.missed + one.missed, sum.lost + one.lost,
-           sum.length + one.length};
+           sum.length + one.length, std::max(sum.longest, one.longest)};
   }
   return sum;
 }
 
 void compare_with_nats_server(const group_shape& shape) {
-  const unsigned runs = shape.members <= 8 ? 2 : 1;
+  // A member is trusted one grace period after its first request, which is late by chance at a low
+  // load. Single stops of a small group then exceed the limit below, and only their mean keeps it.
+  const unsigned small_group_runs = shape.load_percent <= 10 ? 16 : 2;
+  const unsigned runs = shape.members <= 8 ? small_group_runs : 1;
   const stop_result ours = sum_of_runs(shape, runs, &loaded_stop::with_lame_duck_mode);
   const stop_result theirs = sum_of_runs(shape, runs, &loaded_stop::as_nats_server);
   std::cout << shape.on_stopping_node << " of " << shape.members << " members at "
             << shape.load_percent << " % on " << shape.workers << " workers: " << ours.missed
             << " of " << ours.requests << " requests missed (reference: " << theirs.missed << " of "
-            << theirs.requests << "), " << ours.length / 1ms / runs
-            << " ms (reference: " << theirs.length / 1ms / runs << " ms)\n";
+            << theirs.requests << "), " << ours.length / 1ms / runs << " ms on average and "
+            << ours.longest / 1ms << " ms at most (reference: " << theirs.length / 1ms / runs
+            << " ms)\n";
   EXPECT_EQ(ours.lost, 0U);
   // A member's queue exceeds the timeout by chance, too, and then delays a series of requests.
   EXPECT_LE(ours.missed, theirs.missed + ours.requests / 100);
@@ -159,7 +164,7 @@ void compare_with_nats_server(const group_shape& shape) {
 TEST(loaded_stop, small_groups_keep_their_capacity) {
   compare_with_nats_server({2, 1, 70});
   compare_with_nats_server({8, 4, 70, 4});
-  compare_with_nats_server({8, 7, 40, 2});
+  compare_with_nats_server({8, 7, 10, 2});
 }
 
 TEST(loaded_stop, a_large_group_leaves_within_a_short_duration) {
@@ -177,7 +182,7 @@ TEST(loaded_stop, members_with_two_answers_go_on_standby_one_at_a_time) {
 
 // WIREBIRD_SOAK adds the large groups and the highest load.
 TEST(loaded_stop, all_sizes_and_loads) {
-  if (std::getenv("WIREBIRD_SOAK") == nullptr) return compare_with_nats_server({30, 15, 20, 4});
+  if (std::getenv("WIREBIRD_SOAK") == nullptr) return compare_with_nats_server({30, 15, 10, 4});
   for (const unsigned members : {2U, 8U, 30U, 100U})
     for (const unsigned load : {10U, 80U})
       for (const unsigned leaving : {members / 2, members - (members + 9) / 10})
