@@ -35,6 +35,22 @@ std::vector<std::size_t> shuffled(std::vector<std::size_t> sizes) {
   return sizes;
 }
 
+/// A new send ring has "done" marks throughout, which can mislead a driver until the ring has been
+/// used once. The ascending sizes would spend that time on packets of one buffer, so these sizes
+/// come first. Most have a few segments, and some exceed a jumbo frame.
+/// returns: nothing if `size_max` excludes the usual ones.
+std::vector<std::size_t> mixed_sizes(std::size_t size_max) {
+  constexpr std::size_t count = 512, least = 1500, usual_max = 4600, rare_max = 20'000;
+  if (size_max < usual_max) return {};
+  random dice(1);
+  std::vector<std::size_t> sizes(count);
+  for (std::size_t& size : sizes) {
+    const std::size_t most = dice.chance(1, 4) ? std::min(rare_max, size_max) : usual_max;
+    size = least + dice.below(most - least);
+  }
+  return sizes;
+}
+
 void run_phase(const options& settings, const sweep_shape& shape,
                const std::vector<std::size_t>& sizes, std::uint64_t seed, report& out) {
   const std::string name(shape.name);
@@ -75,6 +91,8 @@ void run_verify(const options& settings, report& out) {
                                            {"burst", 1, 1, window},
                                            {"fanout", 1, settings.subscribers, window},
                                            {"parallel", settings.connections / 2, 1, 4 * window}}};
+  if (const std::vector<std::size_t> mixed = mixed_sizes(ascending.back()); !mixed.empty())
+    run_phase(settings, {"mixed", 1, 1, 0}, mixed, seed + shapes.size(), out);
   for (const sweep_shape& shape : shapes)
     run_phase(settings, shape, shape.window_bytes == 0 ? ascending : any_order, seed++, out);
   out.add("result", out.failed() ? "fail" : "pass");

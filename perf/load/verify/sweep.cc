@@ -3,7 +3,9 @@
 #include "dataplane/base/random.hh"
 
 #include <algorithm>
+#include <chrono>
 #include <cstring>
+#include <thread>
 
 namespace wirebird::load {
 
@@ -19,6 +21,14 @@ std::string token_of(std::uint64_t number) {
 /// PING, PONG, INFO, +OK or -ERR.
 bool begins_other_line(char first) {
   return first == 'P' || first == 'I' || first == '+' || first == '-';
+}
+
+/// A server reclaims the buffers of large packets when it is idle, and a nearby client would leave
+/// it no time for that. The first large messages that travel alone are therefore paced.
+void pause_after(std::size_t message, std::size_t size) {
+  constexpr std::size_t paced_messages = 512, paced_bytes_min = 1500;
+  if (message < paced_messages && size >= paced_bytes_min)
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
 }
 
 }  // namespace
@@ -131,6 +141,7 @@ bool sweep::run() {
     clients_.poll(true);
     if (shape_.window_bytes == 0 && bytes_under_way_ == 0) {
       judge_round_trip(now_ns() - sent_at);
+      pause_after(published_ - 1, sizes_[published_ - 1]);
       sent_at = now_ns();
     }
     if (checked_bytes_ != before)

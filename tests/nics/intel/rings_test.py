@@ -69,6 +69,7 @@ def carries_traffic(driver, idle, seed, verify_arguments=None):
         if verify_arguments is not None:
             report = verify(*verify_arguments)
             assert report['result'] == 'pass', report
+            assert report.get('mixed_delivered') == 512 or report['largest_size_bytes'] < 4600
         harness.wait_for('zero-copy', lambda: bench.metric('port_sent_zero_copy_bytes_total') > 0)
         assert bench.metric('nic_driver_errors_total') == 0
         assert not [line for line in bench.warnings() if ' lost ' not in line]
