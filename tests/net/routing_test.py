@@ -67,6 +67,7 @@ def test_static_routes_of_every_form():
         ip nexthop add id 7 via {ROUTER} dev wire; ip route add 10.12.0.0/16 nhid 7
         ip route add 10.13.0.0/16 via {ROUTER}; ip route add 10.13.0.0/17 via {DEAD}
         ip route add 10.13.0.0/24 via {ROUTER}
+        ip -6 route add unreachable ::ffff:0:0/96
         ip route add fd00:8::/32 via fd00:222::1'''
     with routed(routes, '--ip', f'{SERVER}/24,{SERVER_SIX}/64') as server:
         expect_greeted(OUTSIDE, '10.13.200.5', *(f'10.{n}.0.5' for n in range(8, 14)))

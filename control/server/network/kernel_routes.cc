@@ -147,7 +147,9 @@ class route_importer {
     for (const std::uint16_t type : {std::uint16_t{RTM_GETROUTE}, std::uint16_t{RTM_GETRULE}})
       for (const netlink::link_message& each : kernel_.dump(type, family)) {
         if (netlink::header_in<rtmsg>(each.body).rtm_family != family.rtm_family) continue;
-        all.push_back(destination_of(each, is_v4_));
+        // An IPv6 route to ::ffff:0:0/96 would read as IPv4 with an impossible prefix length.
+        const interface_address network = destination_of(each, is_v4_);
+        if (network.address.is_v4() == is_v4_) all.push_back(network);
         if (type == RTM_GETRULE &&
             !netlink::attributes_of<rtmsg>(each, {FRA_SPORT_RANGE, FRA_DPORT_RANGE}).empty())
           unfollowed_.insert("a rule that selects by port");
