@@ -32,6 +32,10 @@ def test_an_old_retained_message_never_follows_a_new_one():
         dashboard.disconnect()
 
 
+def new_values(reader):
+    return list(dict(each[:2] for each in reader.messages).values()).count('new')
+
+
 def test_a_subscriber_gets_the_values_that_are_still_being_stored():
     for servers in [Broker(mqtt=PATIENT)], cluster(2 * [WIREBIRD], PATIENT):
         for turn in range(4):
@@ -40,8 +44,11 @@ def test_a_subscriber_gets_the_values_that_are_still_being_stored():
             device.send(retained(turn, 200, 'old'))
             device.flush().send(retained(turn, 200, 'new') + publish_packet('online'))
             reader.take()
-            state = dict(each[:2] for each in reader.subscribe(f'{turn}/+').flush().messages)
-            expect(list(state.values()).count('new'), 200)
+            reader.subscribe(f'{turn}/+').flush()
+            # The values of another server may follow the lookup.
+            if turn % len(servers) != 0:
+                reader.wait(lambda: new_values(reader) == 200)
+            expect(new_values(reader), 200)
 
 
 def test_a_publisher_stays_while_earlier_requests_are_answered():
