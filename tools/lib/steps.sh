@@ -137,14 +137,12 @@ run_tests() {
   shift 2
   local out log=$dir/meson-logs/$name-measure.json
   out=$(mkdir -p "$results/$name" && cd "$results/$name" && pwd)
-  # Tests that are declared as `protocol: 'gtest'` leave their reports in the build directory.
-  # Scripts run beside such tests, and must leave those reports alone.
-  [[ $name == *-scripts ]] || rm -f "$dir"/*.xml
-  rm -f "$log"
+  rm -f "$dir"/*.xml "$log"
   # Time limits are for a test that hangs: a busy machine must not reach them.
   GTEST_OUTPUT="xml:$out/" timed "$name" meson test -C "$dir" --no-rebuild --print-errorlogs \
     --timeout-multiplier 4 --logbase "$name" --wrapper "$measure" "$@" || ended=$?
-  [[ $name == *-scripts ]] || find "$dir" -maxdepth 1 -name '*.xml' -exec mv {} "$out/" \;
+  # Tests that are declared as `protocol: 'gtest'` leave their reports in the build directory.
+  find "$dir" -maxdepth 1 -name '*.xml' -exec mv {} "$out/" \;
   # Without this file, as after a selection that matches no test, tools/summary counts a failure.
   if cp "$log" "$out/testlog.json" 2>/dev/null && [[ $ended -ne 0 ]] &&
     ! grep -qE '"result": "(FAIL|TIMEOUT|ERROR)"' "$out/testlog.json"; then
@@ -166,9 +164,9 @@ run_part() {
 
 # run_stage STAGE DIR OPTION...: builds and runs the tests that tools/lib/schedule.txt gives to the
 # stage. Scripts wait for most of their time, each in a network of its own, so several of them run
-# while the test programs are compiled and run. They start after the jobs in `downloads`.
+# while the test programs are compiled. They start after the jobs in `downloads`.
 run_stage() {
-  local stage=$1 dir=$2 scripts
+  local stage=$1 dir=$2 scripts is_built=
   step "$stage setup" configure "${@:2}" || return
   if ! step "$stage server build" build_stage "$dir" "$stage" scripts; then
     run_tests lint "$dir" --suite lint
@@ -177,15 +175,14 @@ run_stage() {
   [[ -z ${downloads-} ]] || wait "${downloads[@]}"
   # Without job control, a background job would pass an ignored SIGINT on to its tests.
   set -m
-  run_part "$dir" "$stage" scripts $((2 * jobs + 1)) </dev/null &
+  run_part "$dir" "$stage" scripts $((2 * jobs)) </dev/null &
   scripts=$!
   set +m
-  if niceness=15 step "$stage test build" build_stage "$dir" "$stage"; then
-    run_part "$dir" "$stage" programs "$jobs"
-    wait "$scripts"
-    run_part "$dir" "$stage" alone 1
-  fi
+  niceness=19 step "$stage test build" build_stage "$dir" "$stage" && is_built=yes
   wait "$scripts"
+  [[ -n $is_built ]] || return
+  run_part "$dir" "$stage" programs $((jobs + 1))
+  run_part "$dir" "$stage" alone 1
 }
 
 # Ends the process groups of this shell's background jobs, for a trap on EXIT.
