@@ -171,6 +171,7 @@ def test_failure_to_start_a_thread_is_logged():
         seen = subprocess.run(
             [copy_of_programs(folder), '-a', '127.0.0.1', '-p', '-1'], capture_output=True,
             text=True, user='daemon', timeout=server.PATIENCE, check=False,
+            env=os.environ | {'ASAN_OPTIONS': 'detect_leaks=0'},  # the check needs a thread
             preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NPROC, (0, 0)))
     assert seen.returncode == 1, seen
     assert '[FTL] cannot start a thread: Resource temporarily unavailable' in seen.stderr, seen
