@@ -77,7 +77,7 @@ void receive_credit::measure_path(share& own, duration round_trip, std::uint32_t
   }
   std::uint32_t wanted = decayed(own.headroom_bytes_);
   // Beside quiet clients, short iterations move a backlog from the ring to its connection. The main
-  // sender displaces nobody by that, and its small credit alone would not bridge a pause.
+  // sender displaces no peer by that, and its small credit alone would not bridge a pause.
   const bool is_main_sender = has_quiet_clients && part > bytes_ / quiet_divisor * 3 / 4;
   if (is_main_sender)
     wanted = limits::receive_window_max;
