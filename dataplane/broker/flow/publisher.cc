@@ -8,6 +8,16 @@
 
 namespace wirebird::broker {
 
+namespace {
+
+/// A subscriber of this server asks for a wait again with the next message, but a peer repeats its
+/// report only now and then. A publisher that often waits for a busy link would miss every report.
+bool replaces_wait(const laggard& reported, const laggard& awaited) noexcept {
+  return (reported.subscriber & ~awaited.subscriber & routed_subscriber_bit) != 0;
+}
+
+}  // namespace
+
 void publisher::pause(pause_reason reason) noexcept {
   if (paused_ == 0) connection_->pause_reading();
   paused_ |= static_cast<std::uint16_t>(reason);
@@ -144,7 +154,8 @@ bool publisher::wait_for(const laggard& behind, std::uint64_t at_peer, instant n
   if (paced_ == nullptr) paced_ = std::make_unique<paced_publisher>(*this);
   publisher_wait& wait =
       behind.cause == wait_cause::subscriber ? paced_->for_subscriber : paced_->for_window;
-  if (wait.is_stopped() || has_outgrown(behind)) return true;
+  if (has_outgrown(behind)) return true;
+  if (wait.is_stopped() && !replaces_wait(behind, wait.waits_for)) return true;
   instant until = now + behind.wait_max;
   if (behind.cause != wait_cause::window) {
     until = paced_->rule.wait_for(behind, now);
@@ -152,7 +163,11 @@ bool publisher::wait_for(const laggard& behind, std::uint64_t at_peer, instant n
       (until > now ? flow_.counts.publishers_throttled : flow_.counts.publishers_not_throttled)
           .add();
   }
-  if (until <= now) return false;
+  if (until <= now) return wait.is_stopped();
+  if (wait.is_stopped()) {
+    wait.forget();
+    paced_->rule.on_resumed(wait.since, now);
+  }
   wait.waits_for = behind;
   wait.since = now;
   pause(pause_reason::subscriber);
