@@ -65,6 +65,7 @@ bool is_fault_line(std::string_view line) {
 /// returns: the child whose end a server reports in this line, or an empty string. A silent
 /// wirebird-control is not counted, because a pause of the machine can cause that.
 std::string ended_child(std::string_view line) {
+  if (mentions(line, "the next one is waited for")) return "";  // with `control: external`
   if (mentions(line, "wirebird-control has ended") ||
       mentions(line, "wirebird-control cannot be greeted") ||
       (mentions(line, "wirebird-control is silent (") && !mentions(line, "(Killed")))

@@ -82,6 +82,7 @@ class shared_address : public testing::TestWithParam<transport> {
   }
   void TearDown() override {
     services_.reset();
+    broker_.reset();  // a server that loses its NIC exits with an error
     if (outside_) static_cast<void>(std::system((std::string("ip link del ") + near_end).c_str()));
   }
 
