@@ -17,7 +17,7 @@ def test_100_000_users_with_hashes_and_permissions():
         for n in range(100_000))
     text = f'accounts {{A {{users: [{users} {{user: last, password: p}}]}}}}'
     assert len(text) > 16 << 20
-    with mock.patch.object(server.wait_for, '__defaults__', (900,)):
+    with mock.patch.object(server.wait_for, '__defaults__', (900, 0.01)):
         with Server(lab.ours(), text, pages=None) as one:
             login = {'user': 'last', 'pass': 'p'}
             assert not is_refused(Client(one).greeted().logged_in, **login)
