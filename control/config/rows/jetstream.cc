@@ -287,7 +287,7 @@ void judge_jetstream(reload_plan& plan, const options& now, const options& next)
     const std::string text = meaning_of_field(after.passed, name);
     if (meaning_of_field(before.passed, name) == text) continue;
     if (field.reload.what() == applied_by_engine.what())
-      plan.add_change("Reloaded: jetstream " + name + " = " + text);
+      plan.add_change(("Reloaded: jetstream " + name).append(" = ").append(text));
     else  // without the values, since some are keys
       plan.refuse("config reload not supported for JetStream: its " + name + " has changed");
   }
