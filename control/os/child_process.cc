@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 // Null unless the program is linked with LeakSanitizer.
-extern "C" [[gnu::weak]] void __lsan_do_leak_check();
+extern "C" [[gnu::weak]] void __lsan_do_leak_check();  // NOLINT(bugprone-reserved-identifier)
 
 namespace wirebird::agent {
 

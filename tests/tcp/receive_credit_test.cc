@@ -144,7 +144,8 @@ TEST(headroom, grows_while_the_worker_has_time_and_decays_when_it_has_none) {
     return own.window();
   };
   const std::uint32_t saturated = window_after_many_round_trips(false, false);
-  EXPECT_NEAR(saturated, path_bytes + usual_ring_frames * usual_mss / 3, 10'000);
+  const auto expected = path_bytes + usual_ring_frames * usual_mss / 3;
+  EXPECT_NEAR(saturated, expected, 10'000);
   EXPECT_NEAR(window_after_many_round_trips(true, false), saturated + 3 * path_bytes, 100'000);
   EXPECT_LT(window_after_many_round_trips(true, true), saturated + path_bytes);
   EXPECT_NEAR(window_after_many_round_trips(false, false), saturated, 10'000);
