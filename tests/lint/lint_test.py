@@ -58,6 +58,15 @@ class LintTest(unittest.TestCase):
                 self.assert_reported(code, output)
                 self.assertIn(finding, output)
 
+    def test_scope_plugin_keeps_findings_that_involve_library_types(self):
+        plugin = 'tools/lib/tidy_scope.cc'
+        source = ('#include <string>\n'
+                  'auto size(std::string a) { auto b = std::move(a); return a.size(); }\n')
+        code, output = self.lint(
+            'clang-tidy', {plugin: (ROOT / plugin).read_text(), 'a/main.cc': source}, [plugin])
+        self.assert_reported(code, output)
+        self.assertIn('bugprone-use-after-move', output)
+
     def test_exempt_file_is_not_linted(self):
         self.assertEqual(self.lint('flake8', {'a/old.py': 'import os\n'}, ['a/old.py']),
                          (0, 'flake8: 0 files, clean\n'))
