@@ -35,7 +35,7 @@ class lame_duck final : public timer {
 
   /// All references outlive it.
   explicit lame_duck(collaborators with) : with_(std::move(with)) {}
-  ~lame_duck() { flow_.observe_requests(nullptr); }
+  ~lame_duck() override { flow_.observe_requests(nullptr); }
 
   /// The client has subscribed on another server. This may also happen before begin().
   void on_client_moving(std::uint64_t id, instant now) { handover_.add_moving_client(id, now); }
