@@ -73,6 +73,7 @@ class ExamplesTest(unittest.TestCase):
                          '/CN=server', '-keyout', 'server-key.pem', '-out', 'server.pem')
         (self.folder / 'ca.pem').symlink_to('server.pem')
         (self.folder / 'gate').write_text('secret\n')
+        (self.folder / 'passwords.conf').touch()  # the environment has the passwords
         examples = [(page, text) for page in manual.pages()
                     for text in manual.blocks(page.read_text(), 'conf')]
         self.assertGreater(len(examples), 15)

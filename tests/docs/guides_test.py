@@ -1,4 +1,4 @@
-"""Runs the tutorial, the backup guide and the client examples from their text."""
+"""Runs the tutorial, the backup guide, the client examples and the guide to resizing."""
 
 import re
 import shutil
@@ -35,6 +35,7 @@ def test_the_tutorial_the_restore_and_the_clients_print_what_the_manual_shows():
     shell.follow(guide('backup.md', without='Back up one stream without downtime'))
     assert (shell.home / 'backup.tar.gz').exists()
     run_client_examples(shell)
+    shell.follow(guide('resizing.md'))
 
 
 if __name__ == '__main__':
