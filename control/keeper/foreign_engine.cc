@@ -61,9 +61,13 @@ class other_process {
   [[nodiscard]] bool has_file_below(const std::string& prefix) const {
     std::error_code gone;
     for (std::filesystem::directory_iterator file(directory_ / "fd", gone), end; file != end;
-         file.increment(gone))
-      if (std::filesystem::read_symlink(file->path(), gone).string().starts_with(prefix))
+         file.increment(gone)) {
+      const std::filesystem::path target = std::filesystem::read_symlink(file->path(), gone);
+      // In another mount namespace, the same path may name another file.
+      if (target.string().starts_with(prefix) &&
+          std::filesystem::equivalent(target, file->path(), gone))
         return true;
+    }
     return false;
   }
 

@@ -99,6 +99,18 @@ def test_an_idle_nats_server_keeps_its_store():
     assert Node(store=store / 'other').state()['ready']
 
 
+def test_a_nats_server_with_other_mounts_may_have_its_own_store_at_the_same_path():
+    engines.require_root()
+    store, wrapper = folder(), folder() / 'nats-server'
+    wrapper.write_text(f'#!/bin/sh\nexec unshare --mount sh -c \'mount --bind {folder()} {store} '
+                       f'&& exec {NEWEST} "$@"\' - "$@"\n')
+    wrapper.chmod(0o755)
+    session = Client(server.Server(str(wrapper), '-js', '-sd', str(store)))
+    add_stream(session, 'S')
+    store_message(session, 'S')
+    assert Node(store=store).state()['ready']
+
+
 def test_a_link_of_a_user_does_not_choose_the_engines_identity():
     engines.require_root()
     owner = pwd.getpwnam('daemon')
