@@ -1,6 +1,7 @@
 #include "control/daemon/discovery/search.hh"
 
 #include "control/daemon/discovery/name_watch.hh"
+#include "control/os/child_process.hh"
 #include "control/registry/registry.hh"
 
 #include <algorithm>
@@ -227,11 +228,11 @@ void search(int socket, const discovery_settings& settings) {
     if (has_server_ended || order == withdraw_order || order == end_order)
       withdraw_all(found, announcements);
     if (order == end_order) found.send_packet({withdrawn_packet});
-    if (has_server_ended) _exit(0);
+    if (has_server_ended) agent::exit_without_cleanup(0);
     if (has_order || waited[0].revents == 0) continue;
     // Control ends with wirebird, but another one may follow and announce this server again.
     if (ends_soon(server, settings.server_pid)) withdraw_all(found, announcements);
-    _exit(0);
+    agent::exit_without_cleanup(0);
   }
 }
 

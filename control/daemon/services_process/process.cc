@@ -2,6 +2,7 @@
 
 #include "control/daemon/gateway/server.hh"
 #include "control/daemon/services/catalogue.hh"
+#include "control/os/child_process.hh"
 #include "control/process/own_log.hh"
 #include "control/process/packet.hh"
 #include "control/process/sandbox.hh"
@@ -164,11 +165,12 @@ class services_process {
 }  // namespace
 
 void run_services(int socket, const services_settings& settings) {
-  prctl(PR_SET_PDEATHSIG, SIGKILL);
+  // A sanitized process ends when its socket closes, because a signal would skip the leak check.
+  if (!is_sanitized) prctl(PR_SET_PDEATHSIG, SIGKILL);
   prctl(PR_SET_NAME, "wirebird-srv");
   services_process all(socket, settings);
   all.run();
-  _exit(0);
+  agent::exit_without_cleanup(0);
 }
 
 }  // namespace wirebird::control
