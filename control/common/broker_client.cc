@@ -29,9 +29,16 @@ void broker_client::log_in(std::string_view json, user_events events) {
 
 void broker_client::start(const std::vector<std::string>& subjects) {
   std::string lines;
-  for (std::size_t i = 0; i < subjects.size(); ++i) append_subscribe(lines, subjects[i], "", i + 1);
+  for (const std::string& each : subjects) append_subscribe(lines, each, "", ++last_sid_);
   write(std::move(lines));
   read();
+}
+
+void broker_client::follow(std::string_view subject) {
+  std::string lines;
+  if (std::exchange(is_following_, true)) lines = "UNSUB " + std::to_string(last_sid_) + "\r\n";
+  append_subscribe(lines, subject, "", ++last_sid_);
+  write(std::move(lines));
 }
 
 void broker_client::read() {
@@ -70,6 +77,15 @@ bool broker_client::publish(std::string_view subject, std::string_view headers,
   const bool fits = user_ || total <= protocol::plane::broker_message_bytes_max;
   if (!socket_.is_open() || !has_room || !fits) return false;
   append_publish(waiting_, {.subject = subject, .reply = reply, .headers = headers, .body = body});
+  if (being_written_.empty()) write_waiting();
+  return true;
+}
+
+bool broker_client::pass_on(std::string_view subject, std::string_view headers,
+                            std::string_view body) {
+  if (!socket_.is_open() || waiting_.size() + being_written_.size() > waiting_bytes_max)
+    return false;
+  append_publish(waiting_, {.subject = subject, .reply = {}, .headers = headers, .body = body});
   if (being_written_.empty()) write_waiting();
   return true;
 }

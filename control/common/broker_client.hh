@@ -42,6 +42,11 @@ class broker_client : public std::enable_shared_from_this<broker_client> {
   /// what was published before, or the connection has ended.
   bool publish(std::string_view subject, std::string_view headers, std::string_view body,
                std::string_view reply = {});
+  /// The same in the system account, for a body that may exceed `broker_message_bytes_max`.
+  /// requires: a message of about this size has come through the broker.
+  bool pass_on(std::string_view subject, std::string_view headers, std::string_view body);
+  /// Subscribes to one more subject, in place of that of the previous call.
+  void follow(std::string_view subject);
 
   /// Calls `user` once the broker has taken everything that was published, or if the connection has
   /// ended. One at a time.
@@ -68,6 +73,8 @@ class broker_client : public std::enable_shared_from_this<broker_client> {
   std::vector<char> input_;
   std::string waiting_;
   std::string being_written_;
+  std::size_t last_sid_ = 0;
+  bool is_following_ = false;         ///< `last_sid_` belongs to follow()
   std::function<void()> when_taken_;  ///< waits for PONG
 };
 

@@ -107,6 +107,30 @@ TEST(system_service, an_account_with_too_many_requests_takes_nothing_from_others
   EXPECT_EQ(ask("SERVER.PING.CONNZ", "inbox", 300), system_service::under_way_max);
 }
 
+TEST(engine_reports, describe_the_engine_until_it_ends_exits_or_falls_silent) {
+  using enum engine_reports::engine_state;
+  constexpr std::string_view event = R"({"server":{"id":"E1"},"statsz":{"mem":1}})";
+  const engine_reports::clock::time_point start{};
+  engine_reports reports;
+  settings server = settings::parse("");
+  protocol::plane::engine_settings& engine = server.engine;
+  EXPECT_EQ(reports.state(engine, start), starting);
+  EXPECT_EQ(reports.on_event("{", 0, start), engine_reports::event_kind::malformed);
+  EXPECT_EQ(reports.on_event(event, 0, start), engine_reports::event_kind::first_statistics);
+  EXPECT_EQ(reports.state(engine, start), reported) << "its links are not up yet";
+  engine.id = "E1";
+  EXPECT_EQ(reports.state(engine, start + engine_reports::silence_max), reported);
+  EXPECT_EQ(reports.state(engine, start + 2 * engine_reports::silence_max), down);
+  EXPECT_EQ(reports.on_event(R"({"id":"E1"})", 0, start), engine_reports::event_kind::end);
+  EXPECT_EQ(reports.state(engine, start), down);
+  EXPECT_EQ(reports.on_event(event, 0, start), engine_reports::event_kind::statistics);
+  engine.id.clear();
+  engine.restarts = 1;
+  EXPECT_EQ(reports.state(engine, start), down);
+  engine.id = "E2";
+  EXPECT_EQ(reports.state(engine, start), unreported);
+}
+
 TEST(active_servers, count_until_they_end_or_are_silent) {
   active_servers others;
   const active_servers::clock::time_point start{};

@@ -71,6 +71,13 @@ class Node(nodes.Node):
         server.wait_for(outcome, lambda: self.read_log().count(outcome) > before)
 
 
+def wait_for_leader(servers):
+    """A new cluster drops API requests until its first election, which takes several seconds."""
+    for each in servers:
+        server.wait_for('a leader', lambda node=each: re.search(
+            'new .*metadata leader', node.read_log()), 2 * server.PATIENCE)
+
+
 def cluster(count, more='', engine=NEWEST, user=None, **how):
     """Returns when a leader knows all engines, as the stream PROBE of `user` shows."""
     ports = [server.free_port() for _ in range(count)]

@@ -104,12 +104,13 @@ class Deployment:
         return any(each.get('leader') for each in self.meta_groups())
 
     def wait_until_all_are_counted(self):
-        servers = len(self.running) + sum(each.is_ours for each in self.storing().values())
+        for each in self.storing().values():
+            if each.is_ours:
+                each.wait_for_line('The storage engine is ready')
         for node, each in self.storing().items():
-            tags = [f'n{node}'] + ['wirebird-engine'] * each.is_ours
             repeat(each.client('sys'), '$SYS.REQ.SERVER.PING', lambda answer: (
-                answer.body and answer.json['statsz'].get('active_servers', 1) >= servers),
-                json.dumps({'tags': tags}))
+                answer.body and answer.json['statsz'].get('active_servers', 1) >= len(self.running)
+            ), json.dumps({'tags': [f'n{node}']}))
         reviews = {each: each.read_log().count(REVIEW) + 2 for each in self.storing().values()}
         wait_for('a review of each quorum', lambda: all(
             each.has_logged(REVIEW, count) or re.search('new .*metadata leader', each.log)

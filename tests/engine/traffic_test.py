@@ -1,5 +1,7 @@
 """Mappings, imports and traces on the way to streams and from them."""
 
+import subprocess
+
 from tests.engine import engines
 from tests.engine.engines import add_stream, call, store_when_heard
 from tests.harness import (WIREBIRD, Server, expect, folder, free_port, main, newest, on_both,
@@ -149,7 +151,11 @@ def test_a_trace_reaches_the_stream(binary):
 
 
 def test_a_trace_reaches_the_stream_in_a_cluster():
-    check_trace(engines.cluster(2, ACCOUNTS, newest(), user='a')[0].client('a'), 'PROBE')
+    node = engines.cluster(2, ACCOUNTS, newest(), user='a')[0]
+    check_trace(node.client('a'), 'PROBE')
+    text = subprocess.check_output(
+        [WIREBIRD, 'trace', '-s', f'a:a@127.0.0.1:{node.port}', '-t', '60s', 'PROBE'], text=True)
+    assert 'stream PROBE' in text and 'engine' not in text, text
 
 
 def test_an_engine_without_tracing_stores_no_trace():

@@ -102,11 +102,6 @@ def check_requests(first, second):
     ping = repeat(operator, f'$SYS.REQ.SERVER.{second.id}.STATSZ',
                   lambda each: '"cluster_size":3' in each.body).json
     assert ping['server']['jetstream']
-    # Other servers would take a heartbeat with these statistics for that of a fourth store.
-    operator.subscribe(f'$SYS.SERVER.{second.id}.STATSZ')
-    operator.publish(f'$SYS.REQ.SERVER.{second.id}.STATSZ')
-    heartbeat = operator.event(f'$SYS.SERVER.{second.id}.STATSZ')
-    assert heartbeat['wirebird_role'] == 'broker' and 'jetstream' not in heartbeat['statsz']
     for endpoint in 'jsz', 'streamz':
         target = f'/tierz?node={second.id}&endpoint={endpoint}'
         wait_for(endpoint, lambda: first.json_of(target)['streams'])

@@ -4,6 +4,7 @@
 #include "control/commands/connect/options.hh"
 #include "control/commands/json_fields.hh"
 #include "control/commands/messages/text.hh"
+#include "protocol/statsz_role.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>
@@ -40,7 +41,7 @@ using reporter_names = std::set<std::string>;
 
 /// Links know a node with a clustered storage engine as NAME-wirebird, but it reports as NAME.
 std::string reported_name(const std::string& name, const reporter_names& reporters) {
-  constexpr std::string_view suffix = "-wirebird";
+  constexpr std::string_view suffix = protocol::broker_name_suffix;
   if (!name.ends_with(suffix) || reporters.contains(name)) return name;
   const std::string configured = name.substr(0, name.size() - suffix.size());
   return reporters.contains(configured) ? configured : name;
@@ -114,13 +115,33 @@ class trace_report {
     const json::value* const server = field_of(event.mapped(), "server");
     std::printf("%s%s\n", indent.c_str(),
                 server != nullptr ? shown_text(*server, "name").c_str() : "?");
-    for (const json::value& step : list_in(event.mapped(), "events")) {
-      std::printf("%s  %s\n", indent.c_str(), description_of(step, reporters_).c_str());
-      if (const std::string next = next_hop(step); !next.empty()) print(next, depth + 1);
-    }
+    print_steps(event.mapped(), depth, false);
   }
 
  private:
+  /// The steps of a storage engine appear among those of its node, without the link between them.
+  void print_steps(const json::value& event, std::size_t depth, bool is_of_engine) {
+    const std::string indent(4 * depth, ' ');
+    for (const json::value& step : list_in(event, "events")) {
+      const std::string next = next_hop(step);
+      if (is_of_engine && text_in(step, "type") == "in" && text_in(step, "error").empty()) continue;
+      if (!is_of_engine && !next.empty() && comes_from_engine(next)) {
+        print_steps(events_.extract(next).mapped(), depth, true);
+        continue;
+      }
+      std::printf("%s  %s\n", indent.c_str(), description_of(step, reporters_).c_str());
+      if (!next.empty()) print(next, depth + 1);
+    }
+  }
+
+  [[nodiscard]] bool comes_from_engine(const std::string& hop) const {
+    const auto event = events_.find(hop);
+    const json::value* const server =
+        event != events_.end() ? field_of(event->second, "server") : nullptr;
+    return server != nullptr &&
+           std::ranges::count(list_in(*server, "tags"), json::value(protocol::engine_tag)) > 0;
+  }
+
   static std::string next_hop(const json::value& step) {
     return text_in(step, "error").empty() ? text_in(step, "hop") : "";
   }

@@ -6,6 +6,7 @@
 #include "control/config/rows/permissions.hh"
 #include "control/config/rows/types.hh"
 #include "protocol/percent_encoding.hh"
+#include "protocol/statsz_role.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -141,16 +142,15 @@ map engine_cluster_block(const options& run, const engine_terms& terms) {
   return fields;
 }
 
-/// Wirebird answers and publishes in `$SYS` for both. Only requests about JetStream, and those that
-/// name the engine's ID, reach the engine.
+/// Wirebird answers and publishes in `$SYS` for both, so the engine need not announce these.
 std::vector<std::string> denied_system_imports() {
   std::vector<std::string> all{"$SYS.REQ.SERVER.PING", "$SYS.SERVER.>", "$SYS.ACCOUNT.>",
                                "$SYS.DEBUG.>", "$SYS.REQ.USER.>"};
   for (const char* const name :
        {"STATSZ", "IDZ", "VARZ", "SUBSZ", "CONNZ", "ROUTEZ", "GATEWAYZ", "LEAFZ", "ACCOUNTZ",
-        "HEALTHZ", "IPQUEUESZ", "EXPVARZ", "PROFILEZ"})
+        "HEALTHZ", "IPQUEUESZ", "EXPVARZ", "PROFILEZ", "JSZ", "RAFTZ"})
     all.push_back(std::string("$SYS.REQ.SERVER.PING.") + name);
-  for (const char* const name : {"CONNZ", "SUBSZ", "LEAFZ", "INFO", "STATZ", "CONNS"})
+  for (const char* const name : {"CONNZ", "SUBSZ", "LEAFZ", "INFO", "STATZ", "CONNS", "JSZ"})
     all.push_back(std::string("$SYS.REQ.ACCOUNT.*.") + name);
   return all;
 }
@@ -229,8 +229,8 @@ engine_configuration derive_engine_configuration(const options& run, const engin
   put(file, "listen", std::string(any_loopback_port));
   if (!run.server_name.empty()) put(file, "server_name", run.server_name);
   std::vector<std::string> tags = run.server_tags;
-  tags.emplace_back(engine_tag);  // the dashboard shows it as a part of its node
-  if (!terms.operator_token.empty()) tags.emplace_back(token_engine_tag);
+  tags.emplace_back(protocol::engine_tag);
+  if (!terms.operator_token.empty()) tags.emplace_back(protocol::token_engine_tag);
   put(file, "server_tags", list_of(tags));
   if (!run.jetstream.feature_flags.empty() && terms.version.has_feature_flags())
     put(file, "feature_flags", run.jetstream.feature_flags);

@@ -19,9 +19,6 @@ inline constexpr std::string_view engine_supervisor_user = "wirebird-supervisor"
 
 /// Follows the secret in the password of a link whose account the engine did not know at its start.
 inline constexpr std::string_view later_link_suffix = "-later";
-/// The server tag of every engine, and that of an engine which applies account tokens itself.
-inline constexpr std::string_view engine_tag = "wirebird-engine";
-inline constexpr std::string_view token_engine_tag = "wirebird-tokens";
 
 /// What the derivation needs besides the options.
 struct engine_terms {

@@ -1,5 +1,6 @@
 #include "control/daemon/monitor/engine.hh"
 
+#include "control/common/go_text.hh"
 #include "control/daemon/monitor/peer_json.hh"
 
 #include <algorithm>
@@ -74,9 +75,13 @@ std::uint64_t engine_count(const boost::json::object& members, std::string_view 
   return static_cast<std::uint64_t>(std::max<std::int64_t>(member->get_int64(), 0));
 }
 
-const char* engine_silence(const snapshot& from) {
-  return from.server.engine.id.empty() ? "the storage engine is not ready"
-                                       : "the storage engine does not answer";
+/// `jsz`: a whole response.
+bool shows_leader(const boost::json::value& jsz) {
+  using peer_json::member;
+  const boost::json::value& data = member(jsz, "data");
+  const boost::json::value& group = member(data, "meta_cluster");
+  return data.is_object() && !peer_json::is_true(member(data, "disabled")) &&
+         (group.is_null() || member(group, "leader") == member(member(jsz, "server"), "name"));
 }
 
 std::shared_ptr<engine_query> make_engine_query(std::string name, std::string options,
@@ -112,23 +117,38 @@ boost::json::object brief_health(const boost::json::value& error, unsigned statu
 
 }  // namespace
 
+const char* engine_silence(const snapshot& from) {
+  return from.server.engine.id.empty() ? "the storage engine is not ready"
+                                       : "the storage engine does not answer";
+}
+
 std::shared_ptr<engine_query> engine_jsz_query(const query& asked) {
   protocol::json_object_writer options;
   options.add_if_set("account", asked.text("acc"));
   for (const auto& [parameter, key] :
        {std::pair{"accounts", "accounts"}, std::pair{"streams", "streams"},
         std::pair{"consumers", "consumer"}, std::pair{"direct-consumers", "direct_consumer"},
-        std::pair{"config", "config"}, std::pair{"leader-only", "leader_only"},
-        std::pair{"raft", "raft"}, std::pair{"stream-leader-only", "stream_leader_only"}})
+        std::pair{"config", "config"}, std::pair{"raft", "raft"},
+        std::pair{"stream-leader-only", "stream_leader_only"}})
     if (asked.boolean(parameter)) options.add(key, true);
   // Their sum has overflowed in nats-server.
   for (const char* const name : {"offset", "limit"})
     options.add_unless_zero(name, std::clamp<std::int64_t>(asked.integer(name), 0, INT32_MAX / 2));
-  return make_engine_query("JSZ", std::move(options).finish(), 10s);
+  auto made = make_engine_query("JSZ", std::move(options).finish(), 10s);
+  // A follower would not answer the option `leader_only` at all, just like an engine that hangs.
+  made->is_for_leader = asked.boolean("leader-only");
+  return made;
+}
+
+bool is_engine_leader(const engine_query& jsz) {
+  return shows_leader(peer_json::parsed(jsz.response));
 }
 
 page render_engine_jsz(const snapshot& from, const engine_query& asked) {
-  boost::json::object data = engine_response(asked);
+  boost::json::value whole = peer_json::parsed(asked.response);
+  if (asked.is_for_leader && !asked.response.empty() && !shows_leader(whole))
+    throw bad_query(std::string(not_leader_error));
+  boost::json::object data = take_engine_member(std::move(whole), "data");
   if (!data.empty()) {
     data["server_id"] = from.server.server_id;
     return {.body = engine_json(data, 2)};
@@ -137,6 +157,40 @@ page render_engine_jsz(const snapshot& from, const engine_query& asked) {
   if (const auto* const description = error["description"].if_string())
     throw bad_query(std::string(*description));
   return {.status = 503, .body = engine_json({{"error", engine_silence(from)}}, 0)};
+}
+
+page render_engine_account_jsz(const snapshot& from, const engine_query& jsz,
+                               const std::string& account) {
+  if (!from.server.engine.is_on()) throw bad_query("jetstream not enabled");
+  if (jsz.response.empty()) throw bad_query(engine_silence(from));
+  boost::json::object data = engine_response(jsz);
+  for (const boost::json::value& each : peer_json::elements(data["account_details"]))
+    if (peer_json::member(each, "id") == boost::json::value(account))
+      return {.body = engine_json(each.get_object(), 0)};
+  throw bad_query("account " + go_quoted(account) +
+                  (from.accounts->has(account) ? " not jetstream enabled" : " not found"));
+}
+
+std::shared_ptr<engine_query> engine_raftz_query(const query& asked) {
+  protocol::json_object_writer options;
+  options.add_if_set("account", asked.text("acc"));
+  options.add_if_set("group", asked.text("group"));
+  auto made = make_engine_query("RAFTZ", std::move(options).finish(), 2s);
+  made->is_optional = true;
+  return made;
+}
+
+std::shared_ptr<engine_query> engine_ipqueuesz_query(const query& asked) {
+  protocol::json_object_writer options;
+  options.add("all", asked.boolean("all"));
+  options.add_if_set("filter", asked.text("queues"));
+  auto made = make_engine_query("IPQUEUESZ", std::move(options).finish(), 2s);
+  made->is_optional = true;
+  return made;
+}
+
+page render_engine_data(const engine_query& asked) {
+  return {.body = engine_json(engine_response(asked), 3)};
 }
 
 std::shared_ptr<engine_query> engine_varz_query() {

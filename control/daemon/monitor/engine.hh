@@ -10,13 +10,30 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 /// The storage engine's part of the monitoring endpoints. The queries throw bad_query.
 namespace wirebird::control {
 
+/// The error of /jsz?leader-only on a follower. A request in the system account gets no answer.
+inline constexpr std::string_view not_leader_error = "filtered response: not leader";
+
+/// returns: why the engine has not answered.
+[[nodiscard]] const char* engine_silence(const snapshot&);
+
 [[nodiscard]] std::shared_ptr<engine_query> engine_jsz_query(const query&);
+/// Whether the engine has answered a JSZ request as a single server or as the cluster's leader.
+[[nodiscard]] bool is_engine_leader(const engine_query& jsz);
+/// returns: status 503 if the engine has not answered.
 [[nodiscard]] page render_engine_jsz(const snapshot&, const engine_query&);
+[[nodiscard]] page render_engine_account_jsz(const snapshot&, const engine_query& jsz,
+                                             const std::string& account);
+
+[[nodiscard]] std::shared_ptr<engine_query> engine_raftz_query(const query&);
+[[nodiscard]] std::shared_ptr<engine_query> engine_ipqueuesz_query(const query&);
+/// returns: the data of the engine's response, or else an empty object.
+[[nodiscard]] page render_engine_data(const engine_query&);
 
 [[nodiscard]] std::shared_ptr<engine_query> engine_varz_query();
 /// Adds the engine's object of this name, or else an empty one.

@@ -1,4 +1,4 @@
-// Valid, empty pages of features that this server lacks, and the health probe.
+// The pages about JetStream, which are empty without a storage engine, and the health probe.
 #include "control/common/go_text.hh"
 #include "control/common/json_text.hh"
 #include "control/daemon/monitor/engine.hh"
@@ -15,18 +15,6 @@ namespace {
 
 /// A worker without a heartbeat for this long makes the server unhealthy.
 constexpr std::int64_t heartbeat_age_max_ns = 3'000'000'000;
-
-template <typename Fill>
-page_plan plan_of(Fill fill) {
-  return {{}, [fill](const snapshot& from) {
-            json_text out;
-            out.begin_object();
-            add_page_head(out, from);
-            fill(out);
-            out.end_object();
-            return page{.body = std::move(out).take()};
-          }};
-}
 
 /// `engine`: null if only the service of core clients counts.
 page render_healthz(const snapshot& from, const engine_query* engine, health_format format) {
@@ -85,6 +73,8 @@ page_plan plan_health(const query& asked, bool with_code) {
     return {{}, [made = std::move(refusal)](const snapshot&) { return made; }, true};
   }
   const auto engine = asked.boolean("core-only") ? nullptr : engine_healthz_query(asked);
+  // Tools give up on a request in the system account before the timeout for a silent engine ends.
+  if (engine) engine->is_optional = with_code;
   const health_format format{with_code, engine && asked.boolean("details"),
                              !asked.text("account").empty()};
   const auto render = [engine, format](const snapshot& from) {
@@ -93,41 +83,73 @@ page_plan plan_health(const query& asked, bool with_code) {
   return {{}, render, true, engine};
 }
 
-page_plan plan_disabled_jsz(const query& asked) {
-  if (asked.boolean("leader-only"))
-    return {{}, [](const snapshot&) -> page { throw bad_query("filtered response: not leader"); }};
-  return plan_of([](json_text& out) {
-    out.add("disabled", true);
-    out.begin_object("config");
-    out.add("max_memory", 0);
-    out.add("max_storage", 0);
-    out.end_object();
-    for (const char* none :
-         {"memory", "storage", "reserved_memory", "reserved_storage", "accounts", "ha_assets"})
-      out.add(none, 0);
-    out.begin_object("api");
-    out.add("level", 0);
-    out.add("total", 0);
-    out.add("errors", 0);
-    out.end_object();
-    for (const char* none : {"streams", "consumers", "messages", "bytes", "total"})
-      out.add(none, 0);
-  });
+/// /jsz of a server whose storage engine is absent or does not answer.
+page render_disabled_jsz(const snapshot& from, const engine_query& engine) {
+  if (engine.is_for_leader) throw bad_query(std::string(not_leader_error));
+  json_text out;
+  out.begin_object();
+  add_page_head(out, from);
+  if (from.server.engine.is_on()) {
+    out.add("error", engine_silence(from));
+    out.add_json("account_details", "[]");  // `nats audit gather` fails without the key
+  }
+  out.add("disabled", true);
+  out.begin_object("config");
+  out.add("max_memory", 0);
+  out.add("max_storage", 0);
+  out.end_object();
+  for (const char* none :
+       {"memory", "storage", "reserved_memory", "reserved_storage", "accounts", "ha_assets"})
+    out.add(none, 0);
+  out.begin_object("api");
+  out.add("level", 0);
+  out.add("total", 0);
+  out.add("errors", 0);
+  out.end_object();
+  for (const char* none : {"streams", "consumers", "messages", "bytes", "total"}) out.add(none, 0);
+  out.end_object();
+  return {.body = std::move(out).take()};
 }
 
 }  // namespace
 
 page_plan plan_jsz(const query& asked) {
   const auto engine = engine_jsz_query(asked);
-  const auto render = [engine, disabled = plan_disabled_jsz(asked).render](const snapshot& from) {
-    return from.server.engine.is_on() ? render_engine_jsz(from, *engine) : disabled(from);
+  const auto render = [engine](const snapshot& from) {
+    return from.server.engine.is_on() ? render_engine_jsz(from, *engine)
+                                      : render_disabled_jsz(from, *engine);
   };
   return {{}, render, false, engine};
 }
 
+page_plan plan_jsz_request(const query& asked) {
+  const auto engine = engine_jsz_query(asked);
+  engine->is_optional = true;
+  const auto render = [engine](const snapshot& from) {
+    return engine->response.empty() ? render_disabled_jsz(from, *engine)
+                                    : render_engine_jsz(from, *engine);
+  };
+  return {{}, render, false, engine};
+}
+
+page_plan plan_account_jsz(const query& asked) {
+  const auto engine = engine_jsz_query(asked);
+  engine->is_optional = true;
+  engine->is_for_leader = false;
+  const auto render = [engine, account = std::string(asked.text("acc"))](const snapshot& from) {
+    return render_engine_account_jsz(from, *engine, account);
+  };
+  return {{}, render, false, engine};
+}
+
+page_plan plan_raftz(const query& asked) {
+  const auto engine = engine_raftz_query(asked);
+  return {{}, [engine](const snapshot&) { return render_engine_data(*engine); }, false, engine};
+}
+
 page_plan plan_ipqueuesz(const query& asked) {
-  static_cast<void>(asked.boolean("all"));
-  return {{}, [](const snapshot&) { return page{.body = "{}"}; }};
+  const auto engine = engine_ipqueuesz_query(asked);
+  return {{}, [engine](const snapshot&) { return render_engine_data(*engine); }, false, engine};
 }
 
 page_plan plan_healthz(const query& asked) {

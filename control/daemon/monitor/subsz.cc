@@ -70,7 +70,10 @@ page render_subsz(const snapshot& from, const subsz_options& options) {
   out.add("total", total);
   out.add("offset", options.offset);
   out.add("limit", options.limit);
-  if (!chosen.empty()) {
+  // The whole list of nats-server is never empty, and `nats audit gather` fails without the key.
+  const bool is_whole_list =
+      options.lists && options.offset == 0 && options.test.empty() && options.account.empty();
+  if (!chosen.empty() || is_whole_list) {
     out.begin_array("subscriptions_list");
     for (const listed_subscription* const one : chosen)
       add_subscription(out, *one, from.account_of(*one));

@@ -39,7 +39,7 @@ export function recent_rates(node_id, cid) {
   });
 }
 
-// A clustered engine takes the configured name, under which the node also leads streams.
+// A node with a clustered engine has this suffix on routes, and in earlier releases always.
 const label_of = ({name, cluster}) => node_name(cluster ? name.replace(/-wirebird$/, '') : name);
 
 // One answer of /tierz.

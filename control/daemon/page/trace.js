@@ -23,7 +23,12 @@ function step_of_exit(exit, events) {
       detail: exit.acc ? `${exit.sub} in ${exit.acc}` : exit.sub, ...failure};
   }
   const next = !exit.error && exit.hop && events.find(event => hop_of(event) === exit.hop);
-  if (next) return step_of_server(next, events.filter(event => event !== next), `node, by ${over}`);
+  const others = events.filter(event => event !== next);
+  if (next) {
+    const step = step_of_server(next, others, `node, by ${over}`);
+    // The steps of a storage engine belong to its node.
+    return next.server.tags?.includes('wirebird-engine') ? step.children : step;
+  }
   return {kind: `node, by ${over}`, name: node_name(exit.name || ''), tone: 'warn',
     detail: 'It sent no trace event.', ...failure};
 }
@@ -36,7 +41,7 @@ function step_of_server(event, events, kind) {
     ...of_type('si').map(one => ({kind: 'service import', name: one.to, detail: `in ${one.acc}`})),
     ...of_type('js').map(one => ({kind: 'stream', name: one.stream, detail: one.error,
       tone: one.error ? 'bad' : 'good'})),
-    ...exits(event).map(exit => step_of_exit(exit, events)),
+    ...exits(event).flatMap(exit => step_of_exit(exit, events)),
   ];
   if (error) children = [{kind: 'refused', name: error, tone: 'bad'}];
   if (children.length === 0) children = [no_subscriber];

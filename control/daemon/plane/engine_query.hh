@@ -12,7 +12,9 @@ struct engine_query {
   std::chrono::seconds timeout{};
   bool proves_silence = false;  ///< after its timeout, the engine counts as silent
   bool is_optional = false;     ///< it is not sent to a silent engine
-  std::string response{};       ///< in its envelope; empty if there was none
+  /// A follower answers this request without its options, so that it lists nothing in vain.
+  bool is_for_leader = false;
+  std::string response{};  ///< in its envelope; empty if there was none
 };
 
 }  // namespace wirebird::control

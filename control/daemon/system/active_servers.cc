@@ -33,4 +33,11 @@ std::size_t active_servers::nodes_if_any_lacks_storage() const noexcept {
   return any_lacks_storage ? nodes : 0;
 }
 
+bool active_servers::is_storing_nats_server(std::string_view server_id) const noexcept {
+  const auto known = heard_.find(server_id);
+  if (known == heard_.end()) return false;
+  const role& as = known->second.as;
+  return !as.is_broker && !as.is_node && !as.lacks_storage;
+}
+
 }  // namespace wirebird::control

@@ -17,6 +17,7 @@ class active_servers {
   struct role {
     bool is_broker;      ///< its storage engine is a server of its own
     bool lacks_storage;  ///< also true for the broker of release 09e2da61 or c6165be
+    bool is_node;        ///< one event describes a Wirebird server and its clustered engine
   };
 
   /// returns: whether it is a new one.
@@ -26,6 +27,7 @@ class active_servers {
   std::size_t count(clock::time_point now);
   /// returns: the number of nodes if a server lacks storage, and otherwise 0.
   [[nodiscard]] std::size_t nodes_if_any_lacks_storage() const noexcept;
+  [[nodiscard]] bool is_storing_nats_server(std::string_view server_id) const noexcept;
 
   static constexpr std::size_t servers_max = 1024;
 

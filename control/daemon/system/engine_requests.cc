@@ -1,16 +1,18 @@
 #include "control/daemon/system/engine_requests.hh"
 
+#include "control/daemon/monitor/engine.hh"
+#include "protocol/statsz_role.hh"
+
 #include <chrono>
 #include <utility>
 
 namespace wirebird::control {
 
-engine_requests::engine_requests(boost::asio::io_context& loop, const std::string& server_id,
+engine_requests::engine_requests(boost::asio::io_context& loop, std::string_view server_id,
                                  std::function<protocol::plane::engine_settings()> engine,
                                  system_publisher publish)
     : loop_(loop),
-      inbox_("_INBOX." + server_id + ".engine."),
-      own_jsz_subject_("$SYS.REQ.SERVER." + server_id + ".JSZ"),
+      inbox_(protocol::engine_inbox(server_id)),
       engine_(std::move(engine)),
       publish_(std::move(publish)),
       // Above the numbers of an earlier control, whose responses may still arrive.
@@ -19,8 +21,23 @@ engine_requests::engine_requests(boost::asio::io_context& loop, const std::strin
 }
 
 void engine_requests::ask(std::shared_ptr<engine_query> asked, std::function<void()> done) {
+  if (!asked->is_for_leader || asked->options == "{}")
+    return send(std::move(asked), std::move(done));
+  const auto totals = std::make_shared<engine_query>(*asked);
+  totals->options.clear();
+  send(totals, [this, totals, asked = std::move(asked), done = std::move(done)] {
+    if (is_engine_leader(*totals)) return send(asked, done);
+    asked->response = std::move(totals->response);
+    done();
+  });
+}
+
+void engine_requests::send(std::shared_ptr<engine_query> asked, std::function<void()> done) {
   const protocol::plane::engine_settings engine = engine_();
   if (asked->is_optional && is_silent()) return done();
+  // This release would not answer at all.
+  if (engine.version.starts_with("2.9.") && (asked->name == "RAFTZ" || asked->name == "IPQUEUESZ"))
+    return done();
   const std::string& id = engine.id;
   const std::string inbox = inbox_ + std::to_string(next_number_++);
   if (id.empty() || waiting_.size() >= waiting_max ||
@@ -45,16 +62,10 @@ void engine_requests::finish(const std::string& inbox, std::string_view response
 }
 
 bool engine_requests::on_message(const broker_client::message& one) {
-  if (one.subject.starts_with(inbox_)) {
-    silent_id_.clear();
-    finish(std::string(one.subject), one.body);
-    return true;
-  }
-  if (!one.subject.ends_with(".JSZ") || one.body.size() > broker_client::request_bytes_max)
-    return false;
-  if (one.subject != own_jsz_subject_) return engine_().is_on();  // the engine has got it, too
-  const std::string id = engine_().id;
-  return !id.empty() && publish_("$SYS.REQ.SERVER." + id + ".JSZ", one.body, one.reply);
+  if (!one.subject.starts_with(inbox_)) return false;
+  silent_id_.clear();
+  finish(std::string(one.subject), one.body);
+  return true;
 }
 
 }  // namespace wirebird::control

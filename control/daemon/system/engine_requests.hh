@@ -20,15 +20,14 @@ namespace wirebird::control {
 /// has no HTTP port: that would be a listener without a login. On the loop.
 class engine_requests {
  public:
-  engine_requests(boost::asio::io_context&, const std::string& server_id,
+  engine_requests(boost::asio::io_context&, std::string_view server_id,
                   std::function<protocol::plane::engine_settings()>, system_publisher);
 
   /// The pattern of its inboxes.
   [[nodiscard]] std::string subject() const { return inbox_ + "*"; }
   /// Fills in the response, if there is one in time, and then calls `done`.
   void ask(std::shared_ptr<engine_query>, std::function<void()> done);
-  /// Takes responses, and the requests about JetStream that the engine answers in this server's
-  /// place. returns: whether it was such a message.
+  /// returns: whether the message is a response.
   [[nodiscard]] bool on_message(const broker_client::message&);
   /// The running engine has sent nothing since a query with `proves_silence` timed out.
   [[nodiscard]] bool is_silent() const { return !silent_id_.empty() && silent_id_ == engine_().id; }
@@ -44,11 +43,11 @@ class engine_requests {
     std::function<void()> done;
     boost::asio::steady_timer timeout;
   };
+  void send(std::shared_ptr<engine_query>, std::function<void()> done);
   void finish(const std::string& inbox, std::string_view response);
 
   boost::asio::io_context& loop_;
   std::string inbox_;
-  std::string own_jsz_subject_;
   std::function<protocol::plane::engine_settings()> engine_;
   system_publisher publish_;
   std::map<std::string, waiting> waiting_;  ///< by inbox

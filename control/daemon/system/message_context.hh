@@ -1,5 +1,7 @@
 #pragma once
 
+#include "control/daemon/system/engine_reports.hh"
+
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -23,7 +25,7 @@ struct message_context {
   std::atomic<std::uint64_t> number;        ///< of the last message; any thread
   std::atomic<std::size_t> active_servers;  ///< in the cluster, this one included; any thread
   event_ids ids{};
-  std::size_t nodes_if_any_lacks_storage = 0;  ///< see `audience`; on the loop
+  engine_reports engine{};  ///< on the loop
 };
 
 }  // namespace wirebird::control

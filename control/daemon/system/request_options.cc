@@ -56,6 +56,9 @@ constexpr request_option request_option_table[] = {
     {"JSZ", option_type::flag, "leader_only", "leader-only"},
     {"JSZ", option_type::flag, "raft"},
     {"JSZ", option_type::flag, "stream_leader_only", "stream-leader-only"},
+    {"RAFTZ", option_type::text, "group"},
+    {"IPQUEUESZ", option_type::flag, "all"},
+    {"IPQUEUESZ", option_type::text, "filter", "queues"},
     {"GATEWAYZ", option_type::text, "name", "gw_name"},
     {"GATEWAYZ", option_type::text, "account_name", "acc_name"},
     {"GATEWAYZ", option_type::flag, "accounts", "accs"},
@@ -152,7 +155,8 @@ bool request_options::names(const snapshot& server) const {
   const auto matches = [this](const std::string& own, const std::string& wanted) {
     return wanted.empty() || (is_exact_ ? own == wanted : own.find(wanted) != std::string::npos);
   };
-  return matches(server.server.peer_name(), server_name_) &&
+  return (matches(server.server.server_name, server_name_) ||
+          matches(server.server.peer_name(), server_name_)) &&
          matches(server.cluster.name, cluster_) && matches(server.server.host, host_) &&
          (domain_.empty() || domain_ == server.server.engine.domain) &&
          std::ranges::all_of(tags_, has_tag);

@@ -27,7 +27,7 @@ constexpr std::string_view conns = "CONNS";
 /// What is asked for, and the page that shows it.
 struct answer_kind {
   std::string_view name;
-  page_plan (*plan)(const query&);
+  page_plan (*plan)(const query&);  ///< null: it describes the runtime of a Go program
 };
 
 constexpr std::array of_servers{
@@ -38,9 +38,12 @@ constexpr std::array of_servers{
     answer_kind{"GATEWAYZ", plan_gatewayz},
     answer_kind{"LEAFZ", plan_leafz},
     answer_kind{"ACCOUNTZ", plan_accountz},
-    answer_kind{"JSZ", plan_jsz},
+    answer_kind{"JSZ", plan_jsz_request},
     answer_kind{"HEALTHZ", plan_healthz_with_code},
     answer_kind{"IPQUEUESZ", plan_ipqueuesz},
+    answer_kind{"RAFTZ", plan_raftz},
+    answer_kind{"PROFILEZ", nullptr},
+    answer_kind{"EXPVARZ", nullptr},
     // Wirebird's own.
     answer_kind{"TRAFFICZ", plan_trafficz},
     answer_kind{"HISTORYZ", plan_historyz},
@@ -51,14 +54,10 @@ constexpr std::array of_servers{
     answer_kind{"NODEZ", plan_nodez},
 };
 
-page_plan plan_no_jetstream(const query&) {
-  throw bad_query("jetstream not enabled");
-}
-
 /// The parameter `acc` is the account.
 constexpr std::array of_accounts{
     answer_kind{"CONNZ", plan_account_connz}, answer_kind{"SUBSZ", plan_account_subsz},
-    answer_kind{"LEAFZ", plan_leafz},         answer_kind{"JSZ", plan_no_jetstream},
+    answer_kind{"LEAFZ", plan_leafz},         answer_kind{"JSZ", plan_account_jsz},
     answer_kind{"INFO", plan_account_info},   answer_kind{"STATZ", plan_account_statz},
     answer_kind{"TRAFFICZ", plan_trafficz},
 };
@@ -83,6 +82,20 @@ page_plan plan_malformed(std::string description, message_context& context) {
           }};
 }
 
+page_plan plan_unimplemented(std::string_view name, request_options options,
+                             message_context& context) {
+  request_error error{501, std::string(name) + " is not implemented by Wirebird"};
+  return {{},
+          [error = std::move(error), options = std::move(options),
+           &context](const snapshot& from) -> page {
+            if (!options.names(from)) return {};
+            // `nats server request profile` prints only the error in the data.
+            protocol::json_object_writer data;
+            data.add("error", error.description);
+            return {.body = envelope(from, ++context.number, std::move(data).finish(), error)};
+          }};
+}
+
 /// Puts a page into the envelope.
 page_plan in_envelope(page_plan shown, request_options options, message_context& context) {
   return {shown.rows,
@@ -94,6 +107,7 @@ page_plan in_envelope(page_plan shown, request_options options, message_context&
               if (data.empty()) return {};
               return {.body = envelope(from, ++context.number, data)};
             } catch (const bad_query& wrong) {
+              if (wrong.what() == not_leader_error) return {};
               const request_error error{500, wrong.what()};
               return {.body = envelope(from, ++context.number, "null", error)};
             }
@@ -106,7 +120,7 @@ page_plan plan_idz(request_options options) {
           [options = std::move(options)](const snapshot& from) -> page {
             if (!options.names(from)) return {};
             protocol::json_object_writer out;
-            out.add("name", from.server.peer_name());
+            out.add("name", from.server.server_name);
             out.add("host", from.server.host);
             out.add("id", from.server.server_id);
             return {.body = std::move(out).finish()};
@@ -116,20 +130,19 @@ page_plan plan_idz(request_options options) {
 
 // Both are rendered on the loop, so that the numbers of events grow.
 page_plan plan_statsz(request_options options, message_context& context, audience to) {
+  const bool has_own_source = to == audience::servers && context.engine.has_reported();
   const auto engine = engine_varz_query();
   return {{.accounts = true},
           [options = std::move(options), &context, to, engine](const snapshot& from) -> page {
             if (!options.names(from)) return {};
-            const audience readers =
-                to == audience::servers &&
-                        are_all_expected_nodes(from, context.nodes_if_any_lacks_storage)
-                    ? audience::servers_with_and_without_storage
-                    : to;
-            return {.body = statsz_message(from, ++context.number, context.active_servers, readers,
+            if (to == audience::servers && !from.server.engine.peer_name.empty())
+              return {.body = node_event(from, ++context.number, context.active_servers,
+                                         context.engine)};
+            return {.body = statsz_message(from, ++context.number, context.active_servers, to,
                                            *engine)};
           },
           true,
-          engine};
+          has_own_source ? nullptr : engine};
 }
 
 page_plan plan_connections(std::string account, message_context& context) {
@@ -189,7 +202,9 @@ std::optional<page_plan> plan_answer(std::string_view subject, std::string_view 
   const std::span<const answer_kind> services =
       is_of_account ? std::span<const answer_kind>(of_accounts) : of_servers;
   const auto found = std::ranges::find(services, name, &answer_kind::name);
-  if (found == services.end()) return std::nullopt;
+  if (found == services.end() && is_of_account) return std::nullopt;
+  if (found == services.end() || found->plan == nullptr)
+    return plan_unimplemented(name, std::move(options), context);
   page_plan shown;
   try {
     const bool is_of_all = found->plan == plan_account_statz && target == to_all && !is_own_account;

@@ -17,7 +17,7 @@ namespace wirebird::control {
 /// returns: NAME of `$SYS.REQ.ACCOUNT.NAME.KIND`; empty for other subjects.
 [[nodiscard]] std::string_view account_of_request(std::string_view subject) noexcept;
 
-/// returns: the answer as a page; nothing when the subject is none of subjects_of_requests(). A
+/// returns: the answer as a page; nothing when the subject is no request to a server. A
 /// page without a body: this server has nothing to say. `body`: JSON, or empty. `context` outlives
 /// the plan. `is_own_account`: the subject's account exists and asks through an import, so `PING`
 /// is its name and does not stand for all accounts.

@@ -3,6 +3,7 @@
 #include "control/common/go_text.hh"
 #include "control/daemon/monitor/engine.hh"
 #include "control/daemon/monitor/gatewayz.hh"
+#include "control/daemon/monitor/peer_json.hh"
 #include "control/daemon/monitor/text/account_text.hh"
 #include "control/daemon/monitor/text/server_fields.hh"
 #include "protocol/server_description.hh"
@@ -12,6 +13,8 @@
 #include <string_view>
 #include <thread>
 #include <utility>
+
+#include <boost/json/serialize.hpp>
 
 namespace wirebird::control {
 
@@ -41,12 +44,6 @@ void add_route_figures(json_text& out, const snapshot& from) {
   out.end_array();
 }
 
-bool shows_jetstream(const snapshot& from, audience to) {
-  const protocol::plane::engine_settings& engine = from.server.engine;
-  return engine.is_on() &&
-         (to != audience::servers_with_and_without_storage || engine.peer_name.empty());
-}
-
 /// Whether all known servers are connected, and the storage engine still expects one more. Either
 /// discovery has found only two servers, or `routes` names one server twice. Two servers are not
 /// enough in the second case, because they might be half of a cluster.
@@ -59,62 +56,30 @@ bool expects_one_too_many(const snapshot& from) {
          cluster.routes.front().gateway_url.empty();
 }
 
-}  // namespace
-
-bool are_all_expected_nodes(const snapshot& from, std::size_t nodes) {
-  const cluster_view& cluster = from.cluster;
-  // A complete cluster may have several names for one server.
-  std::size_t expected = cluster.urls.size();
-  if (cluster.is_complete) expected = std::min(expected, cluster.routes.size() + 1);
-  for (const auto& [name, urls] : cluster.gateways.settings.remotes)
-    if (name != cluster.name) expected += urls.size();
-  return nodes >= std::max<std::size_t>(expected, 2);
+/// returns: the object `server` of the engine, with the identity of this server. Its flags and tags
+/// stay, because other engines choose features and placements by them.
+std::string merged_server(const snapshot& from, std::uint64_t number,
+                          const boost::json::value& engine) {
+  boost::json::value own = peer_json::parsed(server_message(from, number));
+  boost::json::array tags;
+  for (const boost::json::value& each :
+       peer_json::elements(peer_json::member(engine.is_object() ? engine : own, "tags")))
+    if (const std::string tag = peer_json::text(each);
+        tag != protocol::engine_tag && tag != protocol::token_engine_tag)
+      tags.push_back(each);
+  // The brokers of other nodes look for the tags at the beginning.
+  boost::json::object merged;
+  merged.emplace("tags", std::move(tags));
+  if (const boost::json::value& flags = peer_json::member(engine, "flags"); flags.is_number())
+    merged.emplace("flags", flags);
+  for (const boost::json::value* const source : {&std::as_const(own), &engine})
+    if (source->is_object())
+      for (const auto& [key, content] : source->get_object()) merged.emplace(key, content);
+  return boost::json::serialize(merged);
 }
 
-void add_server(json_text& out, const snapshot& from, std::uint64_t number, audience to) {
-  out.add_json("server", server_message(from, number, to));
-}
-
-std::string server_message(const snapshot& from, std::uint64_t number, audience to) {
-  const settings& own = from.server;
-  return protocol::server_object({.name = own.peer_name(),
-                                  .host = own.host,
-                                  .id = own.server_id,
-                                  .cluster = from.cluster.name,
-                                  .domain = own.engine.domain,
-                                  .version = own.version,
-                                  .tags = own.server_tags,
-                                  .metadata = own.server_metadata,
-                                  .has_jetstream = shows_jetstream(from, to)},
-                                 go_time(from.now_ns), number);
-}
-
-std::string envelope(const snapshot& from, std::uint64_t number, std::string_view data,
-                     const std::optional<request_error>& error) {
-  json_text out(0);
-  out.begin_object();
-  add_server(out, from, number, audience::requester);
-  if (!data.empty()) out.add_json("data", data);
-  if (error) {
-    out.begin_object("error");
-    out.add("code", error->code);
-    out.add("description", error->description);
-    out.end_object();
-  }
-  out.end_object();
-  return std::move(out).take();
-}
-
-std::string statsz_message(const snapshot& from, std::uint64_t number, std::size_t servers,
-                           audience to, const engine_query& varz) {
-  json_text out(0);
-  out.begin_object();
-  add_server(out, from, number, to);
-  const bool is_broker = !from.server.engine.peer_name.empty();
-  if (to != audience::requester && from.server.peer_name().ends_with(protocol::broker_name_suffix))
-    out.add(protocol::role_key, is_broker ? protocol::broker_role : protocol::server_role);
-  if (to != audience::requester && expects_one_too_many(from))
-    out.add(protocol::one_too_many_key, true);
+void add_statsz(json_text& out, const snapshot& from, std::size_t servers,
+                const engine_query& varz) {
   out.begin_object("statsz");
   out.add("start", go_time(from.start_ns()));
   out.add("mem", memory_with_engine(from, varz));
@@ -138,12 +103,93 @@ std::string statsz_message(const snapshot& from, std::uint64_t number, std::size
   add_route_figures(out, from);
   add_gateway_statistics(out, from);
   out.add("active_servers", servers);
-  if (from.server.engine.is_on() && (to == audience::requester || !is_broker))
-    add_engine_statistics(out, varz);
+  if (from.server.engine.is_on()) add_engine_statistics(out, varz);
   out.add("gomaxprocs", from.server.workers);
   out.end_object();
+}
+
+}  // namespace
+
+void add_server(json_text& out, const snapshot& from, std::uint64_t number) {
+  out.add_json("server", server_message(from, number));
+}
+
+std::string server_message(const snapshot& from, std::uint64_t number) {
+  const settings& own = from.server;
+  return protocol::server_object({.name = own.server_name,
+                                  .host = own.host,
+                                  .id = own.server_id,
+                                  .cluster = from.cluster.name,
+                                  .domain = own.engine.domain,
+                                  .version = own.version,
+                                  .tags = own.server_tags,
+                                  .metadata = own.server_metadata,
+                                  .has_jetstream = own.engine.is_on()},
+                                 go_time(from.now_ns), number);
+}
+
+std::string envelope(const snapshot& from, std::uint64_t number, std::string_view data,
+                     const std::optional<request_error>& error) {
+  json_text out(0);
+  out.begin_object();
+  add_server(out, from, number);
+  if (!data.empty()) out.add_json("data", data);
+  if (error) {
+    out.begin_object("error");
+    out.add("code", error->code);
+    out.add("description", error->description);
+    out.end_object();
+  }
   out.end_object();
   return std::move(out).take();
+}
+
+std::string statsz_message(const snapshot& from, std::uint64_t number, std::size_t servers,
+                           audience to, const engine_query& varz) {
+  json_text out(0);
+  out.begin_object();
+  add_server(out, from, number);
+  if (to == audience::servers && from.server.server_name.ends_with(protocol::broker_name_suffix))
+    out.add(protocol::role_key, protocol::server_role);
+  add_statsz(out, from, servers, varz);
+  out.end_object();
+  return std::move(out).take();
+}
+
+std::string node_event(const snapshot& from, std::uint64_t number, std::size_t servers,
+                       const engine_reports& engine) {
+  using enum engine_reports::engine_state;
+  const auto state = engine.state(from.server.engine, engine_reports::clock::now());
+  if (state == unreported) return {};
+  // The engine's statistics have the same members `mem` and `jetstream` as its VARZ.
+  engine_query varz{};
+  if (state == reported) varz.response = R"({"data":)" + engine.statistics() + "}";
+  json_text out(0);
+  out.begin_object();
+  out.add_json("server", merged_server(from, number, peer_json::parsed(engine.server())));
+  out.add(protocol::role_key, protocol::node_role);
+  if (expects_one_too_many(from)) out.add(protocol::one_too_many_key, true);
+  add_statsz(out, from, servers, varz);
+  out.end_object();
+  return std::move(out).take();
+}
+
+std::string engine_alias(const snapshot& from) {
+  return from.server.server_id + "_ENGINE";
+}
+
+std::string engine_end_event(const snapshot& from) {
+  const settings& own = from.server;
+  return protocol::server_object({.name = own.server_name,
+                                  .host = own.host,
+                                  .id = engine_alias(from),
+                                  .cluster = from.cluster.name,
+                                  .domain = own.engine.domain,
+                                  .version = own.version,
+                                  .tags = {std::string(protocol::engine_tag)},
+                                  .metadata = {},
+                                  .has_jetstream = true},
+                                 go_time(from.now_ns));
 }
 
 }  // namespace wirebird::control

@@ -3,6 +3,7 @@
 #include "control/common/json_text.hh"
 #include "control/daemon/plane/engine_query.hh"
 #include "control/daemon/plane/snapshot.hh"
+#include "control/daemon/system/engine_reports.hh"
 
 #include <cstdint>
 #include <optional>
@@ -11,23 +12,15 @@
 
 namespace wirebird::control {
 
-/// A nats-server takes a broker with a clustered engine for one more server. It resizes its meta
-/// group to the servers with JetStream as soon as it knows any without. So the broker claims
-/// JetStream, unless the cluster has a server without storage, in which case the claim would add a
-/// member. It withdraws the claim only when all expected nodes are up, because a nats-server would
-/// otherwise reduce its quorum too early. Only a requester gets the engine's statistics.
-enum class audience : std::uint8_t { servers, servers_with_and_without_storage, requester };
-
-/// Whether so many nodes are all that a new JetStream cluster waits for.
-[[nodiscard]] bool are_all_expected_nodes(const snapshot&, std::size_t nodes);
+/// The receivers of a STATSZ message: all servers, for which it is an event, or one requester.
+enum class audience : std::uint8_t { servers, requester };
 
 /// Adds the object `server`, which begins every answer and event of a server. `number`: greater
 /// than that of the last message.
-void add_server(json_text&, const snapshot&, std::uint64_t number, audience = audience::servers);
+void add_server(json_text&, const snapshot&, std::uint64_t number);
 
 /// returns: the bare `server` object, which is the body of the SHUTDOWN and LAMEDUCK events.
-[[nodiscard]] std::string server_message(const snapshot&, std::uint64_t number,
-                                         audience = audience::servers);
+[[nodiscard]] std::string server_message(const snapshot&, std::uint64_t number);
 
 struct request_error {
   int code = 0;  ///< 400: the request is malformed; 500: it has failed
@@ -43,5 +36,16 @@ struct request_error {
 /// statistics of accounts.
 [[nodiscard]] std::string statsz_message(const snapshot&, std::uint64_t number, std::size_t servers,
                                          audience, const engine_query& varz);
+
+/// returns: the STATSZ event of a server with a clustered storage engine. It is empty if it would
+/// make other servers forget what they know of a running engine. requires: as statsz_message().
+[[nodiscard]] std::string node_event(const snapshot&, std::uint64_t number, std::size_t servers,
+                                     const engine_reports&);
+
+/// Stands for the engine's ID in the SHUTDOWN event about it. The broker keeps events whose ID
+/// begins with that of this server from the engine.
+[[nodiscard]] std::string engine_alias(const snapshot&);
+/// returns: the body of that event, after which other servers take the engine for offline.
+[[nodiscard]] std::string engine_end_event(const snapshot&);
 
 }  // namespace wirebird::control

@@ -20,6 +20,8 @@ namespace {
 constexpr auto first_pause = std::chrono::milliseconds(250);
 constexpr auto longest_pause = std::chrono::seconds(30);
 
+constexpr std::string_view request_prefix = "$SYS.REQ.SERVER.";
+constexpr std::string_view statsz_request = "$SYS.REQ.SERVER.PING.STATSZ";
 constexpr std::string_view event_prefix = "$SYS.SERVER.";
 constexpr std::string_view statsz_suffix = ".STATSZ";
 constexpr std::string_view shutdown_suffix = ".SHUTDOWN";
@@ -45,10 +47,14 @@ active_servers::role role_of_sender(std::string_view message) {
   const std::array<protocol::json_member, 2> members{
       {{"server", &server}, {protocol::role_key, &role}}};
   if (!protocol::read_json_object(message, members)) return {};
-  if (role == protocol::broker_role) return {.is_broker = true, .lacks_storage = false};
+  if (role == protocol::broker_role || role == protocol::node_role)
+    return {.is_broker = role == protocol::broker_role,
+            .lacks_storage = false,
+            .is_node = role == protocol::node_role};
   return {
       .is_broker = !has_jetstream && role.empty() && name.ends_with(protocol::broker_name_suffix),
-      .lacks_storage = !has_jetstream};
+      .lacks_storage = !has_jetstream,
+      .is_node = false};
 }
 
 /// Numbers of messages begin above those of an earlier control of the same server.
@@ -64,6 +70,7 @@ system_service::system_service(boost::asio::io_context& loop, std::string server
                                order_sender& orders, server_access server, page_maker make_page)
     : server_id_(std::move(server_id)),
       statsz_subject_(std::string(event_prefix) + server_id_ + std::string(statsz_suffix)),
+      engine_events_subject_(protocol::engine_events_subject(server_id_)),
       make_page_(std::move(make_page)),
       context_{.number = first_number(), .active_servers = 1},
       commands_(server_id_, orders, std::bind_front(&system_service::with_snapshot, this),
@@ -72,7 +79,9 @@ system_service::system_service(boost::asio::io_context& loop, std::string server
       events_(loop, std::bind_front(&system_service::with_snapshot, this), publisher(), context_),
       timer_(loop),
       pause_(first_pause) {
-  if (server_.engine) engine_.emplace(loop, server_id_, server_.engine, publisher());
+  if (server_.engine)
+    engine_.emplace(
+        loop, server_id_, [this] { return follow_engine(); }, publisher());
   if (server_.peers)
     limits_.emplace(loop, server_id_, server_, publisher(), [this] { events_.announce_all(); });
 }
@@ -101,9 +110,11 @@ void system_service::connect(broker_client::socket connected) {
   broker_->accept_messages_up_to(protocol::plane::broker_message_bytes_max);
   if (engine_) {
     subjects.push_back(engine_->subject());
+    subjects.push_back(engine_events_subject_);
     broker_->accept_messages_up_to(engine_requests::response_bytes_max);
   }
   broker_->start(subjects);
+  if (!engine_prefix_.empty()) broker_->follow(engine_prefix_ + "*");
   if (limits_)
     limits_->start();
   else
@@ -111,9 +122,17 @@ void system_service::connect(broker_client::socket connected) {
   pause_ = first_pause;
   set_timer();
   // The previous control may have ended before it published the event.
-  with_snapshot({}, [this](const snapshot& from) {
-    if (from.server.lame_duck) publish_about_server(lame_duck_suffix, from);
+  with_snapshot({.accounts = true}, [this](const snapshot& from) {
+    if (from.server.lame_duck) publish_lame_duck(from);
   });
+}
+
+protocol::plane::engine_settings system_service::follow_engine() {
+  protocol::plane::engine_settings engine = server_.engine();
+  const std::string prefix = std::string(request_prefix) + engine.id + ".";
+  if (!engine.id.empty() && std::exchange(engine_prefix_, prefix) != prefix && broker_)
+    broker_->follow(prefix + "*");
+  return engine;
 }
 
 void system_service::with_snapshot(const rows_wanted& rows,
@@ -130,13 +149,36 @@ void system_service::on_message(const broker_client::message& one) {
   if (engine_ && engine_->on_message(one)) return;
   if (one.headers.size() + one.body.size() > broker_client::request_bytes_max) return;
   if (limits_ && limits_->on_message(one.subject, one.body)) return;
-  if (!one.subject.starts_with(event_prefix)) {
-    answer(one);
-    return;
-  }
+  if (one.subject == engine_events_subject_) return on_engine_event(one.body);
+  if (one.subject.starts_with(event_prefix)) return on_event(one);
+  if (engine_prefix_.empty() || !one.subject.starts_with(engine_prefix_)) return answer(one);
+  const std::string subject = std::string(request_prefix) + server_id_ + "." +
+                              std::string(one.subject.substr(engine_prefix_.size()));
+  broker_client::message renamed = one;
+  renamed.subject = subject;
+  answer(renamed);
+}
+
+void system_service::on_engine_event(std::string_view json) {
+  using enum engine_reports::event_kind;
+  const auto kind =
+      context_.engine.on_event(json, follow_engine().restarts, engine_reports::clock::now());
+  if (kind == end) with_snapshot({}, [this](const snapshot& from) { publish_engine_end(from); });
+  if (kind != first_statistics && kind != statistics) return;
+  // A new engine knows no other server, and they see no new ID that would make them report.
+  if (kind == first_statistics) broker_->publish(statsz_request, "", "");
+  publish_statsz();
+  pause_ = longest_pause;
+  set_timer();
+}
+
+void system_service::on_event(const broker_client::message& one) {
   const std::string_view rest = one.subject.substr(event_prefix.size());
   const std::string_view id = rest.substr(0, rest.find('.'));
   if (id == server_id_) return;
+  // The broker of an earlier release leaves the engine's events as they are.
+  if (engine_prefix_ == std::string(request_prefix) + std::string(id) + ".")
+    return on_engine_event(one.body);
   if (observer_) observer_(one);
   const auto now = active_servers::clock::now();
   if (!rest.ends_with(statsz_suffix)) {
@@ -152,7 +194,6 @@ void system_service::on_message(const broker_client::message& one) {
 
 void system_service::count_servers(active_servers::clock::time_point now) {
   context_.active_servers = others_.count(now) + 1;
-  context_.nodes_if_any_lacks_storage = others_.nodes_if_any_lacks_storage();
 }
 
 bool system_service::begin_request(const std::string& account) {
@@ -177,28 +218,79 @@ void system_service::answer(const broker_client::message& one) {
   // Other imported requests come from accounts to which the operator has exported them.
   const std::string asker(is_own_account ? named : is_imported ? " " : "");
   if (!begin_request(asker)) return;
-  const auto respond = [this, asker, to = std::string(is_for_all ? statsz_subject_ : one.reply),
-                        headers = accepts_encodings(one.headers) ? identity_encoding
-                                                                 : ""](const std::string& text) {
+  if (is_for_all) return publish_statsz(one.body, [this, asker] { end_request(asker); });
+  const auto respond = [this, asker, to = std::string(one.reply),
+                        headers = accepts_encodings(one.headers) ? identity_encoding : ""](
+                           const std::string& text, std::size_t engine_bytes = 0) {
     end_request(asker);
-    if (!text.empty()) broker_->publish(to, headers, text);
+    if (!text.empty()) publish_answer(to, headers, text, engine_bytes);
   };
   const audience readers =
-      is_for_all || one.reply.starts_with(event_prefix) ? audience::servers : audience::requester;
-  if (commands_.serves(one.subject))
-    commands_.run(one.subject, one.body, respond);
-  else if (auto plan = plan_answer(one.subject, one.body, context_, is_own_account, readers))
-    make_page_(std::move(*plan), [respond](const page& made) { respond(made.body); });
-  else
-    respond("");
+      one.reply.starts_with(event_prefix) ? audience::servers : audience::requester;
+  if (commands_.serves(one.subject)) return commands_.run(one.subject, one.body, respond);
+  auto plan = plan_answer(one.subject, one.body, context_, is_own_account, readers);
+  if (!plan) return respond("");
+  const std::shared_ptr<const engine_query> engine = plan->engine;
+  make_page_(std::move(*plan), [respond, engine](const page& made) {
+    respond(made.body, engine ? engine->response.size() : 0);
+  });
 }
 
-void system_service::publish_statsz() {
-  auto plan = plan_answer("$SYS.REQ.SERVER.PING", "", context_, false, audience::servers);
-  make_page_(std::move(*plan), [this, broker = broker_](const page& made) {
-    // It may have waited for the storage engine, and must not follow the SHUTDOWN event.
-    if (!is_ending_) broker->publish(statsz_subject_, "", made.body);
+void system_service::publish_answer(const std::string& to, const char* headers,
+                                    const std::string& text, std::size_t engine_bytes) {
+  constexpr std::size_t bytes_max = protocol::plane::broker_message_bytes_max;
+  constexpr std::size_t envelope_bytes = 4096;
+  const std::size_t bytes = text.size() + std::string_view(headers).size();
+  if (bytes <= bytes_max) {
+    broker_->publish(to, headers, text);
+  } else if (bytes <=
+             std::min(engine_bytes + envelope_bytes, engine_requests::response_bytes_max)) {
+    broker_->pass_on(to, headers, text);
+  } else {
+    with_snapshot({}, [this, to](const snapshot& from) {
+      const request_error error{500, "the answer exceeds 2 MiB; ask with `limit` and `offset`"};
+      broker_->publish(to, "", envelope(from, ++context_.number, "", error));
+    });
+  }
+}
+
+void system_service::publish_statsz(std::string_view filter, std::function<void()> then) {
+  page_plan plan =
+      plan_answer(statsz_request, filter, context_, false, audience::servers).value_or(page_plan{});
+  plan.is_short = true;
+  plan.render = [this, render = std::move(plan.render)](const snapshot& from) {
+    publish_event(render(from).body, from);
+    return page{};
+  };
+  make_page_(std::move(plan), [then = std::move(then)](const page&) {
+    if (then) then();
   });
+}
+
+void system_service::publish_event(const std::string& event, const snapshot& from) {
+  // It may have waited for the storage engine, and must not follow the SHUTDOWN event.
+  if (is_ending_) return;
+  const protocol::plane::engine_settings& engine = from.server.engine;
+  if (!engine.peer_name.empty()) neighbours_.update(from, others_, server_.send);
+  if (event.empty()) return;
+  broker_->publish(statsz_subject_, "", event);
+  // The event has made the other servers take the engine for online.
+  if (!engine.peer_name.empty() && context_.engine.state(engine, engine_reports::clock::now()) ==
+                                       engine_reports::engine_state::down)
+    publish_engine_end(from);
+}
+
+void system_service::publish_engine_end(const snapshot& from) {
+  broker_->publish(std::string(event_prefix) + engine_alias(from) + std::string(shutdown_suffix),
+                   "", engine_end_event(from));
+}
+
+void system_service::publish_lame_duck(const snapshot& from) {
+  publish_about_server(lame_duck_suffix, from);
+  // The other servers now take the engine for offline, although it still serves its streams.
+  if (!from.server.engine.peer_name.empty())
+    publish_event(node_event(from, ++context_.number, context_.active_servers, context_.engine),
+                  from);
 }
 
 void system_service::on_client(client_report client) {
@@ -216,7 +308,7 @@ void system_service::publish_about_server(std::string_view suffix, const snapsho
 
 void system_service::tell_lame_duck() {
   if (!broker_) return;
-  with_snapshot({}, [this](const snapshot& from) { publish_about_server(lame_duck_suffix, from); });
+  with_snapshot({.accounts = true}, [this](const snapshot& from) { publish_lame_duck(from); });
 }
 
 void system_service::tell_end(std::function<void()> then) {

@@ -6,6 +6,7 @@
 #include "control/daemon/system/active_servers.hh"
 #include "control/daemon/system/connection_limits.hh"
 #include "control/daemon/system/engine_requests.hh"
+#include "control/daemon/system/neighbour_entries.hh"
 #include "control/daemon/system/requests.hh"
 #include "control/daemon/system/server_commands.hh"
 
@@ -65,18 +66,32 @@ class system_service {
 
  private:
   void on_message(const broker_client::message&);
+  void on_event(const broker_client::message&);
+  void on_engine_event(std::string_view json);
+  /// returns: the engine's settings, after subscribing to the requests that name its ID.
+  protocol::plane::engine_settings follow_engine();
   void answer(const broker_client::message&);
+  /// Publishes an answer, or an error if it is too long. `engine_bytes`: of the engine's response.
+  void publish_answer(const std::string& to, const char* headers, const std::string& text,
+                      std::size_t engine_bytes);
   /// Counts a request. `account`: empty for operators. returns: false if too many wait.
   [[nodiscard]] bool begin_request(const std::string& account);
   void end_request(const std::string& account);
   void with_snapshot(const rows_wanted&, std::function<void(const snapshot&)>);
   void publish_about_server(std::string_view suffix, const snapshot&);
-  void publish_statsz();
+  /// `filter`: the body of a request for the event. `then` may be empty.
+  void publish_statsz(std::string_view filter = {}, std::function<void()> then = {});
+  void publish_event(const std::string& event, const snapshot&);
+  void publish_engine_end(const snapshot&);
+  void publish_lame_duck(const snapshot&);
   void count_servers(active_servers::clock::time_point now);
   void set_timer();
 
   std::string server_id_;
   std::string statsz_subject_;
+  std::string engine_events_subject_;
+  /// `$SYS.REQ.SERVER.ID.` of the last engine that was ready; empty if there was none.
+  std::string engine_prefix_;
   page_maker make_page_;
   std::shared_ptr<broker_client> broker_;
   std::string observer_inbox_;
@@ -84,6 +99,7 @@ class system_service {
   message_context context_;
   server_commands commands_;
   active_servers others_;
+  neighbour_entries neighbours_;
   server_access server_;
   account_events events_;
   std::optional<connection_limits> limits_;  ///< absent without a cluster

@@ -72,7 +72,7 @@ struct node {
   std::string kind = "unknown";
   std::string version{};
   std::string reporter{};   ///< id of a server with a link to it; empty for a server
-  std::string engine_id{};  ///< of its storage engine, which answers JSZ requests in its place
+  std::string engine_id{};  ///< of its storage engine, which answers JSZ in earlier releases
   node_state state = node_state::up;
   std::int64_t since_ns = 0;  ///< when it entered that state
 

@@ -3,6 +3,7 @@
 #include "control/common/networks.hh"
 #include "control/daemon/monitor/peer_json.hh"
 #include "protocol/plane/traffic_layout.hh"
+#include "protocol/statsz_role.hh"
 
 #include <algorithm>
 #include <array>
@@ -242,9 +243,9 @@ void read_report(roster& all, std::string_view kind, std::string_view document, 
   const json::value& server = member(whole, "server").is_object() ? member(whole, "server") : whole;
   const std::string id = text(member(server, "id"));
   if (id.empty()) return;
-  // A storage engine is a part of its Wirebird node.
+  // A storage engine is a part of its node, which earlier releases let it answer beside.
   for (const json::value& tag : elements(member(server, "tags")))
-    if (text(tag) == "wirebird-engine") return;
+    if (text(tag) == protocol::engine_tag) return;
   node* const from =
       all.on_heard(id, text(member(server, "name")), text(member(server, "cluster")), now);
   if (from == nullptr) return;

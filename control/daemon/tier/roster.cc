@@ -1,5 +1,7 @@
 #include "control/daemon/tier/roster.hh"
 
+#include "protocol/statsz_role.hh"
+
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -14,6 +16,13 @@ node_state state_of(const node& one, bool is_linked, moment now) {
       one.unanswered >= 2 && now.steady - one.unanswered_since > roster::silence_max;
   if (one.is_leaving) return is_silent ? node_state::left : node_state::leaving;
   return is_silent ? node_state::silent : node_state::up;
+}
+
+/// A node with a clustered storage engine has a suffix on routes, and in earlier releases always.
+std::string_view configured_name(std::string_view name) {
+  if (name.ends_with(protocol::broker_name_suffix))
+    name.remove_suffix(protocol::broker_name_suffix.size());
+  return name;
 }
 
 }  // namespace
@@ -49,9 +58,10 @@ bool roster::remove_predecessors(const node& server) {
   bool was_gone = false;
   std::erase_if(nodes_, [&](const auto& each) {
     const node& other = each.second;
-    const bool is_same = other.kind == "gateway" ? other.cluster == server.cluster
-                                                 : other.name == server.name &&
-                                                       (other.is_gone() || !other.reporter.empty());
+    const bool is_same = other.kind == "gateway"
+                             ? other.cluster == server.cluster
+                             : configured_name(other.name) == configured_name(server.name) &&
+                                   (other.is_gone() || !other.reporter.empty());
     was_gone = was_gone || (is_same && other.is_gone());
     return is_same;
   });
@@ -65,6 +75,10 @@ node* roster::on_heard(const std::string& id, const std::string& name, const std
                         ? &known->second
                         : add({.id = id, .name = name, .cluster = cluster}, true, now);
   if (one == nullptr) return nullptr;
+  // The event about its arrival has the name of its route.
+  if (one->name != name)
+    for (node_event& each : events_)
+      if (each.node_id == id) each.name = name;
   one->name = name;
   one->cluster = cluster;
   one->is_server = true;
@@ -115,10 +129,10 @@ void roster::review(const cluster_view& own, moment now) {
   // A server may return under a new id before the loss of its old one shows.
   std::set<std::string_view> present;
   for (const auto& [id, each] : nodes_)
-    if (!each.is_gone() && each.reporter.empty()) present.insert(each.name);
+    if (!each.is_gone() && each.reporter.empty()) present.insert(configured_name(each.name));
   std::erase_if(nodes_, [&](const auto& each) {
     const node& one = each.second;
-    return one.is_gone() && (present.contains(one.name) ||
+    return one.is_gone() && (present.contains(configured_name(one.name)) ||
                              std::chrono::nanoseconds(now.wall_ns - one.since_ns) > gone_time_max);
   });
 }

@@ -1,7 +1,7 @@
 #include "control/server/resolver/older_engines.hh"
 
-#include "control/config/engine/derivation.hh"
 #include "protocol/json_reader.hh"
+#include "protocol/statsz_role.hh"
 
 #include <algorithm>
 #include <array>
@@ -41,8 +41,9 @@ void older_engines::on_message(const protocol::message_view& one, instant now) {
   if (!is_read || domain != domain_) return;
   name = name.substr(0, older_engine_name_bytes_max);
   expiry_.erase(name);
-  if (!has_ended && std::ranges::count(tags, config::engine_tag) > 0 &&
-      std::ranges::count(tags, config::token_engine_tag) == 0 && expiry_.size() < older_engines_max)
+  if (!has_ended && std::ranges::count(tags, protocol::engine_tag) > 0 &&
+      std::ranges::count(tags, protocol::token_engine_tag) == 0 &&
+      expiry_.size() < older_engines_max)
     expiry_.emplace(name, now + older_engine_silence_max);
 }
 

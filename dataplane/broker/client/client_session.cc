@@ -2,7 +2,6 @@
 
 #include "dataplane/broker/client/websocket_client.hh"
 #include "protocol/limits.hh"
-#include "protocol/plane/messages.hh"
 
 namespace wirebird::broker {
 
@@ -42,8 +41,8 @@ void client_session::speak_mqtt(std::unique_ptr<client_dialect> dialect) noexcep
 }
 
 void client_session::become_control() noexcept {
-  static constexpr protocol::limits limits{.max_payload =
-                                               protocol::plane::broker_message_bytes_max};
+  // Control passes on the storage engine's responses, which may be as long as a link allows.
+  static constexpr protocol::limits limits{.max_payload = protocol::route_limits.max_payload};
   input_.set_limits(limits);
   terms_.is_control = true;
   terms_.account = &state_.tenants.system();

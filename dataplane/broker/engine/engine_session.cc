@@ -10,6 +10,7 @@
 #include "protocol/route/connect.hh"
 #include "protocol/route/info.hh"
 #include "protocol/route/leaf.hh"
+#include "protocol/statsz_role.hh"
 #include "protocol/subject_sets.hh"
 #include "protocol/writer.hh"
 
@@ -42,6 +43,19 @@ constexpr std::array account_api_subjects{"$JS.API.*",
 /// would store a copy in place of the real one.
 bool is_claims_update(std::string_view subject) noexcept {
   return subject.starts_with("$SYS.") && subject.ends_with(".CLAIMS.UPDATE");
+}
+
+/// Whether the subject is that of an event which announces the sender's end.
+bool is_end_event(std::string_view subject) noexcept {
+  return subject.starts_with("$SYS.SERVER.") &&
+         (subject.ends_with(".SHUTDOWN") || subject.ends_with(".LAMEDUCK"));
+}
+
+/// Other events would show the engine as a server of its own, and the keeper's requests to the
+/// engine's ID would get a second answer from wirebird-control. The keeper may ask all servers.
+bool stays_in_engine(std::string_view subject) noexcept {
+  if (subject.starts_with("$SYS.REQ.")) return !subject.starts_with("$SYS.REQ.SERVER.PING");
+  return subject.starts_with("$SYS.SERVER.") || subject.starts_with("$SYS.ACCOUNT.");
 }
 
 /// Whether this is the interest of a JetStream domain in the creation of consumers.
@@ -124,9 +138,13 @@ void engine_session::on_connect(std::string_view json, instant now) {
   if (!is_route() && protocol::read_connect(json, leaf))
     terms_.traces = leaf.protocol >= protocol::tracing_route_proto;
   if (!is_route()) return admit_leaf(said.user, leaf.server_id, now);
-  output_form_.statsz = &owner_.servers();
-  output_form_.system_account = state_.tenants.system().name;
+  carry_system_account();
   static_cast<void>(register_link());
+}
+
+void engine_session::carry_system_account() {
+  output_form_.system = &owner_.servers();
+  output_form_.system_account = state_.tenants.system().name;
 }
 
 void engine_session::admit_leaf(const std::string& account_name, const std::string& engine_id,
@@ -140,8 +158,12 @@ void engine_session::admit_leaf(const std::string& account_name, const std::stri
   reply("INFO " + std::move(info).finish() + "\r\n", now);
   output_form_.replaces_requester = output_form_.is_storage_engine = true;
   hides_system_ = account != &state_.tenants.system();
-  if (hides_system_) output_form_.filter = this;
-  if (!hides_system_) output_form_.api = &owner_.api();
+  if (hides_system_) {
+    output_form_.filter = this;
+  } else {
+    output_form_.api = &owner_.api();
+    carry_system_account();
+  }
   if (!hides_system_ || is_later_) {
     // New permissions replace those by which the engine keeps JetStream off this link.
     protocol::json_object_writer permissions = info_for_engine(gate_);
@@ -198,20 +220,26 @@ void engine_session::publish(publication& message, std::string_view queues, inst
 
 [[gnu::noinline]] bool engine_session::take_system_message(const publication& message,
                                                            std::string_view queues, instant now) {
-  const protocol::batch_item& item = message.item;
-  if (is_claims_update(item.subject)) return true;
-  if (!gate_.is_leaving || !item.subject.starts_with("$SYS.SERVER.") ||
-      !item.subject.ends_with(".STATSZ") || item.has_headers())
-    return false;
+  const std::string_view subject = message.item.subject;
+  const bool is_statsz = system_editor::is_event(subject);
+  if (!is_statsz && !is_end_event(subject))
+    return stays_in_engine(subject) || is_claims_update(subject);
   std::string pieces;
-  const std::string event = leaving_statsz(std::string(payload_of(message, pieces)));
+  std::string event(payload_of(message, pieces));
+  if (is_statsz && gate_.is_leaving) event = leaving_statsz(std::move(event));
+  // wirebird-control merges the event into that of the node. While it is away, the other engines
+  // get the event as it is.
   message_builder builder(state_.messages);
-  std::optional<publication> edited = builder.make(item.subject, event);
-  if (!edited) return false;
-  edited->hash = message.hash;
-  edited->from = message.from;
-  edited->received = message.received;
-  link_session::publish(*edited, queues, now);
+  for (const std::string& to :
+       {protocol::engine_events_subject(gate_.server_id), std::string(subject)}) {
+    std::optional<publication> copy = builder.make(to, event);
+    if (!copy) return false;
+    copy->from = message.from;
+    copy->received = message.received;
+    if (copy->match(state_.interest)->fan_out() == 0) continue;
+    link_session::publish(*copy, queues, now);
+    break;
+  }
   return true;
 }
 

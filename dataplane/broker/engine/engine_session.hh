@@ -86,6 +86,7 @@ class engine_session final : public link_session, private link_filter {
   [[nodiscard]] bool lets_out(std::string_view subject, std::string_view queue) const override;
 
   [[nodiscard]] bool is_route() const noexcept { return !gate_.cluster.empty(); }
+  void carry_system_account();
   void admit_leaf(const std::string& account_name, const std::string& engine_id, instant now);
   [[nodiscard]] bool is_hidden(std::string_view subject) const noexcept {
     return hides_system_ && subject.starts_with("$SYS.REQ.");

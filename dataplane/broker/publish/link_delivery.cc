@@ -50,7 +50,7 @@ bool link_delivery::is_verbatim(const link_output& link,
   const protocol::batch_item& item = message.item;
   return message.suits_outlets() &&
          !(link.replaces_requester && (item.has_headers() || link.api != nullptr)) &&
-         (link.statsz == nullptr || !statsz_editor::is_event(item.subject)) &&
+         (link.system == nullptr || !item.subject.starts_with("$SYS.")) &&
          (link.reply_prefix.empty() || item.reply.empty() || with_.recent->empty()) &&
          origin_on(link, message).empty();
 }
@@ -109,9 +109,11 @@ bool link_delivery::is_verbatim(const link_output& link,
 }
 
 bool link_delivery::write_for(const link_peer& peer, const target& at, const publication& message) {
-  if (at.link.statsz != nullptr && statsz_editor::is_event(at.subject) &&
-      at.account.name == at.link.system_account)
-    return write_edited_statsz(at, message);
+  if (at.link.system != nullptr && at.subject.starts_with("$SYS.") &&
+      at.account.name == at.link.system_account) {
+    if (!at.link.system->admits(at.subject, message.item.reply)) return false;
+    if (system_editor::is_event(at.subject)) return write_edited_statsz(at, message);
+  }
   if (message.from.trace == nullptr) return write_with_requester(at, message);
   return write_traced(at, message, peer.is_import && !peer.rule->allows_trace);
 }

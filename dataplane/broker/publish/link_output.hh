@@ -42,17 +42,20 @@ class api_observer {
   ~api_observer() = default;
 };
 
-/// Sees the STATSZ events that go to a clustered storage engine in the system account.
-class statsz_editor {
+/// Sees the messages with the prefix `$SYS.` that go to the storage engine in the system account.
+class system_editor {
  public:
   [[nodiscard]] static bool is_event(std::string_view subject) noexcept {
     return subject.starts_with("$SYS.SERVER.") && subject.ends_with(".STATSZ");
   }
+  /// Whether the engine gets this message at all.
+  [[nodiscard]] virtual bool admits(std::string_view subject,
+                                    std::string_view reply) const noexcept = 0;
   /// returns: the payload that the engine gets instead, or nothing if the event stays as it is.
   [[nodiscard]] virtual std::optional<std::string> edited(std::string_view event) = 0;
 
  protected:
-  ~statsz_editor() = default;
+  ~system_editor() = default;
 };
 
 /// What a fan-out needs to write messages to one link. Lives in the link's session.
@@ -80,8 +83,8 @@ struct link_output {
   const remote_accounts* requesters = nullptr;
   /// With `is_storage_engine`: set on the system account's link, where requests keep that header.
   api_observer* api = nullptr;
-  statsz_editor* statsz = nullptr;                ///< set on the route of a storage engine
-  std::string system_account{};                   ///< with `statsz`
+  system_editor* system = nullptr;  ///< set on a link of the engine with the system account
+  std::string system_account{};     ///< with `system`
   crossing::recent_requests* requests = nullptr;  ///< set for gateways, and routes with FLOW
 };
 

@@ -63,6 +63,12 @@ struct page_plan {
 // Answers to requests in the system account that are no pages. `acc`: an account.
 /// What the dashboards of other Wirebird servers show of this one, and its `monitor_allow`.
 [[nodiscard]] page_plan plan_nodez(const query&);
+/// /jsz, which also has nats-server's keys while the storage engine is down.
+[[nodiscard]] page_plan plan_jsz_request(const query&);
+/// The storage engine's Raft groups.
+[[nodiscard]] page_plan plan_raftz(const query&);
+/// The account's entry in `account_details` of /jsz.
+[[nodiscard]] page_plan plan_account_jsz(const query&);
 /// /subsz with the subscriptions of the account.
 [[nodiscard]] page_plan plan_account_subsz(const query&);
 /// /connz with clients of the account only, also where the request names one by its id.
