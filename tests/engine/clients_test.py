@@ -107,6 +107,7 @@ def test_a_cluster_on_its_own_stacks():
     routes = f'"nats://{NETWORK}.2:6222", "nats://{NETWORK}.3:6222"'
     pair = [TapNode(number, f'cluster {{ name: c, port: 6222, routes: [{routes}] }}')
             for number in (1, 2)]
+    engines.wait_for_leader(pair)
     sessions = [Client(each) for each in pair]
     engines.insist(sessions[0], 'STREAM.CREATE.S', name='S', num_replicas=2)
     for number, session in enumerate(sessions, 1):

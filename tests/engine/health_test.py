@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """What /healthz and /jsz report about the engine's streams."""
 
-from tests.engine.engines import add_stream, settings, store_message, store_when_heard
+from tests.engine.engines import add_stream, insist, settings, store_message, store_when_heard
 from tests.harness import (WIREBIRD, Server, cluster, expect, folder, main, minting, newest,
                            on_both, wait_for)
-from tests.resolver.engine_test import insist, storage
+from tests.resolver.engine_test import storage
 from tests.resolver.operators import Operator, now
 
 ACCOUNTS = '''accounts {

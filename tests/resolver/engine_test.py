@@ -1,20 +1,15 @@
 #!/usr/bin/env python3
 """In operator mode the storage engine applies private copies of the account tokens."""
 
+import json
 import os
 
-from tests.engine import engines
-from tests.engine.engines import NOT_ENABLED, add_stream, api, call, store_message, store_when_heard
+from tests.engine.engines import (NOT_ENABLED, add_stream, api, call, insist, store_message,
+                                  store_when_heard, wait_for_leader)
 from tests.harness import (WIREBIRD, Server, expect, folder, free_port, main, minting, newest,
                            wait_for)
 from tests.resolver.operators import UPDATE, Operator
 from tests.resolver.url_test import AccountServer
-
-
-def insist(client, subject, **body):
-    """A clustered nats-server can answer with NOT_ENABLED while it applies the first token of an
-    account; see control/server/engine/account_loads.hh."""
-    engines.insist(client, subject, despite=[NOT_ENABLED], **body)
 
 
 def storage(megabytes):
@@ -149,6 +144,24 @@ def test_concurrent_first_calls_of_an_account_succeed():
             expect([client.take(each).json.get('error') for each in calls], [None] * 3)
 
 
+def start_all(sites):
+    wait_for_leader([each.start() for each in sites])
+
+
+def test_concurrent_first_calls_of_an_account_succeed_in_a_cluster():
+    """Interest must not reach an engine before it has loaded the account."""
+    with Operator() as op:
+        probe, *accounts = (op.account(limits=storage(1)) for _ in range(21))
+        sites = cluster_of(op, 2, url=AccountServer(op, probe, *accounts).url)
+        start_all(sites)
+        insist(probe.log_in_soon(sites[0].node), 'STREAM.CREATE.S', name='S', num_replicas=2)
+        for number, account in enumerate(accounts):
+            client = account.log_in_soon(sites[number % 2].node)
+            calls = [client.send_request(f'$JS.API.STREAM.CREATE.{name}', json.dumps(
+                {'name': name, 'storage': 'memory'})) for name in 'ABC']
+            expect([client.take(each).json.get('error') for each in calls], [None] * 3)
+
+
 def test_the_first_stream_of_an_account_keeps_its_files():
     """The request and the assignment both make an engine load the account. Without the directory,
     the first of them removes what the second has created."""
@@ -156,8 +169,7 @@ def test_the_first_stream_of_an_account_keeps_its_files():
         unused, *accounts = (op.account(limits=storage(1)) for _ in range(21))
         tokens = AccountServer(op, unused, *accounts)
         first, _ = sites = cluster_of(op, 2, url=tokens.url)
-        for each in sites:
-            each.start()
+        start_all(sites)
         for account in accounts:
             insist(account.log_in_soon(first.node), 'STREAM.CREATE.S', name='S', num_replicas=2)
         for each in sites:
@@ -176,8 +188,7 @@ def test_replicas_recover_with_a_url_resolver_even_if_it_answers_late():
         account = op.account(limits=storage(1))
         tokens = AccountServer(op, account)
         first, second = sites = cluster_of(op, 2, url=tokens.url)
-        for each in sites:
-            each.start()
+        start_all(sites)
         insist(account.log_in_soon(first.node), 'STREAM.CREATE.S', name='S', num_replicas=2)
         store_when_heard(account.log_in(first.node), 'S')
         second.wait_for_messages(1)
@@ -199,8 +210,10 @@ def test_a_stock_neighbour_shares_the_owners_traffic_and_gets_no_copy():
         ours.start()
         stock.start(newest())
         stock.protect_first_streams(account)
+        wait_for_leader([ours.node, stock.node])
         admin = op.administrator(stock.node, 2)
         spy = op.system.log_in(stock.node).subscribe('$SYS.REQ.>')
+        account.log_in(stock.node)  # nats-server can refuse a call while it loads the account
         client = account.log_in(ours.node)
         insist(client, 'STREAM.CREATE.S', name='S', num_replicas=2)
         token = account.issue(limits=storage(2), cluster_traffic='owner')
@@ -234,6 +247,7 @@ def test_a_rolling_upgrade_switches_to_the_owners_traffic_at_its_end():
             start_as_c6165be(each, op, account)
         for number, upgraded in enumerate(sites, 1):
             client = account.log_in(upgraded.start())
+            wait_for_leader([each.node for each in sites])
             if number == 1:
                 insist(client, 'STREAM.CREATE.S', name='S', num_replicas=3)
             expect(store_when_heard(client, 'S'), number)

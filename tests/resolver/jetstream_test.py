@@ -4,10 +4,9 @@
 import json
 
 from tests import harness as server
-from tests.engine.engines import NO_PEERS, store_when_heard
+from tests.engine.engines import NO_PEERS, insist, store_when_heard, wait_for_leader
 from tests.harness.client import UNAVAILABLE
 from tests.resolver import operators
-from tests.resolver.engine_test import insist
 from tests.resolver.operators import Operator
 from tests.tls import lab
 
@@ -81,6 +80,7 @@ def test_tiers_apply_and_the_domain_is_mapped():
 def check_a_pushed_account(op, nodes):
     late = op.account(limits=STORAGE)
     op.administrator(nodes[0]).push(late.token)
+    late.log_in_soon(nodes[1])  # nats-server can refuse a call while it loads the account
     client = late.log_in(nodes[0])
     insist(client, 'STREAM.CREATE.LATE', name='LATE', subjects=['late'], num_replicas=2)
     lab.expect(store_when_heard(client, 'late'), 1)
@@ -98,6 +98,7 @@ def test_mixed_cluster_replicates_streams_within_the_limits_of_tokens():
                     f'cluster {{name: C, listen: "127.0.0.1:{port}", routes: [{routes}]}}\n')
             store = operators.new_directory()
             nodes.append(start(op, binary, store, None, more=more, preload=[flat, tiered]))
+        wait_for_leader(nodes)
         for account in flat, tiered:
             clients = [account.log_in(each) for each in nodes]
             for client in clients:

@@ -8,9 +8,10 @@ import json
 import os
 import signal
 
-from tests.engine.engines import add_stream, api, call, read_stream, store_message, store_when_heard
+from tests.engine.engines import (add_stream, api, call, insist, read_stream, store_message,
+                                  store_when_heard)
 from tests.harness import expect, main, newest, repeat, wait_for
-from tests.resolver.engine_test import NOT_ENABLED, Site, cluster_of, insist, storage
+from tests.resolver.engine_test import Site, cluster_of, storage
 from tests.resolver.operators import Operator
 
 TOO_MANY_STREAMS, NEEDS_MAX_BYTES, NO_TIER = 10027, 10113, 10120
@@ -44,8 +45,7 @@ def refusal_of_stream(client, **config):
 
 def wait_for_tiers(client, *names):
     repeat(client, '$JS.API.INFO',
-           lambda each: each.body and set(each.json.get('tiers', [])) == set(names),
-           despite=[NOT_ENABLED])  # as in insist()
+           lambda each: each.body and set(each.json.get('tiers', [])) == set(names))
 
 
 def signal_engine(node, number):

@@ -18,8 +18,8 @@ namespace wirebird::agent {
 /// unfinished account, and JetStream calls fail with error 10039. So further responses wait until
 /// the engine says that it has the account. A thread of this class asks the engine.
 ///
-/// This does not cover an account for which a clustered engine has first seen a subscription.
-/// nats-server publishes that account at once, and fills it in when its token arrives.
+/// A subscription on the route of a clustered engine would also publish an unfinished account, so
+/// the broker makes the engine load the account first (dataplane/broker/engine/engine_session.cc).
 class account_loads {
  public:
   /// Asks whether the engine has loaded the account, and may block for a few seconds.

@@ -360,9 +360,22 @@ void engine_session::append_interest_line(std::string& lines, std::string_view a
     if (const auto found = sources_.find(account); found != sources_.end())
       found->second.on_reachable(told.subject);
   if (told.subject.starts_with(loop_detection_prefix) || is_hidden(told.subject)) return;
+  if (is_route() && told.members > 0) append_account_load(lines, account);
   announcement plain = told;
   plain.origin = {};
   append_route_interest(lines, is_route() ? account : std::string_view(), plain);
+}
+
+/// For a subscription in an account that it has not loaded, nats-server registers an empty account
+/// and fills it in later. JetStream requests that arrive meanwhile get error 10039. A message makes
+/// it load the account before it reads on, and a subject with an empty token matches nothing.
+void engine_session::append_account_load(std::string& lines, std::string_view account) const {
+  const accounts::account_table& table = state_.tenants.table();
+  const std::optional<account_id> number = table.id_of(account);
+  const accounts::account* const defined = number ? table.find(*number).get() : nullptr;
+  if (defined != nullptr && defined->claims != nullptr && defined->has_jetstream &&
+      loaded_accounts_.insert(*number).second)
+    lines.append("RMSG ").append(account).append(" . 0\r\n\r\n");
 }
 
 }  // namespace wirebird::broker

@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -100,6 +101,8 @@ class engine_session final : public link_session, private link_filter {
   /// Handles a message whose subject begins with `$SYS.` in the system account. returns: false if
   /// the caller has to publish it.
   [[nodiscard]] bool take_system_message(const publication&, std::string_view queues, instant now);
+  /// Makes a clustered engine load an account of operator mode, once for each link.
+  void append_account_load(std::string& lines, std::string_view account) const;
   void refuse(std::string_view error, instant now);
 
   engine_links& owner_;
@@ -107,6 +110,7 @@ class engine_session final : public link_session, private link_filter {
   login_timer login_timer_{*this};
   /// By account. Announcing interest, which is otherwise constant, notifies them.
   mutable std::map<std::string, source_requests, std::less<>> sources_;
+  mutable std::set<account_id> loaded_accounts_;  ///< see append_account_load()
   const bool is_for_full_disk_ = gate_.is_full.load(std::memory_order_relaxed);
   std::uint32_t payload_max_ = UINT32_MAX;  ///< that the engine takes on this link
   bool is_later_ = false;                   ///< the engine did not know the account at its start
