@@ -184,5 +184,24 @@ def test_operators_see_the_trouble_and_a_hung_engine_is_restarted():
         expect(page.value('errors'), [])
 
 
+def test_replicas_on_nodes_with_a_login_do_not_count_as_missing():
+    ports = [free_port() for _ in range(3)]
+    members = [Node(ACCOUNTS, name=f'n{number}', cluster='c', routes=ports, route_port=port,
+                    is_healthy=False, workers=1) for number, port in enumerate(ports)]
+    insist(members[0].client('shop'), 'STREAM.CREATE.S', name='S', num_replicas=3)
+    viewed = wait_for('a follower', lambda: next((each for each in members if any(
+        row['state'] == 'ok' and not row['is_leader']
+        for row in each.json_of('/streamz')['streams'])), None))
+    for each in members:
+        if each is not viewed:
+            assert Server.reload(each, each.file.read_text() + 'monitor_authorization {token: t}')
+    with contextlib.closing(Browser()) as page:
+        page.visit(f'http://127.0.0.1:{viewed.http_port}/#/streams')
+        # The viewed node sees all replicas only if an election has made it the leader since.
+        page.wait_for_rows('Streams', lambda rows: [row[2:5:2] + row[-1:] for row in rows] in [
+            [['ok', f'n{number}', '3 of 3' if each is viewed else '3 (2 not visible)']]
+            for number, each in enumerate(members)])
+
+
 if __name__ == '__main__':
     engines.main(globals())

@@ -61,6 +61,18 @@ void add_ring_overflow(json_text& out, const snapshot& from) {
   out.end_object();
 }
 
+/// Pairs of nanoseconds and a count since the start. A reader subtracts two of its readings.
+void add_latency_buckets(json_text& out, const snapshot& from) {
+  times all;
+  for (const times& each : from.latency) all += each;
+  std::string pairs;
+  for (const auto& [ns, count] : all.buckets()) {
+    pairs.append(pairs.empty() ? "[" : ",[").append(std::to_string(ns)).append(",");
+    pairs.append(std::to_string(count)).append("]");
+  }
+  out.add_json("latency_buckets", "[" + pairs + "]");
+}
+
 page render_nodez(const snapshot& from) {
   std::uint64_t dropped = 0;
   for (const drop& each : drops)
@@ -84,6 +96,7 @@ page render_nodez(const snapshot& from) {
   out.add("dropped_msgs", dropped);
   out.add("warnings", from.cluster.warnings);
   out.add("configured_routes", from.cluster.urls);
+  add_latency_buckets(out, from);
   add_imbalance(out, from);
   add_discovery(out, from);
   add_stalling_subscribers(out, from);

@@ -3,9 +3,10 @@
 import {badge, card, facts, h, link, note, patch} from './dom.js';
 import {coverage} from './findings.js';
 import {byte_rate, exact, rate, sum} from './format.js';
+import {internal} from './internal.js';
 import {traffic_tables} from './subjects.js';
 import {Table, minor, number_column, text_column} from './table.js';
-import {Rates, ask, ask_each} from './tier.js';
+import {Rates, ask, ask_each, client_subscriptions} from './tier.js';
 import {account_link} from './traffic_tables.js';
 
 // A message that crosses a link would count at both of its ends.
@@ -15,14 +16,19 @@ const of_clients = (direction, unit) =>
 // Returns the accounts with the sums of all nodes.
 async function read_accounts(tier, rates) {
   const {answers, errors} = await ask_each(tier.readable, 'accstatz', {unused: 1});
+  const of_clients_only = await Promise.all(answers.map(({node}) =>
+    !internal.is_shown && client_subscriptions(node)));
   const by_name = new Map();
-  for (const {node, page} of answers) {
+  for (const [i, {node, page}] of answers.entries()) {
+    if (!internal.is_shown && !of_clients_only[i])
+      errors.push(`The subscriptions of ${node.label} include internal ones.`);
     for (const one of page.account_statz || []) {
       // Older nats-servers do not say which part came over links. Without clients it is all.
       const counted = (direction, unit) => one.conns > 0 ? of_clients(one[direction], unit) : 0;
       const measured = rates.of(`${node.id} ${one.acc}`, Date.parse(page.now), {
         in_msgs: counted('received', 'msgs'), in_bytes: counted('received', 'bytes'),
         out_msgs: counted('sent', 'msgs'), out_bytes: counted('sent', 'bytes')});
+      if (of_clients_only[i]) one.num_subscriptions = of_clients_only[i].get(one.acc) || 0;
       by_name.set(one.acc, [...by_name.get(one.acc) || [], {...one, ...measured}]);
     }
   }

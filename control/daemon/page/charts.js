@@ -3,6 +3,7 @@
 
 import {card, choice, h} from './dom.js';
 import {byte_rate, clock, count, rate} from './format.js';
+import {internal} from './internal.js';
 import {ask_each} from './tier.js';
 
 const ranges = [['60', 'Last minute'], ['300', 'Last 5 minutes'], ['900', 'Last 15 minutes'],
@@ -150,6 +151,9 @@ export class History {
     const sums = [];
     for (let time = last - 1000 * range_s; time <= last; time += step) sums.push({time});
     for (const points of this.by_node.values()) add_points(sums, points);
+    // The history of a nats-server counts its internal subscriptions too.
+    if (!internal.is_shown && this.nodes.some(node => !node.status))
+      for (const each of sums) delete each.subscriptions;
     // The axis of a server that has just started grows with its history.
     const first = sums.find(one => 'connections' in one)?.time ?? last;
     const seconds = Math.max(Number(ranges[0][0]), (last - first) / 1000);

@@ -4,6 +4,7 @@ import {TimeChart} from './charts.js';
 import {address, badge, card, choice, columns, facts, h, link, note, patch} from './dom.js';
 import {coverage} from './findings.js';
 import * as format from './format.js';
+import {is_hidden_subscription} from './internal.js';
 import {Table, minor, number_column, text_column} from './table.js';
 import {Rates, ask, ask_each, recent_rates} from './tier.js';
 import {account_column, account_link, client_link, client_name, node_column, node_link}
@@ -161,7 +162,8 @@ export function connection(root, {node: node_id, cid}) {
     rates.finish();
     patch(about, identity(one));
     patch(counters, traffic(one));
-    subscriptions.set(one.subscriptions_list_detail || []);
+    subscriptions.set(
+      (one.subscriptions_list_detail || []).filter(each => !is_hidden_subscription(each)));
     points = [...points.slice(-chart_seconds),
       {time: Date.now(), in_rate: one.in_rate, out_rate: one.out_rate}];
     chart.draw(points, chart_seconds);

@@ -10,6 +10,7 @@ import {nats_console} from './console.js';
 import {address, h, patch, svg, visible} from './dom.js';
 import {events} from './events.js';
 import {health} from './findings.js';
+import {internal} from './internal.js';
 import {node} from './node.js';
 import {nodes} from './nodes.js';
 import {overview} from './overview.js';
@@ -119,6 +120,11 @@ element('pause').onclick = () => {
   is_paused = !is_paused;
   element('pause').textContent = is_paused ? 'Resume' : 'Pause';
   element('pause').setAttribute('aria-pressed', is_paused);
+};
+element('internal').onclick = () => {
+  internal.is_shown = !internal.is_shown;
+  element('internal').setAttribute('aria-pressed', internal.is_shown);
+  open_view();
 };
 addEventListener('hashchange', open_view);
 open_view();

@@ -3,14 +3,21 @@
 import {History, byte_series, client_series, message_series} from './charts.js';
 import {card, columns, facts, h, link, note, patch, with_bar} from './dom.js';
 import {bytes, count, date_time, duration, exact, percent, plural, rate, sum} from './format.js';
+import {internal} from './internal.js';
+import {difference, histogram_of, latency_window_ms, percentile} from './latency.js';
 import {software, state_badge} from './nodes.js';
 import {engine_fault} from './storage.js';
 import {Table, minor, number_column, text_column} from './table.js';
-import {Rates, ask} from './tier.js';
+import {Rates, ask, client_subscriptions} from './tier.js';
 
-const latency_window_ms = 10_000;
+// Only Wirebird counts the subscriptions of its clients apart from the others.
+async function subscriptions_of(node) {
+  if (node.status) return node.subscriptions;
+  const by_account = await client_subscriptions(node);
+  return by_account && sum([...by_account.values()], number => number);
+}
 
-function facts_of(node) {
+function facts_of(node, subscriptions) {
   const known = (value, format) => value !== undefined && format(value);
   return facts([
     ['Name', node.name],
@@ -24,7 +31,8 @@ function facts_of(node) {
     ['Started', date_time(node.start)],
     ['Connections', known(node.connections, number =>
       link(exact(number), 'connections', {node: node.id}))],
-    ['Subscriptions', known(node.subscriptions, exact)],
+    ['Subscriptions', known(subscriptions, exact)],
+    ['With internal subscriptions', internal.is_shown && known(node.all_subscriptions, exact)],
     ['CPU', known(node.cpu, percent)],
     ['Memory', known(node.mem, bytes)],
     ['Slow consumers', known(node.slow_consumers, exact)],
@@ -40,24 +48,9 @@ function why_unreadable(node) {
   return 'It answers no requests in the system account, so only its links are known.';
 }
 
-// The latency buckets of all workers, as a map from nanoseconds to a count.
-function buckets_of(workers) {
-  const all = new Map();
-  for (const [ns, number] of workers.flatMap(one => Object.entries(one.latency.buckets || {})))
-    all.set(Number(ns), (all.get(Number(ns)) || 0) + number);
-  return all;
-}
-
-function percentile(buckets, before, share) {
-  const added = [...buckets].map(([ns, number]) => [ns, number - (before.get(ns) || 0)])
-    .filter(([, number]) => number > 0).sort((left, right) => left[0] - right[0]);
-  let wanted = Math.ceil(share * sum(added, ([, number]) => number));
-  return added.find(([, number]) => (wanted -= number) <= 0)?.[0];
-}
-
 function latency_table() {
   const at = (title, share) =>
-    number_column(title, row => percentile(row.buckets, row.before, share), duration);
+    number_column(title, row => percentile(row.pairs, share), duration);
   return new Table('Latency, from receiving a message to sending it', [
     text_column('Period', row => row.period),
     at('p50', 0.5), at('p99', 0.99), at('p99.9', 0.999), at('p99.99', 0.9999),
@@ -85,10 +78,11 @@ function worker_details() {
   let readings = [];
   const update = page => {
     const time = Date.parse(page.now);
-    const buckets = buckets_of(page.workers);
+    const buckets = histogram_of(page.workers.map(one =>
+      Object.entries(one.latency.buckets || {})));
     readings = [...readings.filter(one => time - one.time <= latency_window_ms), {time, buckets}];
-    latency.set([{period: 'last 10 s', buckets, before: readings[0].buckets},
-      {period: 'since start', buckets, before: new Map()}]);
+    latency.set([{period: 'last 10 s', pairs: difference(buckets, readings[0].buckets)},
+      {period: 'since start', pairs: [...buckets]}]);
     workers.set(page.workers.map(one =>
       ({...one, rates: rates.of(one.id, time, {in_msgs: one.in_msgs, out_msgs: one.out_msgs})})));
     rates.finish();
@@ -119,7 +113,8 @@ export function node(root, {id}) {
   return async tier => {
     const one = tier.by_id.get(id);
     const is_readable = tier.readable.includes(one);
-    patch(summary, one ? [facts_of(one), !is_readable && note(why_unreadable(one))]
+    const subscriptions = is_readable ? await subscriptions_of(one) : undefined;
+    patch(summary, one ? [facts_of(one, subscriptions), !is_readable && note(why_unreadable(one))]
       : note('This server knows no such node. A node gets a new id when it restarts.'));
     charts.hidden = !is_readable;
     details.element.hidden = !is_readable || !one.traffic;

@@ -3,6 +3,7 @@
 import {badge, card, h, note, patch} from './dom.js';
 import {coverage} from './findings.js';
 import {bytes, duration, exact, nanoseconds, percent, rate, span} from './format.js';
+import {percentile} from './latency.js';
 import {engine_fault} from './storage.js';
 import {Table, minor, number_column, text_column} from './table.js';
 import {is_down} from './tier.js';
@@ -26,6 +27,8 @@ export function nodes_table(options) {
     number_column('Clients', node => node.connections, exact),
     number_column('Published', node => node.rates?.in_msgs, rate),
     minor(number_column('Delivered', node => node.rates?.out_msgs, rate)),
+    minor(number_column('Latency p50', node => percentile(node.latency, 0.5), duration)),
+    number_column('Latency p99', node => percentile(node.latency, 0.99), duration),
     minor(number_column('CPU', node => node.cpu, percent)),
     minor(number_column('Memory', node => node.mem, bytes)),
     minor(number_column('Uptime', node => Date.now() - Date.parse(node.start), span)),

@@ -3,7 +3,9 @@
 import {History, byte_series, message_series} from './charts.js';
 import {columns, h, link, note, patch, tile} from './dom.js';
 import {coverage, findings} from './findings.js';
-import {byte_rate, count, exact, plural, rate, sum} from './format.js';
+import {byte_rate, count, duration, exact, plural, rate, sum} from './format.js';
+import {is_hidden_subject} from './internal.js';
+import {percentile} from './latency.js';
 import {nodes_table} from './nodes.js';
 import {engine_fault} from './storage.js';
 import {is_down} from './tier.js';
@@ -13,7 +15,12 @@ function tiles_of(tier) {
   const total = value => sum(tier.readable, value);
   const down = tier.nodes.filter(is_down).length;
   const present = tier.nodes.filter(node => node.state !== 'left').length;
-  const unmatched = tier.rate('no_subscriber_msgs');
+  const hidden = tier.insightful.flatMap(node => node.traffic.no_subscriber)
+    .filter(is_hidden_subject);
+  const without_hidden = (all, key) => Math.max(0, all - sum(hidden, one => one[key]));
+  const unmatched = without_hidden(tier.rate('no_subscriber_msgs'), 'msgs_per_sec');
+  const unmatched_total = without_hidden(total(node => node.traffic?.no_subscriber_total), 'msgs');
+  const latency = share => duration(percentile(tier.nodes.flatMap(node => node.latency), share));
   const faulty = tier.nodes.filter(engine_fault).length;
   const of_others = faulty ? `JetStream fails on ${faulty}` : 'all up';
   return [
@@ -23,10 +30,11 @@ function tiles_of(tier) {
       `on ${plural(tier.readable.length, 'node')}`),
     tile('Published', rate(tier.rate('in_msgs')), byte_rate(tier.rate('in_bytes'))),
     tile('Delivered', rate(tier.rate('out_msgs')), byte_rate(tier.rate('out_bytes'))),
-    tile('No subscriber', rate(unmatched),
-      `${count(total(node => node.traffic?.no_subscriber_total))} in all`, unmatched ? 'warn' : ''),
+    tile('Median latency', latency(0.5), `p99: ${latency(0.99)}`),
+    tile('No subscriber', rate(unmatched), `${count(unmatched_total)} in all`,
+      unmatched ? 'warn' : ''),
     tile('Slow consumers', count(total(node => node.slow_consumers)),
-      `${count(total(node => node.status?.dropped_msgs))} messages dropped`),
+      `${count(total(node => node.status?.dropped_msgs))} msgs dropped`),
   ];
 }
 

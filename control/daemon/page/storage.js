@@ -39,10 +39,15 @@ export function replicas_of(row) {
     : {...one, state: 'unreachable', tone: 'bad'};
   if (row.is_leader && row.state !== 'unavailable')
     return [{name: row.leader, state: 'leader', tone: 'good'}, ...row.replicas.map(follower)];
-  const names = new Set([row.server, ...row.replicas.map(one => one.name)]);
-  return [...names].map(name => row.answering.includes(name)
-    ? {name, state: row.leader ? 'answering' : 'without a leader', tone: 'warn'}
-    : {name, state: 'no report', tone: 'bad'});
+  const names = new Set([row.server, row.leader, ...row.replicas.map(one => one.name)]);
+  const has_leader = row.leader && (row.answering.includes(row.leader) ||
+    row.unread.includes(row.leader));
+  const state = row.leader ? 'answering' : 'without a leader';
+  return [...names].filter(Boolean).map(name => {
+    if (row.answering.includes(name)) return {name, state, tone: has_leader ? '' : 'warn'};
+    return row.unread.includes(name) ? {name, state: 'not visible', tone: '', is_unknown: true}
+      : {name, state: 'no report', tone: 'bad'};
+  });
 }
 
 // A few words on why the storage engine of a node does not work, or nothing.
@@ -61,7 +66,8 @@ const scope_of = ({node, page}) => page.meta ? page.domain || '' : `node ${node.
 const authority = row =>
   4 * (row.state !== 'unavailable') + 2 * (row.state !== 'no_quorum') + row.is_leader;
 
-function merge(answers, list) {
+// `unread`: the names of nodes that work as far as is known, but whose streams we do not see.
+function merge(answers, list, unread) {
   const best = new Map();
   const answering = answers.filter(({page}) => !page.stale).map(({page}) => page.name);
   for (const answer of answers) {
@@ -69,7 +75,7 @@ function merge(answers, list) {
     for (const one of page[list]) {
       const row = {...one.details, ...one, node, offset, scope: scope_of(answer),
         is_clustered: Boolean(page.meta), state: page.stale ? 'unavailable' : one.state,
-        pending: one.is_leader ? one.pending : undefined, server: page.name, answering};
+        pending: one.is_leader ? one.pending : undefined, server: page.name, answering, unread};
       const key = JSON.stringify([row.scope, row.account, row.stream, row.consumer]);
       if (!best.has(key) || authority(row) > authority(best.get(key))) best.set(key, row);
     }
@@ -83,6 +89,7 @@ export class Storage {
   constructor(parameters = {}) {
     this.parameters = parameters;
     this.by_node = new Map();
+    this.working = [];
     this.combine();
   }
 
@@ -108,6 +115,7 @@ export class Storage {
   update(tier) {
     const known = this.by_node;
     const readings = [];
+    this.working = tier.nodes.filter(node => node.state === 'up' && !engine_fault(node));
     this.by_node = new Map();
     for (const node of tier.nodes) {
       const entry = Object.assign(known.get(node.id) || {due: 0}, {node});
@@ -128,8 +136,10 @@ export class Storage {
       page.total_consumers > page.consumers.length;
     this.nodes = entries.map(one => one.node);
     this.is_loading = entries.some(one => !one.page && !one.error);
-    this.streams = merge(answers, 'streams');
-    this.consumers = merge(answers, 'consumers');
+    const unread = this.working.filter(node => !this.by_node.get(node.id)?.page)
+      .map(node => node.label);
+    this.streams = merge(answers, 'streams', unread);
+    this.consumers = merge(answers, 'consumers', unread);
     this.gaps = [...entries.map(one => one.error), ...answers.filter(is_cut).map(({node}) =>
       `${node.label} has more streams or consumers than are shown.`)];
     // The meta group of each domain.

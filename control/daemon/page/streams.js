@@ -17,7 +17,11 @@ export function leader_of(row) {
 
 function replicas_text(row) {
   const all = replicas_of(row);
-  return `${all.filter(one => one.tone !== 'bad').length} of ${all.length}`;
+  const total = Math.max(all.length, row.num_replicas || 0);
+  const failed = all.filter(one => one.tone === 'bad').length;
+  const unknown = total - all.filter(one => !one.is_unknown).length;
+  if (unknown === 0) return `${total - failed} of ${total}`;
+  return `${total} (${failed > 0 ? `${failed} missing, ` : ''}${unknown} not visible)`;
 }
 
 const by_state = {sort: 'State', tone: row => tone_of(row) === 'bad' && 'bad'};

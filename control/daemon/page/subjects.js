@@ -86,7 +86,7 @@ export function subject(root, {name = '', account = ''}) {
     publishers.element);
   return async tier => {
     const [busy, unmatched] = ['subjects', 'no_subscriber'].map(list =>
-      tier.subjects(list).find(is_this));
+      tier.subjects(list, () => false).find(is_this));
     const seen = busy || unmatched;
     patch(summary, facts([['Subject', name], ['Account', account_link(account)],
       ['Messages', seen && rate(seen.msgs_per_sec)],

@@ -1,6 +1,8 @@
 // Reads the endpoints of this server and, through it, those of the other nodes.
 
 import {node_name, sum} from './format.js';
+import {is_hidden_subject} from './internal.js';
+import {difference, histogram_of, latency_window_ms} from './latency.js';
 
 async function fetch_json(path, parameters = {}) {
   const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value));
@@ -39,6 +41,14 @@ export function recent_rates(node_id, cid) {
   });
 }
 
+// The latencies of a node's messages in the last seconds. A hidden tab reads less often.
+function recent_latency(node) {
+  const buckets = one => one?.status?.latency_buckets;
+  const before = recent.filter(({time}) => Date.now() - time <= 1.1 * latency_window_ms)
+    .map(({tier}) => tier.by_id.get(node.id)).find(buckets);
+  return before && buckets(node) ? difference(buckets(node), histogram_of([buckets(before)])) : [];
+}
+
 // A node with a clustered engine has this suffix on routes, and in earlier releases always.
 const label_of = ({name, cluster}) => node_name(cluster ? name.replace(/-wirebird$/, '') : name);
 
@@ -53,6 +63,7 @@ export class Tier {
   constructor({now, nodes, links, events}) {
     this.now = Date.parse(now);
     this.nodes = nodes.map(node => ({...node, label: label_of(node),
+      latency: recent_latency(node), all_subscriptions: node.subscriptions,
       subscriptions: node.status?.client_subscriptions ?? node.subscriptions}))
       .sort((left, right) => left.name.localeCompare(right.name, undefined, {numeric: true}));
     this.by_id = new Map(this.nodes.map(node => [node.id, node]));
@@ -75,10 +86,10 @@ export class Tier {
 
   // `list`: subjects or no_subscriber. A message counts at the node of its publisher. What one node
   // gets over links shows the subjects of nodes without insight.
-  subjects(list) {
+  subjects(list, is_hidden = is_hidden_subject) {
     const merged = new Map();
     for (const node of this.insightful) {
-      for (const one of node.traffic[list]) {
+      for (const one of node.traffic[list].filter(row => !is_hidden(row))) {
         const key = `${one.subject} ${one.account}`;
         if (!merged.has(key)) merged.set(key, {subject: one.subject, account: one.account, at: []});
         merged.get(key).at.push({...one, node,
@@ -95,6 +106,28 @@ export class Tier {
         age: Math.min(...row.at.map(one => one.age))};
     }).sort((left, right) => left.age - right.age);
   }
+}
+
+// Counts the subscriptions of a node's clients by account. The server's own counts include its
+// internal subscriptions and the interest of its links. Resolves to nothing if the node has too
+// many subscribers to list.
+const counted = new Map();
+export function client_subscriptions(node) {
+  const [limit, lifetime_ms] = [2000, 3000];
+  const count = ({connections = [], total}) => {
+    if (total > connections.length && connections.at(-1)?.subscriptions) return undefined;
+    const clients = connections.filter(one => one.kind !== 'Leafnode');
+    const by_account = new Map();
+    for (const {account = '$G', subscriptions} of clients)
+      by_account.set(account, (by_account.get(account) || 0) + subscriptions);
+    return by_account;
+  };
+  for (const [id, {time}] of counted) if (Date.now() - time > lifetime_ms) counted.delete(id);
+  if (!counted.has(node.id)) {
+    counted.set(node.id, {time: Date.now(),
+      counts: ask(node, 'connz', {sort: 'subs', auth: 1, limit}).then(count, () => undefined)});
+  }
+  return counted.get(node.id).counts;
 }
 
 // Turns counters that are read again and again into rates.

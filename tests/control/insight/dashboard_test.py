@@ -8,6 +8,7 @@ import atexit
 import functools
 import json
 import os
+import re
 import subprocess
 import time
 
@@ -173,6 +174,36 @@ def test_every_view_works_at_desktop_and_phone_width():
     origins = page.value(
         'performance.getEntriesByType("resource").map(one => new URL(one.name).host)')
     assert set(origins) == {f'127.0.0.1:{first.http_port}'}, set(origins)
+
+
+def test_latency_is_shown_and_internal_subjects_are_left_out_unless_asked():
+    first, second, nats = start_tier(ACCOUNTS)
+    Steady(second, 'checkout', ['orders.new', '$JS.API.INFO', '_INBOX.a.b'], each=2, user='shop')
+    Steady(first, 'billing', subscribe=['orders.new'], user='shop')
+    Steady(nats, 'audit', subscribe=['orders.>'], user='shop')
+    page = visit(first)
+    page.wait_for_rows('Nodes', lambda rows: [
+        [bool(re.fullmatch(r'[\d.]+ [nµm]?s', cell)) for cell in row[7:9]] for row in rows
+    ] == [[True, True], [True, True], [False, False]])
+    page.wait('all(".tile").map(one => one.textContent).join()',
+              lambda text: re.search(r'Median latency[\d.]+ .?sp99: \d.*No subscriber0/s', text))
+    page.wait_for_rows('Busiest subjects', lambda rows: [row[0] for row in rows] == ['orders.new'])
+    page.wait_for_text('#findings', 'Nothing needs attention')
+
+    def subscriptions_are(condition):
+        page.wait_for_rows('Accounts', lambda rows: condition(
+            {row[0]: int(row[3].replace(',', '')) for row in rows if row[3] not in '0–'}))
+    page.open('accounts', 'Accounts')
+    subscriptions_are(lambda counts: counts == {'SHOP': 2})
+    page.open('node?id=' + nats.get('/varz').json['server_id'], 'Node')
+    page.wait_for_text('dl', 'Subscriptions1CPU')
+    page.click('#internal')
+    page.wait_for_text('dl', 'Subscriptions1With internal subscriptions')
+    page.open('accounts', 'Accounts')
+    subscriptions_are(lambda counts: counts.get('$SYS', 0) > 10)
+    page.open('subjects', 'Subjects')
+    page.wait_for_text('tbody', '$JS.API.INFO', '_INBOX.>')
+    assert page.value('errors') == []
 
 
 def test_an_overflowing_receive_ring_is_a_finding():
