@@ -15,6 +15,8 @@ constexpr int handshake_steps_per_poll = 64;
 /// However many announced servers are silent, together they take so many head starts.
 constexpr int announced_head_starts = 3;
 constexpr std::chrono::milliseconds lookup_check_interval{20};
+/// A NATS server sends INFO as soon as it accepts, whereas an HTTP server waits for its client.
+constexpr std::chrono::milliseconds probe_delay{500};
 
 bool is_same_endpoint(const server_url& one, const server_url& other) {
   return one.address == other.address && one.port == other.port && one.over == other.over;
@@ -82,9 +84,10 @@ std::unique_ptr<connection> dialer::poll(bool may_look_up) {
   for (;;) {
     for (auto each = attempts_.begin(); each != attempts_.end();) {
       connection& link = *each->link;
-      const bool is_alive = succeeds(each->position, [&link] {
+      const bool is_alive = succeeds(each->position, [&] {
         for (int i = 0; i < handshake_steps_per_poll && !link.is_established(); ++i)
           if (link.poll() == connection::event::idle) break;
+        if (wants_probe(*each) && clock::now() >= each->start + probe_delay) probe_port(*each);
       });
       if (is_alive && link.is_established()) return std::move(each->link);
       each = is_alive ? each + 1 : attempts_.erase(each);
@@ -100,6 +103,35 @@ std::unique_ptr<connection> dialer::poll(bool may_look_up) {
     succeeds(next.position, [&] { start(std::move(next)); });
     next_round_ = clock::now() + random_time(200, 600);
   }
+}
+
+bool dialer::wants_probe(const attempt& one) const {
+  const connection& link = *one.link;
+  return settings_.probes_silent_ports && !repeats_ && !settings_.tls_first && !one.is_probed &&
+         !link.server().is_local() && link.has_opened() && !link.has_info();
+}
+
+// The attempt's own connection must stay silent, because a slow server may still ask for TLS.
+void dialer::probe_port(attempt& one) {
+  const server_url& to = one.link->server();
+  std::optional<std::string> line;
+  try {
+    if (!one.probe) one.probe = std::make_unique<port_probe>(to, "PING\r\n\r\n");
+    line = one.probe->poll();
+  } catch (const failure&) {
+    line = "";
+  }
+  if (!line) return;
+  one.probe.reset();
+  one.is_probed = true;
+  // A server that waits a while for a TLS handshake closes the probe or sends a binary alert.
+  if (line->empty() || line->front() < ' ' || line->starts_with("INFO") ||
+      line->starts_with("-ERR"))
+    return;
+  const char* const what =
+      line->starts_with("HTTP/") ? " speaks HTTP, not NATS" : " does not speak NATS";
+  throw failure(cause::protocol, to.text() + what + "; name the client port, which is usually 4222",
+                line->substr(0, 200));
 }
 
 void dialer::begin_round() {
@@ -187,7 +219,14 @@ clock::time_point dialer::next_start() const {
 void dialer::prepare_wait(wait_set& events) {
   events.add(next_start());
   if (!names_.empty()) events.add(clock::now() + lookup_check_interval);
-  for (const attempt& each : attempts_) each.link->prepare_wait(events);
+  for (const attempt& each : attempts_) {
+    each.link->prepare_wait(events);
+    if (!wants_probe(each)) continue;
+    if (each.probe)
+      each.probe->prepare_wait(events);
+    else
+      events.add(each.start + probe_delay);
+  }
 }
 
 }  // namespace wirebird::client

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "client/port_probe.hh"
 #include "client/server_pool.hh"
 #include "client/waiting.hh"
 
@@ -42,12 +43,17 @@ class dialer {
     std::size_t position = 0;
     clock::time_point start;
     clock::duration head_start{};
+    std::unique_ptr<port_probe> probe{};
+    bool is_probed = false;
   };
   struct pending_name {
     candidate name;
     std::unique_ptr<name_lookup> lookup;
   };
 
+  [[nodiscard]] bool wants_probe(const attempt&) const;
+  /// Throws a failure if the silent port of the attempt turns out to speak another protocol.
+  static void probe_port(attempt&);
   void begin_round();
   void start(candidate);
   void start_lookup(const candidate&);

@@ -1,6 +1,7 @@
 #include "control/commands/command_line.hh"
 
 #include "control/config/duration.hh"
+#include "protocol/spelling.hh"
 #include "protocol/utf8.hh"
 
 #include <algorithm>
@@ -36,6 +37,13 @@ std::pair<std::string, std::string> expand_abbreviation(const std::string& token
   const po::option_description* const found = preferred.find_nothrow(written, true);
   if (found == nullptr) return {};
   return {found->long_name(), token.substr(std::min(equals + 1, token.size()))};
+}
+
+/// `token`: an unknown option, perhaps with its value.
+std::string advice_on_option(std::string_view token, const po::options_description& known) {
+  protocol::nearest_name nearest(protocol::option_name_in(token));
+  for (const auto& each : known.options()) nearest.consider(each->long_name());
+  return nearest.best().empty() ? "; --help lists all options" : nearest.hint("--");
 }
 
 }  // namespace
@@ -123,6 +131,8 @@ std::vector<std::string> command_line::parse(const std::vector<std::string>& arg
       throw help{text.str()};
     }
     po::notify(found);
+  } catch (const po::unknown_option& wrong) {
+    throw failure(wrong.what() + advice_on_option(wrong.get_option_name(), shown), exit_usage);
   } catch (const po::error& wrong) {
     throw failure(std::string(wrong.what()) + "; --help lists all options", exit_usage);
   }

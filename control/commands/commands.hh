@@ -13,6 +13,8 @@ int request(const std::vector<std::string>& arguments);
 int reply(const std::vector<std::string>& arguments);
 int register_service(const std::vector<std::string>& arguments);
 int services(const std::vector<std::string>& arguments);
+int reload(const std::vector<std::string>& arguments);
+int status(const std::vector<std::string>& arguments);
 int top(const std::vector<std::string>& arguments);
 int trace(const std::vector<std::string>& arguments);
 int bundle(const std::vector<std::string>& arguments);

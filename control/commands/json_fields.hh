@@ -32,6 +32,17 @@ namespace wirebird::commands {
   return found != nullptr ? found->to_number<std::uint64_t>(no_count) : 0;
 }
 
+[[nodiscard]] inline bool flag_in(const boost::json::value& of, std::string_view key) {
+  const boost::json::value* const found = field_of(of, key);
+  return found != nullptr && found->is_bool() && found->get_bool();
+}
+
+[[nodiscard]] inline boost::json::value member_in(const boost::json::value& of,
+                                                  std::string_view key) {
+  const boost::json::value* const found = field_of(of, key);
+  return found != nullptr ? *found : boost::json::value();
+}
+
 [[nodiscard]] inline boost::json::array list_in(const boost::json::value& of,
                                                 std::string_view key) {
   const boost::json::value* const found = field_of(of, key);

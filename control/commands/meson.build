@@ -14,8 +14,10 @@ commands_lib = static_library('commands', 'balancer/balance.cc', 'balancer/rende
   balancer_templates,
   'connect/connection.cc', 'connect/context.cc', 'connect/options.cc',
   'bundle/archive.cc', 'bundle/bundle.cc', 'bundle/configuration.cc', 'bundle/redactor.cc',
+  'balancer/node_addresses.cc', 'server/local_server.cc', 'server/reload_and_status.cc',
+  'server/remote_server.cc',
   include_directories: root_include, cpp_args: control_args,
-  dependencies: [config_dep, jwt_dep, openssl_dep, program_options_dep, threads_dep, zlib_dep],
+  dependencies: [config_dep, jwt_dep, openssl_dep, os_dep, program_options_dep, zlib_dep],
   override_options: control_groups)
 ena_polls = have_port and dpdk_dep.version().version_compare('>=24.03')
 host_command_lib = static_library('host_command', 'host/change.cc', 'host/cpu_set.cc',

@@ -2,6 +2,7 @@
 
 #include "control/config/letters.hh"
 #include "dataplane/auth/permission.hh"
+#include "protocol/credentials/password_hash.hh"
 
 #include <algorithm>
 #include <cstdint>
@@ -181,6 +182,16 @@ void warn_of_leaf_options(const options& run, std::vector<std::string>& warnings
         "leafnodes { allow_mqtt_subjects: true }");
 }
 
+void warn_of_monitor_hashes(const options& run, std::vector<std::string>& warnings) {
+  for (const monitor_login& each : run.control.logins)
+    if (protocol::is_unverifiable_hash(each.secret.reveal()))
+      warnings.push_back(
+          "monitor_authorization: the " +
+          (each.user.empty() ? std::string("token") : "password of \"" + each.user + '"') +
+          " is a hash that the server cannot verify, so it admits nobody: use a bcrypt hash, as "
+          "`htpasswd -nB NAME` makes it");
+}
+
 }  // namespace
 
 std::vector<std::string> access_warnings(const options& run) {
@@ -189,6 +200,7 @@ std::vector<std::string> access_warnings(const options& run) {
   if (run.websocket.port) warn_of_websocket_paths(run, warnings);
   warn_of_missing_passwords(run, warnings);
   if (run.leaf.port) warn_of_leaf_options(run, warnings);
+  warn_of_monitor_hashes(run, warnings);
   return warnings;
 }
 

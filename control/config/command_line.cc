@@ -169,6 +169,14 @@ command read_command_line(int argc, const char* const* argv, const sources& from
        find_client_command(similar_command(arguments[at])) != nullptr))
     return unknown_command(program, arguments[at], false);
   const parsed_flags flags = parse_flags(arguments);
+  // The long usage text would push a suggestion off the screen.
+  if (!flags.similar_flag.empty())
+    return {{},
+            "",
+            0,
+            "",
+            flags.error + "\nDid you mean \"--" + flags.similar_flag +
+                "\"? --help lists all options.\n"};
   if (!flags.error.empty()) return {{}, "", 0, usage(program), flags.error + "\n"};
   if (auto asked = asked_to_print(flags, program, commit)) return *std::move(asked);
   if (std::string signal = text_of(flags, "signal"); !signal.empty())

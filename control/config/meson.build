@@ -33,6 +33,7 @@ config_lib = static_library('config', config_sources,
   include_directories: root_include, cpp_args: config_args,
   dependencies: [accounts_dep, auth_dep, base_dep, protocol_dep],
   link_with: config_rows_lib, override_options: control_groups)
-config_dep = declare_dependency(link_with: [config_lib, config_rows_lib, common_text_lib],
+config_dep = declare_dependency(
+  link_with: [config_lib, config_rows_lib, common_text_lib, password_hash_lib],
   include_directories: root_include, compile_args: version_args,
   dependencies: [accounts_dep, auth_dep, jwt_dep, protocol_dep, tls_crypto_dep])

@@ -89,12 +89,7 @@ void service::on_hello(const link::greeting& from) {
   start_services();
   router_.emplace(server.http_base_path);
   router_->restore(from.state);
-  allowed_.emplace(*memory_, [this](std::function<void()> work, std::function<void()> done) {
-    arena_.enqueue([this, work = std::move(work), done = std::move(done)] {
-      work();
-      boost::asio::post(loop_, done);
-    });
-  });
+  start_admission();
   const std::size_t most =
       connections_each(1 + from.listeners.size(), http_server::connections_max);
   if (!server.system_account.empty())
@@ -115,6 +110,18 @@ void service::on_hello(const link::greeting& from) {
   link_.send(plane::encode(plane::watch{}));
   if (cluster_) cluster_->start(memory_->settings());
   send_heartbeat();
+}
+
+void service::start_admission() {
+  const auto offload = [this](std::function<void()> work, std::function<void()> done) {
+    arena_.enqueue([this, work = std::move(work), done = std::move(done)] {
+      work();
+      boost::asio::post(loop_, done);
+    });
+  };
+  allowed_.emplace(*memory_, offload, [this](std::string_view warning) {
+    link_.send(plane::encode(plane::log_line{warning.substr(0, plane::log_line_bytes_max)}));
+  });
 }
 
 server_access service::access() {
@@ -284,11 +291,6 @@ void service::serve_at(int listener, std::size_t connections_max) {
 }
 
 void service::on_request(const request& asked, http_server::respond respond) {
-  if (const auto now = guess_limit::clock::now();
-      asked.login == login_state::throttled && now >= next_login_warning_) {
-    next_login_warning_ = now + std::chrono::seconds(10);
-    log_.write("too many failed monitoring logins from " + std::string(asked.address));
-  }
   if (names_order(asked.target)) {
     operators_->on_request(asked, std::move(respond));
     return;
@@ -331,6 +333,7 @@ std::shared_ptr<const snapshot> service::take_snapshot(const rows_wanted& wanted
   };
   auto made = std::make_shared<snapshot>(snapshot::take(*memory_, wanted, on_progress));
   made->requests = router_->requests();
+  made->login_refusals = router_->login_refusals();
   if (wanted.events) made->events = events_.kept();
   made->stalls = events_.stalls(made->monotonic_now_ns);
   made->events_total = events_.total();

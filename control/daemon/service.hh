@@ -51,6 +51,7 @@ class service {
   void on_event(plane_event);
   void on_reload();
   void on_route_event(const protocol::plane::from_wirebird&);
+  void start_admission();
   void start_discovery();
   void start_services();
   void start_stream_watch();
@@ -88,7 +89,6 @@ class service {
   std::vector<std::unique_ptr<http_server>> servers_;
   event_list events_;
   own_log log_;
-  guess_limit::clock::time_point next_login_warning_{};
   std::string configured_cluster_;  ///< the name that a server without routes and gateways shows
   std::uint64_t load_ns_ = 0;       ///< the load time of the last configuration that was seen
   int exit_code_ = 0;

@@ -88,13 +88,17 @@ engine_program choose_engine(const std::vector<std::string>& candidates,
     if (version && *version >= oldest_engine) return {path, *version, "", version->api_level()};
     rejected += " (" + path + " says: " + said.output.substr(0, 200) + ")";
   }
-  return {.path = "",
-          .version = {},
-          .error = "JetStream needs nats-server " + oldest_engine.text() +
-                   " or later as its storage engine, but " +
-                   (configured.empty() ? "none is installed" : configured + " is none") + rejected +
-                   ". Install the package wirebird-engine, name a program with jetstream_engine, "
-                   "or run `apt install nats-server && systemctl disable --now nats-server`"};
+  const std::string safe_engine = "nats-server " + std::string(config::repaired_engines);
+  std::string error = "JetStream needs nats-server " + oldest_engine.text() +
+                      " or later as its storage engine, but ";
+  if (configured.empty())
+    error += "none is installed" + rejected + ". Install the package wirebird-engine, or set " +
+             "jetstream_engine to the path of " + safe_engine;
+  else
+    error += "jetstream_engine names " + configured +
+             (candidates.empty() ? ", which was not found" : ", which is not one") + rejected +
+             ". Correct that option, so that it names " + safe_engine;
+  return {.path = "", .version = {}, .error = std::move(error)};
 }
 
 result<> check_store(const engine_program& program, const std::string& store_dir,

@@ -133,6 +133,13 @@ class http_pool::transfer {
       return std::generic_category().message(static_cast<int>(number));
     if (code == CURLE_UNSUPPORTED_PROTOCOL || code == CURLE_WEIRD_SERVER_REPLY)
       return "the response is not HTTP; this may be the wrong port";
+    // OpenSSL takes the first bytes of clear text for the version and the length of a record.
+    const std::string_view details = error_.data();
+    for (const char* symptom : {"wrong version number", "packet length too long"})
+      if (code == CURLE_SSL_CONNECT_ERROR && details.find(symptom) != details.npos)
+        return "the port does not speak TLS; if it serves plain HTTP, write http:// instead";
+    if (code == CURLE_GOT_NOTHING && asked_.url.starts_with("http://"))
+      return "the server has closed the connection without a response; it may need https://";
     if (code == CURLE_OPERATION_TIMEDOUT) return "timeout while connecting";
     return error_.front() != '\0' ? error_.data() : curl().easy_strerror(code);
   }

@@ -103,6 +103,7 @@ int server::run() {
 
 void server::shut_down() {
   log_.info("Initiating Shutdown...");
+  state_.set_phase(protocol::plane::server_phase::stopping);
   socket_file_.remove();
   cancel_reloads();
   // Logins may wait for an account. The second round covers what the workers have passed to each

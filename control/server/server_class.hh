@@ -17,6 +17,7 @@
 #include "control/server/process/files.hh"
 #include "control/server/process/privileges.hh"
 #include "control/server/process/signals.hh"
+#include "control/server/process/state_file.hh"
 #include "control/server/server.hh"
 #include "control/server/service_manager.hh"
 #include "control/server/snapshots.hh"
@@ -75,6 +76,8 @@ class server {
   [[nodiscard]] bool is_leaving() const noexcept { return snapshots_.now().identity.ldm; }
   /// Logs the progress of lame duck mode. returns: whether it is finished.
   bool is_alone();
+  /// Updates the record that `wirebird status` reads, and answers its probe.
+  void show_state();
   /// returns: the exit code if the signal ends the server.
   std::optional<int> obey(int signal);
   /// One turn of the event loop. returns: likewise.
@@ -105,6 +108,9 @@ class server {
   service_manager manager_;
   jwt::server_keys keys_;
   snapshots snapshots_;
+  state_file state_{snapshots_.now().identity.server_name,
+                    snapshots_.now().identity.wirebird_version};
+  int probe_rounds_left_ = 0;
   route_address_counter route_addresses_{loop_};
   bool is_reload_wanted_ = false;  // all requests during a reload share the next one
   step_sequence reload_steps_{loop_};

@@ -68,7 +68,14 @@ void server::report_reload(const reload_answer& answer, result<> outcome) {
 
 void server::begin_reload() {
   manager_.on_reload_begin(event_loop::now());
-  answer_reload_ = control_.take_reload_requests();
+  answer_reload_ = [this, number = state_.begin_reload(),
+                    answer = control_.take_reload_requests()](const order_outcome& outcome) {
+    const bool had_failed = state_.has_reload_failed();
+    state_.end_reload(number, outcome.error);
+    control_.set_reload_failed(state_.has_reload_failed());
+    if (had_failed != state_.has_reload_failed()) show_settings();
+    if (answer) answer(outcome);
+  };
   if (options_.config_file.empty())
     return report_reload(
         answer_reload_,

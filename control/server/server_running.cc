@@ -22,6 +22,7 @@ constexpr duration quiet_time = std::chrono::milliseconds(500);
 constexpr duration leaving_check_interval = std::chrono::milliseconds(50);
 /// A worker counts a grace period from the beginning of the iteration in which the order arrives.
 constexpr duration iteration_time_max = std::chrono::milliseconds(10);
+constexpr duration probe_check_interval = std::chrono::milliseconds(10);
 constexpr duration first_progress_line_delay = std::chrono::seconds(1);
 constexpr duration progress_line_interval = std::chrono::seconds(5);
 
@@ -134,6 +135,17 @@ bool server::is_alone() {
   return left.is_finished;
 }
 
+void server::show_state() {
+  using phase = protocol::plane::server_phase;
+  const phase serving = is_ready_ && engine_.is_ready() ? phase::ready : phase::not_ready;
+  state_.set_phase(is_leaving() ? phase::lame_duck : serving);
+  // The second round can begin only after every worker has carried out the first one.
+  if (probe_rounds_left_ == 0 && std::exchange(signals_.is_probed, false)) probe_rounds_left_ = 2;
+  if (probe_rounds_left_ > 0 && workers_.probe() && --probe_rounds_left_ == 0)
+    state_.answer_probe();
+  if (probe_rounds_left_ > 0 || signals_.is_probed) loop_.wake_in(probe_check_interval);
+}
+
 std::optional<int> server::obey(int signal) {
   log_.debug("Trapped \"" + std::string(text_of_signal(signal)) + "\" signal");
   switch (signal) {
@@ -177,6 +189,7 @@ std::optional<int> server::run_turn() {
   follow_route_addresses();
   control_.tell();
   if (workers_.is_confirmed()) announce_readiness();
+  show_state();
   if (is_leaving() && is_alone()) return exit_after_lame_duck;
   if (options_.log.debug || transport_.may_have_news() || workers_.has_more_to_tell() ||
       cluster_.has_late_orders())

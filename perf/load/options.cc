@@ -4,6 +4,7 @@
 #include "client/server_url.hh"
 #include "perf/load/mixed/traffic.hh"
 #include "perf/load/usage.hh"
+#include "protocol/spelling.hh"
 
 #include <algorithm>
 #include <array>
@@ -110,6 +111,12 @@ class command_line {
       po::notify(found);
       if (found.count("publisher-subject") == 0) result_.publisher_subject = result_.subject;
       if (found.count("publisher-login") == 0) result_.publisher_login = result_.login;
+    } catch (const po::unknown_option& error) {
+      const std::string token = error.get_option_name();
+      protocol::nearest_name nearest(protocol::option_name_in(token));
+      for (const auto& each : all_.options()) nearest.consider(each->long_name());
+      throw start_error(error.what() + (nearest.best().empty() ? "; see wirebird-bench --help"
+                                                               : nearest.hint("--")));
     } catch (const po::error& error) {
       throw start_error(std::string(error.what()) + "; see wirebird-bench --help");
     }

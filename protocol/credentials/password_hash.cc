@@ -1,5 +1,6 @@
 #include "protocol/credentials/password_hash.hh"
 
+#include <algorithm>
 #include <array>
 #include <cstring>
 #include <memory>
@@ -9,6 +10,47 @@
 
 namespace wirebird::protocol {
 
+namespace {
+
+constexpr std::size_t bcrypt_hash_size = 60;
+
+/// Whether the text has only ASCII letters, digits and these other characters.
+bool consists_of(std::string_view text, std::string_view others) noexcept {
+  return std::ranges::all_of(text, [others](char c) {
+    return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
+           others.find(c) != others.npos;
+  });
+}
+
+bool is_valid_bcrypt_hash(std::string_view text) noexcept {
+  const std::string_view cost = text.substr(4, 2);
+  return text.size() == bcrypt_hash_size && cost >= "04" && cost <= "31" &&
+         consists_of(text.substr(7), "./");
+}
+
+/// The form of crypt(5), LDAP and their imitators: `$SCHEME$...$DIGEST` or `{SCHEME}DIGEST`.
+bool has_scheme_and_digest(std::string_view text) noexcept {
+  constexpr std::size_t scheme_size_max = 20;
+  constexpr std::size_t digest_size_min = 22;  // 128 bits in Base64
+  if (!text.starts_with('$') && !text.starts_with('{')) return false;
+  const std::size_t end = text.find_first_of(text.front() == '$' ? "$," : "}", 1);
+  if (end < 2 || end > scheme_size_max || !consists_of(text.substr(1, end - 1), "-_."))
+    return false;
+  const std::string_view digest = text.substr(text.find_last_of("$},") + 1);
+  return digest.size() >= digest_size_min && consists_of(digest, "./+=");
+}
+
+}  // namespace
+
+bool is_unverifiable_hash(std::string_view text) noexcept {
+  if (is_bcrypt_hash(text)) return !is_valid_bcrypt_hash(text);
+  // These prefixes also identify a hash that was cut short, or that lacks the usual form.
+  for (const std::string_view prefix : {"$apr1$", "$argon2", "{SHA}", "{SSHA}", "{CRYPT}",
+                                        "{crypt}", "pbkdf2_sha", "pbkdf2:sha", "SCRAM-SHA-"})
+    if (text.starts_with(prefix)) return true;
+  return has_scheme_and_digest(text);
+}
+
 bool is_bcrypt_hash(std::string_view text) noexcept {
   const auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
   return text.size() >= 7 && text.starts_with("$2") &&
@@ -17,8 +59,7 @@ bool is_bcrypt_hash(std::string_view text) noexcept {
 }
 
 bool matches_bcrypt(std::string_view hash, std::string_view password) {
-  constexpr std::size_t hash_size = 60;
-  if (hash.size() != hash_size) return false;
+  if (hash.size() != bcrypt_hash_size) return false;
   // The revision letters name bugs of other programs. Go's bcrypt, which nats-server uses, computes
   // the same hash for all of them.
   const std::string setting = "$2b$" + std::string(hash.substr(4));
@@ -26,8 +67,8 @@ bool matches_bcrypt(std::string_view hash, std::string_view password) {
   const auto work = std::make_unique<crypt_data>();
   const char* const made =
       crypt_rn(key.c_str(), setting.c_str(), work.get(), static_cast<int>(sizeof(crypt_data)));
-  const bool is_equal = made != nullptr && std::strlen(made) == hash_size &&
-                        sodium_memcmp(made, setting.data(), hash_size) == 0;
+  const bool is_equal = made != nullptr && std::strlen(made) == bcrypt_hash_size &&
+                        sodium_memcmp(made, setting.data(), bcrypt_hash_size) == 0;
   sodium_memzero(work.get(), sizeof(crypt_data));
   sodium_memzero(key.data(), key.size());
   // crypt() ignores everything behind a NUL.

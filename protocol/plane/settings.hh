@@ -104,6 +104,10 @@ struct server_settings : server_block {
   text_list monitor_login_allow = setting(&monitor_login_allow, "monitor_login_allow");
   text_list monitor_logins = setting(&monitor_logins, "monitor_logins");  ///< `USER:HASH`
   std::string monitor_salt = setting(&monitor_salt, "monitor_salt");
+  /// The client port as configured; `host` and `port` are what the server advertises.
+  std::string listen_host = setting(&listen_host, "listen_host");
+  std::uint64_t listen_port = setting(&listen_port, "listen_port");  ///< 0: any free one
+  bool has_reload_failed = setting(&has_reload_failed, "last_reload_failed");
   std::string mqtt_host = setting(&mqtt_host, "mqtt_host");
   std::uint64_t mqtt_port = setting(&mqtt_port, "mqtt_port");
   std::string mqtt_options = setting(&mqtt_options, "mqtt_options");  ///< JSON, as in /varz

@@ -59,9 +59,11 @@ struct hashed_monitor_login : testing::Test {
 
   std::deque<std::function<void()>> jobs;
   std::vector<login_state> results;
+  std::vector<std::string> warnings;
   monitor_logins logins{[this](const auto& work, const auto& done) {
-    jobs.insert(jobs.end(), {work, done});
-  }};
+                          jobs.insert(jobs.end(), {work, done});
+                        },
+                        [this](const std::string& line) { warnings.push_back(line); }};
 };
 
 TEST_F(hashed_monitor_login, is_hashed_once_for_many_requests) {
@@ -87,6 +89,62 @@ TEST_F(hashed_monitor_login, is_refused_if_a_reload_replaces_it_during_the_check
   logins.configure({"ann:" + protocol::salted_digest("salt", "new")}, "salt");
   run_jobs();
   EXPECT_THAT(results, testing::ElementsAre(login_state::refused));
+}
+
+TEST_F(hashed_monitor_login, takes_a_repeated_wrong_login_for_one_guess) {
+  for (int i = 0; i < 50; ++i) {
+    send("ann:old");
+    EXPECT_EQ(jobs.empty(), i > 0);
+    run_jobs();
+  }
+  EXPECT_EQ(std::exchange(results, {}), std::vector(50, login_state::refused));
+  send(":token");
+  EXPECT_THAT(results, testing::ElementsAre(login_state::accepted));
+  EXPECT_THAT(warnings,
+              testing::ElementsAre(
+                  "Monitoring login from 192.0.2.1 refused: wrong password of user \"ann\""));
+}
+
+TEST_F(hashed_monitor_login, checks_a_wrong_login_again_after_a_reload) {
+  const std::string hash = "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW";
+  send("bob:U*U");
+  run_jobs();
+  logins.configure({"bob:" + hash}, "salt");
+  send("bob:U*U");
+  run_jobs();
+  // This check uses the hash from before the reload.
+  logins.configure({"cy:" + hash.substr(0, 59) + "A"}, "salt");
+  send("cy:U*U");
+  logins.configure({"cy:" + hash}, "salt");
+  run_jobs();
+  send("cy:U*U");
+  run_jobs();
+  EXPECT_THAT(results, testing::ElementsAre(login_state::refused, login_state::accepted,
+                                            login_state::refused, login_state::accepted));
+}
+
+TEST_F(hashed_monitor_login, logs_few_lines_about_many_addresses_and_no_unknown_name) {
+  logins.configure({":" + protocol::salted_digest("salt", "token")}, "salt");
+  for (int i = 0; i < 200; ++i) send("secret:x", ("192.0.2." + std::to_string(i)).c_str());
+  EXPECT_LT(warnings.size(), 20U);
+  EXPECT_THAT(warnings, testing::Each(testing::EndsWith("refused: unknown user")));
+}
+
+TEST(monitor_secret, is_told_apart_from_a_hash_that_cannot_be_verified) {
+  for (const char* hash :
+       {"$apr1$Zl1Fh2xU$0123456789abcdefghijk.", "$apr1$cut", "{SHA}5en6G6MezRroT3XKqkdPOmY/BfQ=",
+        "$1$salt$0123456789abcdefghijk/", "$6$rounds=5000$salt$0123456789abcdefghijklmnop",
+        "$y$j9T$salt$0123456789abcdefghijklmnop", "$argon2id$v=19$m=1,t=2,p=1$c2FsdA$aGFzaA",
+        "$P$B0123456789abcdefghijklmnopqrst", "{SSHA512}0123456789abcdefghijklmnop==",
+        "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOe",
+        "$2a$99$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW",
+        "$2$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW"})
+    EXPECT_TRUE(protocol::is_unverifiable_hash(hash)) << hash;
+  for (const char* usable :
+       {"", "$", "secret", "$ecret$1", "$1$", "{braces}", "pa$$word",
+        "$0123456789abcdefghijklmnopqrstuvwxyz", "0123456789abcdef0123456789abcdef",
+        "$2y$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW"})
+    EXPECT_FALSE(protocol::is_unverifiable_hash(usable)) << usable;
 }
 
 }  // namespace

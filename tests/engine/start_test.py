@@ -209,9 +209,11 @@ def test_it_runs_as_the_stores_owner_without_privileges_and_off_the_workers_cpu(
 
 def test_a_missing_engine_ends_the_start_unless_it_is_ignored():
     text = settings(folder(), folder() / 'none')
-    assert 'apt install nats-server' in refusal(text)
+    error = refusal(text)
+    assert re.search('jetstream_engine names /.*/none, which was not found', error), error
+    assert 'apt install' not in error  # Debian's nats-server has security advisories
     node = nodes.Node(nodes.BINARY, 'n1', text + 'ignore_unsupported: true', cluster=None)
-    assert re.search(r'WRN.*apt install nats-server.*ignored', node.read_log())
+    assert re.search(r'WRN.*which was not found.*ignored', node.read_log())
     session = Client(node)
     assert 'jetstream' not in session.infos[0] and api(session, 'INFO') is None
     assert node.get('/jsz').json['disabled']

@@ -189,6 +189,10 @@ def check_unit(machine, address):
                 f'echo max_payload: {wanted} >>/etc/wirebird/wirebird.conf')
     machine.run('systemctl reload wirebird')
     server.wait_for('the reload', lambda: max_payload() == wanted, SLOW)
+    # This file is valid, but the change needs a restart.
+    machine.run('echo http_base_path: base >>/etc/wirebird/wirebird.conf; '
+                'systemctl reload wirebird', 1)
+    machine.run("sed -i '/^http_base_path/d' /etc/wirebird/wirebird.conf")
     machine.run('echo nonsense: 1 >>/etc/wirebird/wirebird.conf; systemctl reload wirebird', 1)
     machine.run("sed -i '/^nonsense/d' /etc/wirebird/wirebird.conf")
     assert machine.unit('MainPID') == first

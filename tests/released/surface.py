@@ -23,7 +23,7 @@ ENDPOINTS = ('varz', 'connz', 'connz?subs=detail&auth=1', 'connz?state=closed', 
 # The values of the other labels name workers, peers, connections and services.
 ENUMERATED_LABELS = ('what', 'reason', 'result', 'transport')
 COMMANDS = ('pub', 'sub', 'req', 'reply', 'services', 'register', 'top', 'lb', 'bench', 'trace',
-            'bundle', 'host')
+            'bundle', 'host', 'reload', 'status')
 TAP_ADDRESS = '10.222.0.2'
 # A port for leaf nodes, and a gateway to a cluster that does not exist.
 LINKS = '''leafnodes { host: "127.0.0.1", port: -1 }

@@ -7,6 +7,7 @@
 #include "control/commands/registry_options.hh"
 #include "dataplane/base/owned_descriptor.hh"
 
+#include <algorithm>
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
@@ -83,7 +84,11 @@ std::unique_ptr<tier> tier_of(balance_options& from, bool needs_services) {
 }
 
 std::string render_now(tier& from, const std::string& text, const balance_options& options) {
+  const std::vector<std::string> known_warnings = from.warnings();
   std::vector<server_entry> entries = from.look();
+  for (const std::string& each : from.warnings())
+    if (std::ranges::count(known_warnings, each) == 0)
+      std::fprintf(stderr, "wirebird lb: warning: %s\n", each.c_str());
   // A registry that has lost its data, or that hides entries from our token, answers with none.
   const int min_servers =
       options.min_servers.value_or(options.watches && shows_nodes(text) ? 1 : 0);

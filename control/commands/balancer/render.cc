@@ -88,15 +88,17 @@ std::vector<template_data> tags_data(const server_entry& of) {
 
 template_data node_data(const server_entry& one, const host_port& client, std::string name) {
   const host_port monitor = harmless_address(one.monitor);
-  template_data made{.texts = {{"name", std::move(name)},
-                               {"id", harmless(one.id)},
-                               {"version", harmless(one.version)},
-                               {"client", client.text()},
-                               {"client_host", client.host},
-                               {"client_port", port_text(client.port)},
-                               {"monitor", monitor.port == 0 ? "" : monitor.text()},
-                               {"monitor_host", monitor.host},
-                               {"monitor_port", port_text(monitor.port)}}};
+  template_data made{
+      .texts = {{"name", std::move(name)},
+                {"id", harmless(one.id)},
+                {"version", harmless(one.version)},
+                {"client", client.text()},
+                {"client_host", client.host},
+                {"client_port", port_text(client.port)},
+                {"monitor", monitor.port == 0 ? "" : monitor.text()},
+                {"monitor_host", monitor.host},
+                {"monitor_port", port_text(monitor.port)},
+                {"has_monitor_host", flag_text(monitor.port != 0 && monitor.host != client.host)}}};
   made.lists["tags"] = tags_data(one);
   return made;
 }

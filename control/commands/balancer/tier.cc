@@ -7,8 +7,8 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstdint>
 #include <exception>
+#include <future>
 #include <thread>
 
 #include <boost/json/parse.hpp>
@@ -26,11 +26,6 @@ boost::json::value page_of(control::http_client& server, const std::string& targ
       server.ask(boost::beast::http::verb::get, target, {}, std::chrono::seconds(4));
   if (answer.status != 200) throw failure(target + ": " + monitor_status(answer.status));
   return boost::json::parse(answer.body);
-}
-
-bool flag_in(const boost::json::value& page, std::string_view key) {
-  const boost::json::value* const found = page.as_object().if_contains(key);
-  return found != nullptr && found->is_bool() && found->get_bool();
 }
 
 /// Adds the HTTP services of the server's catalogue. returns: whether it keeps one.
@@ -54,35 +49,67 @@ bool add_instances(control::http_client& server, std::vector<server_entry>& to) 
 
 }  // namespace
 
-std::vector<server_entry> monitored_tier::ask(const control::http_endpoint& where) const {
-  control::http_client server({where}, tls_);
-  const boost::json::value varz = page_of(server, "/varz");
-  const auto port = varz.at("port").to_number<std::uint16_t>();
-  const auto entry = [&](std::string id, const std::string& host) {
-    return server_entry{.id = std::move(id),
-                        .client = host_port{host, port}.text(),
-                        .monitor = host_port{host, where.port}.text()};
+void monitored_tier::locate(const address_search& search, const std::vector<node_report>& nodes) {
+  constexpr std::chrono::seconds retry_interval{10};
+  constexpr std::size_t searches_max = 32;  // at a time, because each may wait for several timeouts
+  std::erase_if(located_, [&nodes](const auto& each) {
+    return std::ranges::count(nodes, each.first, &node_report::id) == 0;
+  });
+  std::map<std::string, std::future<node_addresses>> searches;
+  const auto finish_searches = [&] {
+    for (auto& [id, found] : searches) {
+      node_addresses addresses = found.get();
+      located_[id] = {std::move(addresses), std::chrono::steady_clock::now()};
+    }
+    searches.clear();
   };
-  std::vector<server_entry> all{entry(text_in(varz, "server_id"), where.host)};
-  all[0].name = text_in(varz, "server_name");
-  if (wanted_.only_healthy &&
-      server.ask(boost::beast::http::verb::get, core_health_check).status == 503)
-    all.clear();
-  if (wanted_.instances != wishes::never && !add_instances(server, all) &&
+  for (const node_report& node : nodes) {
+    const auto known = located_.find(node.id);
+    if (known != located_.end() &&
+        (known->second.addresses.warnings.empty() ||
+         std::chrono::steady_clock::now() < known->second.found_at + retry_interval))
+      continue;
+    searches[node.id] =
+        std::async(std::launch::async, [&search, &node] { return search.find(node); });
+    if (searches.size() == searches_max) finish_searches();
+  }
+  finish_searches();
+}
+
+std::vector<std::string> monitored_tier::warnings() const {
+  std::vector<std::string> all;
+  for (const auto& [id, node] : located_)
+    all.insert(all.end(), node.addresses.warnings.begin(), node.addresses.warnings.end());
+  return all;
+}
+
+std::vector<server_entry> monitored_tier::ask(const control::http_endpoint& where) {
+  control::http_client server({where}, tls_);
+  const address_search search{where, tls_, page_of(server, "/varz"), wanted_.is_for_balancer};
+  if (count_in(search.entry_varz, "port") == 0)
+    throw failure(where.text() + " is not a NATS server");
+  const bool is_unhealthy =
+      wanted_.is_for_balancer &&
+      server.ask(boost::beast::http::verb::get, core_health_check).status == 503;
+  std::vector<server_entry> instances;
+  if (wanted_.instances != wishes::never && !add_instances(server, instances) &&
       wanted_.instances == wishes::always)
     throw failure(where.text() + " lists no services: it needs --catalogue");
-  const boost::json::value routez = page_of(server, "/routez");
-  const boost::json::value* const routes = routez.as_object().if_contains("routes");
-  if (routes == nullptr || !routes->is_array()) return all;
-  for (const boost::json::value& route : routes->as_array()) {
-    const boost::json::value* const own = route.as_object().if_contains("wirebird");
-    const boost::json::value& more = own != nullptr ? *own : route;  // newer nats-servers
-    if (wanted_.only_healthy && flag_in(more, "is_leaving")) continue;
-    const std::string id = text_in(route, "remote_id");
-    if (std::ranges::count(all, id, &server_entry::id) > 0) continue;  // a pool of routes
-    all.push_back(entry(id, text_in(route, "ip")));
-    all.back().name = text_in(more, "remote_name");
+  std::vector<node_report> nodes =
+      reported_nodes(where.host, search.entry_varz, page_of(server, "/routez"));
+  std::erase_if(nodes, [&](const node_report& each) {
+    return each.is_entry ? is_unhealthy : wanted_.is_for_balancer && each.is_leaving;
+  });
+  locate(search, nodes);
+  std::vector<server_entry> all;
+  for (const node_report& each : nodes) {
+    const node_addresses& found = located_.at(each.id).addresses;
+    all.push_back({.id = each.id,
+                   .name = each.name,
+                   .client = found.client.text(),
+                   .monitor = found.monitor.text()});
   }
+  all.insert(all.end(), instances.begin(), instances.end());
   return all;
 }
 

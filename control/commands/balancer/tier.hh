@@ -1,8 +1,10 @@
 #pragma once
 
+#include "control/commands/balancer/node_addresses.hh"
 #include "control/common/http_client.hh"
 #include "control/registry/registry.hh"
 
+#include <chrono>
 #include <map>
 #include <memory>
 #include <string>
@@ -18,14 +20,16 @@ class tier {
   /// a change, up to registry::wait_max, from the second call on. Throws if there is no answer,
   /// which says nothing about the servers.
   [[nodiscard]] virtual std::vector<control::server_entry> look() = 0;
+  /// Sentences on the servers of the last look() whose addresses are doubtful.
+  [[nodiscard]] virtual std::vector<std::string> warnings() const { return {}; }
 };
 
-/// The monitoring pages of one server name the others of its cluster. Ports and the use of HTTPS
-/// are taken to be the same everywhere. When that server is gone, the next one is asked.
+/// The monitoring pages of one server name the others of its cluster. The login and the use of
+/// HTTPS are taken to be the same everywhere. When that server is gone, the next one is asked.
 class monitored_tier final : public tier {
  public:
   struct wishes {
-    bool only_healthy;                            ///< no servers in lame duck mode
+    bool is_for_balancer;  ///< no servers in lame duck mode, and client addresses are verified
     enum { never, if_listed, always } instances;  ///< `always` fails without a catalogue
   };
 
@@ -34,13 +38,22 @@ class monitored_tier final : public tier {
                           wishes wanted = {})
       : known_(std::move(servers)), tls_(std::move(tls)), wanted_(wanted) {}
   [[nodiscard]] std::vector<control::server_entry> look() override;
-  /// The server that gave the last answer. Without `only_healthy`, it was listed first.
+  [[nodiscard]] std::vector<std::string> warnings() const override;
+  /// The server that gave the last answer. Without `is_for_balancer`, it was listed first.
   [[nodiscard]] const control::http_endpoint& last_asked() const { return known_.front(); }
 
  private:
-  [[nodiscard]] std::vector<control::server_entry> ask(const control::http_endpoint&) const;
+  struct located_node {
+    node_addresses addresses;
+    std::chrono::steady_clock::time_point found_at;
+  };
+
+  [[nodiscard]] std::vector<control::server_entry> ask(const control::http_endpoint&);
+  /// Makes `located_` hold exactly these nodes.
+  void locate(const address_search&, const std::vector<node_report>&);
 
   std::vector<control::http_endpoint> known_;
+  std::map<std::string, located_node> located_;  ///< by server ID
   tls_files tls_;
   wishes wanted_;
   bool has_looked_ = false;

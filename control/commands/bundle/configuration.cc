@@ -72,7 +72,8 @@ bundled_configuration read_for_bundle(const std::string& path, redactor& secrets
   if (const auto& tls = monitor.tls ? monitor.tls : read.run->tls)
     made.monitor_ca_file = tls->ca_file;
   for (const config::monitor_login& each : read.run->control.logins)
-    if (!protocol::is_bcrypt_hash(each.secret.reveal()))
+    if (!protocol::is_bcrypt_hash(each.secret.reveal()) &&
+        !protocol::is_unverifiable_hash(each.secret.reveal()))
       made.monitor_login = each.user + ':' + std::string(each.secret.reveal());
   const std::string& base = monitor.base_path;
   if (const std::size_t first = base.find_first_not_of('/'); first != base.npos)

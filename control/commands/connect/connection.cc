@@ -29,9 +29,12 @@ client::session open_session(connect_settings settings, std::optional<double> re
       seconds > 0 ? end_after(seconds) - client::clock::now() : client::clock::duration{};
   settings.receive_buffer_bytes = SIZE_MAX;
   settings.needs_all_subscriptions = true;
+  settings.probes_silent_ports = true;
   try {
     return client::session(std::move(settings));
   } catch (const client::failure& why) {
+    if (why.kind == client::cause::protocol && why.detail.starts_with("HTTP/"))
+      throw http_port_failure(terminal_text(why.what()));
     throw command_failure(why);
   }
 }

@@ -23,6 +23,11 @@ struct message {
   [[nodiscard]] bool means_no_responders() const;
 };
 
+/// The port at which a command has tried to log in answers as an HTTP server.
+struct http_port_failure : failure {
+  using failure::failure;
+};
+
 /// The client library as a command uses it: calls wait, and errors are thrown as `failure`.
 class connection {
  public:

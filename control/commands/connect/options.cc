@@ -65,8 +65,12 @@ void connect_options::add_to(command_line& line) {
 void connect_options::add_monitoring_to(command_line& line) {
   line.begin_group("HTTPS monitoring options");
   add_shared(line);
+  add_monitor_login_to(line);
+}
+
+void connect_options::add_monitor_login_to(command_line& line) {
   // Not --user, with which `lb` names the account of the load balancer.
-  line.add("login", value_of(given_.login.user, "LOGIN"),
+  line.add("login", value_of(monitor_login_, "LOGIN"),
            "USER:PASSWORD or the token of monitor_authorization, also with HTTP "
            "($WIREBIRD_MONITOR_LOGIN)");
 }
@@ -83,6 +87,10 @@ void connect_options::add_shared(command_line& line) {
 std::string connect_options::named_context() const {
   if (ignores_context_) return "";
   return context_.empty() ? environment_text("NATS_CONTEXT") : context_;
+}
+
+bool connect_options::is_given() const {
+  return !urls_.empty() || !context_.empty() || given_.login.names_identity();
 }
 
 bool connect_options::names_server() const {
@@ -123,7 +131,7 @@ control::http_endpoint connect_options::monitor_endpoint(const std::string& url,
   if (made.port == 0)
     throw failure(text + " is not of the form [http://|https://]HOST:PORT", exit_usage);
   // $NATS_USER and contexts hold logins for another port, which may be the only one with TLS.
-  for (const std::string& each : {login_in_url(url), login_of_flags(given_.login),
+  for (const std::string& each : {login_in_url(url), monitor_login_, login_of_flags(given_.login),
                                   environment_text("WIREBIRD_MONITOR_LOGIN"), fallback_login})
     if (made.authorization.empty() && !each.empty())
       made.authorization =
@@ -155,7 +163,8 @@ std::string without_login(std::string url) {
 
 std::string monitor_status(unsigned status) {
   std::string text = "status " + std::to_string(status);
-  if (status == 401) text += " (set WIREBIRD_MONITOR_LOGIN to a valid USER:PASSWORD or token)";
+  if (status == 401)
+    text += " (set WIREBIRD_MONITOR_LOGIN or --login to a valid USER:PASSWORD or token)";
   if (status == 429) text += " (too many failed logins from this address)";
   return text;
 }

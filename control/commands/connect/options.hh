@@ -17,7 +17,13 @@ class connect_options {
   void add_to(command_line&);
   /// Adds only the group with the options for a monitoring port: TLS files and a login.
   void add_monitoring_to(command_line&);
+  /// Adds only `--login`, for a command that uses add_to() and can also read a monitoring port.
+  void add_monitor_login_to(command_line&);
 
+  /// Whether the command line itself names a server, a context or a login.
+  [[nodiscard]] bool is_given() const;
+  /// The arguments of `--server`.
+  [[nodiscard]] const std::vector<std::string>& urls() const noexcept { return urls_; }
   /// Whether the command line or the environment names a server or a context.
   [[nodiscard]] bool names_server() const;
   /// Throws a failure for contradictions, and for a context that cannot be read.
@@ -37,10 +43,11 @@ class connect_options {
   std::vector<std::string> urls_;
   connect_settings given_;
   std::string context_;
+  std::string monitor_login_;
   bool ignores_context_ = false;
 };
 
-/// For an HTTP URL, whose login the commands ignore and must neither show nor look up.
+/// For an HTTP URL, whose login the commands must neither show nor look up.
 [[nodiscard]] std::string without_login(std::string url);
 
 /// `$NATS_TIMEOUT` in seconds, or `otherwise`.

@@ -110,6 +110,7 @@ int services(const std::vector<std::string>& arguments) {
   line.add("prefix", value_of(prefix, "SUBJECT"), "of the discovery subjects (default: $SRV)");
   line.add("json", as_json, "a JSON object for each instance");
   server.add_to(line);
+  server.add_monitor_login_to(line);
   const std::vector<std::string> words = line.parse(arguments, 0, 1);
   if (!control::is_service_prefix(prefix))
     throw wrong_value("--prefix takes a subject without wildcards", prefix);

@@ -113,10 +113,13 @@ void top_sampler::add_clients_of_connz(const source& from, const std::string& fi
 std::vector<json::object> top_sampler::sample(const control::http_endpoint& entry,
                                               const std::vector<control::server_entry>& servers) {
   last_ = std::exchange(current_, {});
+  unreachable_.clear();
   std::vector<json::object> rows;
   for (const control::server_entry& each : servers)
     if (auto row = row_of({each, entry, &each == &servers.front()}))
       rows.push_back(*std::move(row));
+    else
+      unreachable_.push_back(each);
   return rows;
 }
 

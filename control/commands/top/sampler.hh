@@ -33,6 +33,10 @@ class top_sampler {
   /// `servers`: the first is reached at `entry`. returns: an object for each server that answers.
   [[nodiscard]] std::vector<boost::json::object> sample(
       const control::http_endpoint& entry, const std::vector<control::server_entry>& servers);
+  /// The servers that have not answered in the last sample().
+  [[nodiscard]] const std::vector<control::server_entry>& unreachable() const noexcept {
+    return unreachable_;
+  }
 
  private:
   using clock = std::chrono::steady_clock;
@@ -61,6 +65,7 @@ class top_sampler {
   tls_files tls_;
   top_selection wanted_;
   std::map<std::string, reading> last_, current_;
+  std::vector<control::server_entry> unreachable_;
 };
 
 }  // namespace wirebird::commands

@@ -114,6 +114,10 @@ int top(const std::vector<std::string>& arguments) {
     else
       print_screen(rows, wanted);
     if (std::fflush(stdout) != 0) throw failure("cannot write the output");
+    for (const control::server_entry& each : sampler.unreachable())
+      std::fprintf(stderr, "wirebird top: warning: cannot read the statistics of %s at %s\n",
+                   terminal_text(each.name.empty() ? each.id : each.name).c_str(),
+                   terminal_text(each.monitor).c_str());
   }
   return exit_done;
 }

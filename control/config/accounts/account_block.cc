@@ -52,8 +52,9 @@ void read_account_limits(reading& to, const entry& one, accounts::account_limits
                     "Expected account limits to be a map/struct, got " + printed(one.content));
   for (const entry& field : *fields) {
     if (!account_limit_fields.read_field(to, field, into) && !field.content.is_variable)
-      to.error(field.content.where,
-               "Unknown field " + quoted(field.key) + " parsing account limits");
+      to.error(field.content.where, "Unknown field " + quoted(field.key) +
+                                        " parsing account limits" +
+                                        spelling_hint(account_limit_fields.rows, field.key));
   }
 }
 
@@ -100,9 +101,9 @@ void read_message_trace(reading& to, const entry& one, accounts::message_trace& 
   if (fields == nullptr) return;
   for (const entry& field : *fields)
     if (!trace_fields.read_field(to, field, into) && !field.content.is_variable)
-      to.error(field.content.where, "Unknown field " + quoted(field.key) +
-                                        " parsing account message trace map/struct " +
-                                        quoted(one.key));
+      to.error(field.content.where,
+               "Unknown field " + quoted(field.key) + " parsing account message trace map/struct " +
+                   quoted(one.key) + spelling_hint(trace_fields.rows, field.key));
   if (find_field(one.content, "sampling") != nullptr && find_field(one.content, "dest") == nullptr)
     to.warning(one.content.where,
                "Trace destination sampling ignored since no destination was set");
@@ -205,7 +206,8 @@ written_account read_account_block(reading& to, const std::string& name, const m
   account_draft draft{{{.name = name}}};
   for (const entry& field : fields) {
     const std::size_t first_error = to.errors.size();
-    if (!account_fields.read_field(to, field, draft)) to.unknown(field);
+    if (!account_fields.read_field(to, field, draft))
+      to.unknown(field, spelling_hint(account_fields.rows, field.key));
     ignore_faulty_field(to, first_error, field.key, draft.made);
   }
   for (auth::user& each : draft.members.users) {

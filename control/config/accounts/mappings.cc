@@ -36,8 +36,9 @@ std::optional<weighted_destination> read_destination(reading& to, const value& f
   weighted_destination made;
   for (const entry& field : *fields) {
     if (!destination_fields.read_field(to, field, made)) {
-      to.error(field.content.where,
-               "Unknown field " + quoted(field.key) + " for mapping destination");
+      to.error(field.content.where, "Unknown field " + quoted(field.key) +
+                                        " for mapping destination" +
+                                        spelling_hint(destination_fields.rows, field.key));
       return std::nullopt;
     }
     if (is_named("weight", field.key) && !made.weight) return std::nullopt;

@@ -23,6 +23,8 @@ inline constexpr std::array client_commands{
     client_command{"reply", "answer requests"},
     client_command{"services", "list services with their requests and errors"},
     client_command{"register", "announce an HTTP server while it is healthy"},
+    client_command{"reload", "reload a server's configuration and wait for the result"},
+    client_command{"status", "wait until a server is ready and show its state"},
     client_command{"top", "show servers, and the busiest clients and subjects"},
     client_command{"trace", "show where a message would go"},
     client_command{"bundle", "collect diagnostics without secrets in one archive"},

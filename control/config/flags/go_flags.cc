@@ -2,6 +2,7 @@
 
 #include "control/config/file/scalar_reader.hh"
 #include "control/config/file/text_cursor.hh"
+#include "protocol/spelling.hh"
 
 #include <algorithm>
 #include <array>
@@ -24,6 +25,13 @@ const option* find_flag(std::string_view spelling) {
     for (const option& row : table.rows)
       if (has_spelling(row.flags, spelling)) return &row;
   return nullptr;
+}
+
+std::string_view flag_similar_to(std::string_view spelling) {
+  protocol::nearest_name nearest(spelling);
+  for (const option_table& table : all_options())
+    for (const option& row : table.rows) nearest.consider(row.flags);
+  return nearest.best();
 }
 
 /// The words that Go's strconv.ParseBool knows.
@@ -129,6 +137,7 @@ parsed_flags parse_flags(std::span<const char* const> arguments) {
     const option* const known = find_flag(spelling);
     if (known == nullptr) {
       result.error = "flag provided but not defined: -" + spelling;
+      result.similar_flag = flag_similar_to(spelling);
       return result;
     }
     std::optional<std::string> content;

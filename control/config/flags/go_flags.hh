@@ -19,6 +19,7 @@ struct parsed_flags {
   std::vector<given_flag> given;   ///< in order
   std::vector<std::string> words;  ///< from the first word that is no flag
   std::string error;               ///< Go's sentence for the first wrong flag; else empty
+  std::string similar_flag;        ///< what an unknown flag probably misspells; else empty
 };
 
 /// Reads flags as Go's `flag` package does, since operators and client test suites write them so:

@@ -161,7 +161,8 @@ void read_resolver(reading& to, const entry& one) {
   if (const auto* const fields = one.content.as<map>())
     for (const entry& field : *fields)  // nats-server accepts any field here
       if (!resolver_fields.read_field(to, field, made) && !field.content.is_variable)
-        to.note(placed(field.content.where, "resolver: unknown field " + quoted(field.key)));
+        to.note(placed(field.content.where, "resolver: unknown field " + quoted(field.key) +
+                                                spelling_hint(resolver_fields.rows, field.key)));
   if (made.kind == resolver_kind::none)
     to.error(one.content.where,
              "error parsing account resolver, should be MEM or URL(\"url\") or a map containing "

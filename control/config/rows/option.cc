@@ -1,5 +1,7 @@
 #include "control/config/rows/option.hh"
 
+#include "protocol/spelling.hh"
+
 #include <algorithm>
 #include <array>
 #include <utility>
@@ -50,6 +52,12 @@ const option* find_row(std::span<const option> rows, std::string_view name) noex
   for (const option& row : rows)
     if (!row.names.empty() && is_named(row.names, name)) return &row;
   return nullptr;
+}
+
+std::string spelling_hint(std::span<const option> rows, std::string_view key) {
+  protocol::nearest_name nearest(key);
+  for (const option& row : rows) nearest.consider(row.names);
+  return nearest.hint();
 }
 
 value print_fields(const nested_block& fields, const void* block) {
@@ -104,11 +112,21 @@ bool read_inner_block(reading& to, const entry& one) {
   return false;
 }
 
+std::string hint_in_tables(std::string_view block, std::string_view key) {
+  protocol::nearest_name nearest(key);
+  for (const option_table& table : all_options()) {
+    if (block.empty()) nearest.consider(table.block);
+    if (table.block != block) continue;
+    for (const option& row : table.rows) nearest.consider(row.names);
+  }
+  return nearest.hint();
+}
+
 /// Flags such as --workers suggest that their options belong at the top level of the file.
 void refuse_unknown(reading& to, const entry& one, std::string_view block) {
   if (!block.empty() || one.content.is_variable ||
       find_row(dataplane_table.rows, one.key) == nullptr)
-    return to.unknown(one);
+    return to.unknown(one, hint_in_tables(block, one.key));
   to.error(one.content.where,
            "unknown field " + quoted(one.key) + "; hint: write dataplane { " + one.key + ": ... }");
 }

@@ -126,6 +126,10 @@ struct option_table {
 /// In the order of nats-server's --help, with ours between.
 [[nodiscard]] std::span<const option_table> all_options() noexcept;
 
+/// returns: the end of an error message that suggests the row which `key` probably misspells, or an
+/// empty text.
+[[nodiscard]] std::string spelling_hint(std::span<const option> rows, std::string_view key);
+
 /// Reads every entry of a block by its row; complains of those without one, except variables.
 void read_block(reading&, const map&, std::string_view block);
 

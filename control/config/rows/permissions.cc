@@ -107,9 +107,10 @@ permission read_direction(reading& to, const entry& block) {
   return std::move(draft.made);
 }
 
-void unknown_permission(reading& to, const entry& one) {
+void unknown_permission(reading& to, const entry& one, std::span<const option> rows) {
   if (!one.content.is_variable)
-    to.error(one.content.where, "Unknown field " + quoted(one.key) + " parsing permissions");
+    to.error(one.content.where, "Unknown field " + quoted(one.key) + " parsing permissions" +
+                                    spelling_hint(rows, one.key));
 }
 
 void read_response_count(reading& to, const entry& one, std::int64_t& count) {
@@ -144,7 +145,8 @@ std::optional<auth::response_permission> read_responses(reading& to, const entry
   }
   auth::response_permission read;
   for (const entry& field : *fields)
-    if (!response_fields.read_field(to, field, read)) unknown_permission(to, field);
+    if (!response_fields.read_field(to, field, read))
+      unknown_permission(to, field, response_fields.rows);
   return read;
 }
 
@@ -188,7 +190,8 @@ auth::permissions read_permissions(reading& to, const entry& one) {
     return read;
   }
   for (const entry& field : *fields)
-    if (!permission_fields.read_field(to, field, read)) unknown_permission(to, field);
+    if (!permission_fields.read_field(to, field, read))
+      unknown_permission(to, field, permission_fields.rows);
   return read;
 }
 

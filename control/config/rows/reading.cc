@@ -78,8 +78,8 @@ void reading::warning(const position& where, const std::string& reason) {
   warnings.push_back(placed(where, reason));
 }
 
-void reading::unknown(const entry& one) {
-  if (!one.content.is_variable) error(one.content.where, "unknown field " + quoted(one.key));
+void reading::unknown(const entry& one, const std::string& hint) {
+  if (!one.content.is_variable) error(one.content.where, "unknown field " + quoted(one.key) + hint);
 }
 
 // The text before the hint is that of nats-server.

@@ -36,7 +36,8 @@ class reading {
   void error(std::string reason);
   /// The server starts all the same; a check of the file fails.
   void warning(const position&, const std::string& reason);
-  void unknown(const entry&);
+  /// `hint`: the end of the message.
+  void unknown(const entry&, const std::string& hint);
   /// Reports that the value does not have the type of `example`, and names its option.
   void wrong_type(const value& given, const value& example);
   /// An option of a missing feature; `ignore_unsupported` turns the error into a warning.

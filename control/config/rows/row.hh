@@ -173,7 +173,7 @@ struct block_of : nested_block {
   }
   void read(reading& to, std::span<const entry> fields, Block& into) const {
     for (const entry& one : fields)
-      if (!read_field(to, one, into)) to.unknown(one);
+      if (!read_field(to, one, into)) to.unknown(one, spelling_hint(rows, one.key));
   }
   [[nodiscard]] value print(const Block& from) const { return print_fields(*this, &from); }
 };

@@ -84,7 +84,8 @@ void read_pairs(reading& to, const entry& one, std::vector<key_pair>& pairs) {
     if (fields == nullptr) continue;
     tls_block::key_pair& pair = pairs.emplace_back();
     for (const entry& file : *fields)
-      if (!key_pair_fields.read_field(to, file, pair)) return to.unknown(file);
+      if (!key_pair_fields.read_field(to, file, pair))
+        return to.unknown(file, spelling_hint(key_pair_fields.rows, file.key));
     if (pair.cert_file.empty() || pair.key_file.empty())
       tls_error(to, each, "each of '" + one.key + "' needs 'cert_file' and 'key_file'");
   }
@@ -299,7 +300,9 @@ std::optional<tls_block> read_tls_block(reading& to, const entry& one, tls_use u
   tls_draft draft{{}, use};
   for (const entry& each : *fields)
     if (!tls_fields.read_field(to, each, draft))
-      tls_error(to, each.content, "unknown field [" + quoted(each.key) + "]");
+      tls_error(
+          to, each.content,
+          "unknown field [" + quoted(each.key) + "]" + spelling_hint(tls_fields.rows, each.key));
   if (to.errors.size() == errors) check_whole(to, one.content, draft);
   tls_block& made = draft.made;
   if (!draft.single.cert_file.empty()) made.certificates = {draft.single};

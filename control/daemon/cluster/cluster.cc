@@ -248,7 +248,8 @@ cluster_view cluster::view() const {
                              .import_rules = one.peer->import_rules,
                              .export_rules = one.peer->export_rules,
                              .gateway_url = one.peer->gateway_url,
-                             .leafnode_urls = one.peer->leafnode_urls});
+                             .leafnode_urls = one.peer->leafnode_urls,
+                             .client_urls = one.peer->connect_urls});
   return made;
 }
 

@@ -15,8 +15,8 @@ namespace wirebird::control {
 class admission {
  public:
   /// `memory` outlives this.
-  admission(const memory_view& memory, monitor_logins::offload run)
-      : memory_(memory), logins_(std::move(run)) {}
+  admission(const memory_view& memory, monitor_logins::offload run, monitor_logins::logger warn)
+      : memory_(memory), logins_(std::move(run), std::move(warn)) {}
 
   /// returns: whether the client with this address may read pages. Text that is not an address may
   /// only if `monitor_allow` is empty. While wirebird writes its memory, the previous list counts.

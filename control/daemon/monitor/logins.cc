@@ -27,7 +27,11 @@ std::pair<std::string, std::string> login_in(std::string_view header) {
 }  // namespace
 
 void monitor_logins::configure(const std::vector<std::string>& verifiers, std::string salt) {
+  if (verifiers == verifiers_ && salt == salt_) return;
+  verifiers_ = verifiers;
   salt_ = std::move(salt);
+  ++generation_;
+  wrong_logins_.clear();
   const std::vector<account> before = std::exchange(accounts_, {});
   for (const std::string& each : verifiers) {
     account& added = accounts_.emplace_back();
@@ -47,21 +51,67 @@ bool monitor_logins::is_known(const attempt& login) const {
   });
 }
 
+std::string monitor_logins::fingerprint(const attempt& login) const {
+  return protocol::salted_digest(salt_, login.address + ' ' + login.user + ':' + login.secret);
+}
+
+bool monitor_logins::is_repeated_failure(const attempt& login) {
+  if (wrong_logins_.empty()) return false;
+  const auto found = wrong_logins_.find(fingerprint(login));
+  if (found == wrong_logins_.end()) return false;
+  found->second = guess_limit::clock::now();
+  return true;
+}
+
+void monitor_logins::remember_failure(const attempt& login) {
+  if (wrong_logins_.size() == wrong_logins_max)
+    wrong_logins_.erase(
+        std::ranges::min_element(wrong_logins_, {}, [](const auto& each) { return each.second; }));
+  wrong_logins_[fingerprint(login)] = guess_limit::clock::now();
+}
+
+void monitor_logins::log_failure(const attempt& login) {
+  const auto now = guess_limit::clock::now();
+  if (!failure_lines_.allows("all", now)) return;
+  failure_lines_.charge("all", now);
+  // An unknown name is not logged, because it may be a password in the wrong field.
+  std::string cause = "unknown user";
+  if (login.user.empty())
+    cause = "wrong token";
+  else if (std::ranges::count(accounts_, login.user, &account::user) > 0)
+    cause = "wrong password of user \"" + login.user + '"';
+  warn_("Monitoring login from " + login.address + " refused: " + cause);
+}
+
+void monitor_logins::log_throttling(std::string_view address, guess_limit::clock::time_point now) {
+  if (now < next_throttling_line_) return;
+  next_throttling_line_ = now + std::chrono::seconds(10);
+  warn_("Monitoring login not checked: too many failed monitoring logins from " +
+        std::string(address));
+}
+
 void monitor_logins::check(std::string_view address, std::string_view header, callback done) {
   if (!is_required()) return done(login_state::not_required);
   auto [user, secret] = login_in(header);
-  if (secret.empty()) return done(login_state::refused);
-  const auto now = guess_limit::clock::now();
-  // Accepting the right password here would tell a guesser that it is right.
-  if (!guesses_.allows(address, now)) return done(login_state::throttled);
+  if (secret.empty()) return done(login_state::missing);
   attempt login{std::string(address), std::move(user), std::move(secret)};
+  if (is_repeated_failure(login)) return done(login_state::refused);
+  // Accepting the right password here would tell a guesser that it is right.
+  const auto now = guess_limit::clock::now();
+  if (!guesses_.allows(address, now)) {
+    log_throttling(address, now);
+    return done(login_state::throttled);
+  }
   if (is_known(login)) return done(login_state::accepted);
   for (attempt& same : attempts_)
     if (same.address == address && same.user == login.user && same.secret == login.secret)
       return same.waiting.push_back(std::move(done));
   guesses_.charge(address, now);
-  if (std::ranges::all_of(accounts_, [](const account& one) { return one.bcrypt.empty(); }))
+  if (std::ranges::all_of(accounts_, [](const account& one) { return one.bcrypt.empty(); })) {
+    remember_failure(login);
+    log_failure(login);
     return done(login_state::refused);
+  }
   login.waiting.push_back(std::move(done));
   attempts_.push_back(std::move(login));
   if (attempts_.size() == 1) hash_first_attempt();
@@ -77,10 +127,11 @@ void monitor_logins::hash_first_attempt() {
       [hash, secret = attempts_.front().secret] {
         if (!protocol::matches_bcrypt(*hash, secret)) hash->clear();
       },
-      [this, hash] { finish_first_attempt(*hash); });
+      [this, hash, generation = generation_] { finish_first_attempt(*hash, generation); });
 }
 
-void monitor_logins::finish_first_attempt(const std::string& matched_hash) {
+void monitor_logins::finish_first_attempt(const std::string& matched_hash,
+                                          std::uint64_t generation) {
   const attempt login = std::move(attempts_.front());
   attempts_.pop_front();
   if (!attempts_.empty()) hash_first_attempt();
@@ -89,7 +140,13 @@ void monitor_logins::finish_first_attempt(const std::string& matched_hash) {
     if (!matched_hash.empty() && one.bcrypt == matched_hash && one.user == login.user)
       one.digest = protocol::salted_digest(salt_, login.secret);
   const bool is_accepted = is_known(login);
-  if (is_accepted) guesses_.refund(login.address);
+  if (is_accepted) {
+    guesses_.refund(login.address);
+  } else {
+    // The login may match a hash that a reload has added during the check.
+    if (generation == generation_) remember_failure(login);
+    log_failure(login);
+  }
   for (const callback& done : login.waiting)
     done(is_accepted ? login_state::accepted : login_state::refused);
 }

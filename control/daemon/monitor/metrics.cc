@@ -147,6 +147,13 @@ void add_server(metrics_text& out, const snapshot& from, const engine_query& eng
   out.begin("resident_memory_bytes", metric_type::gauge,
             "resident memory of the server and its storage engine");
   out.add({}, memory_with_engine(from, engine));
+  out.begin("last_reload_failed", metric_type::gauge,
+            "1 if the latest reload was refused or has failed");
+  out.add({}, std::uint64_t{from.server.has_reload_failed});
+  out.begin(
+      "monitor_login_refusals_total", metric_type::counter,
+      "monitoring requests whose login was missing, wrong, or throttled after too many guesses");
+  for (const auto& [reason, count] : from.login_refusals) out.add({{"reason", reason}}, count);
 }
 
 /// One sample for each route. `value_of`: from the figures of a route.

@@ -71,6 +71,7 @@ void add_route(json_text& out, const snapshot& from, const cluster_view::route& 
   out.begin_object("wirebird");
   out.add("remote_name", one.peer_name);
   out.add("is_leaving", one.is_leaving);
+  out.add("connect_urls", one.client_urls);
   if (figures.route_flow.route != 0) {
     add_flow_statistics(out, figures.route_flow);
     add_route_connections(out, from, one.id);

@@ -210,6 +210,10 @@ page render_varz(const snapshot& from, const engine_query& engine) {
   out.add("version", from.server.wirebird);
   out.add("transport", from.server.transport);
   out.add("workers", from.server.workers);
+  out.add("listen_host", from.server.listen_host);
+  out.add("listen_port", from.server.listen_port);
+  out.add("lame_duck", from.server.lame_duck);
+  out.add("last_reload_failed", from.server.has_reload_failed);
   add_load(out, from);
   add_engine_state(out, from);
   out.end_object();

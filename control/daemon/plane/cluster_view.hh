@@ -25,6 +25,7 @@ struct cluster_view {
     protocol::subject_rules export_rules;
     std::string gateway_url{};                 ///< where other clusters dial the peer
     std::vector<std::string> leafnode_urls{};  ///< where leaf nodes dial it
+    std::vector<std::string> client_urls{};    ///< where clients connect to it
   };
 
   bool is_on = false;  ///< this server has a port for routes

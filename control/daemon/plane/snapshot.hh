@@ -116,13 +116,14 @@ struct snapshot {
   /// See listed(). The first page that reads them puts them in order, on its own thread: for
   /// hundreds of thousands, the loop would be silent for too long.
   std::shared_future<subscription_lists> lists;
-  std::shared_future<user_token_lists> user_tokens;  ///< likewise; see user_token_of()
-  std::map<std::string, std::uint64_t> requests;     ///< pages served, by path
-  std::vector<plane_event> events;                   ///< if rows_wanted has them, oldest first
-  std::vector<plane_event> stalls;                   ///< see event_list::stalls()
-  std::uint64_t events_total = 0;                    ///< since the start of this control
-  std::uint64_t events_lost = 0;                     ///< known to be missing
-  double cpu_percent = 0;                            ///< 100 is one core
+  std::shared_future<user_token_lists> user_tokens;     ///< likewise; see user_token_of()
+  std::map<std::string, std::uint64_t> requests;        ///< pages served, by path
+  std::map<std::string, std::uint64_t> login_refusals;  ///< of monitoring, by reason
+  std::vector<plane_event> events;                      ///< if rows_wanted has them, oldest first
+  std::vector<plane_event> stalls;                      ///< see event_list::stalls()
+  std::uint64_t events_total = 0;                       ///< since the start of this control
+  std::uint64_t events_lost = 0;                        ///< known to be missing
+  double cpu_percent = 0;                               ///< 100 is one core
   double cpu_seconds = 0;
   std::uint64_t memory_bytes = 0;                 ///< without the storage engine
   std::shared_ptr<const streams::sample> stored;  ///< null until a storage engine has answered

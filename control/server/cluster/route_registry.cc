@@ -205,10 +205,6 @@ void route_registry::obey(const plane::close_route& order) {
   pass_on(order);
 }
 
-void route_registry::obey(const plane::log_line& order) {
-  log_.warning(order.text);
-}
-
 void route_registry::note(std::uint64_t id, const link& one, std::string_view text) {
   log_.info(config::join_host_port(one.address, one.port) + " - " + std::string(words_of(one).id) +
             ":" + std::to_string(id) + " - " + std::string(text));

@@ -75,7 +75,6 @@ class route_registry {
   void obey(const protocol::plane::register_route&);
   void obey(const protocol::plane::send_to_route&);
   void obey(const protocol::plane::close_route&);
-  void obey(const protocol::plane::log_line&);
   /// The control that followed has gone; routes stay as they are.
   void on_control_gone();
   /// Lame duck has begun.

@@ -90,6 +90,7 @@ void control_link::prepare_captures(const config::options& options) {
 void control_link::prepare_process(const config::options& options, surroundings& around) {
   has_catalogue_ = options.services.is_on();
   account_table_ = around.orders.account_table;
+  around.orders.log_warning = [this](std::string_view text) { log_.warning(text); };
   around.orders.connect_client = [this] {
     if (has_catalogue_) address_.clients_wanted.fetch_add(1, std::memory_order_relaxed);
   };
@@ -149,7 +150,8 @@ result<std::string> control_link::describe(const config::options& options,
   if (!memory_) return {""};
   std::string text = settings_text(
       options, shown.identity, shown.rules,
-      {host_, port_, link_ports_, cluster_name_, *engine_, ocsp_cache_}, times_, workers_.size());
+      {host_, port_, link_ports_, cluster_name_, *engine_, ocsp_cache_, has_reload_failed_}, times_,
+      workers_.size());
   if (text.size() <= status_memory::settings_bytes_max) return {std::move(text)};
   return error_result(
       "the settings for wirebird-control are too large (" + std::to_string(text.size()) +

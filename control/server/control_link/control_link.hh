@@ -67,6 +67,8 @@ class control_link {
   }
   /// For the next show(). `statistics`: as keys::ocsp_peer_cache says.
   void set_ocsp_cache(const std::string& statistics) { ocsp_cache_ = statistics; }
+  /// For the next show().
+  void set_reload_failed(bool has_failed) noexcept { has_reload_failed_ = has_failed; }
   /// Call it in each turn.
   void serve();
   /// The server is about to end: waits until the system account knows that, 2 s at most. While the
@@ -105,6 +107,7 @@ class control_link {
   const engine_status* engine_ = nullptr;
   std::string ocsp_cache_;
   bool has_catalogue_ = false;
+  bool has_reload_failed_ = false;
   std::uint16_t port_ = 0;  ///< number of the monitoring port, also if the kernel chose it; 0: none
   std::array<std::uint16_t, protocol::link_kinds> link_ports_{};  ///< by kind, likewise
   const std::string cluster_name_ = new_cluster_name();           ///< where none is configured

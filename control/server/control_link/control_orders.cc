@@ -102,6 +102,10 @@ struct control_orders::visitor {
     self.server_.set_client_urls(order);
     return {};
   }
+  answer operator()(const plane::log_line& order) const {
+    self.server_.log_warning(order.text);
+    return {};
+  }
   answer operator()(const plane::connect_client&) const {
     self.server_.connect_client();
     return {};

@@ -25,6 +25,7 @@ struct server_orders {
   /// returns: the accounts of the configuration in use.
   std::function<const accounts::account_table&()> account_table{};
   std::function<void()> examine_engine{};
+  std::function<void(std::string_view)> log_warning{};
   std::function<void()> connect_client{};
   std::function<void()> pass_gateway{};
   /// `keys`: as in protocol::plane::refresh.

@@ -196,18 +196,21 @@ plane::services_settings services_settings_of(const config::options& options) {
   return made;
 }
 
+std::string monitor_verifier(std::string_view secret, std::string_view salt) {
+  // No digest equals this text. The entry has to stay, because an empty list requires no login.
+  if (protocol::is_unverifiable_hash(secret)) return "!";
+  return protocol::is_bcrypt_hash(secret) ? std::string(secret)
+                                          : protocol::salted_digest(salt, secret);
+}
+
 void add_monitor_access(plane::server_settings& made, const config::control_plane& from) {
   made.monitor_allow = from.allow;
   if (from.logins.empty()) return;
   made.monitor_login_allow = std::exchange(made.monitor_allow, {"none"});
   static const std::string salt = auth::nkey_text(auth::key_role::server, jwt::random_seed());
   made.monitor_salt = salt;
-  for (const config::monitor_login& each : from.logins) {
-    const std::string secret(each.secret.reveal());
-    made.monitor_logins.push_back(
-        each.user + ':' +
-        (protocol::is_bcrypt_hash(secret) ? secret : protocol::salted_digest(salt, secret)));
-  }
+  for (const config::monitor_login& each : from.logins)
+    made.monitor_logins.push_back(each.user + ':' + monitor_verifier(each.secret.reveal(), salt));
 }
 
 }  // namespace
@@ -225,6 +228,8 @@ std::string settings_text(const config::options& options, const protocol::server
   made.go = identity.go;
   made.host = identity.host;
   made.port = identity.port;
+  made.listen_host = options.host;
+  made.listen_port = options.client_advertise.empty() ? identity.port : options.port;
   for (const auth::user& each : options.authorization.users)
     if (!each.account.empty() && each.account != options.system_account)
       made.account = each.account;
@@ -237,6 +242,7 @@ std::string settings_text(const config::options& options, const protocol::server
   add_ocsp_settings(made, options);
   made.tls.ocsp_peer_cache = listens.ocsp_cache;
   made.lame_duck = identity.ldm;
+  made.has_reload_failed = listens.has_reload_failed;
   made.connect_urls = identity.connect_urls;
   if (options.websocket.port) add_websocket(made.websocket, options, identity.websocket);
   if (identity.mqtt_port != 0) {

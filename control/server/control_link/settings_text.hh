@@ -21,6 +21,7 @@ struct other_listeners {
   std::string drawn_cluster_name;  ///< for a cluster without a configured one
   engine_status engine{};
   std::string ocsp_cache{};  ///< its statistics
+  bool has_reload_failed = false;
 
   [[nodiscard]] std::uint16_t port_of(protocol::link_kind kind) const noexcept {
     return link_ports[index_of(kind)];

@@ -1,6 +1,7 @@
 #include "control/server/process/signals.hh"
 
 #include "dataplane/base/check.hh"
+#include "protocol/plane/state_record.hh"
 
 #include <csignal>
 
@@ -14,7 +15,9 @@ signals::signals(event_loop& loop) : watch_(loop, -1, [this] { receive(); }) {
   std::signal(SIGPIPE, SIG_IGN);
   sigset_t handled;
   sigemptyset(&handled);
-  for (const int number : {SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2}) sigaddset(&handled, number);
+  for (const int number :
+       {SIGINT, SIGTERM, SIGHUP, SIGUSR1, SIGUSR2, protocol::plane::probe_signal})
+    sigaddset(&handled, number);
   check(sigprocmask(SIG_BLOCK, &handled, nullptr) == 0);
   descriptor_.reset(signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC));
   check(descriptor_.get() >= 0, "no signalfd");
@@ -22,8 +25,13 @@ signals::signals(event_loop& loop) : watch_(loop, -1, [this] { receive(); }) {
 }
 
 void signals::receive() {
-  for (signalfd_siginfo info{}; read(descriptor_.get(), &info, sizeof info) == sizeof info;)
-    received.push_back(static_cast<int>(info.ssi_signo));
+  for (signalfd_siginfo info{}; read(descriptor_.get(), &info, sizeof info) == sizeof info;) {
+    const auto number = static_cast<int>(info.ssi_signo);
+    if (number == protocol::plane::probe_signal)
+      is_probed = true;
+    else
+      received.push_back(number);
+  }
 }
 
 std::string_view text_of_signal(int number) noexcept {

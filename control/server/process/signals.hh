@@ -16,6 +16,7 @@ class signals {
   explicit signals(event_loop&);
 
   std::deque<int> received;  ///< their numbers; the owner removes those that it has handled
+  bool is_probed = false;    ///< by `wirebird status`, which must not interrupt the start
 
  private:
   void receive();

@@ -2,6 +2,7 @@
 """`wirebird lb render` writes what HAProxy and nginx accept, and follows the servers."""
 
 import base64
+import concurrent.futures
 import json
 import os
 import pathlib
@@ -81,6 +82,77 @@ def test_monitoring_pages_name_the_servers():
     one = start(2)
     text = render('haproxy', '--server', f'127.0.0.1:{one.http_port}')
     assert f' 127.0.0.1:{one.port} check port {one.http_port}\n' in text, text
+
+
+def on_two_networks(binaries, more=''):
+    """Node N serves clients at 127.0.2.N and routes at 127.0.1.N. Returns when all have routes."""
+    port, http_port, made = server.free_port(), server.free_port(), []
+    for number, binary in enumerate(binaries, 1):
+        host = f'127.0.2.{number}'
+        made.append(server.Server(binary, host=host, port=port, http_port=http_port, listen=False,
+                                  workers=1, wait='ready', config=f"""
+            server_name: n{number}, listen: "{host}:{port}", http: "{host}:{http_port}"
+            cluster {{ name: c, listen: "127.0.1.{number}:{ROUTE_PORT}"
+                       advertise: "127.0.1.{number}:{ROUTE_PORT}"
+                       routes: ["nats://127.0.1.1:{ROUTE_PORT}"] }}
+            {more}"""))
+    for each in made:
+        server.wait_for('the routes', lambda: len(made) - 1 == len(
+            {route['remote_id'] for route in each.routes()}))
+    return made
+
+
+def asked(one, *words):
+    """Returns the output and the warnings."""
+    done = subprocess.run([BINARY, *words, '-s', f'{one.host}:{one.http_port}'], text=True,
+                          capture_output=True, timeout=server.PATIENCE, check=True)
+    return done.stdout, done.stderr
+
+
+def wait_for_backends(entry, nodes):
+    wanted = [(f'{each.host}:{each.port}', f'{each.host}:{each.http_port}') for each in nodes]
+
+    def backends():
+        text, warnings = asked(entry, 'lb', 'render', '--json')
+        found = [(each['client'], each['monitor']) for each in json.loads(text)['nodes']]
+        return not warnings and found == wanted
+    server.wait_for(f'the backends {wanted}', backends)
+
+
+def test_nodes_are_listed_at_their_own_addresses_whichever_server_is_asked():
+    made = on_two_networks([BINARY, BINARY, server.newest()])
+    for entry in made[0], made[2]:
+        wait_for_backends(entry, made)
+        server.wait_for('all in top', lambda: 3 == len(
+            asked(entry, 'top', '--json', '--count', '1')[0].splitlines()))
+
+
+def test_a_balancer_that_the_nodes_announce_is_no_backend():
+    made = on_two_networks([BINARY] * 2, 'client_advertise: "127.0.9.9:443"')
+    wait_for_backends(made[0], made)
+
+
+def test_a_node_that_cannot_be_reached_is_named():
+    first, second = on_two_networks([BINARY, BINARY])
+    second.signal(signal.SIGSTOP)
+    os.waitid(os.P_PID, second.child.pid, os.WSTOPPED | os.WNOWAIT)
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        top = pool.submit(asked, first, 'top', '--count', '1', '--limit', '0')
+        text, warnings = asked(first, 'lb', 'render', 'haproxy')
+    assert f'server n2 127.0.2.2:{second.port} ' in text, text
+    assert 'cannot reach the monitoring port of n2' in warnings and 'n1' not in warnings, warnings
+    assert 'cannot read the statistics of n2' in top.result()[1], top.result()
+
+
+def test_haproxy_checks_a_monitoring_port_on_another_network():
+    port, http_port = server.free_port(), server.free_port()
+    one = server.Server(config=f'listen: "127.0.2.1:{port}", http: "127.0.3.1:{http_port}"',
+                        host='127.0.3.1', http_port=http_port, listen=False, workers=1)
+    text, warnings = asked(one, 'lb', 'render', 'haproxy')
+    assert f' 127.0.2.1:{port} check addr 127.0.3.1:{http_port} ' in text and not warnings, text
+    file = server.folder() / 'haproxy.cfg'
+    file.write_text(text, encoding='ascii')
+    subprocess.run(['/usr/sbin/haproxy', '-q', '-c', '-f', file], check=True)
 
 
 def test_server_in_lame_duck_mode_is_left_out():

@@ -69,12 +69,19 @@ def test_tls_checks_the_name_and_never_falls_back_to_clear_text():
 def test_a_wrong_port_is_pointed_out():
     node = single('')
     assert 'is not HTTP' in run('top', '--json', '--count', '1', '-s', url_of(node), code=FAILED)
-    with socket.create_server(('127.0.0.1', 0)) as silent:  # like an HTTP server
+    pages = f'127.0.0.1:{node.http_port}'
+    for each in node, single('', nodes.OLDEST):
+        assert 'speaks HTTP, not NATS' in pub('-s', f'127.0.0.1:{each.http_port}', code=FAILED)
+    pub('-s', f'{pages},{url_of(node)}')
+    assert 'write http://' in run('top', '--count', '1', '-s', 'https://' + pages, code=FAILED)
+    with socket.create_server(('127.0.0.1', 0)) as silent:
         place = f'127.0.0.1:{silent.getsockname()[1]}'
         assert 'may not be its client port' in pub('-s', place, code=TIMEOUT)
 
 
 def test_the_handshake_can_come_first_or_be_optional():
+    # This server is silent for long enough to be asked what it speaks.
+    pub('-s', url_of(single(lab.block('handshake_first: "1s"'))), *ca())
     pub('-s', url_of(single(lab.block('handshake_first: true'))), *ca(), '--tlsfirst')
     node = single(lab.block() + 'allow_non_tls: true')
     start('sub', 'secure', '-s', url_of(node), *ca(), '--connection-name', 'mine')
@@ -229,6 +236,7 @@ def test_monitoring_over_https():
         assert 'secure' in run(*top, 'https://' + place, env={'NATS_CA': ca()[1]})
         assert 'certificate' in run(*top, 'https://' + place, code=FAILED)
         run(*top, 'http://' + place, *ca(), code=USAGE)
+        assert 'may need https://' in run(*top, place, code=FAILED)
         assert 'secure' in run('lb', 'render', '--json', '-s', 'https://' + place, *ca())
         run('services', '--monitor', 'https://' + place, *ca(), code=NO_RESPONDERS)
         archive = lab.path_of('secure.tar.gz')

@@ -17,7 +17,8 @@ def test_help_begins_with_usage_and_the_commands():
 
 def test_a_misspelt_command_gets_a_suggestion():
     for words, meant in ((['pbu'], 'pub'), (['SUB'], 'sub'), (['subscirb'], 'subscribe'),
-                         (['verison'], 'version'), (['-s', '127.0.0.1', 'tracee'], 'trace'),
+                         (['verison'], 'version'), (['relaod'], 'reload'),
+                         (['-s', '127.0.0.1', 'tracee'], 'trace'),
                          (['--server=127.0.0.1', 'rep1y'], 'reply')):
         expect(run(*words, 'a', code=FAILED),
                f'wirebird: unrecognized command: "{words[-1]}"\nDid you mean "{meant}"?\n')
@@ -25,6 +26,25 @@ def test_a_misspelt_command_gets_a_suggestion():
         expect(run(word, code=FAILED), f'wirebird: unrecognized command: "{word}"\n')
     assert 'Only connection options may precede' in run('-D', 'pub', 'a', code=FAILED)
     assert '-s means --syslog' in run('-s', '127.0.0.1', code=FAILED)
+
+
+def test_a_misspelt_option_gets_a_suggestion():
+    for wrong, meant in ('--confg', 'config'), ('-http-port=1', 'http_port'):
+        assert f'\nDid you mean "--{meant}"?' in finish(start(wrong))[1]
+    for words, meant in ((['pub', 'a', '--sevrer=x'], 'server'), (['top', '--jsno'], 'json'),
+                         (['lb', 'render', '--min-servers', '1'], 'min_servers'),
+                         (['bench', 'throughput', '--subjcet', 'a'], 'subject')):
+        assert f'hint: did you mean "--{meant}"?' in run(*words, code=USAGE), words
+    assert 'did you mean' not in run('top', '--nonsense', code=USAGE)
+    for text, meant in (('max_paylaod: 1', 'max_payload'), ('clutser {}', 'cluster'),
+                        ('jetstream_engin: x', 'jetstream_engine'), ('leafnods {}', 'leafnodes'),
+                        ('cluster { prot: 1 }', 'port'), ('tls { certfile: x }', 'cert_file'),
+                        ('accounts { A { usres: [] } }', 'users'),
+                        ('authorization { users: [{user: a, pasword: b}] }', 'password'),
+                        ('authorization { default_permissions { publsh: a } }', 'publish'),
+                        ('nonsense: 1', None), ('x' * 10_000 + ': 1', None)):
+        error = run('-t', '-c', file_with('misspelt.conf', text), code=FAILED)
+        assert f'hint: did you mean "{meant}"?' in error if meant else 'mean' not in error, error
 
 
 def test_connection_options_may_precede_the_command():

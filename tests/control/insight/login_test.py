@@ -3,8 +3,10 @@
 
 import base64
 import http.client
+import itertools
 import json
 import os
+import re
 import subprocess
 import tarfile
 
@@ -39,6 +41,12 @@ def get(server, target, login=None, source='127.0.0.1', port=None):
     return response
 
 
+def refusals(server):
+    found = re.findall(r'^wirebird_monitor_login_refusals_total{reason="(\w+)"} (\d+)$',
+                       get(server, '/metrics', ANN).text, re.M)
+    return {reason: int(count) for reason, count in found}
+
+
 def test_everything_but_the_health_check_needs_a_login():
     port = harness.free_port()
     server = Server(config=LOGINS + f'control_listen: "127.0.0.1:{port}"')
@@ -70,9 +78,10 @@ def test_guesses_lock_out_only_their_own_address():
     server = Server(config=LOGINS + 'monitor_allow: ["127.0.0.0/30"]')
     for _ in range(30):  # A browser asks without a login first, which is no guess.
         expect(get(server, '/varz', source='127.0.0.2').status, 401)
+    numbers = itertools.count()
 
     def is_right_password_refused():
-        get(server, '/healthz', basic('ann:wrong'), '127.0.0.2')
+        get(server, '/healthz', basic(f'ann:wrong{next(numbers)}'), '127.0.0.2')
         return get(server, '/varz', ANN, '127.0.0.2').status == 429
     assert not is_right_password_refused()
     wait_for('the limit', is_right_password_refused)
@@ -80,6 +89,38 @@ def test_guesses_lock_out_only_their_own_address():
     expect(get(server, '/healthz', ANN, '127.0.0.2').status, 200)
     expect(get(server, '/varz', ANN).status, 200)
     expect(get(server, '/varz', ANN, '127.0.0.9').status, 403)
+    assert refusals(server)['throttled'] > 0
+
+
+def test_an_old_password_is_one_guess_and_its_refusals_are_counted_and_logged():
+    server = Server(config=LOGINS)
+    for _ in range(15):
+        for login in basic('ann:old'), basic('bob:old'), 'Bearer old', None:
+            expect(get(server, '/varz', login).status, 401)
+    expect(refusals(server), {'missing': 15, 'throttled': 0, 'wrong': 45})
+    server.wait_for_line('wrong token')
+    expect(re.findall(r'\[WRN\] Monitoring login from 127.0.0.1 refused: (.*)', server.log),
+           ['wrong password of user "ann"', 'wrong password of user "bob"', 'wrong token'])
+    server.kill_child('wirebird-control')
+    server.wait_for_line('it is started again')
+    server.wait_for_status('/healthz')
+    expect(refusals(server)['wrong'], 45)
+    assert server.reload_with(PASSWORD, 'old')
+    expect(get(server, '/varz', basic('ann:old')).status, 200)
+
+
+def test_a_hash_that_cannot_be_verified_admits_nobody():
+    hashed = '$apr1$Zl1Fh2xU$0123456789abcdefghijk.'
+    server = Server(config=f'monitor_authorization {{ user: ann, password: "{hashed}" }}')
+    for login in None, basic('ann:' + hashed), basic('ann:!'):
+        expect(get(server, '/varz', login).status, 401)
+    checked = subprocess.run([WIREBIRD, '-t', '-c', server.file], capture_output=True, text=True)
+    for text in checked.stderr, server.read_log():
+        assert 'the password of "ann" is a hash that the server cannot' in text, text
+        assert hashed not in text
+    assert server.reload_with('user: ann, password', 'token')
+    server.wait_for_line('the token is a hash that the server cannot verify')
+    expect(get(server, '/varz', 'Bearer ' + hashed).status, 401)
 
 
 def test_a_reload_adds_and_changes_logins_but_does_not_remove_them_all():
@@ -145,6 +186,8 @@ def test_the_commands_log_in():
     assert 'locked' in run('top', '--count', '1', '-s', f'http://bob:U%2AU@{address}').stdout
     assert 'status 401' not in run('services', '-m', address, '--token', TOKEN).stderr
     assert 'status 401' in run('services', '-m', address, NATS_TOKEN=TOKEN).stderr
+    expect(run('services', '-m', address, '--login', TOKEN).returncode, 3)  # there are none
+    assert 'locked' in run('--login', TOKEN, 'status', '-s', 'http://' + address).stdout
     refused = run(*render, f'ann:mistyped@{address}').stderr
     assert 'WIREBIRD_MONITOR_LOGIN' in refused and 'mistyped' not in refused, refused
 

@@ -15,7 +15,8 @@ enum class listener_kind {
 enum class login_state {
   not_required,
   accepted,
-  refused,    ///< the login is missing or wrong
+  missing,
+  refused,    ///< the login is wrong
   throttled,  ///< the login was not checked, because the address has failed too often
 };
 

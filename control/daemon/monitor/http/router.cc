@@ -132,6 +132,8 @@ router::router(std::string_view base_path) {
 
 std::variant<page_plan, page, tier_request> router::route(std::string_view target,
                                                           login_state login) {
+  if (login == login_state::refused) ++login_refusals_["wrong"];
+  if (login == login_state::throttled) ++login_refusals_["throttled"];
   target = without_host(target);
   const std::size_t mark = std::min(target.find('?'), target.size());
   const std::string_view written = target.substr(0, mark);
@@ -144,13 +146,15 @@ std::variant<page_plan, page, tier_request> router::route(std::string_view targe
   }
   const query asked(parameters);
   const std::string base = base_path_.empty() ? "" : "/" + base_path_;
-  const bool lacks_login = login == login_state::refused || login == login_state::throttled;
+  const bool lacks_login = login != login_state::not_required && login != login_state::accepted;
   // The health of one account or stream would reveal whether its name exists.
-  if (lacks_login && (*path != base + "/healthz" || !asked.text("account").empty()))
-    return login == login_state::refused
+  if (lacks_login && (*path != base + "/healthz" || !asked.text("account").empty())) {
+    if (login == login_state::missing) ++login_refusals_["missing"];
+    return login != login_state::throttled
                ? plain_error(401, "401 Unauthorized: monitoring needs a valid login\n")
                : plain_error(429,
                              "429 Too Many Requests: too many failed logins from this address\n");
+  }
   // A browser adds its stored login to the request for a script, whichever site embeds that script.
   if (login != login_state::not_required && !asked.text("callback").empty())
     return plain_error(403, "403 Forbidden: a server with monitor_authorization refuses JSONP\n");
@@ -183,6 +187,8 @@ std::variant<page_plan, page, tier_request> router::route(std::string_view targe
 std::string router::state() const {
   std::string text;
   for (const auto& [path, count] : requests_) text += path + " " + std::to_string(count) + "\n";
+  for (const auto& [reason, count] : login_refusals_)
+    if (count > 0) text += reason + " " + std::to_string(count) + "\n";
   return text;
 }
 
@@ -199,7 +205,10 @@ void router::restore(std::string_view state) {
     const bool is_ours =
         line.starts_with("/ ") || std::ranges::find(endpoints, line.substr(0, blank),
                                                     &endpoint::counted_as) != std::end(endpoints);
-    if (parsed.ec == std::errc{} && is_ours) requests_[std::string(line.substr(0, blank))] = count;
+    if (parsed.ec != std::errc{}) continue;
+    const std::string name(line.substr(0, blank));
+    if (is_ours) requests_[name] = count;
+    if (login_refusals_.contains(name)) login_refusals_[name] = count;
   }
 }
 

@@ -32,6 +32,10 @@ class router {
   [[nodiscard]] const std::map<std::string, std::uint64_t>& requests() const noexcept {
     return requests_;
   }
+  /// Refused logins by reason.
+  [[nodiscard]] const std::map<std::string, std::uint64_t>& login_refusals() const noexcept {
+    return login_refusals_;
+  }
   /// The counts as text, which the next control restores. restore() ignores invalid lines.
   [[nodiscard]] std::string state() const;
   void restore(std::string_view state);
@@ -39,6 +43,8 @@ class router {
  private:
   std::string base_path_;
   std::map<std::string, std::uint64_t> requests_;
+  std::map<std::string, std::uint64_t> login_refusals_{
+      {"missing", 0}, {"throttled", 0}, {"wrong", 0}};
 };
 
 /// Renders a plan. bad_query becomes a page. Any thread.
