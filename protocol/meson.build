@@ -12,7 +12,8 @@ protocol_sources = files(
   'server_description.cc', 'percent_encoding.cc', 'route/compression.cc',
   'mqtt/packets.cc', 'mqtt/topics.cc', 'mqtt/jetstream.cc', 'mqtt/records.cc', 'mqtt/ledger.cc',
   'credentials/nkey.cc', 'plane/setting.cc', 'mqtt/properties.cc', 'mqtt/property_headers.cc',
-  'spelling.cc')
+  'spelling.cc',
+  'mqtt/envelopes.cc')
 protocol_lib = static_library('protocol', protocol_sources,
   include_directories: root_include, cpp_args: march_args, dependencies: boost_json_dep,
   override_options: in_groups)

@@ -2,6 +2,7 @@
 
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/link_class.hh"
+#include "protocol/mqtt/envelopes.hh"
 #include "protocol/subject.hh"
 #include "protocol/subject_sets.hh"
 
@@ -129,11 +130,22 @@ bool leaf_permissions::is_behind_border(std::string_view subject) const noexcept
 
 bool leaf_permissions::lets_out(std::string_view subject, std::string_view queue) const {
   subject = without_gateway_prefix(subject);
+  if (subject.starts_with('$') && !permits_carried(subject, true)) return false;
   if (is_behind_border(subject) ||
       (user_ != nullptr && !permits_all(user_->subscribe, subject, queue)))
     return false;
   return is_server_reply(subject) ||
          (permits_all(outgoing_, subject, queue) && permits_all(learnt_.publish, subject, {}));
+}
+
+bool leaf_permissions::permits_carried(std::string_view outer, bool is_outgoing) const {
+  const std::string_view subject = protocol::mqtt::carried_subject(outer);
+  if (subject.size() == outer.size()) return true;
+  if (is_outgoing)
+    return (user_ == nullptr || permits_all(user_->subscribe, subject, {})) &&
+           permits_all(outgoing_, subject, {}) && permits_all(learnt_.publish, subject, {});
+  return auth::may_deliver(incoming_, subject, {}) &&
+         (user_ == nullptr || auth::may_publish(*user_, subject));
 }
 
 bool leaf_permissions::lets_all_ordinary_out() const {
@@ -155,6 +167,7 @@ bool leaf_permissions::needs_literal_interest(std::string_view subject,
 leaf_permissions::verdict leaf_permissions::lets_in(std::string_view subject) const {
   subject = without_gateway_prefix(subject);
   if (is_server_reply(subject)) return verdict::passes;
+  if (subject.starts_with('$') && !permits_carried(subject, false)) return verdict::dropped;
   if (is_behind_border(subject) || !auth::may_deliver(incoming_, subject, {}))
     return verdict::dropped;
   return user_ == nullptr || auth::may_publish(*user_, subject) ? verdict::passes

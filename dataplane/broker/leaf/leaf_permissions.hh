@@ -63,6 +63,8 @@ class leaf_permissions {
   [[nodiscard]] bool may_announce(std::string_view subject, std::string_view queue) const;
 
  private:
+  /// Whether the message that MQTT relays under this subject, if any, may pass.
+  [[nodiscard]] bool permits_carried(std::string_view outer, bool is_outgoing) const;
   /// Whether the border keeps back all that the subject matches.
   [[nodiscard]] bool is_behind_border(std::string_view subject) const noexcept;
 

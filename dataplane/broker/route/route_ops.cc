@@ -2,6 +2,7 @@
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/route/route_session.hh"
 #include "dataplane/broker/route/routes.hh"
+#include "protocol/mqtt/envelopes.hh"
 #include "protocol/route/connect.hh"
 #include "protocol/route/info.hh"
 
@@ -37,7 +38,11 @@ bool begins_interest_or_message(char first) noexcept {
 }
 
 bool may_cross(const auth::permission& rules, std::string_view subject) {
-  return auth::may_subscribe(rules, subject, {}) != auth::subscribe_verdict::refused;
+  const auto permits = [&rules](std::string_view one) {
+    return auth::may_subscribe(rules, one, {}) != auth::subscribe_verdict::refused;
+  };
+  const std::string_view carried = protocol::mqtt::carried_subject(subject);
+  return permits(subject) && (carried.size() == subject.size() || permits(carried));
 }
 
 }  // namespace

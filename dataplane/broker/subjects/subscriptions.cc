@@ -2,6 +2,7 @@
 
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/subjects/reply_targets.hh"
+#include "protocol/mqtt/envelopes.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>
@@ -349,7 +350,10 @@ void subscriptions::add_shared(const shared_interest::matches& found, match_resu
   counts_.match_cache_misses.add();
   match_ref result = pool_.take();
   const bool has_export_rules = exports_ != nullptr && !exports_->deny.empty();
-  const bool with_cluster = !has_export_rules || auth::may_deliver(*exports_, subject, {});
+  const bool with_cluster =
+      !has_export_rules ||
+      (auth::may_deliver(*exports_, subject, {}) &&
+       auth::may_deliver(*exports_, protocol::mqtt::carried_subject(subject), {}));
   std::size_t uncompared =
       table_.match(table_subject(subject, key.account, key_), key.hash, *result, with_cluster);
   if (shared_ != nullptr) {
