@@ -4,11 +4,12 @@ mqtt_sources = files('publish/mqtt_delivery.cc', 'mqtt/internal_client.cc', 'mqt
   'mqtt/retained_messages.cc', 'mqtt/stored_deliveries.cc', 'mqtt/stream_setup.cc',
   'mqtt/mqtt_session_takeover.cc', 'mqtt/session_handover.cc', 'mqtt/redelivery.cc',
   'mqtt/abandoned_sessions.cc', 'mqtt/retained_reader.cc', 'mqtt/mqtt_client_subscriptions.cc',
-  'mqtt/mqtt_client_input.cc', 'mqtt/live_copies.cc', 'mqtt/retained_catch_up.cc',
+  'mqtt/mqtt_client_input.cc', 'mqtt/copy_matcher.cc', 'mqtt/retained_catch_up.cc',
   'mqtt/mqtt_session_consumers.cc', 'mqtt/mqtt_client_properties.cc', 'mqtt/mqtt_client_will.cc',
   'mqtt/absent_sessions.cc', 'mqtt/shared_group.cc', 'mqtt/mqtt_session_groups.cc',
-  'mqtt/group_copies.cc', 'mqtt/group_directory.cc', 'mqtt/departed_login.cc',
-  'mqtt/stored_deliveries_recovery.cc')
+  'mqtt/group_member.cc', 'mqtt/group_directory.cc', 'mqtt/departed_login.cc',
+  'mqtt/stored_deliveries_recovery.cc', 'mqtt/peer_channel.cc', 'mqtt/import_copies.cc',
+  'bridge/import_targets.cc')
 broker_lib = static_library('broker',
   'arrivals/arrived_messages.cc', 'arrivals/lane_reader.cc', 'bridge/account_bridge.cc',
   'bridge/account_bridge_responses.cc', 'bridge/account_bridge_tracing.cc', 'bridge/latency.cc',

@@ -72,6 +72,12 @@ raw_members split_object(std::string_view json) {
   return all;
 }
 
+std::string join_object(const raw_members& members) {
+  json_object_writer out;
+  for (const auto& [key, json] : members) out.add_json(key, json);
+  return std::move(out).finish();
+}
+
 [[gnu::flatten]] std::uint64_t number_in(std::string_view text, int base) noexcept {
   std::uint64_t number = 0;
   // A constant base selects the fast conversion.

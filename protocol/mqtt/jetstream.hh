@@ -1,5 +1,7 @@
 #pragma once
 
+#include "protocol/json_writer.hh"
+
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -7,13 +9,27 @@
 #include <string>
 #include <string_view>
 
-/// The responses of the JetStream API that MQTT needs.
+/// The requests and responses of the JetStream API that MQTT needs.
 namespace wirebird::protocol::mqtt {
 
 /// The members of a JSON object with the text of their values, so that unknown ones can be kept.
 using raw_members = std::map<std::string, std::string_view, std::less<>>;
 /// returns: no member if the text is no valid object.
 [[nodiscard]] raw_members split_object(std::string_view json);
+/// returns: the object that split_object() would split into these members.
+[[nodiscard]] std::string join_object(const raw_members&);
+inline void add_members(json_object_writer&) noexcept {}
+void add_members(json_object_writer& out, std::string_view key, const auto& value,
+                 const auto&... rest) {
+  out.add(key, value);
+  add_members(out, rest...);
+}
+/// returns: the JSON object with these keys and values, which alternate.
+[[nodiscard]] std::string object_of(const auto&... members) {
+  json_object_writer out;
+  add_members(out, members...);
+  return std::move(out).finish();
+}
 /// returns: 0 unless the text begins with a number.
 [[nodiscard]] std::uint64_t number_in(std::string_view text, int base = 10) noexcept;
 /// returns: the member `inner` of the object `outer`; 0 if either is missing.
@@ -82,6 +98,9 @@ struct consumer_state {
 };
 
 [[nodiscard]] consumer_state read_consumer_state(std::string_view json);
+
+/// Sent to the reply subject of a consumer's message, this starts its `ack_wait` again.
+inline constexpr std::string_view progress_report = "+WPI";
 
 /// What the reply subject of a consumer's message says.
 struct delivery_info {

@@ -62,6 +62,11 @@ std::uint16_t delivery_ledger::id_of(const std::string& consumer, std::uint64_t 
   return found == of->second.ids.end() ? std::uint16_t{0} : found->second;
 }
 
+std::size_t delivery_ledger::count_of(const std::string& consumer) const {
+  const auto of = consumers_.find(consumer);
+  return of == consumers_.end() ? 0 : of->second.ids.size();
+}
+
 delivery_ledger::entry* delivery_ledger::find(std::uint16_t id) noexcept {
   const auto found = entries_.find(id);
   return found == entries_.end() ? nullptr : &found->second;

@@ -2,6 +2,8 @@
 
 #include "protocol/mqtt/jetstream.hh"
 
+#include <chrono>
+
 namespace wirebird::protocol::mqtt {
 
 /// The names of the consumers of shared subscriptions begin with this. Their messages belong to no
@@ -26,12 +28,15 @@ class delivery_ledger {
     std::uint8_t qos = 0;
     stage at = stage::queued;
     std::string ack_subject{};
+    std::chrono::nanoseconds offered_at{};  ///< when `ack_wait` began, on the server's clock
   };
 
   /// returns: the identifier that the entry has got; 0 if all are in use.
   [[nodiscard]] std::uint16_t add(entry);
   /// returns: 0 unless this message has an identifier.
   [[nodiscard]] std::uint16_t id_of(const std::string& consumer, std::uint64_t sequence) const;
+  /// returns: how many messages of the consumer have an identifier.
+  [[nodiscard]] std::size_t count_of(const std::string& consumer) const;
   [[nodiscard]] entry* find(std::uint16_t id) noexcept;
   void erase(std::uint16_t id);
   /// Notes the message as received, and keeps the identifier in use. An unknown one is added.

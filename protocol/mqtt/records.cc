@@ -47,11 +47,18 @@ std::string_view publish_headers(std::uint8_t qos) noexcept {
   return blocks[qos];
 }
 
-std::string_view publish_headers(const message& of, std::string& buffer) {
+std::string_view publish_headers(const message& of, std::string& buffer, std::string_view lines) {
   const std::string_view plain = publish_headers(of.flags.qos);
-  if (of.properties.empty()) return plain;
-  buffer.reserve(plain.size() + of.properties.size());
-  return buffer.assign(plain.substr(0, plain.size() - 2)).append(of.properties).append("\r\n");
+  if (of.properties.empty() && lines.empty()) return plain;
+  buffer.reserve(plain.size() + lines.size() + of.properties.size());
+  buffer.assign(plain.substr(0, plain.size() - 2)).append(lines);
+  return buffer.append(of.properties).append("\r\n");
+}
+
+std::string stored_headers(const message& of, std::string_view id) {
+  std::string buffer;
+  const std::string line = id.empty() ? std::string() : "Nats-Msg-Id:" + std::string(id) + "\r\n";
+  return std::string(publish_headers(of, buffer, line));
 }
 
 [[gnu::flatten]] std::uint8_t qos_in(std::string_view header_block) noexcept {
@@ -60,6 +67,15 @@ std::string_view publish_headers(const message& of, std::string& buffer) {
   if (header_block == publish_headers(2)) return 2;
   const std::uint64_t qos = number_in(header_value(header_block, publish_header).substr(0, 1));
   return static_cast<std::uint8_t>(std::min<std::uint64_t>(qos, 2));
+}
+
+std::string account_tag(std::string_view account_name) {
+  std::uint64_t hash = 0xcbf29ce484222325;  // FNV-1a
+  for (const char letter : account_name)
+    hash = (hash ^ static_cast<std::uint8_t>(letter)) * 0x100000001b3;
+  std::string tag;
+  for (; tag.size() < 16; hash >>= 4U) tag.push_back("0123456789abcdef"[hash & 15U]);
+  return tag;
 }
 
 std::string subject_of_client_id(std::string_view id) {

@@ -52,16 +52,23 @@ class header_writer {
 };
 
 inline constexpr std::string_view publish_header = "Nmqtt-Pub";
+/// On a live copy: the account_tag() of each importing account whose stream gets the message.
+inline constexpr std::string_view stored_in_header = "Nmqtt-Stored";
 inline constexpr std::string_view pubrel_header = "Nmqtt-PubRel";
 inline constexpr std::string_view expected_sequence_header = "Nats-Expected-Last-Subject-Sequence";
 
 [[nodiscard]] std::string_view header_value(std::string_view block, std::string_view name) noexcept;
 /// returns: the header block that a client's message gets. requires: a valid QoS.
 [[nodiscard]] std::string_view publish_headers(std::uint8_t qos) noexcept;
-/// The same with the properties of the message. The result may lie in `buffer`.
-[[nodiscard]] std::string_view publish_headers(const message&, std::string& buffer);
+/// The same with the properties of the message and more lines. The result may lie in `buffer`.
+[[nodiscard]] std::string_view publish_headers(const message&, std::string& buffer,
+                                               std::string_view lines = {});
+/// returns: the header block for message_stream, with a `Nats-Msg-Id` unless `id` is empty.
+[[nodiscard]] std::string stored_headers(const message&, std::string_view id);
 /// returns: 0 also for a message that no MQTT client has published.
 [[nodiscard]] std::uint8_t qos_in(std::string_view header_block) noexcept;
+/// returns: a hash that is the same on all servers, and does not show the name to subscribers.
+[[nodiscard]] std::string account_tag(std::string_view account_name);
 
 /// returns: the tokens that stand for a client ID in unreleased_stream. An ID that needs escaping
 /// gets a second token, so that it differs from every plain ID.

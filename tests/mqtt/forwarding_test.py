@@ -32,18 +32,6 @@ def test_a_nats_client_forwards_between_accounts():
     expect(observer.take().fields, {'Nmqtt-Pub': '1'})
 
 
-def test_chained_service_imports():
-    between = ('M { exports: [{service: m}],'
-               'imports: [{service: {account: B, subject: t.a}, to: m}] }')
-    for more in 'exports: [{service: t.a}], mappings { x: y }', 'exports: [{service: ">"}]':
-        server = Broker(mqtt=PATIENT, more=accounts(
-            a='imports: [{service: {account: M, subject: m}}]', b=more).replace(
-                '  SYS {', between + '\nSYS {'))
-        source = server.device(user='a')
-        check(watch(server, user='b'), lambda *message: source.publish('m', *message),
-              server.device(user='b'))
-
-
 def test_a_leaf_connection_keeps_the_stored_copy_in_its_domain():
     sites = Sites()
     edge = sites.edge('deny_exports: "$MQTT.>"', jetstream='domain: edge')
@@ -77,7 +65,16 @@ def test_an_import_at_the_hub_reaches_a_leaf_node():
     edge = sites.edge(login='b:b@')
     watchers, source = watch(edge), sites.hub.device(user='a')
     settle([sites.hub.client('b')], [edge.client()])
-    check(watchers, lambda *message: source.publish('t/a', *message), edge.device())
+    for qos in 1, 2, 1:
+        source.publish('t/a', str(qos), qos)
+        expect([each.take()[1:3] for each in watchers],
+               [(str(qos), min(qos, granted)) for granted in range(3)])
+    # An import of the hub stores nothing for the messages of a leaf node.
+    edge = sites.edge(login='a:a@', jetstream='domain: edge')
+    source = edge.device()
+    settle([edge.client()], [sites.hub.client('a')])
+    check(watch(sites.hub, user='b'), lambda *message: source.publish('t/a', *message),
+          sites.hub.device(user='b'))
 
 
 def test_a_backlog_of_the_consumer_is_no_missing_copy():
@@ -89,6 +86,21 @@ def test_a_backlog_of_the_consumer_is_no_missing_copy():
             bridge.publish(subject, body, headers={'Nmqtt-Pub': '1'})
     first = device.take()
     bridge.publish('unstored', 'later', headers={'Nmqtt-Pub': '1'})
+    expect(device.take().body, 'later')
+    device.answer(PUBACK, first.id).acknowledges = True
+    expect([device.take()[1:3] for _ in '23'], [('2', 1), ('3', 1)])
+
+
+def test_messages_that_wait_for_the_receive_maximum_are_no_missing_copies():
+    sites = Sites()
+    edge = sites.edge('deny_exports: "$MQTT.msgs.unstored"', jetstream='domain: edge')
+    device = sites.hub.device5(receive=1).subscribe('t', 'unstored', qos=1)
+    device.acknowledges, source = False, edge.device()
+    settle([edge.client()], [sites.hub.client()])
+    for body in '123':
+        source.publish('t', body, 1)
+    first = device.take()
+    source.publish('unstored', 'later', 1)
     expect(device.take().body, 'later')
     device.answer(PUBACK, first.id).acknowledges = True
     expect([device.take()[1:3] for _ in '23'], [('2', 1), ('3', 1)])

@@ -1,6 +1,7 @@
 foreach name : ['messages', 'sessions', 'logins', 'operations', 'bad_input', 'clients', 'sites',
     'stores', 'crashes', 'random', 'endings', 'slow_storage', 'qos', 'devices', 'replicas',
-    'forwarding', 'slow_caller', 'mosquitto', 'version5', 'shared', 'delayed_wills']
+    'forwarding', 'slow_caller', 'mosquitto', 'version5', 'shared', 'delayed_wills',
+    'work_queue', 'imports']
   test('mqtt_' + name, find_program('python3'), args: files(name + '_test.py'),
     env: engine_environment, depends: [wirebird_exe, control_exe], suite: ['system', 'mqtt'],
     timeout: 300)

@@ -8,6 +8,7 @@
 #include "dataplane/broker/subjects/other_clusters.hh"
 #include "dataplane/broker/tenants/system_imports.hh"
 #include "dataplane/broker/trace/message_trace.hh"
+#include "protocol/mqtt/records.hh"
 #include "protocol/writer.hh"
 
 #include <algorithm>
@@ -252,8 +253,11 @@ std::optional<publication> account_bridge::make_request(message_builder& builder
   new_headers_.clear();
   std::string& block = headers.empty() ? last_.headers : new_headers_;
   if (block.empty()) append_request_headers(block, headers, info_);
-  // An MQTT client's server stores a copy only for the exporters that its account imports from.
-  if ((way.depth > 0 || way.link != nullptr) && forwards_mqtt_message(subject, block))
+  // An MQTT client's server stores copies behind its own imports. Beyond the first import, only a
+  // list of the accounts in the headers tells where.
+  if ((way.depth > 0 || way.link != nullptr) && forwards_mqtt_message(subject, block) &&
+      (way.link != nullptr ||
+       protocol::mqtt::header_value(block, protocol::mqtt::stored_in_header).empty()))
     disclaim_stored_copy(block);
   std::optional<publication> request = builder.rebuild(message, subject, reply_, block);
   if (!request && mapping != nullptr) replies_.close(*mapping);

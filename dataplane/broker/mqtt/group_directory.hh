@@ -1,15 +1,17 @@
 #pragma once
 
-#include "dataplane/broker/mqtt/mqtt_context.hh"
-#include "dataplane/broker/mqtt/stream_setup.hh"
+#include "dataplane/broker/mqtt/internal_client.hh"
+#include "dataplane/broker/publish/live_packets.hh"
 
 namespace wirebird::broker {
 
-class group_copies;
+class copy_matcher;
+class mqtt_session;
 class mqtt_store;
+class shared_group;
 
 /// The values are sent between servers.
-enum class group_event : std::uint8_t {
+enum class copy_event : std::uint8_t {
   consumer_created,
   consumer_deleted,
   delivered,
@@ -17,15 +19,13 @@ enum class group_event : std::uint8_t {
   live_dropped,
 };
 
-/// Reports to all workers with members of a shared subscription what one of them has seen.
-struct group_receipt {
-  group_event event{};
+/// Tells a copy_matcher what has become of one copy of a message, or of the consumer.
+struct copy_receipt {
+  copy_event event{};
   std::uint64_t topic = 0;    ///< a hash of the subject
   std::uint64_t content = 0;  ///< a hash of the subject and the payload
 
-  [[nodiscard]] static std::uint64_t topic_of(std::string_view subject) noexcept;
-  [[nodiscard]] static group_receipt of(group_event, std::string_view subject,
-                                        std::string_view payload) noexcept;
+  [[nodiscard]] static copy_receipt of(copy_event, const internal_message&) noexcept;
 };
 
 /// The shared subscriptions with members on this worker, and what the workers and servers announce
@@ -35,34 +35,44 @@ class group_directory {
   explicit group_directory(mqtt_store& store) noexcept : store_(store) {}
 
   /// The result is valid until remove_member().
-  [[nodiscard]] group_copies& add_member(const std::string& hash);
-  void remove_member(const std::string& hash);
-  /// This worker gets the receipt within the call.
-  void broadcast(const std::string& hash, const group_receipt&);
+  [[nodiscard]] copy_matcher& add_member(const shared_group&, mqtt_session&);
+  void remove_member(const std::string& hash, mqtt_session&);
+  /// The fan-out serves one member for each queue name. If several groups with that name match,
+  /// this relays the message to each of them. returns: false if the caller has to deliver it now.
+  [[nodiscard]] bool on_live(const std::string& hash, mqtt_session& member, stored_copy,
+                             const internal_message&);
+  /// Gives each matching group the message in place of a stored copy that has failed.
+  void relay_unstored(const internal_message&);
 
-  /// Announces that a member takes all stored messages of this subject for the queue group.
-  /// returns: the number for mqtt_store::stop_listening().
-  [[nodiscard]] std::uint64_t announce_consumer(const std::string& hash, std::string_view subject,
-                                                std::string_view queue);
-  /// A NATS client cannot pair copies, so a group with such an announcement gets no live copy of a
-  /// stored message. returns: the other groups of the plan, as audience::queues.
+  /// This worker gets the receipt within the call.
+  void broadcast(const std::string& hash, const copy_receipt&);
+
+  /// Announces that a member takes all stored messages of the group. returns: its listener.
+  [[nodiscard]] std::uint64_t announce_consumer(const shared_group&);
+  /// A NATS member would get a message that the consumer has too, so a queue name gets no live copy
+  /// if all its groups have such an announcement. returns: the other names, as audience::queues.
   [[nodiscard]] std::optional<std::string> choose_live_queues(const mqtt::message&,
                                                               const match_result& plan);
 
  private:
   struct local_group {
-    std::shared_ptr<group_copies> copies;
-    std::uint64_t listener = 0;
-    std::size_t members = 0;
+    std::string sid;
+    std::shared_ptr<copy_matcher> copies;
+    std::vector<std::uint64_t> listeners;
+    std::vector<mqtt_session*> members;
+    std::size_t turn = 0;
   };
 
-  [[nodiscard]] std::string announcement_subject(std::string_view subject);
-  void send_receipts();
+  [[nodiscard]] bool withholds(const std::string& hash, mqtt_session& member, stored_copy,
+                               const internal_message&);
+  void on_relayed(const std::string& hash, const internal_message&);
+  /// returns: a hash that is the same only on servers that are known to use the same JetStream.
+  [[nodiscard]] const std::string& storage();
 
   mqtt_store& store_;
   std::map<std::string, local_group> groups_;
   std::map<std::string, std::string> unsent_receipts_;
-  std::string announcement_prefix_;
+  std::string storage_;
 };
 
 }  // namespace wirebird::broker

@@ -10,6 +10,24 @@ struct internal_message {
   std::string_view payload{};
   std::string_view headers{};
   std::string_view reply{};
+  std::string_view tag{};  ///< empty unless it has come through a peer_channel
+};
+using message_handler = std::function<void(const internal_message&)>;
+
+/// An internal_message that owns its texts.
+struct kept_message {
+  explicit kept_message(const internal_message& of)
+      : subject(of.subject), payload(of.payload), headers(of.headers), reply(of.reply) {}
+
+  [[nodiscard]] internal_message view() const noexcept {
+    return {subject, payload, headers, reply};
+  }
+  /// returns: about its memory in a container.
+  [[nodiscard]] std::size_t bytes() const noexcept {
+    return 320 + subject.size() + payload.size() + headers.size() + reply.size();
+  }
+
+  std::string subject, payload, headers, reply;
 };
 
 /// A NATS client within the worker, whose connection is a pair of buffers. Mappings, imports, links
@@ -22,6 +40,10 @@ class internal_client : private stream::connection {
   void send(const internal_message&);
   void subscribe(std::string_view subject, std::uint64_t sid, std::string_view queue = {});
   void unsubscribe(std::uint64_t sid);
+  /// Goes on when all workers know what this client has subscribed to and sent so far.
+  void after_other_workers(const continuation& next) {
+    context_.soon([this, next] { context_.after_other_workers(next); });
+  }
   /// Connects if necessary. returns: null if the account or the server has ended.
   [[nodiscard]] client_session* session();
   [[nodiscard]] account_state& account() const noexcept { return account_; }
@@ -34,10 +56,10 @@ class internal_client : private stream::connection {
 
   [[nodiscard]] std::size_t unsent_bytes() const noexcept { return unsent_.size() - sent_bytes_; }
 
-  virtual void on_connected() = 0;
-  virtual void on_message(std::uint64_t sid, const internal_message&) = 0;
+  virtual void on_connected() {}
+  virtual void on_message(std::uint64_t /*sid*/, const internal_message&) {}
   /// The subscriptions are lost.
-  virtual void on_disconnected() = 0;
+  virtual void on_disconnected() {}
 
  private:
   void flush(instant) override;

@@ -61,6 +61,12 @@ class mqtt_client final : public client_dialect, private timer {
     return std::as_const(owner_).output().size();
   }
   void send_message(std::string_view packet, std::size_t payload_bytes);
+  /// Sends a message with QoS 0 that has left the fan-out, in order with the retained messages.
+  void send_live(std::string_view sid, const internal_message&);
+  /// A Sparkplug B death gets the present time. The result may lie in `buffer`.
+  [[nodiscard]] std::string_view outgoing_payload(std::string_view subject,
+                                                  std::string_view payload,
+                                                  std::string& buffer) const;
   /// The messages of the subscription are withheld until end_answer(). Permissions or limits may
   /// refuse it.
   [[nodiscard]] mqtt::reason_code subscribe(std::string_view subject, const std::string& sid,

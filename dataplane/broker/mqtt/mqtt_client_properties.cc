@@ -186,11 +186,7 @@ void mqtt_client::append_packet(std::string& out, const outgoing_message& messag
     return service_.state.counts.deliveries_refused.add();
   client_delivery::permit_reply(owner_, response, service_.now);
   // A message of a consumer waits behind the retained ones.
-  if (flags.qos == 0 && !is_from_lookup) {
-    const subscription* const by = find(message.sid);
-    if (by == nullptr || !by->has_consumer || !claims_stored_copy(message.headers))
-      session_->deliveries.drop_waiting_retained(topic);
-  }
+  if (flags.qos == 0 && !is_from_lookup) session_->deliveries.drop_waiting_retained(topic);
 }
 
 std::string mqtt_client::packet_for(const outgoing_message& message, mqtt::publish_flags flags,

@@ -1,5 +1,6 @@
 // The messages of an MQTT client. Present subscribers get them from the fan-out. Those with QoS 1
 // or 2 are also stored, for the consumers of subscriptions with QoS 1 or 2.
+#include "dataplane/broker/mqtt/import_copies.hh"
 #include "dataplane/broker/mqtt/mqtt_client.hh"
 #include "dataplane/broker/mqtt/retained_messages.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
@@ -157,10 +158,12 @@ void mqtt_client::publish_one(const mqtt::publish_packet& packet, std::string pr
 
   const bool is_permitted = may_publish(message, packet.id);
   const bool publishes_now = is_permitted && (qos < 2 || is_open_response());
+  std::optional<import_copies> copies;
   if (publishes_now) {
     const std::string reply = message.properties.empty() ? std::string() : reply_for(message);
     note_retain(message);
-    service_.publish(owner_, message, reply);
+    if (qos > 0) copies.emplace(service_, store.account(), message);
+    service_.publish(owner_, message, reply, copies ? copies->live_line() : std::string_view());
   }
   const bool retains = publishes_now && is_to_be_retained(message);
   if (qos == 0) {
@@ -171,10 +174,8 @@ void mqtt_client::publish_one(const mqtt::publish_packet& packet, std::string pr
   const bool is_refused = !is_permitted && is_version_5() && !message.subject.empty();
   queue_answer(packet, is_refused ? mqtt::reason_code::not_authorized : mqtt::reason_code::success);
   if (retains) retain(store, message, await(true));
-  if (publishes_now) {
-    store.append_for_consumers(message, await(true));
-    if (!store.account().services.empty())
-      service_.store_for_exporters(store.account(), message, {}, await(true));
+  if (copies) {
+    copies->store_with_own(store, message, await(true));
   } else if (is_permitted) {
     ++session_->unreleased;
     const std::string subject = session_->unreleased_subject(std::to_string(packet.id));
@@ -280,21 +281,26 @@ void mqtt_client::store_released(std::uint16_t id, const mqtt::stream_message& s
     *is_published = true;
     client_session* const from =
         session->client() != nullptr ? &session->client()->owner_ : session->store().session();
+    const import_copies copies(service, session->store().account(), message, copy_id);
     if (!copied.is_duplicate && from != nullptr && !session->store().is_published(copy_id))
       service.publish(
           *from, message,
-          session->client() != nullptr ? session->client()->reply_for(message) : std::string());
-    if (copied.failed()) return remove(copied);
+          session->client() != nullptr ? session->client()->reply_for(message) : std::string(),
+          copies.live_line());
+    // The live copy has promised the copies of the importers, whatever has become of this one.
+    if (copied.failed()) {
+      copies.store(message, [](const auto&) {});
+      return remove(copied);
+    }
     const auto on_exported = [remove, session, message](const mqtt::api_response& exported) {
       if (exported.failed() || !is_to_be_retained(message)) return remove(exported);
       retain(session->store(), message, remove);
     };
-    service.store_for_exporters(session->store().account(), message, copy_id, on_exported);
+    copies.store(message, on_exported);
   };
-  mqtt::header_writer headers;
-  headers.add(mqtt::publish_header, "2").add("Nats-Msg-Id", copy_id).add_lines(found->properties);
-  session_->store().append(
-      {mqtt::message_stream.subject(found->subject), found->payload, headers.finish()}, on_copied);
+  session_->store().append({mqtt::message_stream.subject(found->subject), found->payload,
+                            mqtt::stored_headers(*found, copy_id)},
+                           on_copied);
 }
 
 void mqtt_client::complete_release(std::uint16_t id, mqtt::reason_code code) {

@@ -37,6 +37,26 @@ void mqtt_client::send_message(std::string_view packet, std::size_t payload_byte
   send(packet);
 }
 
+std::string_view mqtt_client::outgoing_payload(std::string_view subject, std::string_view payload,
+                                               std::string& buffer) const {
+  if (mqtt::sparkplug_kind_of(subject) != mqtt::sparkplug_kind::death) return payload;
+  return buffer = with_time_of_death(payload, service_.state.rules, service_.now);
+}
+
+void mqtt_client::send_live(std::string_view sid, const internal_message& message) {
+  std::string stamped;
+  const outgoing_message live{sid, message.subject, message.headers,
+                              outgoing_payload(message.subject, message.payload, stamped),
+                              message.reply};
+  std::string packet;
+  if (is_version_5() || is_bridge_)
+    encode(live, packet, service_.now);
+  else
+    packet = packet_for(live, {}, 0);
+  if (!packet.empty() && !withhold({sid, message.subject, packet}, service_.now))
+    send_message(packet, live.payload.size());
+}
+
 subscription* mqtt_client::find(std::string_view sid) const noexcept {
   return owner_.subscriptions_.find(sid, owner_.subscriptions_.hash_of(sid));
 }
@@ -121,9 +141,7 @@ std::vector<std::string> mqtt_client::denied_subjects(std::string_view queue) co
 
 bool mqtt_client::withhold(const live_packets& live, instant now) {
   service_.now = now;
-  if (live.copy != stored_copy::none)
-    return mqtt::is_shared(live.sid) ? session_->copies_of_group(live.sid).on_live(*session_, live)
-                                     : session_->copies().on_live(live);
+  if (live.message != nullptr) return session_->on_live(live);
   if (session_->catch_up != nullptr) session_->catch_up->on_delivered(live.subject);
   if (withheld_ == nullptr || !withheld_->sids.contains(live.sid)) return false;
   const std::string_view packets = live.bytes;

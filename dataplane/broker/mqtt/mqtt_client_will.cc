@@ -1,6 +1,7 @@
 // The will of an MQTT client. The client may be gone by the time that a fan-out can begin, so its
 // store publishes the will.
 #include "dataplane/broker/client/quoted.hh"
+#include "dataplane/broker/mqtt/import_copies.hh"
 #include "dataplane/broker/mqtt/mqtt_client.hh"
 #include "dataplane/broker/mqtt/retained_messages.hh"
 
@@ -20,11 +21,11 @@ struct last_will {
         (login != nullptr && !login->may_publish(*service, store->account(), will.subject)))
       return refuse(will.subject);
     if (expiry) will.properties.insert(0, mqtt::expiry_line(*expiry, service->unix_ms()));
-    service->publish(*from, will);
+    std::optional<import_copies> copies;
+    if (will.flags.qos > 0) copies.emplace(*service, store->account(), will);
+    service->publish(*from, will, {}, copies ? copies->live_line() : std::string_view());
     if (is_to_be_retained(will)) retain(*store, will, await(session));
-    if (will.flags.qos == 0) return;
-    store->append_for_consumers(will, await(session));
-    service->store_for_exporters(store->account(), will, {}, await(session));
+    if (copies) copies->store_with_own(*store, will, await(session));
   }
 
   [[nodiscard]] response_handler await(mqtt_session* session) const {

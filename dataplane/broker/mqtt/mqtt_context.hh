@@ -31,6 +31,9 @@ class mqtt_context : private timer, private stream::task {
     return static_cast<std::uint64_t>((now.time_since_epoch() + state.rules.wall_clock_offset) /
                                       1ms);
   }
+  [[nodiscard]] bool has_links() const noexcept {
+    return state.names.is_clustered() || state.rules.leaf != nullptr || state.rules.gateway.is_on();
+  }
   /// Runs it in a later step.
   void soon(continuation next) {
     soon_.push_back(std::move(next));

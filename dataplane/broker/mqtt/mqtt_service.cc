@@ -73,16 +73,20 @@ std::string mqtt_service::mapped(const account_state& account, std::string_view 
   return subject.size() > mqtt::subject_bytes_max ? std::string() : std::string(subject);
 }
 
-void mqtt_service::publish(client_session& from, const mqtt::message& message,
-                           std::string_view reply) {
-  const auto size = static_cast<std::uint32_t>(message.payload.size());
+std::optional<publication> publication_of(message_builder& builder,
+                                          const internal_message& message) {
   publication bare;
   bare.item.body = message.payload.data();
-  bare.item.body_bytes = size + 2;
-  bare.item.total_size = size;
+  bare.item.total_size = static_cast<std::uint32_t>(message.payload.size());
+  bare.item.body_bytes = bare.item.total_size + 2;
+  return builder.rebuild(bare, message.subject, message.reply, message.headers);
+}
+
+void mqtt_service::publish(client_session& from, const mqtt::message& message,
+                           std::string_view reply, std::string_view lines) {
   std::string headers;
-  auto made =
-      builder_.rebuild(bare, message.subject, reply, mqtt::publish_headers(message, headers));
+  auto made = publication_of(builder_, {message.subject, message.payload,
+                                        mqtt::publish_headers(message, headers, lines), reply});
   if (!made) return state.counts.deliveries_no_memory.add();
   std::optional<std::string> queues;
   if (message.flags.qos > 0)
@@ -90,39 +94,6 @@ void mqtt_service::publish(client_session& from, const mqtt::message& message,
         plan->groups() > 0)
       queues = store_of(from.account()).groups.choose_live_queues(message, *plan);
   from.publish_checked(*made, {queues}, now);
-}
-
-void mqtt_service::store_for_exporters(const account_state& account, const mqtt::message& message,
-                                       const std::string& id, response_handler done) {
-  if (account.services.empty()) return done({});
-  // Only the live copy of a request has a reply subject that leads back to this account.
-  if (message.properties.find(mqtt::response_header) != std::string::npos) return done({});
-  struct open_copies {
-    response_handler next;
-    std::size_t count = 1;  ///< with one for this function
-  };
-  const auto copies = std::make_shared<open_copies>(open_copies{std::move(done)});
-  const auto on_stored = [copies](const mqtt::api_response& response) {
-    if (copies->next && (response.failed() || --copies->count == 0))
-      std::exchange(copies->next, {})(response);
-  };
-  const match_ref plan = state.interest.match(message.subject, account.id);
-  for (const service_target* const each : plan->services()) {
-    account_state& exporter = state.tenants[each->exporter];
-    const std::string exported(
-        each->rule->to_exporter.apply(message.subject, state.subject_buffer));
-    if (exported.empty() || !has_mappings(exporter)) continue;
-    const std::string subject = mapped(exporter, exported);
-    if (subject.empty()) continue;
-    mqtt::header_writer headers;
-    headers.add(mqtt::publish_header, std::to_string(message.flags.qos));
-    if (!id.empty()) headers.add("Nats-Msg-Id", id + short_hash(exported));
-    headers.add_lines(message.properties);
-    ++copies->count;
-    store_of(exporter).append_if_used(
-        {mqtt::message_stream.subject(subject), message.payload, headers.finish()}, on_stored);
-  }
-  on_stored({});
 }
 
 void mqtt_service::review(const auth::user_mapping& successors) {

@@ -1,9 +1,13 @@
 #pragma once
 
 #include "dataplane/auth/user_mapping.hh"
+#include "dataplane/broker/bridge/import_targets.hh"
 #include "dataplane/broker/mqtt/mqtt_store.hh"
 
 namespace wirebird::broker {
+
+/// returns: nothing without memory. The result lies in the builder.
+[[nodiscard]] std::optional<publication> publication_of(message_builder&, const internal_message&);
 
 /// The MQTT side of one worker: a store for each account that has had an MQTT client here.
 class mqtt_service final : public mqtt_context {
@@ -13,13 +17,9 @@ class mqtt_service final : public mqtt_context {
   /// The store stays until the broker ends.
   [[nodiscard]] mqtt_store& store_of(account_state&);
   /// Gives the message to the present subscribers. requires: its mapping and permission are dealt
-  /// with.
-  void publish(client_session& from, const mqtt::message&, std::string_view reply = {});
-  /// The exporter of a service stores the messages if it has mappings, which may rename them.
-  /// `done` is called once; without such an exporter, at once. JetStream discards a repetition with
-  /// the same `id`, unless that is empty.
-  void store_for_exporters(const account_state&, const mqtt::message&, const std::string& id,
-                           response_handler done);
+  /// with. `lines`: further headers.
+  void publish(client_session& from, const mqtt::message&, std::string_view reply,
+               std::string_view lines);
   /// returns: the subject after the account's mappings; empty if they drop the message.
   [[nodiscard]] std::string mapped(const account_state&, std::string_view subject);
   /// After a reload.
@@ -32,6 +32,7 @@ class mqtt_service final : public mqtt_context {
   /// this server may never return.
   void prepare_shutdown(instant);
 
+  import_targets imports{state, state.interest, state.mapper};
   bool is_stopping = false;  ///< it is too late for a new client with a retained will
   // For reuse by the client that is reading.
   std::string subject_buffer;

@@ -41,9 +41,33 @@ void mqtt_session::set_expiry(std::uint32_t seconds) {
   save([] {});
 }
 
-live_copies& mqtt_session::copies() {
-  if (copies_ == nullptr) copies_ = std::make_unique<live_copies>(*this);
-  return *copies_;
+copy_matcher& mqtt_session::copies_of(std::string_view sid) {
+  std::shared_ptr<copy_matcher>& found = copies_[std::string(sid)];
+  if (found == nullptr) found = std::make_shared<copy_matcher>(store_, std::string(sid));
+  return *found;
+}
+
+bool mqtt_session::on_live(const live_packets& live) {
+  std::string payload;
+  std::string headers;
+  const internal_message message{live.subject, payload_of(*live.message, payload),
+                                 headers_of(*live.message, headers), live.reply};
+  if (const auto member = memberships_.find(live.sid); member != memberships_.end())
+    return store_.groups.on_live(member->second->group.hash(), *this, live.copy, message);
+  // With QoS 2, a duplicate is worse than the loss of a delivery with QoS 0.
+  if (live.copy == stored_copy::possible &&
+      (store_.context().now >= history_complete_at_ || mqtt::qos_in(message.headers) < 2))
+    return copies_of(live.sid).hold(*this, live.copy, message);
+  count_copy(live.sid, copy_event::live_dropped, message);
+  return true;
+}
+
+void mqtt_session::count_copy(std::string_view sid, copy_event event,
+                              const internal_message& message) {
+  // Behind a link, the stored copy of a message may precede the first live copy that needs it.
+  if (!copies_.contains(sid) && !store_.context().has_links()) return;
+  copy_matcher& copies = copies_of(sid);
+  copies.on_receipt(copies.receipt_of(event, message));
 }
 
 void mqtt_session::purge_unreleased(response_handler done) {
@@ -133,7 +157,7 @@ void mqtt_session::write_record(std::uint64_t replaced, bool claims, response_ha
 
 void mqtt_session::stop_deliveries() {
   for (const auto& [sid, number] : std::exchange(listeners_, {})) store_.stop_listening(number);
-  review_groups();
+  for (const auto& [sid, member] : memberships_) member->stop();
 }
 
 void mqtt_session::end() {

@@ -1,9 +1,8 @@
 #pragma once
 
-#include "dataplane/broker/mqtt/group_copies.hh"
-#include "dataplane/broker/mqtt/live_copies.hh"
+#include "dataplane/broker/mqtt/copy_matcher.hh"
+#include "dataplane/broker/mqtt/group_member.hh"
 #include "dataplane/broker/mqtt/retained_catch_up.hh"
-#include "dataplane/broker/mqtt/shared_group.hh"
 #include "dataplane/broker/mqtt/stored_deliveries.hh"
 
 #include <memory>
@@ -89,11 +88,12 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   [[nodiscard]] std::vector<std::string> clean_consumers() const;
   /// Creates those consumers again, which does no harm to existing ones.
   void restore_clean_consumers();
-  [[nodiscard]] live_copies& copies();
-  /// requires: the client has this shared subscription.
-  [[nodiscard]] group_copies& copies_of_group(std::string_view sid) const {
-    return *memberships_.find(sid)->second.copies;
-  }
+  /// As subscriber::withhold(), for a message that the fan-out has not encoded yet.
+  [[nodiscard]] bool on_live(const live_packets&);
+  /// Counts a copy for a subscription that is not shared, if any of its copies may need pairing.
+  void count_copy(std::string_view sid, copy_event, const internal_message& = {});
+  /// returns: mqtt::refused_qos unless a granted filter has this subscription.
+  [[nodiscard]] std::uint8_t granted_qos(const std::string& sid) const;
   /// Whether the session has, or is about to have, QoS 1 in this shared subscription.
   [[nodiscard]] bool uses_group_consumer(const std::string& sid) const {
     return groups_.contains(sid);
@@ -105,8 +105,6 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   void review_groups();
   /// Stops the deliveries of shared subscriptions, and leaves them if this is a clean session.
   void leave_clean_groups(const continuation& done);
-  /// The permissions of the client deny this message of a group's consumer.
-  void decline_shared(const std::string& sid, const internal_message&);
   /// returns: the sids of the record's shared subscriptions with QoS 1, each with `false`.
   [[nodiscard]] static std::map<std::string, bool> groups_in(const mqtt::session_record&);
   [[nodiscard]] const std::string& hash() const noexcept { return hash_; }
@@ -146,13 +144,6 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
     bool is_acknowledged = false;
   };
 
-  /// A shared subscription of the client, with any QoS.
-  struct membership {
-    std::string hash;
-    group_copies* copies;
-    std::uint64_t announcement = 0;  ///< see group_directory::announce_consumer()
-  };
-
   /// The state of a connection that does not own its session yet.
   struct opening {
     instant refuse_at{};   ///< limits the wait for all predecessors
@@ -190,6 +181,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   void clean_up();
   void delete_unsaved_consumers(int attempts = 60);
   void purge_unreleased(response_handler);
+  [[nodiscard]] copy_matcher& copies_of(std::string_view sid);
 
   // mqtt_session_filters.cc
   [[nodiscard]] static std::vector<filter_part> parts_of(const mqtt::topic_filter&);
@@ -199,12 +191,9 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   void add_filters();
   void await_retain_flags();
   void end_filter_request();
-  /// The same when all workers know what the store has subscribed to and sent so far.
-  void end_request_after_workers();
   void finish_batch();
   void grant_filter(const mqtt::topic_filter&);
   void refuse_filter(mqtt::topic_filter&, mqtt::reason_code);
-  void stop_listening(const std::string& sid);
   /// Drops the consumer of the subscription, or leaves its group.
   void stop_storing(const std::string& sid);
   void drop_consumer(const std::string& sid);
@@ -218,7 +207,6 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   [[nodiscard]] bool has_too_many_consumers() const;
   void create_consumer(const filter_part&);
   [[nodiscard]] mqtt::consumer_record new_consumer(const filter_part&) const;
-  [[nodiscard]] std::string configuration_of(const mqtt::consumer_record&) const;
   void request_consumer(const std::string& sid, const mqtt::consumer_record&, response_handler);
   void renew_consumers_later();
   /// A subscription with a consumer gets QoS 0. The consumer stays until its messages are
@@ -227,16 +215,12 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   void watch_backlog(const std::string& sid, std::uint64_t last, duration pause = 100ms);
 
   // mqtt_session_groups.cc
-  [[nodiscard]] shared_group group_of(const std::string& sid) const;
-  [[nodiscard]] shared_group::member member_of(const std::string& sid) const;
   /// Subscribes the client. returns: the reason code for SUBACK.
   [[nodiscard]] mqtt::reason_code add_membership(const filter_part&);
   void remove_membership(const std::string& sid);
-  void update_announcement(const std::string& sid);
   void join_group(const std::string& sid);
   void leave_group(const std::string& sid, int attempts = 5);
   void when_groups_left(const continuation&);
-  void listen_to_group(const std::string& sid);
 
   mqtt_store& store_;
   mqtt_client* client_;
@@ -253,11 +237,12 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   std::vector<std::string> obsolete_;  ///< names of consumers to delete after the next write
   std::map<std::string, std::uint64_t> listeners_;  ///< by sid
   std::unique_ptr<filter_job> job_;
-  std::unique_ptr<live_copies> copies_;
+  std::map<std::string, std::shared_ptr<copy_matcher>, std::less<>> copies_;  ///< by sid
+  instant history_complete_at_{};  ///< until then, an earlier connection may have got a stored copy
   /// The sids of the groups that may list this session, and whether this connection has joined
   /// them.
   std::map<std::string, bool> groups_;
-  std::map<std::string, membership, std::less<>> memberships_;  ///< by sid
+  std::map<std::string, std::shared_ptr<group_member>, std::less<>> memberships_;  ///< by sid
   std::unique_ptr<delayed_will> will_;
   unsigned open_leaves_ = 0;
   unsigned open_work_ = 0;  ///< see before_successor()

@@ -1,7 +1,5 @@
 // The JetStream consumers of a session: their configuration, their limits and their renewal.
 #include "dataplane/broker/mqtt/mqtt_client.hh"
-#include "dataplane/broker/mqtt/mqtt_session.hh"
-#include "protocol/json_writer.hh"
 #include "protocol/mqtt/topics.hh"
 
 namespace wirebird::broker {
@@ -34,23 +32,12 @@ bool mqtt_session::needs_consumer(const filter_part& part) const {
 
 mqtt::consumer_record mqtt_session::new_consumer(const filter_part& part) const {
   mqtt_context& context = store_.context();
-  const mqtt_rules& rules = context.rules();
   const bool is_pubrel = part.sid == mqtt::pubrel_sid;
-  protocol::json_object_writer out;
-  out.add("durable_name",
-          is_pubrel ? "$MQTT_PUBREL_" + hash_ : hash_ + "_" + context.unique_name());
-  out.add("deliver_subject",
-          is_pubrel ? "$MQTT.deliver.pubrel." + hash_ : "$MQTT.sub." + context.unique_name());
-  out.add("filter_subject",
-          is_pubrel ? pubrel_subject() : mqtt::message_stream.subject(part.subject));
-  out.add("deliver_policy", "new");
-  out.add("ack_policy", "explicit");
-  out.add("replay_policy", "instant");
-  out.add("ack_wait", rules.ack_wait.count());
-  out.add("max_ack_pending", rules.max_ack_pending);
-  out.add_unless_zero("inactive_threshold", rules.consumer_inactive_threshold.count());
-  out.add("num_replicas", 0);
-  if (rules.has_memory_consumers) out.add("mem_storage", true);
+  auto out = store_.consumer_configuration(
+      is_pubrel ? "$MQTT_PUBREL_" + hash_ : hash_ + "_" + context.unique_name(),
+      is_pubrel ? "$MQTT.deliver.pubrel." + hash_ : "$MQTT.sub." + context.unique_name(),
+      is_pubrel ? pubrel_subject() : mqtt::message_stream.subject(part.subject),
+      context.rules().consumer_inactive_threshold);
   return *mqtt::read_consumer(std::move(out).finish());
 }
 
@@ -100,7 +87,8 @@ void mqtt_session::create_consumer(const filter_part& part) {
 }
 
 /// Adds the members that the session record leaves out to stay small.
-std::string mqtt_session::configuration_of(const mqtt::consumer_record& consumer) const {
+void mqtt_session::request_consumer(const std::string& sid, const mqtt::consumer_record& consumer,
+                                    response_handler done) {
   const mqtt::raw_members members = mqtt::split_object(consumer.json);
   protocol::json_object_writer out;
   for (const auto& [key, json] : members) out.add_json(key, json);
@@ -108,13 +96,8 @@ std::string mqtt_session::configuration_of(const mqtt::consumer_record& consumer
     out.add("description", "MQTT client " + record_.client_id);
   if (!members.contains("inactive_threshold") && record_.is_clean)
     out.add("inactive_threshold", clean_consumer_expiry.count());
-  return std::move(out).finish();
-}
-
-void mqtt_session::request_consumer(const std::string& sid, const mqtt::consumer_record& consumer,
-                                    response_handler done) {
   const auto& in = sid == mqtt::pubrel_sid ? mqtt::pubrel_stream : mqtt::message_stream;
-  store_.add_consumer(in, consumer.name, configuration_of(consumer), std::move(done));
+  store_.add_consumer(in, consumer.name, std::move(out), std::move(done));
 }
 
 /// A consumer in memory ends with its server, and that of a group may be deleted by a member that
@@ -125,7 +108,8 @@ void mqtt_session::renew_consumers_later() {
     for (const auto& [sid, consumer] : record_.consumers)
       if (consumer.is_volatile) request_consumer(sid, consumer, [](const auto&) {});
     for (const auto& [sid, is_joined] : groups_)
-      if (is_joined) group_of(sid).ensure_consumer(record_.is_clean, [](const auto&) {});
+      if (is_joined)
+        shared_group(store_, sid).ensure_consumer(record_.is_clean, [](const auto&) {});
     will_renew_ = false;
     renew_consumers_later();
   });

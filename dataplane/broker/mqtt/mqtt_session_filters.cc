@@ -1,7 +1,6 @@
 // The filters of a session. A SUBSCRIBE adds the subscriptions, creates their consumers, stores the
 // record, waits for the other workers and sends the retained messages. New messages follow those.
 #include "dataplane/broker/mqtt/mqtt_client.hh"
-#include "dataplane/broker/mqtt/mqtt_session.hh"
 #include "protocol/mqtt/topics.hh"
 #include "protocol/subject.hh"
 
@@ -30,6 +29,12 @@ std::vector<mqtt_session::filter_part> mqtt_session::parts_of(const mqtt::topic_
 
 std::string mqtt_session::filter_of(std::string_view sid) {
   return std::string(sid.substr(0, sid.find(' '))).append(sid.ends_with(" fwc") ? ".>" : "");
+}
+
+std::uint8_t mqtt_session::granted_qos(const std::string& sid) const {
+  const auto found =
+      sid.ends_with(" fwc") ? record_.filters.find(filter_of(sid)) : record_.filters.find(sid);
+  return found == record_.filters.end() ? mqtt::refused_qos : found->second;
 }
 
 mqtt::filter_options mqtt_session::options_of(std::string_view sid) const {
@@ -139,14 +144,7 @@ void mqtt_session::add_filters() {
 void mqtt_session::await_retain_flags() {
   store_.request_retain_flags();
   ++job_->open_requests;
-  end_request_after_workers();
-}
-
-void mqtt_session::end_request_after_workers() {
-  // The store subscribes in a continuation, which precedes this one.
-  store_.context().soon(while_connected([this] {
-    store_.context().after_other_workers(while_connected([this] { end_filter_request(); }));
-  }));
+  store_.after_other_workers(while_connected([this] { end_filter_request(); }));
 }
 
 void mqtt_session::end_filter_request() {
@@ -208,18 +206,15 @@ void mqtt_session::refuse_filter(mqtt::topic_filter& filter, mqtt::reason_code r
   }
 }
 
-void mqtt_session::stop_listening(const std::string& sid) {
-  if (const auto listener = listeners_.extract(sid)) store_.stop_listening(listener.mapped());
-}
-
 void mqtt_session::stop_storing(const std::string& sid) {
   if (!mqtt::is_shared(sid)) return drop_consumer(sid);
   if (groups_.erase(sid) > 0) leave_group(sid);
-  update_announcement(sid);
+  if (memberships_.contains(sid)) memberships_.at(sid)->update_announcement();
 }
 
 void mqtt_session::drop_consumer(const std::string& sid) {
-  stop_listening(sid);
+  if (const auto listener = listeners_.extract(sid)) store_.stop_listening(listener.mapped());
+  copies_.erase(sid);
   record_.backlog_ends.erase(sid);
   const auto consumer = record_.consumers.extract(sid);
   if (!consumer) return;
@@ -313,7 +308,9 @@ void mqtt_session::finish_filters() {
 }
 
 void mqtt_session::listen(const filter_part& part) {
-  if (mqtt::is_shared(part.sid)) return listen_to_group(part.sid);
+  if (uses_group_consumer(part.sid)) renew_consumers_later();
+  if (memberships_.contains(part.sid) && client_->takes_messages())
+    return memberships_.at(part.sid)->start();
   const auto consumer = record_.consumers.find(part.sid);
   if (consumer == record_.consumers.end() || listeners_.contains(part.sid) ||
       !client_->takes_messages())
@@ -324,17 +321,15 @@ void mqtt_session::listen(const filter_part& part) {
     if (!client_->takes_messages()) return stop_deliveries();
     const std::string& sid = entry->first;
     if (sid == mqtt::pubrel_sid) return deliveries.on_stored_pubrel(message);
-    const auto filter =
-        sid.ends_with(" fwc") ? record_.filters.find(filter_of(sid)) : record_.filters.find(sid);
-    if (filter == record_.filters.end()) return;
-    std::uint8_t qos = filter->second;
+    std::uint8_t qos = granted_qos(sid);
+    if (qos == mqtt::refused_qos) return;
     // The client has got the live copies of the messages behind the backlog.
     if (const auto end = record_.backlog_ends.find(sid); end != record_.backlog_ends.end())
       if (const auto info = mqtt::read_ack_subject(message.reply))
         qos = info->sequence <= end->second ? 1 : 0;
-    deliveries.on_message(sid, entry->second.name, qos, message);
+    deliveries.on_message(sid, entry->second.name, qos, message, store_.context().now);
   };
-  copies().on_consumer_started();
+  count_copy(part.sid, copy_event::consumer_created);
   listeners_[part.sid] = store_.listen(consumer->second.deliver_subject, on_message);
 }
 

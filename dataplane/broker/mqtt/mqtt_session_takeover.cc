@@ -1,7 +1,6 @@
 // How a connection gets its session. It waits for earlier CONNECTs to this server, loads the
 // record, waits until the owner of the record has finished, and claims the record by writing it.
 #include "dataplane/broker/mqtt/mqtt_client.hh"
-#include "dataplane/broker/mqtt/mqtt_session.hh"
 
 namespace wirebird::broker {
 
@@ -195,7 +194,7 @@ void mqtt_session::accept(bool is_resumed) {
   mqtt::filter_packet stored;
   for (const auto& [subject, qos] : record_.filters)
     stored.filters.push_back({subject, qos, options_of(subject)});
-  if (!record_.ledger.empty()) copies().on_history_lost();
+  if (!record_.ledger.empty()) history_complete_at_ = store_.context().now + 5s;
   subscribe({stored});
 }
 

@@ -1,7 +1,7 @@
 #include "dataplane/broker/mqtt/mqtt_store.hh"
 
+#include "dataplane/broker/mqtt/import_copies.hh"
 #include "dataplane/broker/mqtt/mqtt_session.hh"
-#include "protocol/json_writer.hh"
 
 namespace wirebird::broker {
 
@@ -9,7 +9,8 @@ namespace {
 
 constexpr std::uint64_t responses_sid = 1;
 constexpr std::uint64_t claims_sid = 2;
-constexpr std::uint64_t retain_flags_sid = 3;
+constexpr std::uint64_t unstored_sid = 3;
+constexpr std::uint64_t retain_flags_sid = 4;
 /// These subjects carry no messages. Their queue groups announce facts to all workers and servers.
 constexpr std::string_view options_subject = "$MQTT.sub.options";
 constexpr std::string_view published_subject = "$MQTT.sub.published";
@@ -63,6 +64,7 @@ bool mqtt_store::is_from_this_server(const mqtt::session_record& record) const n
 
 void mqtt_store::on_connected() {
   subscribe(reply_prefix_ + ">", responses_sid);
+  subscribe(unstored_subjects, unstored_sid);
   subscribe("$MQTT.JSA.*.SP.*.*", claims_sid);
   if (wants_retain_flags_) subscribe(options_subject, retain_flags_sid, retain_flags_queue);
 }
@@ -141,19 +143,22 @@ bool mqtt_store::is_from_stranger(purpose serves, const mqtt::api_response& resp
          streams.session_prefix() != mqtt::session_stream.subject(response.domain + ".");
 }
 
-void mqtt_store::on_message(std::uint64_t sid, const internal_message& message) {
-  const std::string_view subject = message.subject;
-  if (sid == responses_sid) {
+void mqtt_store::on_message(std::uint64_t sid, const internal_message& received) {
+  const auto posted = mqtt::read_envelope(received.subject);
+  internal_message message = received;
+  if (posted)
+    message = {posted->subject, received.payload, received.headers, posted->reply, posted->tag};
+  if (posted && sid == unstored_sid) return deliver_unstored(*this, message);
+  if (sid == claims_sid)
+    return on_claim(message.subject, mqtt::read_response(message.headers, message.payload));
+  if (!posted && sid == responses_sid) {
     if (handover.take(message)) return;
-    finish(mqtt::number_in(subject.substr(subject.rfind('.') + 1)),
-           mqtt::read_response(message.headers, message.payload));
-  } else if (sid == claims_sid) {
-    on_claim(subject, mqtt::read_response(message.headers, message.payload));
-  } else if (const auto found = listeners_.find(sid); found != listeners_.end()) {
-    message_handler(found->second)(message);  // a copy, because the call may remove the listener
-  } else {
-    return_to_group(*this, message.reply);
+    return finish(mqtt::number_in(message.subject.substr(message.subject.rfind('.') + 1)),
+                  mqtt::read_response(message.headers, message.payload));
   }
+  const auto found = listeners_.find(sid == responses_sid ? mqtt::number_in(message.tag) : sid);
+  if (found == listeners_.end()) return return_to_group(*this, message.reply);
+  message_handler(found->second)(message);  // a copy, because the call may remove the listener
 }
 
 void mqtt_store::on_claim(std::string_view subject, const mqtt::api_response& response) {
@@ -218,16 +223,20 @@ void mqtt_store::append(internal_message message, response_handler handler) {
   request(message, "MS", purpose::message, std::move(handler));
 }
 
-void mqtt_store::append_for_consumers(const mqtt::message& message, response_handler handler) {
-  std::string headers;
-  append({mqtt::message_stream.subject(message.subject), message.payload,
-          mqtt::publish_headers(message, headers)},
-         std::move(handler));
+bool mqtt_store::may_be_used() {
+  if (probe_at_ && context().now >= *probe_at_) {
+    probe_at_ = context().now + 1s;
+    call("STREAM.INFO", mqtt::message_stream, {}, [this](const mqtt::api_response& info) {
+      if (!info.failed()) probe_at_.reset();
+    });
+  }
+  return !probe_at_ || (!sessions.empty() && !is_stalled());
 }
 
 void mqtt_store::append_if_used(internal_message message, response_handler handler) {
-  append(message, [next = std::move(handler)](const mqtt::api_response& response) {
-    next(response.error == mqtt::api_error::no_responders ? mqtt::api_response() : response);
+  append(message, [this, next = std::move(handler)](const mqtt::api_response& response) {
+    if (response.is_outage() && !probe_at_) probe_at_ = context().now;
+    next(response);
   });
   // A subscriber to `>` prevents "no responders".
   context().after(deadline_check_interval, [this, number = last_number_] {
@@ -270,39 +279,47 @@ void mqtt_store::call(std::string_view operation, const mqtt::stream_names& in,
 
 void mqtt_store::load_last(const mqtt::stream_names& in, std::string_view subject,
                            response_handler handler) {
-  protocol::json_object_writer body;
-  body.add("last_by_subj", subject);
-  call("STREAM.MSG.GET", in, std::move(body).finish(), std::move(handler));
+  call("STREAM.MSG.GET", in, mqtt::object_of("last_by_subj", subject), std::move(handler));
 }
 
 void mqtt_store::load_next(const mqtt::stream_names& in, std::string_view subject,
                            std::uint64_t from, response_handler handler) {
-  protocol::json_object_writer body;
-  body.add("seq", from);
-  body.add("next_by_subj", subject);
-  call("STREAM.MSG.GET", in, std::move(body).finish(), std::move(handler));
+  call("STREAM.MSG.GET", in, mqtt::object_of("seq", from, "next_by_subj", subject),
+       std::move(handler));
 }
 
 void mqtt_store::delete_message(const mqtt::stream_names& in, std::uint64_t sequence,
                                 response_handler handler) {
-  protocol::json_object_writer body;
-  body.add("seq", sequence);
-  body.add("no_erase", true);
-  call("STREAM.MSG.DELETE", in, std::move(body).finish(), std::move(handler));
+  call("STREAM.MSG.DELETE", in, mqtt::object_of("seq", sequence, "no_erase", true),
+       std::move(handler));
 }
 
 void mqtt_store::purge(const mqtt::stream_names& in, std::string_view subject,
                        response_handler handler) {
-  protocol::json_object_writer body;
-  body.add("filter", subject);
-  call("STREAM.PURGE", in, std::move(body).finish(), std::move(handler));
+  call("STREAM.PURGE", in, mqtt::object_of("filter", subject), std::move(handler));
+}
+
+protocol::json_object_writer mqtt_store::consumer_configuration(const std::string& name,
+                                                                const std::string& deliver_subject,
+                                                                const std::string& filter,
+                                                                duration inactive_threshold) const {
+  const mqtt_rules& rules = context().rules();
+  protocol::json_object_writer out;
+  mqtt::add_members(out, "durable_name", name, "deliver_subject", deliver_subject);
+  mqtt::add_members(out, "filter_subject", filter, "ack_wait", rules.ack_wait.count());
+  mqtt::add_members(out, "deliver_policy", "new", "ack_policy", "explicit");
+  mqtt::add_members(out, "max_ack_pending", rules.max_ack_pending);
+  mqtt::add_members(out, "replay_policy", "instant", "num_replicas", 0);
+  out.add_unless_zero("inactive_threshold", inactive_threshold.count());
+  if (rules.has_memory_consumers) out.add("mem_storage", true);
+  return out;
 }
 
 void mqtt_store::add_consumer(const mqtt::stream_names& in, const std::string& name,
-                              std::string_view configuration, response_handler done) {
+                              protocol::json_object_writer configuration, response_handler done) {
   protocol::json_object_writer body;
   body.add("stream_name", in.name);
-  body.add_json("config", configuration);
+  body.add("config", std::move(configuration));
   const auto create = [this, in, json = std::move(body).finish(), name](response_handler next) {
     call("CONSUMER.DURABLE.CREATE", in, json, std::move(next), name);
   };
@@ -327,7 +344,7 @@ void mqtt_store::find_backlog(const std::string& consumer,
       done(info.is_outage() || mqtt::read_consumer_state(info.json).has_backlog(last) ? last : 0);
     });
   };
-  context().after_other_workers([=, this] {
+  after_other_workers([=, this] {
     await_writes(mqtt::message_stream, [=, this](const mqtt::api_response& barrier) {
       if (barrier.is_outage()) return on_stream(barrier);
       call("STREAM.INFO", mqtt::message_stream, {}, on_stream);
@@ -372,8 +389,7 @@ bool mqtt_store::are_retain_flags_requested() const {
 
 void mqtt_store::announce_published(std::string_view copy_id) {
   if (is_published(copy_id) || copy_id.find_first_of(" \t\r\n") != std::string_view::npos) return;
-  const std::uint64_t listener = listen(
-      published_subject, [](const auto&) {}, copy_id);
+  const std::uint64_t listener = announce(published_subject, copy_id);
   context().after(std::chrono::hours(1), [this, listener] { stop_listening(listener); });
 }
 

@@ -2,7 +2,7 @@
 
 #include "dataplane/broker/mqtt/absent_sessions.hh"
 #include "dataplane/broker/mqtt/group_directory.hh"
-#include "dataplane/broker/mqtt/internal_client.hh"
+#include "dataplane/broker/mqtt/peer_channel.hh"
 #include "dataplane/broker/mqtt/retained_reader.hh"
 #include "dataplane/broker/mqtt/session_handover.hh"
 #include "dataplane/broker/mqtt/stream_setup.hh"
@@ -12,8 +12,6 @@
 
 namespace wirebird::broker {
 
-class mqtt_session;
-
 /// JetStream cannot tell a lost server from a partition, so this has to outlast partitions.
 inline constexpr duration clean_consumer_expiry = std::chrono::hours(24);
 
@@ -21,19 +19,17 @@ inline constexpr duration clean_consumer_expiry = std::chrono::hours(24);
 /// response or a timeout, and never from within the call that took it.
 class mqtt_store final : public internal_client {
  public:
-  using message_handler = std::function<void(const internal_message&)>;
-
   mqtt_store(mqtt_context&, account_state&);
 
   /// Publishes to a stream.
   void append(internal_message, response_handler);
-  /// The same for `$MQTT_msgs` of an account that may not use MQTT. Without the stream, it
-  /// succeeds.
+  /// The same in an account that may not use MQTT. Without the stream, it gets `no_responders`.
   void append_if_used(internal_message, response_handler);
+  /// Whether that is worth an attempt. After a failure, only a background request restores this.
+  [[nodiscard]] bool may_be_used();
   /// The same for a session record. With a `claimed` hash, all servers see the response, and close
   /// their client of that session.
   void append_session(internal_message, std::string_view claimed, response_handler);
-  void append_for_consumers(const mqtt::message&, response_handler);
   /// Responds when the stream has processed its queued writes, which reads would overtake.
   void await_writes(const mqtt::stream_names&, response_handler);
   /// Sends to an acknowledgement subject. The response is empty, so only is_outage() has a meaning.
@@ -46,9 +42,13 @@ class mqtt_store final : public internal_client {
                  response_handler);
   void delete_message(const mqtt::stream_names&, std::uint64_t sequence, response_handler);
   void purge(const mqtt::stream_names&, std::string_view subject, response_handler);
+  /// returns: the settings that the push consumers of sessions and of groups have in common.
+  [[nodiscard]] protocol::json_object_writer consumer_configuration(
+      const std::string& name, const std::string& deliver_subject, const std::string& filter,
+      duration inactive_threshold) const;
   /// Creates or updates a durable consumer.
   void add_consumer(const mqtt::stream_names&, const std::string& name,
-                    std::string_view configuration, response_handler);
+                    protocol::json_object_writer configuration, response_handler);
   /// Requests the state of a consumer of `$MQTT_msgs` when the store is not busy.
   void query(const std::string& consumer, response_handler);
   /// Finds the last sequence of `$MQTT_msgs` behind what all workers have published so far. The
@@ -70,9 +70,15 @@ class mqtt_store final : public internal_client {
   /// The last request has timed out.
   [[nodiscard]] bool is_silent() const noexcept { return is_silent_; }
 
+  /// The handler also gets what is posted to id() with the result as the tag.
   /// returns: the number for stop_listening().
   [[nodiscard]] std::uint64_t listen(std::string_view subject, message_handler,
                                      std::string_view queue = {});
+  /// Announces a fact to peer_channel::announced() until stop_listening().
+  [[nodiscard]] std::uint64_t announce(std::string_view subject, std::string_view name) {
+    return listen(
+        subject, [](const auto&) {}, name);
+  }
   void stop_listening(std::uint64_t);
 
   /// Messages before MQTT 5 carry their RETAIN flag in a header, which NATS subscribers see, only
@@ -102,6 +108,7 @@ class mqtt_store final : public internal_client {
 
   [[nodiscard]] std::vector<std::shared_ptr<mqtt_session>> sessions_of(std::string_view hash) const;
 
+  peer_channel peers{context(), account()};
   stream_setup streams{*this};
   session_handover handover{*this};
   absent_sessions absent{*this};
@@ -145,7 +152,8 @@ class mqtt_store final : public internal_client {
   std::deque<continuation> impatient_;  ///< each also has a turn in `waiting_`
   std::size_t quiet_checks_ = 0;        ///< of the deadlines, since the last response
   std::size_t request_bytes_ = 0;
-  std::uint64_t last_number_;  ///< of a request or a listener
+  std::uint64_t last_number_;        ///< of a request or a listener
+  std::optional<instant> probe_at_;  ///< see may_be_used()
   bool is_watching_ = false;
   bool is_serving_ = false;
   bool is_silent_ = false;

@@ -14,9 +14,7 @@ constexpr std::size_t catch_up_keys_max = 100'000;
 }  // namespace
 
 void retained_catch_up::prepare(mqtt_session& session) {
-  const client_state& state = session.store().context().state;
-  if (!state.names.is_clustered() && state.rules.leaf == nullptr && !state.rules.gateway.is_on())
-    return;
+  if (!session.store().context().has_links()) return;
   const bool is_running = session.catch_up != nullptr;
   if (!is_running) session.catch_up = std::make_unique<retained_catch_up>(session);
   session.catch_up->delay_ = catch_up_delay;

@@ -1,7 +1,6 @@
 #include "dataplane/broker/mqtt/retained_messages.hh"
 
 #include "dataplane/auth/permission.hh"
-#include "protocol/json_writer.hh"
 #include "protocol/mqtt/topics.hh"
 
 namespace wirebird::broker {
@@ -11,10 +10,7 @@ namespace {
 /// nats-servers cache retained messages. Older ones learn of a deletion from a notice, and newer
 /// ones from the marker in the stream, which therefore stays for a moment.
 void announce_deletion(mqtt_store& store, std::string_view subject, std::uint64_t marker) {
-  protocol::json_object_writer notice;
-  notice.add("subject", subject);
-  notice.add("seq", marker);
-  store.send({store.reply_prefix() + "RD", std::move(notice).finish()});
+  store.send({store.reply_prefix() + "RD", mqtt::object_of("subject", subject, "seq", marker)});
   store.context().after(1s, [&store, marker] {
     store.delete_message(mqtt::retained_stream, marker, [](const auto&) {});
   });

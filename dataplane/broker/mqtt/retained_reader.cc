@@ -1,7 +1,6 @@
 #include "dataplane/broker/mqtt/retained_reader.hh"
 
 #include "dataplane/broker/mqtt/mqtt_store.hh"
-#include "protocol/json_writer.hh"
 #include "protocol/subject.hh"
 
 namespace wirebird::broker {
@@ -94,9 +93,7 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
     return reader_.is_small_ && options_.after == 0 && protocol::has_wildcard(pattern);
   }
   [[nodiscard]] std::string list_request(std::size_t pattern) const {
-    protocol::json_object_writer body;
-    body.add("subjects_filter", mqtt::retained_stream.subject(patterns_[pattern]));
-    return std::move(body).finish();
+    return mqtt::object_of("subjects_filter", mqtt::retained_stream.subject(patterns_[pattern]));
   }
   [[nodiscard]] static std::vector<std::string> subjects_in(mqtt::raw_members state) {
     const mqtt::raw_members counts = mqtt::split_object(state["subjects"]);

@@ -3,7 +3,6 @@
 #include "dataplane/broker/mqtt/mqtt_session.hh"
 #include "protocol/headers.hh"
 #include "protocol/json_reader.hh"
-#include "protocol/json_writer.hh"
 
 namespace wirebird::broker {
 
@@ -13,15 +12,12 @@ void session_handover::ask(const std::string& owner, const std::string& hash,
   open_.emplace(number, std::move(next));
   if (owner == store_.id())
     return store_.context().soon([=, this] { finish(number, answer(hash, request)); });
-  protocol::json_object_writer body;
-  body.add("record", request.sequence);
-  body.add("ms_left", request.time_left / 1ms);
-  body.add("spare_live", request.spares_live_client);
-  body.add("resumes", request.resumes);
-  store_.send({std::string(mqtt::reply_root).append(owner).append(".HO.").append(hash),
-               std::move(body).finish(),
-               {},
-               store_.reply_prefix() + "HA." + std::to_string(number)});
+  store_.send(
+      {std::string(mqtt::reply_root).append(owner).append(".HO.").append(hash),
+       mqtt::object_of("record", request.sequence, "ms_left", request.time_left / 1ms, "spare_live",
+                       request.spares_live_client, "resumes", request.resumes),
+       {},
+       store_.reply_prefix() + "HA." + std::to_string(number)});
   store_.context().after(timeout, [this, number] { finish(number, handover_answer::unreachable); });
 }
 
@@ -54,9 +50,8 @@ void session_handover::on_request(std::string_view hash, const internal_message&
       !protocol::read_json_object(message.payload, wanted))
     return;
   request.time_left = std::clamp<std::int64_t>(left, 0, INT32_MAX) * 1ms;
-  protocol::json_object_writer body;
-  body.add("handover", static_cast<std::uint64_t>(answer(hash, request)));
-  store_.send({message.reply, std::move(body).finish()});
+  store_.send(
+      {message.reply, mqtt::object_of("handover", static_cast<unsigned>(answer(hash, request)))});
 }
 
 handover_answer session_handover::answer(std::string_view hash, const handover_request& request) {

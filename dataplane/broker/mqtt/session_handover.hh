@@ -23,8 +23,7 @@ enum class handover_answer : std::uint8_t {
 
 /// A session record names the store whose connection has written it. A new connection polls that
 /// store, on any worker or server, until the old connection has no more effects. The request goes
-/// to
-/// `$MQTT.JSA.<owner>.HO.<hash of the client ID>`, where nats-server does not listen.
+/// to `$MQTT.JSA.<owner>.HO.<hash of the client ID>`, where nats-server does not listen.
 class session_handover {
  public:
   using handler = std::function<void(handover_answer)>;

@@ -2,7 +2,6 @@
 
 #include "dataplane/broker/mqtt/mqtt_session.hh"
 #include "protocol/json_reader.hh"
-#include "protocol/json_writer.hh"
 #include "protocol/mqtt/ledger.hh"
 #include "protocol/mqtt/topics.hh"
 #include "protocol/subject.hh"
@@ -28,10 +27,6 @@ member_marker read_member_marker(std::string_view json) {
                           protocol::json_member{"drains_until", &found.drains_until}};
   if (!protocol::read_json_object(json, wanted)) return {};
   return found;
-}
-
-bool is_worth_draining(const mqtt::consumer_state& consumer) noexcept {
-  return consumer.has_subscriber && consumer.undelivered + consumer.unacknowledged > 0;
 }
 
 /// Deletes the marker if its session is no member, and then responds with `message_not_found`.
@@ -60,12 +55,12 @@ void verify_marker(mqtt_store& store, const mqtt::stream_message& stored,
 
 }  // namespace
 
-shared_group::shared_group(mqtt_store& store, const std::string& sid, std::string subject)
+shared_group::shared_group(mqtt_store& store, const std::string& sid)
     : store_(&store),
       sid_(sid),
       hash_(store.context().short_hash(sid) +
             store.context().short_hash(sid + " " + store.streams.session_prefix())),
-      subject_(std::move(subject)) {}
+      subject_(mqtt::without_share(std::string_view(sid).substr(0, sid.find(' ')))) {}
 
 std::string shared_group::consumer() const {
   return std::string(mqtt::shared_consumer_prefix).append(hash_);
@@ -77,11 +72,8 @@ std::string shared_group::marker_of(std::string_view name, std::string_view kind
 }
 
 void shared_group::write_marker(const member& of, const response_handler& done) const {
-  protocol::json_object_writer out;
-  out.add("sid", sid_);
-  out.add("owner", store_->id());
-  out.add_if_set("denied", of.denied);
-  store_->append_session({marker_of(of.hash), std::move(out).finish()}, {}, done);
+  const std::string json = mqtt::object_of("sid", sid_, "owner", store_->id(), "denied", of.denied);
+  store_->append_session({marker_of(of.hash), json}, {}, done);
 }
 
 void shared_group::join(const member& added, bool is_clean, const response_handler& done) const {
@@ -124,23 +116,14 @@ void shared_group::ensure_consumer(bool is_clean, const response_handler& done) 
 
 void shared_group::write_consumer(bool is_clean, const response_handler& done) const {
   constexpr std::size_t description_bytes_max = 4000;
-  const mqtt_rules& rules = store_->context().rules();
-  duration threshold = rules.consumer_inactive_threshold;
+  duration threshold = store_->context().rules().consumer_inactive_threshold;
   if (is_clean && threshold == duration::zero()) threshold = clean_consumer_expiry;
-  protocol::json_object_writer out;
-  out.add("durable_name", consumer());
+  auto out = store_->consumer_configuration(consumer(), deliver_subject(),
+                                            mqtt::message_stream.subject(subject_), threshold);
   const std::string description = "MQTT shared subscription " + mqtt::queue_of(sid_);
   if (description.size() <= description_bytes_max) out.add("description", description);
-  out.add("deliver_subject", deliver_subject());
   out.add("deliver_group", queue);
-  out.add("filter_subject", mqtt::message_stream.subject(subject_));
-  out.add("deliver_policy", "new");
-  out.add("ack_policy", "explicit");
-  out.add("ack_wait", rules.ack_wait.count());
-  out.add("max_ack_pending", rules.max_ack_pending);
-  out.add_unless_zero("inactive_threshold", threshold.count());
-  if (rules.has_memory_consumers) out.add("mem_storage", true);
-  store_->add_consumer(mqtt::message_stream, consumer(), std::move(out).finish(), done);
+  store_->add_consumer(mqtt::message_stream, consumer(), std::move(out), done);
 }
 
 void shared_group::find_member(const std::string& subject, std::uint64_t from,
@@ -178,28 +161,20 @@ void shared_group::leave(const std::string& member_hash, const response_handler&
 void shared_group::drain(const response_handler& done) const {
   constexpr std::uint64_t orphan_after_ms = 30 * 60 * 1000;
   if (!store_->has_members(deliver_subject(), queue)) return delete_if_empty(done);
-  const auto on_stream = [self = *this, done](const mqtt::api_response& info) {
-    if (info.failed()) return done(info);
+  store_->find_backlog(consumer(), [self = *this, done](std::uint64_t last) {
+    if (last == 0) return self.delete_if_empty(done);
+    if (last == UINT64_MAX) return done({mqtt::api_error::timeout});
     mqtt_context& context = self.store_->context();
-    const drain_progress progress{self.marker_of(context.unique_name()),
-                                  mqtt::number_at(info.json, "state", "last_seq"), 0, context.now};
-    protocol::json_object_writer out;
-    out.add("sid", self.sid_);
-    out.add("drains_until", context.unix_ms() + orphan_after_ms);
-    self.store_->append_session({progress.marker, std::move(out).finish()}, {},
-                                [self, progress, done](const mqtt::api_response& stored) {
-                                  if (stored.failed() && !stored.is_outage())
-                                    return self.delete_if_empty(done);
-                                  self.check_drain_later(progress);
-                                  done(stored);
-                                });
-  };
-  const auto on_consumer = [self = *this, on_stream, done](const mqtt::api_response& info) {
-    if (info.is_outage()) return done(info);
-    if (!is_worth_draining(mqtt::read_consumer_state(info.json))) return self.delete_if_empty(done);
-    self.store_->call("STREAM.INFO", mqtt::message_stream, {}, on_stream);
-  };
-  store_->call("CONSUMER.INFO", mqtt::message_stream, {}, on_consumer, consumer());
+    const drain_progress progress{self.marker_of(context.unique_name()), last, 0, context.now};
+    const auto on_stored = [self, progress, done](const mqtt::api_response& stored) {
+      if (stored.failed() && !stored.is_outage()) return self.delete_if_empty(done);
+      self.check_drain_later(progress);
+      done(stored);
+    };
+    const std::string json =
+        mqtt::object_of("sid", self.sid_, "drains_until", context.unix_ms() + orphan_after_ms);
+    self.store_->append_session({progress.marker, json}, {}, on_stored);
+  });
 }
 
 void shared_group::check_drain_later(const drain_progress& progress) const {
@@ -210,14 +185,14 @@ void shared_group::check_drain_later(const drain_progress& progress) const {
     if (std::exchange(next.ack_floor, state.ack_floor) != state.ack_floor)
       next.advanced_at = context.now;
     if (context.now - next.advanced_at < 2 * context.rules().ack_wait &&
-        (info.is_outage() || (is_worth_draining(state) && state.ack_floor < next.last_sequence)))
+        (info.is_outage() || (state.has_subscriber && state.has_backlog(next.last_sequence))))
       return self.check_drain_later(next);
     self.store_->purge(mqtt::session_stream, next.marker,
                        [self](const auto&) { self.delete_if_empty([](const auto&) {}); });
   };
   const auto on_marker = [self = *this, on_consumer](const mqtt::api_response& found) {
     if (found.error != mqtt::api_error::message_not_found)
-      self.store_->call("CONSUMER.INFO", mqtt::message_stream, {}, on_consumer, self.consumer());
+      self.store_->query(self.consumer(), on_consumer);
   };
   store_->context().after(250ms, [store = store_, marker = progress.marker, on_marker] {
     store->when_free([=] { store->load_last(mqtt::session_stream, marker, on_marker); });
@@ -235,7 +210,7 @@ void shared_group::delete_if_empty(const response_handler& done) const {
   const auto on_member = [self = *this, finish](const mqtt::api_response& found) {
     if (found.error != mqtt::api_error::message_not_found) return finish(found);
     const auto on_deleted = [self, finish](const mqtt::api_response& outcome) {
-      self.store_->groups.broadcast(self.hash_, {group_event::consumer_deleted});
+      self.store_->groups.broadcast(self.hash_, {copy_event::consumer_deleted});
       finish(outcome);
     };
     self.store_->call("CONSUMER.DELETE", mqtt::message_stream, {}, on_deleted, self.consumer());
@@ -274,7 +249,7 @@ void shared_group::remove_orphans(mqtt_store& store, std::uint64_t from) {
   const auto on_marker = [&store, from](const mqtt::api_response& found) {
     if (found.failed() || found.message.sequence < from) return;
     const member_marker marker = read_member_marker(found.message.payload);
-    const shared_group group(store, marker.sid, {});
+    const shared_group group(store, marker.sid);
     const auto go_on = [&store, next = found.message.sequence + 1](const mqtt::api_response&) {
       remove_orphans(store, next);
     };

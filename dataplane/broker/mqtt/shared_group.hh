@@ -18,11 +18,11 @@ class shared_group {
     std::vector<std::string> denied;  ///< subjects that it may not receive
   };
 
-  /// `subject`: what the subscription with this sid matches.
-  shared_group(mqtt_store&, const std::string& sid, std::string subject);
+  shared_group(mqtt_store&, const std::string& sid);
 
   /// Differs between JetStream domains, each of which has a consumer of its own.
   [[nodiscard]] const std::string& hash() const noexcept { return hash_; }
+  [[nodiscard]] const std::string& sid() const noexcept { return sid_; }
   [[nodiscard]] const std::string& subject() const noexcept { return subject_; }
   [[nodiscard]] std::string consumer() const;
   [[nodiscard]] std::string deliver_subject() const { return "$MQTT.sub." + hash_; }

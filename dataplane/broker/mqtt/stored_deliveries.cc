@@ -10,14 +10,6 @@ namespace {
 /// About what the ledger and its index need for one identifier.
 constexpr std::size_t ledger_entry_bytes = 320;
 
-/// The result may lie in `buffer`.
-std::string_view outgoing_payload(const mqtt_context& context, std::string_view subject,
-                                  std::string_view payload, std::string& buffer) {
-  if (mqtt::sparkplug_kind_of(subject) != mqtt::sparkplug_kind::death) return payload;
-  buffer = with_time_of_death(payload, context.state.rules, context.now);
-  return buffer;
-}
-
 }  // namespace
 
 void stored_deliveries::acknowledge(std::string_view ack_subject) {
@@ -33,7 +25,8 @@ bool stored_deliveries::may_queue(std::size_t bytes) const noexcept {
 }
 
 void stored_deliveries::on_message(const std::string& sid, const std::string& consumer,
-                                   std::uint8_t qos, const internal_message& message) {
+                                   std::uint8_t qos, const internal_message& message,
+                                   instant offered_at) {
   const auto info = mqtt::read_ack_subject(message.reply);
   mqtt_client& client = *session_.client();
   if (info && recovery_ != nullptr) count_recovered(consumer, info->sequence);
@@ -45,7 +38,8 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   qos = std::min(qos, mqtt::qos_in(message.headers));
   std::uint16_t id = ledger.id_of(consumer, info->sequence);
   if (qos == 0 || !client.may_receive(sid, subject)) return acknowledge(message.reply);
-  if (id == 0 && !mqtt::is_shared(sid)) session_.copies().on_stored(sid, subject, message.payload);
+  if (id == 0 && !mqtt::is_shared(sid))
+    session_.count_copy(sid, copy_event::delivered, {subject, message.payload});
   if (session_.catch_up != nullptr) session_.catch_up->on_delivered(subject);
   if (id == 0 && ledger.was_received(consumer, *info))
     return session_.when_saved([this, reply = std::string(message.reply)] { acknowledge(reply); });
@@ -53,16 +47,17 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   if (!may_queue(message.payload.size())) return;
 
   std::string stamped;
-  const std::string_view payload =
-      outgoing_payload(session_.store().context(), subject, message.payload, stamped);
+  const std::string_view payload = client.outgoing_payload(subject, message.payload, stamped);
   const outgoing_message outgoing{sid, subject, message.headers, payload};
   if (id == 0) {
-    id = ledger.add({consumer, *info, qos, stage::queued, std::string(message.reply)});
+    id = ledger.add({consumer, *info, qos, stage::queued, std::string(message.reply),
+                     offered_at.time_since_epoch()});
     if (id != 0) enqueue(id, {qos, false, info->deliveries > 1}, outgoing);
     return;
   }
   mqtt::delivery_ledger::entry& known = *ledger.find(id);
   known.ack_subject = message.reply;
+  known.offered_at = offered_at.time_since_epoch();
   // MQTT 5 repeats a packet only on a new connection.
   if (known.at == stage::sent && !client.is_version_5()) {
     client.send_message(client.packet_for(outgoing, {known.qos, false, true}, id), payload.size());
@@ -72,37 +67,34 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   }
 }
 
-void stored_deliveries::on_shared_message(const std::string& sid, const std::string& consumer,
-                                          std::uint8_t qos, const internal_message& message) {
-  const auto info = mqtt::read_ack_subject(message.reply);
-  if (!info || !message.subject.starts_with(mqtt::message_stream.prefix)) return;
-  const std::string_view subject = message.subject.substr(mqtt::message_stream.prefix.size());
-  if (mqtt::qos_in(message.headers) == 0 || mqtt::is_hidden_from(sid, subject) ||
-      !mqtt::is_valid_text(subject))
-    return acknowledge(message.reply);
-  mqtt_client& client = *session_.client();
-  if (!client.may_receive(sid, subject)) return session_.decline_shared(sid, message);
+bool stored_deliveries::is_ending(instant offered_at) const noexcept {
   const mqtt_context& context = session_.store().context();
-  // No live copy follows a message of a backlog, so it counts like a redelivery.
-  const bool is_old = info->time / 1'000'000 + 2000 < context.unix_ms();
-  session_.copies_of_group(sid).on_stored(subject, message.payload, is_old || info->deliveries > 1);
-  if (qos > 0) {
-    on_message(sid, consumer, qos, message);
-    const std::uint16_t id =
-        quota_ == nullptr ? std::uint16_t{0} : ledger.id_of(consumer, info->sequence);
-    if (id != 0 && ledger.find(id)->at == stage::queued)
-      quota_->offer_ends[id] = context.now + context.rules().ack_wait;
-    return;
-  }
-  // Without acknowledgements, only the output of the client can slow a backlog down.
-  if (client.output_bytes() > context.state.rules.max_pending / 4)
-    return return_to_group(session_.store(), message.reply, 1s);
-  acknowledge(message.reply);
-  if (mqtt::has_expired(mqtt::expiry_in(message.headers), context.unix_ms())) return;
-  std::string stamped;
-  const std::string_view payload = outgoing_payload(context, subject, message.payload, stamped);
-  const std::string packet = client.packet_for({sid, subject, message.headers, payload}, {}, 0);
-  if (!packet.empty()) client.send_message(packet, payload.size());
+  return context.now - offered_at >= context.rules().ack_wait / 16 * 15;
+}
+
+void stored_deliveries::report_progress() {
+  mqtt_context& context = session_.store().context();
+  const instant now = context.now;
+  const duration ack_wait = context.rules().ack_wait;
+  will_report_ = now == acknowledged_at_;  // so that the next acknowledgements cause no search
+  // returns: whether `ack_wait` begins again.
+  const auto extend = [&](std::string_view ack_subject, instant offered_at) {
+    if (offered_at >= acknowledged_at_ || now - offered_at >= ack_wait || ack_subject.empty())
+      return false;
+    will_report_ = true;
+    if (now - offered_at < ack_wait / 2) return false;
+    session_.store().send({ack_subject, mqtt::progress_report});
+    return true;
+  };
+  for (const auto& [id, each] : ledger.entries())
+    if (extend(each.ack_subject, instant(each.offered_at)))
+      ledger.find(id)->offered_at = now.time_since_epoch();
+  for (const auto& [consumer, member] : members)
+    for (auto& [sequence, each] : member->waiting)
+      if (extend(each.message.reply, each.offered_at)) each.offered_at = now;
+  if (will_report_)
+    context.after(std::clamp<duration>(ack_wait / 4, 1ms, 2s),
+                  session_.while_connected([this] { report_progress(); }));
 }
 
 void stored_deliveries::discard(std::uint16_t id) {
@@ -112,11 +104,6 @@ void stored_deliveries::discard(std::uint16_t id) {
 
 bool stored_deliveries::has_quota() const noexcept {
   return quota_ == nullptr || quota_->used.size() < session_.client()->receive_maximum();
-}
-
-bool stored_deliveries::take_offer_end(std::uint16_t id) {
-  const auto end = quota_->offer_ends.extract(id);
-  return end && end.mapped() <= session_.store().context().now;
 }
 
 void stored_deliveries::use_quota(std::uint16_t id) {
@@ -222,7 +209,10 @@ void stored_deliveries::send_queued() {
        queue_.pop_front()) {
     queued_packet& next = queue_.front();
     queued_bytes_ -= next.bytes.size();
-    if (quota_ != nullptr && take_offer_end(next.id)) {
+    // Another member of its group may get this message.
+    if (const auto& known = *ledger.find(next.id);
+        known.consumer.starts_with(mqtt::shared_consumer_prefix) &&
+        is_ending(instant(known.offered_at))) {
       ledger.erase(next.id);
       continue;
     }
@@ -252,6 +242,8 @@ void stored_deliveries::on_acknowledged(mqtt::packet_type type, std::uint16_t id
       (type == pubcomp) != (known->at == stage::released))
     return;
   if (known->at == stage::sent) --in_flight_;
+  const auto member = members.find(known->consumer);
+  const auto freed = member == members.end() ? nullptr : member->second->shared_from_this();
   if (type == pubrec) {
     on_pubrec(id, *known);
   } else {
@@ -265,7 +257,10 @@ void stored_deliveries::on_acknowledged(mqtt::packet_type type, std::uint16_t id
     if (quota_ != nullptr) quota_->used.erase(id);
     if (was_recorded) session_.save_ledger([] {});
   }
+  acknowledged_at_ = session_.store().context().now;
+  if (!will_report_) report_progress();
   send_queued();
+  if (freed != nullptr) freed->serve();
 }
 
 void stored_deliveries::on_pubrec(std::uint16_t id, const mqtt::delivery_ledger::entry& known) {
@@ -281,8 +276,7 @@ void stored_deliveries::on_pubrec(std::uint16_t id, const mqtt::delivery_ledger:
   const auto on_info = [this, consumer](const mqtt::api_response& response) {
     ledger.set_floor(consumer, mqtt::number_at(response.json, "ack_floor", "stream_seq"));
   };
-  session_.store().call("CONSUMER.INFO", mqtt::message_stream, {},
-                        session_.while_connected(on_info), consumer);
+  session_.store().query(consumer, session_.while_connected(on_info));
 }
 
 void stored_deliveries::on_stored_pubrel(const internal_message& message) {
@@ -348,8 +342,13 @@ void stored_deliveries::hand_over() {
 }
 
 void stored_deliveries::return_shared() {
+  const mqtt_context& context = session_.store().context();
+  const duration ended = context.now.time_since_epoch() - context.rules().ack_wait;
+  // Another member may have a message whose offer has ended, and would get it twice.
   for (const auto& [id, each] : ledger.entries())
-    return_to_group(session_.store(), each.ack_subject);
+    if (each.consumer.starts_with(mqtt::shared_consumer_prefix) &&
+        std::exchange(ledger.find(id)->offered_at, ended) > ended)
+      return_to_group(session_.store(), each.ack_subject);
 }
 
 }  // namespace wirebird::broker

@@ -10,6 +10,8 @@
 
 namespace wirebird::broker {
 
+class group_member;
+
 /// The messages that a session gets from JetStream, until the client has acknowledged them. With
 /// QoS 2, neither PUBLISH nor PUBREL leaves before the ledger that records it is stored. All
 /// functions but the last two require that the session has its client.
@@ -19,10 +21,10 @@ class stored_deliveries {
 
   /// A message of the consumer of a subscription with this QoS.
   void on_message(const std::string& sid, const std::string& consumer, std::uint8_t qos,
-                  const internal_message&);
-  /// The same for the consumer of a shared subscription, in which the session may have QoS 0.
-  void on_shared_message(const std::string& sid, const std::string& consumer, std::uint8_t qos,
-                         const internal_message&);
+                  const internal_message&, instant offered_at);
+  [[nodiscard]] bool may_queue(std::size_t bytes) const noexcept;
+  /// Whether JetStream will repeat a message before a progress report could reach it.
+  [[nodiscard]] bool is_ending(instant offered_at) const noexcept;
   void send_retained(std::string_view sid, std::uint8_t qos, const mqtt::message&);
   /// A live message of this topic is sent, so a retained one that still waits is outdated.
   void drop_waiting_retained(std::string_view topic);
@@ -49,6 +51,7 @@ class stored_deliveries {
   void return_shared();
 
   mqtt::delivery_ledger ledger;
+  std::map<std::string, group_member*> members;  ///< by consumer; they add and remove themselves
 
  private:
   using stage = mqtt::delivery_ledger::stage;
@@ -69,8 +72,6 @@ class stored_deliveries {
   struct send_quota {
     std::set<std::uint16_t> used;  ///< until PUBACK or PUBCOMP
     std::multimap<std::string, waiting_retained, std::less<>> retained;  ///< by topic
-    /// When JetStream offers each queued message of a shared subscription to another member.
-    std::map<std::uint16_t, instant> offer_ends;
     std::size_t unsent_retained = 0;  ///< with QoS 2, which wait for the ledger
   };
   struct recovery {
@@ -82,13 +83,12 @@ class stored_deliveries {
 
   void count_recovered(const std::string& consumer, std::uint64_t sequence);
   void watch_recovery();
-  [[nodiscard]] bool may_queue(std::size_t bytes) const noexcept;
+  /// Keeps JetStream from repeating messages within `ack_wait` of the last acknowledgement.
+  void report_progress();
   void enqueue(std::uint16_t id, mqtt::publish_flags, const outgoing_message&);
   /// Ends a delivery that the client does not get.
   void discard(std::uint16_t id);
   [[nodiscard]] bool has_quota() const noexcept;
-  /// Forgets the offer. returns: whether it has ended.
-  [[nodiscard]] bool take_offer_end(std::uint16_t id);
   void use_quota(std::uint16_t id);
   void write_retained(std::string_view sid, std::uint8_t qos, const mqtt::message&);
   void send_queued();
@@ -105,6 +105,8 @@ class stored_deliveries {
   heap_charge charge_;
   std::size_t in_flight_ = 0;
   std::map<std::uint16_t, instant> pubrels_;  ///< when each open one was sent
+  instant acknowledged_at_{};
+  bool will_report_ = false;
   bool is_held_ = false;
   bool will_repeat_ = false;
 };

@@ -4,7 +4,6 @@
 #include "dataplane/broker/mqtt/abandoned_sessions.hh"
 #include "dataplane/broker/mqtt/mqtt_store.hh"
 #include "protocol/json_reader.hh"
-#include "protocol/json_writer.hh"
 
 #include <algorithm>
 
@@ -126,16 +125,12 @@ void stream_setup::lift_default_consumer_limit(const mqtt::stream_names& in,
         mqtt::number_at(info.json, "state", "consumer_count") < default_limit / 2)
       return done();
     members["max_consumers"] = "1000000000";
-    protocol::json_object_writer body;
-    for (const auto& [key, json] : members) body.add_json(key, json);
-    store_.call("STREAM.UPDATE", in, std::move(body).finish(), [done](const auto&) { done(); });
+    store_.call("STREAM.UPDATE", in, mqtt::join_object(members), [done](const auto&) { done(); });
   });
 }
 
 /// An account that may not list its streams can still use MQTT.
 void stream_setup::list_old_sessions(std::size_t offset) {
-  protocol::json_object_writer body;
-  body.add("offset", offset);
   const auto on_page = [this, offset](const mqtt::api_response& response) {
     std::vector<std::string> names;
     std::uint64_t total = 0;
@@ -149,7 +144,7 @@ void stream_setup::list_old_sessions(std::size_t offset) {
     if (names.empty() || offset + names.size() >= total) return move_next_session();
     list_old_sessions(offset + names.size());
   };
-  store_.call("STREAM.NAMES", {}, std::move(body).finish(), on_page);
+  store_.call("STREAM.NAMES", {}, mqtt::object_of("offset", offset), on_page);
 }
 
 void stream_setup::move_next_session() {
@@ -176,9 +171,7 @@ void stream_setup::update_retained(const std::string& configuration, bool is_con
   mqtt::raw_members members = mqtt::split_object(configuration);
   members["subjects"] = R"(["$MQTT.rmsgs.>"])";
   if (is_converted) members["max_msgs_per_subject"] = "1";
-  protocol::json_object_writer body;
-  for (const auto& [key, json] : members) body.add_json(key, json);
-  store_.call("STREAM.UPDATE", mqtt::retained_stream, std::move(body).finish(),
+  store_.call("STREAM.UPDATE", mqtt::retained_stream, mqtt::join_object(members),
               [=, this](const auto& response) {
                 if (response.failed() || is_converted) return finish(response);
                 convert_next(configuration);

@@ -8,13 +8,17 @@ namespace wirebird::broker {
 /// Whether the consumer of an MQTT subscription delivers a live message too.
 enum class stored_copy : std::uint8_t { none, possible, certain };
 
-/// PUBLISH packets with QoS 0 and one topic, which the fan-out has encoded for a subscription.
+struct publication;
+
+/// PUBLISH packets with QoS 0 and one topic, which the fan-out has encoded for a subscription. For
+/// a stored copy or a shared subscription, the first message of `message` is offered before that.
 struct live_packets {
   std::string_view sid;
   std::string_view subject;
   std::string_view bytes;
   stored_copy copy = stored_copy::none;
-  std::uint8_t published_qos = 0;
+  const publication* message = nullptr;
+  std::string_view reply{};
 };
 
 /// A message for one subscription of an MQTT client.

@@ -26,43 +26,64 @@ bool is_from_other_cluster(const publication& message) noexcept {
   return link != nullptr && (link->of() != link_class::route || !link->origin_name().empty());
 }
 
-/// Whether `$MQTT_msgs` of the message's account gets a message with QoS 1 or 2 too. The header
-/// with the QoS remains when a stream, a service import or a NATS client passes a message on.
-[[gnu::noinline]] stored_copy copy_in_own_account(const publication& message,
-                                                  std::string_view subject,
-                                                  std::string_view headers) {
+/// Whether `$MQTT_msgs` of the subscriber's account has a message with QoS 1 or 2 too. The header
+/// with the QoS remains when a stream, an import or a NATS client passes only the live copy on.
+[[gnu::noinline]] stored_copy copy_in(const account_state& target, const publication& message,
+                                      std::string_view subject, std::string_view headers) {
   using enum stored_copy;
-  const auto has_header = [headers](std::string_view name) {
-    return headers.size() > mqtt::publish_headers(0).size() &&
-           !mqtt::header_value(headers, name).empty();
+  const auto value_of = [headers](std::string_view name) {
+    return headers.size() > mqtt::publish_headers(0).size() ? mqtt::header_value(headers, name)
+                                                            : std::string_view();
   };
-  if (has_header("Nats-Stream")) return none;
+  const bool is_request = !value_of(mqtt::response_header).empty();
+  if (!value_of("Nats-Stream").empty()) return none;
   // Only the request of a device has both a reply subject and a stored copy.
   if (const std::string_view reply = protocol::bare_reply(message.item.reply);
-      !reply.empty() && (reply.starts_with("_R_.") || reply.starts_with("$JS.ACK.") ||
-                         !has_header(mqtt::response_header)))
+      !reply.empty() && (reply.starts_with("_R_.") || reply.starts_with("$JS.ACK.") || !is_request))
     return none;
-  const account_state& account = *message.from.account;
-  const bool is_imported = message.from.is_imported || has_header("Nats-Request-Info");
-  if (is_imported && has_header(mqtt::response_header)) return none;
-  if (!is_imported || has_mappings(account))
-    return claims_stored_copy(headers) && !is_from_other_cluster(message) ? certain : possible;
-  // A service import may carry the stored copy too.
+  const account_state& source = *message.from.account;
+  const bool is_service = message.from.is_imported || !value_of("Nats-Request-Info").empty();
+  if (is_service && is_request) return none;
+  const stored_copy promised =
+      claims_stored_copy(headers) && !is_from_other_cluster(message) ? certain : possible;
+  if (!is_service && &target == &source) return promised;
+  const std::string_view listed = value_of(mqtt::stored_in_header);
+  if (claims_stored_copy(headers) && !listed.empty() &&
+      listed.find(mqtt::account_tag(target.name)) != std::string_view::npos)
+    return promised;
+  // The publisher's server has made no copy for this import, but an import may carry its own copy.
   const std::string stored = mqtt::message_stream.subject(subject);
-  const auto covers = [&](const auto& rule) { return protocol::matches(rule.subject, stored); };
+  const auto imports = [&](const stream_source& each) {
+    return each.exporter == source.id && protocol::matches(each.rule->local(), stored);
+  };
+  if (&target != &source) return std::ranges::any_of(target.streams, imports) ? possible : none;
+  if (listed.empty() && has_mappings(source)) return promised;
+  const auto exports = [&](const auto& rule) { return protocol::matches(rule.subject, stored); };
   const bool is_exported =
-      account.defined != nullptr && std::ranges::any_of(account.defined->service_exports, covers);
+      source.defined != nullptr && std::ranges::any_of(source.defined->service_exports, exports);
   return is_exported || is_from_other_cluster(message) ? possible : none;
 }
 
-/// Whether the stored copy of a message in `source` reaches the stream of `target`.
-stored_copy copy_in_importer(const account_state& target, const account_state& source,
-                             std::string_view subject) {
-  const std::string stored = mqtt::message_stream.subject(subject);
-  const auto covers = [&](const stream_source& each) {
-    return each.exporter == source.id && protocol::matches(each.rule->local(), stored);
-  };
-  return std::ranges::any_of(target.streams, covers) ? stored_copy::possible : stored_copy::none;
+/// Lets the session drop, hold or relay the messages of a subscription that may have a consumer.
+/// returns: false if the whole item has to be written as usual.
+[[gnu::noinline]] bool offer_to_session(mqtt_delivery& delivery, subscription& by,
+                                        const publication& message, protocol::batch_item shown,
+                                        std::string_view headers, instant now) {
+  subscriber& target = *by.owner;
+  const stored_copy copy = mqtt::qos_in(headers) == 0
+                               ? stored_copy::none
+                               : copy_in(*target.terms().account, message, shown.subject, headers);
+  if ((copy == stored_copy::none && by.group == nullptr) ||
+      !target.withhold({by.sid(), shown.subject, {}, copy, &message, shown.reply}, now))
+    return false;
+  // The session has taken only the first message.
+  const std::uint32_t count = std::exchange(shown.count, 1);
+  for (std::uint32_t i = 1; i < count && target.is_open(); ++i) {
+    delivery.forget_item();
+    static_cast<void>(delivery.deliver(by, message.only(i), shown));
+    delivery.forget_item();
+  }
+  return true;
 }
 
 }  // namespace
@@ -76,6 +97,10 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
                                               const protocol::batch_item& shown) {
   const std::string_view subject = shown.subject;
   if (mqtt::is_hidden_from(by.sid(), subject)) return false;
+  subscriber& target = *by.owner;
+  if (by.has_consumer &&
+      offer_to_session(*this, by, message, shown, headers_of(message, pieces_), with_.batch.now))
+    return true;
   if (by.is_mqtt_5) [[unlikely]] {
     encode_for(by, message, shown);
     if (packets_.empty()) return false;
@@ -87,15 +112,8 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
     with_.counts.deliveries_refused.add(item.count);
     return false;
   }
-  subscriber& target = *by.owner;
-  stored_copy copy = by.has_consumer ? copy_ : stored_copy::none;
-  if (copy != stored_copy::none && target.terms().account != message.from.account)
-    copy = copy_in_importer(*target.terms().account, *message.from.account, subject);
-  const auto withholds = [&](stored_copy of) {
-    return target.withhold({by.sid(), subject, packets_, of, published_qos_}, with_.batch.now);
-  };
-  if (copy != stored_copy::none && withholds(copy)) return true;
-  if ((by.is_new && withholds(stored_copy::none)) || write_all(target)) {
+  if ((by.is_new && target.withhold({by.sid(), subject, packets_}, with_.batch.now)) ||
+      write_all(target)) {
     by.delivered += item.count;
     if (target.is_open())
       writer_.on_written(target, *message.from.account, item.count,
@@ -115,9 +133,6 @@ inline bool mqtt_delivery::prepare(const publication& message, std::string_view 
   constexpr std::size_t timestamp_bytes_max = 11;
   const protocol::batch_item& item = message.item;
   const std::size_t size = item.total_size - item.header_size;
-  const std::string_view headers = headers_of(message, pieces_);
-  published_qos_ = mqtt::qos_in(headers);
-  copy_ = published_qos_ == 0 ? stored_copy::none : copy_in_own_account(message, subject, headers);
   last_ = nullptr;
   if (subject != subject_) {
     subject_.clear();

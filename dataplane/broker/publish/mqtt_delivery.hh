@@ -34,8 +34,6 @@ class mqtt_delivery {
   delivery_collaborators with_;
   message_writer& writer_;
   bool is_encoded_ = false;
-  stored_copy copy_ = stored_copy::none;  ///< in the account of the message
-  std::uint8_t published_qos_ = 0;
   std::string subject_;
   std::string topic_;
   std::string pieces_;

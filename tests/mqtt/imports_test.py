@@ -1,0 +1,106 @@
+"""Messages with QoS 1 and 2 are stored once in each account that an import carries them to."""
+
+from tests.engine import engines
+from tests.harness import WIREBIRD, expect, free_port, main, settle
+from tests.mqtt.brokers import Broker, accounts, wait_until_acknowledged, wait_until_offline
+
+OPTIONS = 'js_api_timeout: "60s", ack_wait: "1h"'
+BETWEEN = 'M { exports: [{service: t.a}], imports: [{service: {account: B, subject: t.a}}] }\n'
+
+
+def imports(kind, *subjects, more=''):
+    """Carries these subjects from A to B. `more` goes into each import."""
+    other = 'A' if kind == 'stream' else 'B'
+    offers = ', '.join(f'{{{kind}: "{each}"}}' for each in subjects)
+    wishes = ', '.join(f'{{{kind}: {{account: {other}, subject: "{each}"}}, {more}}}'
+                       for each in subjects)
+    sides = [f'exports: [{offers}]', f'imports: [{wishes}]']
+    return accounts('', *(sides if kind == 'stream' else reversed(sides)))
+
+
+SET_UPS = [
+    (imports('stream', 't.>'), 't/a'), (imports('stream', 't.>', more='prefix: p'), 'p/t/a'),
+    (imports('stream', 't.>', '$MQTT.msgs.t.>'), 't/a'), (imports('service', 't.>'), 't/a'),
+    (imports('service', 't.>', '$MQTT.msgs.t.>'), 't/a'),
+    (accounts(a='imports: [{service: {account: M, subject: t.a}}]',
+              b='exports: [{service: t.a}]').replace('  SYS {', BETWEEN + 'SYS {'), 't/a')]
+
+
+def check_absent_and_present(near, far, topic):
+    client, filters = near.client('b'), (topic, '$share/g/' + topic)
+    for name in filters:
+        far.device(name, 'b', clean=False).subscribe(name, qos=1).disconnect()
+    wait_until_offline(client, None)
+    present = [far.device(user='b').subscribe(topic, qos=qos) for qos in (0, 1, 2)]
+    for user in 'ab':
+        settle([near.client(user)], [far.client(user)])
+    source = near.device(user='a')
+    for qos in 1, 2, 1:
+        source.publish('t/a', 'same', qos)
+    source.publish('t/a', 'last', 1)
+    returned = [far.device(name, 'b', clean=False) for name in filters]
+    for each, granted in zip(present + returned, (0, 1, 2, 1, 1)):
+        expect([each.take()[:3] for _ in range(4)],
+               [(topic, body, min(qos, granted))
+                for body, qos in (('same', 1), ('same', 2), ('same', 1), ('last', 1))])
+        each.finish_exchanges()
+    wait_until_acknowledged(client)
+    expect([each.flush().messages for each in present + returned], 5 * [[]])
+    expect(engines.call(client, 'STREAM.INFO.$MQTT_msgs')['state']['last_seq'], 4)
+
+
+def test_absent_and_present_subscribers_get_each_message_once():
+    for more, topic in SET_UPS:
+        server = Broker(mqtt=OPTIONS, workers=3, more=more)
+        check_absent_and_present(server, server, topic)
+
+
+def test_an_import_on_another_node():
+    ports = free_port(), free_port()
+    routes = ', '.join(f'"nats://127.0.0.1:{each}"' for each in ports)
+    near, far = (
+        Broker(WIREBIRD, f'cluster {{ name: c, listen: "127.0.0.1:{own}", routes: [{routes}] }}\n'
+               + SET_UPS[0][0], OPTIONS + ', stream_replicas: 1', name=f'n{own}', wait='monitoring')
+        for own in ports)
+    for user in 'ab':
+        engines.insist(near.client(user), 'STREAM.CREATE.PROBE', name='PROBE', storage='memory')
+        for each in near, far:
+            each.device_soon(user=user).disconnect()
+    check_absent_and_present(near, far, 't/a')
+
+
+def test_a_message_that_the_importer_cannot_store_arrives_with_qos_0():
+    for kind in 'stream', 'service':
+        server = Broker(mqtt=OPTIONS, workers=3, more=imports(kind, 't.>'))
+        client, source = server.client('b'), server.device(user='a')
+        watchers = [server.device(user='b').subscribe(name, qos=qos) for name, qos in (
+            ('t/a', 0), ('t/a', 1), ('t/#', 2), ('$share/g/t/a', 1), ('$share/h/t/a', 0))]
+        observer = server.client('b').subscribe('t.a')
+        config = engines.call(client, 'STREAM.INFO.$MQTT_msgs')['config']
+        engines.call(client, 'STREAM.UPDATE.$MQTT_msgs', **config | {'max_msg_size': 1})
+        source.publish('t/a', '1', 1).publish('t/a', '2', 2)
+        for each in watchers:
+            expect([each.take()[1:3] for _ in '12'], [('1', 0), ('2', 0)])
+        engines.call(client, 'STREAM.UPDATE.$MQTT_msgs', **config)
+        source.publish('t/a', '3', 1)
+        expect([each.take()[1:3] for each in watchers], [('3', qos) for qos in (0, 1, 1, 1, 0)])
+        expect([observer.take().body for _ in '123'], list('123'))
+
+
+def test_an_importer_without_mqtt_gets_no_streams():
+    server = Broker(mqtt=OPTIONS, more=imports('stream', 't.>'))
+    observer, source = server.client('b').subscribe('>'), server.device(user='a')
+    for body in '123':
+        source.publish('t/a', body, 1)
+    expect([each.body for each in observer.flush().messages if each.subject == 't.a'], list('123'))
+    client = server.client('b')
+    assert not engines.call(client, 'STREAM.NAMES')['streams']
+    watcher = server.device(user='b').subscribe('t/a', qos=1)
+    source.publish('t/a', 'later', 1)
+    expect(watcher.take().body, 'later')
+    wait_until_acknowledged(client)
+    expect(watcher.flush().messages, [])
+
+
+if __name__ == '__main__':
+    main(globals())
