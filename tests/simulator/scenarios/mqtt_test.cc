@@ -156,12 +156,95 @@ TEST_P(mqtt_cluster, only_connected_clean_sessions_keep_their_consumers) {
   EXPECT_EQ(kept.received, 1U);
 }
 
+/// Workers that share the topic `jobs` with QoS 1.
+class mqtt_group : public mqtt_cluster {
+ protected:
+  /// The worker acknowledges one job after another. With `never_done`, it hangs.
+  mqtt_client& add_worker(std::size_t node, duration job_time, const mqtt_options& session = {}) {
+    mqtt_client& made = log_in(node, session);
+    made.may_be_closed = true;
+    made.acknowledges = false;
+    made.on_message = [this, &made, job_time,
+                       busy_until = instant()](const mqtt_delivery& job) mutable {
+      if (job_time == never_done) return;
+      busy_until = std::max(busy_until, sim.time.now()) + job_time;
+      sim.script.after(busy_until - sim.time.now(), [this, &made, job] {
+        if (!made.is_open()) return;
+        made.acknowledge(job);
+        if (job.qos == 1) ++finished[job.what];
+      });
+    };
+    const subscription& joined = made.subscribe("$share/g/jobs", 1);
+    sim.run_until([&] { return joined.confirmed || !made.is_open(); });
+    return made;
+  }
+
+  void add_jobs(mqtt_client& source, unsigned count) {
+    for (unsigned i = 0; i < count; ++i) jobs.push_back(&source.publish("jobs", 1));
+  }
+
+  /// returns: how many jobs that the server has acknowledged no worker has finished.
+  [[nodiscard]] std::ptrdiff_t open_jobs() const {
+    return std::ranges::count_if(
+        jobs, [this](const message* each) { return each->confirmed && !finished.contains(each); });
+  }
+
+  static constexpr duration never_done = duration::max();
+  std::vector<const message*> jobs;
+  std::map<const message*, unsigned> finished;
+};
+
+TEST_P(mqtt_group, no_acknowledged_job_is_lost) {
+  add_worker(0, below(3) * 40ms, {"keeper", false});
+  std::vector<mqtt_client*> others;
+  for (unsigned i = 0; i < 6; ++i) {
+    const std::array<duration, 3> job_times{1ms, 700ms, never_done};
+    others.push_back(
+        &add_worker(1 + i % 2, job_times[below(3)], {"worker" + std::to_string(i), below(2) == 0}));
+  }
+  start_faults(30, "$JS.API.");
+  mqtt_client& source = log_in(0);
+  for (unsigned round = 0; round < 5; ++round) {
+    add_jobs(source, 60);
+    sim.run(below(400) * 1ms);
+    if (round == 0) others[below(6)]->unsubscribe("$share/g/jobs");
+    if (mqtt_client& leaving = *others[below(6)]; round == 1 || round == 2)
+      round == 1 ? leaving.reset() : leaving.disconnect();
+    if (round < 3) continue;
+    node& stopping = sim[round - 2];
+    const unsigned way = (GetParam() + round) % 3;
+    if (way == 0) stopping.stop();
+    if (way == 1) stopping.crash();
+    if (way == 2) stopping.enter_lame_duck(1s, 5s);
+  }
+  engine.fault = nullptr;
+  sim.run(1s);
+  sim.run_until([this] { return open_jobs() == 0; }, 10min);
+  EXPECT_EQ(finished.size(), jobs.size());
+}
+
+TEST_P(mqtt_group, slow_workers_repeat_no_job_and_a_hung_one_delays_only_its_own) {
+  const mqtt_client& hung = add_worker(below(3), never_done);
+  for (unsigned i = 0; i < 2; ++i) add_worker(below(3), 300ms + below(200) * 1ms);
+  add_jobs(log_in(below(3)), 400);
+  sim.run(25s);
+  EXPECT_GE(finished.size(), 90U);
+  EXPECT_LE(hung.received.size(), 64U);
+  sim.run_until([this] { return open_jobs() == 0; }, 10min);
+  sim.run(1min);
+  EXPECT_EQ(finished.size(), jobs.size());
+  EXPECT_TRUE(std::ranges::all_of(finished, [](const auto& each) { return each.second == 1; }));
+}
+
 unsigned seed_count() {
   const char* const text = std::getenv("WIREBIRD_MQTT_SEEDS");
   return text == nullptr ? 4 : static_cast<unsigned>(std::stoul(text));
 }
 
 INSTANTIATE_TEST_SUITE_P(seed, mqtt_cluster, ::testing::Range(1U, 1 + seed_count()),
+                         ::testing::PrintToStringParamName());
+
+INSTANTIATE_TEST_SUITE_P(seed, mqtt_group, ::testing::Range(1U, 1 + seed_count()),
                          ::testing::PrintToStringParamName());
 
 TEST(mqtt_server, that_never_returns_leaves_no_consumer_of_a_clean_session) {

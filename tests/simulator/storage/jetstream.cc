@@ -154,8 +154,12 @@ std::optional<std::string> jetstream::handle(const engine_message& request) {
     if (!consumers.contains(tokens[3])) return std::nullopt;
     auto& pending = consumers[tokens[3]].pending;
     const std::uint64_t sequence = number_in(tokens.at(5));
-    if (!request.payload.starts_with("-NAK")) pending.erase(sequence);
-    if (pending.contains(sequence)) pending[sequence].repeat_at = time_.now();
+    const bool is_progress = request.payload == "+WPI";
+    if (!request.payload.starts_with("-NAK") && !is_progress) pending.erase(sequence);
+    if (pending.contains(sequence))
+      pending[sequence].repeat_at =
+          time_.now() + (is_progress ? consumers[tokens[3]].ack_wait
+                                     : duration(number_of(request.payload.substr(4), "delay")));
     return "";
   }
   for (auto& [name, stream] : streams)

@@ -23,7 +23,11 @@ class storage_engine::link final : public client, private jetstream::uplink {
 
   void publish(const engine_message& sent) override {
     std::string line = (sent.headers.empty() ? "LMSG " : "HMSG ") + sent.subject + " ";
-    if (!sent.reply.empty()) line += sent.reply + " ";
+    if (const auto found = interest_.find(sent.subject);
+        found != interest_.end() && !found->second.empty())
+      line += "+ " + sent.reply + " " + found->second + " ";
+    else if (!sent.reply.empty())
+      line += sent.reply + " ";
     if (!sent.headers.empty()) line += std::to_string(sent.headers.size()) + " ";
     send(line + std::to_string(sent.headers.size() + sent.payload.size()) + "\r\n" + sent.headers +
          sent.payload + "\r\n");
@@ -41,7 +45,7 @@ class storage_engine::link final : public client, private jetstream::uplink {
     const std::vector<std::string> words = split(unparsed.substr(0, end), ' ');
     const std::string& verb = words.at(0);
     if (verb == "PING") send("PONG\r\n");
-    if (verb == "LS+") interest_.insert(words.at(1));
+    if (verb == "LS+") interest_[words.at(1)] = words.size() > 2 ? words[2] : "";
     if (verb == "LS-") interest_.erase(words.at(1));
     if (verb.starts_with("LS") && !is_system()) engine_.accounts.at(user).wake();
     if (!verb.ends_with("MSG")) return end + 2;
@@ -76,7 +80,7 @@ class storage_engine::link final : public client, private jetstream::uplink {
   }
 
   storage_engine& engine_;
-  std::set<std::string> interest_;
+  std::map<std::string, std::string> interest_;  ///< the queue name, if any, by subject
   instant busy_until_{};
 };
 
