@@ -105,6 +105,15 @@ TEST_F(hashed_monitor_login, takes_a_repeated_wrong_login_for_one_guess) {
                   "Monitoring login from 192.0.2.1 refused: wrong password of user \"ann\""));
 }
 
+TEST_F(hashed_monitor_login, does_not_reveal_an_earlier_wrong_login_to_a_throttled_address) {
+  send("ann:old");
+  run_jobs();
+  for (int i = 0; i < 2 * guess_limit::burst; ++i) send("ann:guess" + std::to_string(i));
+  results.clear();
+  for (const char* login : {"ann:old", "ann:new", ":token"}) send(login);
+  EXPECT_EQ(results, std::vector(3, login_state::throttled));
+}
+
 TEST_F(hashed_monitor_login, checks_a_wrong_login_again_after_a_reload) {
   const std::string hash = "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW";
   send("bob:U*U");

@@ -94,15 +94,16 @@ void monitor_logins::check(std::string_view address, std::string_view header, ca
   if (!is_required()) return done(login_state::not_required);
   auto [user, secret] = login_in(header);
   if (secret.empty()) return done(login_state::missing);
-  attempt login{std::string(address), std::move(user), std::move(secret)};
-  if (is_repeated_failure(login)) return done(login_state::refused);
-  // Accepting the right password here would tell a guesser that it is right.
+  // This response must not depend on the login. A guesser could otherwise recognise the right
+  // password, or an old or mistyped one that another client has sent from the same address.
   const auto now = guess_limit::clock::now();
   if (!guesses_.allows(address, now)) {
     log_throttling(address, now);
     return done(login_state::throttled);
   }
+  attempt login{std::string(address), std::move(user), std::move(secret)};
   if (is_known(login)) return done(login_state::accepted);
+  if (is_repeated_failure(login)) return done(login_state::refused);
   for (attempt& same : attempts_)
     if (same.address == address && same.user == login.user && same.secret == login.secret)
       return same.waiting.push_back(std::move(done));
