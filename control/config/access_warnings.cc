@@ -188,8 +188,8 @@ void warn_of_monitor_hashes(const options& run, std::vector<std::string>& warnin
       warnings.push_back(
           "monitor_authorization: the " +
           (each.user.empty() ? std::string("token") : "password of \"" + each.user + '"') +
-          " is a hash that the server cannot verify, so it admits nobody: use a bcrypt hash, as "
-          "`htpasswd -nB NAME` makes it");
+          " is a hash that the server cannot verify, so it admits nobody: use the bcrypt hash "
+          "that `htpasswd -nB NAME` prints after the colon");
 }
 
 }  // namespace

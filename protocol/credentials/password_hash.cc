@@ -40,15 +40,25 @@ bool has_scheme_and_digest(std::string_view text) noexcept {
   return digest.size() >= digest_size_min && consists_of(digest, "./+=");
 }
 
-}  // namespace
-
-bool is_unverifiable_hash(std::string_view text) noexcept {
-  if (is_bcrypt_hash(text)) return !is_valid_bcrypt_hash(text);
+/// A hash of any scheme, whether or not it is whole.
+bool has_form_of_hash(std::string_view text) noexcept {
   // These prefixes also identify a hash that was cut short, or that lacks the usual form.
   for (const std::string_view prefix : {"$apr1$", "$argon2", "{SHA}", "{SSHA}", "{CRYPT}",
                                         "{crypt}", "pbkdf2_sha", "pbkdf2:sha", "SCRAM-SHA-"})
     if (text.starts_with(prefix)) return true;
-  return has_scheme_and_digest(text);
+  return is_bcrypt_hash(text) || has_scheme_and_digest(text);
+}
+
+}  // namespace
+
+bool is_unverifiable_hash(std::string_view text) noexcept {
+  if (is_bcrypt_hash(text)) return !is_valid_bcrypt_hash(text);
+  // htpasswd prints `NAME:HASH` and an empty line, all of which may have been pasted.
+  constexpr std::string_view blanks = " \t\r\n";
+  text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
+  text = text.substr(0, text.find_last_not_of(blanks) + 1);
+  const std::size_t colon = text.find(':');
+  return has_form_of_hash(text) || (colon != text.npos && has_form_of_hash(text.substr(colon + 1)));
 }
 
 bool is_bcrypt_hash(std::string_view text) noexcept {

@@ -147,10 +147,13 @@ TEST(monitor_secret, is_told_apart_from_a_hash_that_cannot_be_verified) {
         "$P$B0123456789abcdefghijklmnopqrst", "{SSHA512}0123456789abcdefghijklmnop==",
         "$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOe",
         "$2a$99$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW",
+        "ann:$2y$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW",
+        ":$2y$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW\n",
+        "ann:$apr1$Zl1Fh2xU$0123456789abcdefghijk.", " $1$salt$0123456789abcdefghijk/\n",
         "$2$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW"})
     EXPECT_TRUE(protocol::is_unverifiable_hash(hash)) << hash;
   for (const char* usable :
-       {"", "$", "secret", "$ecret$1", "$1$", "{braces}", "pa$$word",
+       {"", "$", "secret", "$ecret$1", "$1$", "{braces}", "pa$$word", " ", "ann:", "ann:$ecret",
         "$0123456789abcdefghijklmnopqrstuvwxyz", "0123456789abcdef0123456789abcdef",
         "$2y$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW"})
     EXPECT_FALSE(protocol::is_unverifiable_hash(usable)) << usable;
