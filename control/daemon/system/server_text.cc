@@ -56,6 +56,17 @@ bool expects_one_too_many(const snapshot& from) {
          cluster.routes.front().gateway_url.empty();
 }
 
+/// returns: the flags that this release of the engine will report. With fewer flags, the other
+/// engines would move Raft traffic to the system account until the engine's first event.
+int expected_engine_flags(std::string_view version) {
+  constexpr int jetstream = 1;
+  constexpr int binary_snapshots = 2;
+  constexpr int traffic_in_accounts = 4;
+  if (version.starts_with("2.9.")) return jetstream;
+  if (version.starts_with("2.10.")) return jetstream | binary_snapshots;
+  return jetstream | binary_snapshots | traffic_in_accounts;
+}
+
 /// returns: the object `server` of the engine, with the identity of this server. Its flags and tags
 /// stay, because other engines choose features and placements by them.
 std::string merged_server(const snapshot& from, std::uint64_t number,
@@ -72,6 +83,8 @@ std::string merged_server(const snapshot& from, std::uint64_t number,
   merged.emplace("tags", std::move(tags));
   if (const boost::json::value& flags = peer_json::member(engine, "flags"); flags.is_number())
     merged.emplace("flags", flags);
+  else
+    merged.emplace("flags", expected_engine_flags(from.server.engine.version));
   for (const boost::json::value* const source : {&std::as_const(own), &engine})
     if (source->is_object())
       for (const auto& [key, content] : source->get_object()) merged.emplace(key, content);

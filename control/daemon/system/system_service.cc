@@ -274,10 +274,11 @@ void system_service::publish_event(const std::string& event, const snapshot& fro
   if (!engine.peer_name.empty()) neighbours_.update(from, others_, server_.send);
   if (event.empty()) return;
   broker_->publish(statsz_subject_, "", event);
+  if (engine.peer_name.empty()) return;
   // The event has made the other servers take the engine for online.
-  if (!engine.peer_name.empty() && context_.engine.state(engine, engine_reports::clock::now()) ==
-                                       engine_reports::engine_state::down)
-    publish_engine_end(from);
+  using enum engine_reports::engine_state;
+  const auto state = context_.engine.state(engine, engine_reports::clock::now());
+  if (state == starting || state == down) publish_engine_end(from);
 }
 
 void system_service::publish_engine_end(const snapshot& from) {
