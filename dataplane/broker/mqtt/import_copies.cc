@@ -25,10 +25,24 @@ response_handler after_all(std::size_t count, const response_handler& done) {
   };
 }
 
+/// A replicated stream gives this answer until it has committed another copy with the same ID.
+constexpr auto duplicate_in_flight = static_cast<mqtt::api_error>(10158);
+
+/// Repeats a write until the other copy is committed or has failed. `append`: how the store writes.
+void write_unique(mqtt_store& in, decltype(&mqtt_store::append) append,
+                  const std::shared_ptr<const kept_message>& copy, const response_handler& done,
+                  duration pause = 2ms) {
+  (in.*append)(copy->view(), [=, &in](const mqtt::api_response& response) {
+    if (response.error != duplicate_in_flight || pause > in.context().rules().api_timeout)
+      return done(response);
+    in.context().after(pause, [=, &in] { write_unique(in, append, copy, done, 2 * pause); });
+  });
+}
+
 /// A write without an answer may have succeeded, which only its repetition with the same ID shows.
 void write_copy(mqtt_store& in, const std::shared_ptr<const kept_message>& copy, bool may_repeat,
                 const response_handler& done) {
-  in.append_if_used(copy->view(), [=, &in](const mqtt::api_response& response) {
+  write_unique(in, &mqtt_store::append_if_used, copy, [=, &in](const mqtt::api_response& response) {
     if (!may_repeat || response.error != mqtt::api_error::timeout) return done(response);
     write_copy(in, copy, false, done);
   });
@@ -111,11 +125,13 @@ void import_copies::store(const mqtt::message& message, const response_handler& 
 
 void import_copies::store_with_own(mqtt_store& own, const mqtt::message& message,
                                    const response_handler& done) const {
-  const response_handler on_stored = targets_.empty() ? done : after_all(2, done);
-  own.append({mqtt::message_stream.subject(message.subject), message.payload,
-              mqtt::stored_headers(message, id_)},
-             on_stored);
-  if (!targets_.empty()) store(message, on_stored);
+  const std::string subject = mqtt::message_stream.subject(message.subject);
+  const std::string headers = mqtt::stored_headers(message, id_);
+  const internal_message copy{subject, message.payload, headers};
+  if (targets_.empty()) return own.append(copy, done);
+  const response_handler on_stored = after_all(2, done);
+  write_unique(own, &mqtt_store::append, std::make_shared<const kept_message>(copy), on_stored);
+  store(message, on_stored);
 }
 
 void deliver_unstored(mqtt_store& store, const internal_message& message) {
