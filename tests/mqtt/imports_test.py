@@ -69,6 +69,32 @@ def test_an_import_on_another_node():
     check_absent_and_present(near, far, 't/a')
 
 
+def test_an_account_imports_the_stored_copy_under_two_names():
+    wishes = ', '.join(
+        f'{{stream: {{account: A, subject: "{root}t.{last}"}}, to: "{root}{name}.{last}"}}'
+        for root in ('', '$MQTT.msgs.') for name, last in ('pa', 'q>'))
+    server = Broker(mqtt=OPTIONS, more=accounts(
+        a='exports: [{stream: "t.>"}, {stream: "$MQTT.msgs.t.>"}]', b=f'imports: [{wishes}]'))
+    watcher = server.device(user='b').subscribe('p/a', 'q/a', qos=1)
+    server.device(user='a').publish('t/a', 'x', 1)
+    expect({watcher.take()[:2] for _ in 'pq'}, {('p/a', 'x'), ('q/a', 'x')})
+
+
+def test_an_importer_does_not_export_the_message_again():
+    stored = '"$MQTT.msgs.t.a"'
+    third = ('C { jetstream: true, users: [{user: c, password: c}], '
+             'imports: [{stream: {account: B, subject: %s}}] }\n' % stored)
+    server = Broker(mqtt=OPTIONS, more=accounts(
+        a='exports: [{stream: t.a, accounts: [B]}]',
+        b='imports: [{stream: {account: A, subject: t.a}}], exports: [{stream: %s}]' % stored
+    ).replace('  SYS {', third + 'SYS {'))
+    importer, outsider = (server.device(user=each).subscribe('t/a', qos=1) for each in 'bc')
+    server.device(user='a').publish('t/a', 'private', 1)
+    expect(importer.take().body, 'private')
+    server.device(user='b').publish('t/a', 'exported', 1)
+    expect(outsider.take().body, 'exported')
+
+
 def test_a_message_that_the_importer_cannot_store_arrives_with_qos_0():
     for kind in 'stream', 'service':
         server = Broker(mqtt=OPTIONS, workers=3, more=imports(kind, 't.>'))

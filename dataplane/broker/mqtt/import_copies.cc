@@ -1,8 +1,14 @@
 #include "dataplane/broker/mqtt/import_copies.hh"
 
+#include <algorithm>
+#include <set>
+
 namespace wirebird::broker {
 
 namespace {
+
+/// Subjects of stored copies, each with its account.
+using stored_places = std::set<std::pair<account_id, std::string>>;
 
 /// As in nats-server, such an exporter always gets a copy, and its failure is the publisher's.
 bool is_required(const import_target& target) noexcept {
@@ -14,6 +20,50 @@ bool has_older_server(subscriptions& interest, account_id account) {
   const std::size_t servers = interest.match("$MQTT.JSA.any.SP.any.any", account)->routes().size();
   return servers > 0 &&
          servers > interest.match("$MQTT.JSA.unstored.GL.all.any", account)->routes().size();
+}
+
+/// returns: the places of the copies that have the same ID as the one in the publisher's account.
+/// Imports may carry that copy too, and JetStream then discards the second one.
+stored_places places_with_same_id(import_targets& imports, const account_state& origin,
+                                  std::string_view subject,
+                                  const std::vector<import_target>& targets) {
+  const std::string stored = mqtt::message_stream.subject(subject);
+  stored_places places;
+  places.emplace(origin.id, stored);
+  for (const import_target& each : imports.find(origin, stored, true))
+    if (each.subject.starts_with(mqtt::message_stream.prefix))
+      places.emplace(each.account->id, each.subject);
+  for (const import_target& each : targets)
+    if (each.subject == subject) places.emplace(each.account->id, stored);
+  return places;
+}
+
+/// Whether a stream gets copies with different subjects, all but one of which it would discard.
+bool has_id_conflict(const stored_places& places) {
+  return std::ranges::adjacent_find(places, {}, &stored_places::value_type::first) != places.end();
+}
+
+/// An imported message is not exported again, but a copy that is written in the importing account
+/// is. Removes the accounts whose copy would so get anywhere but to `places` and the targets.
+void remove_reexporters(import_targets& imports, const account_state& origin, stored_places places,
+                        std::vector<import_target>& targets) {
+  for (const import_target& each : targets)
+    places.emplace(each.account->id, mqtt::message_stream.subject(each.subject));
+  const auto is_expected = [&](const import_target& next) {
+    return places.contains({next.account->id, next.subject}) ||
+           (next.account == &origin && !next.subject.starts_with(mqtt::message_stream.prefix));
+  };
+  // The header of the live copy names accounts, so each gets all of its copies or none.
+  std::set<account_id> removed;
+  for (const import_target& each : targets)
+    if (!std::ranges::all_of(
+            imports.find(*each.account, mqtt::message_stream.subject(each.subject), true),
+            is_expected))
+      removed.insert(each.account->id);
+  for (const import_target& each : targets)
+    if (is_required(each)) removed.erase(each.account->id);
+  std::erase_if(targets,
+                [&](const import_target& each) { return removed.contains(each.account->id); });
 }
 
 /// Calls `done` with the first failure, or after so many successes.
@@ -57,6 +107,10 @@ import_copies::import_copies(mqtt_service& service, const account_state& origin,
   const bool with_services = message.properties.find(mqtt::response_header) == std::string::npos;
   std::vector<import_target> found = service.imports.find(origin, message.subject, with_services);
   if (found.empty()) return;
+  const stored_places same_id =
+      places_with_same_id(service.imports, origin, message.subject, found);
+  const bool may_share_id = !has_id_conflict(same_id);
+  remove_reexporters(service.imports, origin, same_id, found);
   client_state& state = service.state;
   std::erase_if(found, [&](const import_target& each) {
     if (each.subject.size() > mqtt::subject_bytes_max) return true;
@@ -76,23 +130,18 @@ import_copies::import_copies(mqtt_service& service, const account_state& origin,
   const auto is_older = [&](const auto& each) {
     return has_older_server(state.interest, each.account->id);
   };
-  if (std::cmp_greater(size, limit) || tags.size() > mqtt::property_lines_bytes_max / 2 ||
-      std::ranges::any_of(found, is_older))
+  if (!may_share_id || std::cmp_greater(size, limit) ||
+      tags.size() > mqtt::property_lines_bytes_max / 2 || std::ranges::any_of(found, is_older))
     std::erase_if(found, std::not_fn(is_required));
   if (!std::ranges::all_of(found, is_required))
     live_line_.append(mqtt::stored_in_header).append(":").append(tags).append("\r\n");
-  // Imports may carry a stored copy too. JetStream discards the second one with the same ID.
-  const auto carried =
-      service.imports.find(origin, mqtt::message_stream.subject(message.subject), true);
-  if (id_.empty() && !found.empty() && std::cmp_less_equal(size, limit))
+  if (id_.empty() && may_share_id && !found.empty() && std::cmp_less_equal(size, limit))
     id_ = service.unique_name();
   for (const import_target& each : found) {
-    const auto is_same = [&each](const import_target& other) {
-      return other.account == each.account &&
-             other.subject == mqtt::message_stream.subject(each.subject);
-    };
     const bool shares_id =
-        id_.empty() || each.subject == message.subject || std::ranges::any_of(carried, is_same);
+        id_.empty() ||
+        (may_share_id &&
+         same_id.contains({each.account->id, mqtt::message_stream.subject(each.subject)}));
     targets_.emplace_back(each, shares_id ? id_ : id_ + service.short_hash(each.subject));
   }
 }
