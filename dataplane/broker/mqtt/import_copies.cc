@@ -183,6 +183,12 @@ void import_copies::store_with_own(mqtt_store& own, const mqtt::message& message
   store(message, on_stored);
 }
 
+mqtt_store* import_copies::busy_store() const {
+  for (const auto& [target, id] : targets_)
+    if (mqtt_store& in = service_.store_of(*target.account); in.is_busy()) return &in;
+  return nullptr;
+}
+
 void deliver_unstored(mqtt_store& store, const internal_message& message) {
   client_state& state = store.context().state;
   message_builder builder(state.messages);

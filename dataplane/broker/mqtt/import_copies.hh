@@ -21,6 +21,8 @@ class import_copies {
   void store(const mqtt::message&, const response_handler& done) const;
   /// The same, together with the copy in the publisher's own account.
   void store_with_own(mqtt_store& own, const mqtt::message&, const response_handler& done) const;
+  /// returns: the store of an importing account that the publisher has to wait for, or null.
+  [[nodiscard]] mqtt_store* busy_store() const;
 
  private:
   mqtt_service& service_;

@@ -187,7 +187,9 @@ void mqtt_client::publish_one(const mqtt::publish_packet& packet, std::string pr
     });
   }
   run_steps();
-  if (store.is_busy()) store.when_free(wait_for_store());
+  if (store.is_busy()) return store.when_free(wait_for_store());
+  if (mqtt_store* const importer = copies ? copies->busy_store() : nullptr)
+    importer->when_free(wait_for_store());
 }
 
 void mqtt_client::retain_unacknowledged(const mqtt::message& message) {
