@@ -79,6 +79,7 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
         (item.reply.empty() || !is_reserved_reply(item.reply)) &&
         (is_unchecked || admits_directly(item))) [[likely]] {
       at += item.stride;
+      item.count = 1;  // repeated for the compiler, which has lost it in a call
       count_published(item, now);
       if (state.fanouts.append<false>(next, plan, {}, now)) [[likely]]
         continue;

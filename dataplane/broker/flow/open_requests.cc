@@ -27,17 +27,8 @@ std::string_view inbox_of(std::string_view reply) noexcept {
 
 }  // namespace
 
-void open_requests::on_request(const publisher_ref& from, std::string_view reply,
-                               instant now) noexcept {
-  caller asking{from.here != nullptr ? from.here->id() : from.remote, from.at_peer};
-  if (from.link != nullptr && from.at_peer == 0) asking.member = tag_of(inbox_of(reply));
-  if (requests_[newest_].from != asking)
-    newest_ = static_cast<std::uint8_t>((newest_ + 1U) % recent_count);
-  const std::uint32_t tag = tag_of(reply);
-  tags_[newest_] = tag;
-  requests_[newest_] = {.from = asking, .at = now, .initial = reply.front(), .is_open = true};
-  // A caller may use one reply subject for all its requests.
-  if (tag == latest_.tag) latest_.tag = 0;
+std::uint64_t open_requests::member_by_inbox(std::string_view reply) noexcept {
+  return tag_of(inbox_of(reply));
 }
 
 [[gnu::noinline]] void open_requests::on_answer() noexcept {

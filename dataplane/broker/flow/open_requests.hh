@@ -11,7 +11,6 @@
 namespace wirebird::broker {
 
 class publisher;
-struct publisher_ref;
 
 /// Finds out whether a service that waits for one slow caller keeps other callers waiting. The
 /// answers to those lie in input that the server does not read, so only their requests show them.
@@ -26,10 +25,33 @@ struct publisher_ref;
 /// client creates this object with its first request. One worker.
 class open_requests final : private timer {
  public:
+  struct caller {
+    std::uint64_t connection = 0;  ///< that has brought the request to this server
+    std::uint64_t member = 0;      ///< tells the callers behind a link apart
+    [[nodiscard]] bool operator==(const caller&) const = default;
+  };
+
   explicit open_requests(publisher& service) noexcept : service_(service) {}
 
+  /// returns: a caller::member for a request from a link that does not name its callers.
+  [[nodiscard]] static std::uint64_t member_by_inbox(std::string_view reply) noexcept;
+
   /// The service has got a request.
-  void on_request(const publisher_ref& from, std::string_view reply, instant now) noexcept;
+  void on_request(caller from, std::string_view reply, instant now) noexcept {
+    const std::uint32_t tag = tag_of(reply);
+    const char initial = reply.front();
+    const std::size_t place =
+        requests_[newest_].from == from ? newest_ : (newest_ + 1U) % recent_count;
+    newest_ = static_cast<std::uint8_t>(place);
+    tags_[place] = tag;
+    request& latest = requests_[place];  // only a timed request has waited
+    latest.from = from;
+    latest.at = now;
+    latest.initial = initial;
+    latest.is_open = true;
+    // A caller may use one reply subject for all its requests.
+    if (tag == latest_.tag) latest_.tag = 0;
+  }
   /// The service has published so many messages. requires: a subject that is not empty.
   void on_published(std::string_view subject, std::uint32_t count) noexcept {
     const std::uint32_t tag = tag_of(subject);
@@ -54,11 +76,6 @@ class open_requests final : private timer {
   static constexpr std::size_t recent_count = 4;
   static constexpr std::size_t timed_count = 4;
 
-  struct caller {
-    std::uint64_t connection = 0;  ///< that has brought the request to this server
-    std::uint64_t member = 0;      ///< tells the callers behind a link apart
-    [[nodiscard]] bool operator==(const caller&) const = default;
-  };
   struct request {
     caller from;
     instant at{};

@@ -51,7 +51,7 @@ struct open_batch {
   bool is_bulk = false;             ///< the output of wide fan-outs need not be flushed at once
   bool has_links = false;           ///< among `opened`
   std::vector<subscriber*> opened;  ///< may list a connection twice
-  std::vector<subscriber*> asked;   ///< those that have got requests through their outlets
+  subscriber* asked = nullptr;      ///< a list of those that have got requests through an outlet
 };
 
 }  // namespace wirebird::broker

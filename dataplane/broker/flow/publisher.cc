@@ -182,15 +182,31 @@ std::uint8_t publisher::pace_flags() const noexcept {
   return static_cast<std::uint8_t>(protocol::flow_wants_pace | level | callers);
 }
 
-void publisher::on_request(std::string_view reply) {
+// The usual request needs no stack frame.
+[[gnu::flatten]] void publisher::on_request(std::string_view reply) {
+  const publisher_ref& from = flow_.batch.from;
+  if (reply.front() == '$' || requests_ == nullptr || (from.link != nullptr && from.at_peer == 0))
+      [[unlikely]]
+    return on_unusual_request(reply);
+  requests_->on_request({connection_of(from), from.at_peer}, reply, flow_.batch.now);
+}
+
+[[gnu::noinline]] void publisher::on_unusual_request(std::string_view reply) {
   // The storage engine is no caller: it delivers again what is not acknowledged.
   if (reply.starts_with("$JS")) return;
   const open_batch& batch = flow_.batch;
-  if (requests_ == nullptr) [[unlikely]] {
+  if (requests_ == nullptr) {
     requests_ = std::make_unique<open_requests>(*this);
     if (awaited() != nullptr) requests_->on_wait(batch.now);
   }
-  requests_->on_request(batch.from, reply, batch.now);
+  const bool is_unnamed = batch.from.link != nullptr && batch.from.at_peer == 0;
+  const auto member = is_unnamed ? open_requests::member_by_inbox(reply) : batch.from.at_peer;
+  requests_->on_request({connection_of(batch.from), member}, reply, batch.now);
+}
+
+[[gnu::noinline]] void publisher::note_answer_of_service(std::string_view subject,
+                                                         std::uint32_t count) noexcept {
+  requests_->on_published(subject, count);
 }
 
 const laggard* publisher::awaited() const noexcept {

@@ -177,7 +177,7 @@ class publisher : public subscriber,
 
   /// Each message that a client publishes may be the answer to a request.
   void note_answer(std::string_view subject, std::uint32_t count) noexcept {
-    if (requests_ != nullptr) requests_->on_published(subject, count);
+    if (requests_ != nullptr) note_answer_of_service(subject, count);
   }
   [[nodiscard]] bool is_service() const noexcept { return requests_ != nullptr; }
 
@@ -186,6 +186,12 @@ class publisher : public subscriber,
   bool no_responders_ = false;  ///< wants a 503 when a request finds no responder
 
  private:
+  /// returns: the id of the connection that has brought a message to this server.
+  [[nodiscard]] static std::uint64_t connection_of(const publisher_ref& from) noexcept {
+    return from.here != nullptr ? from.here->id() : from.remote;
+  }
+  void on_unusual_request(std::string_view reply);
+  void note_answer_of_service(std::string_view subject, std::uint32_t count) noexcept;
   void on_backlog(instant now) final;
   /// Whether its own backlog has outgrown the level for which the wait was requested.
   [[nodiscard]] bool has_outgrown(const laggard&) const noexcept;

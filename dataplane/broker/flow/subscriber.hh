@@ -113,13 +113,17 @@ class subscriber : public stream::handler,
   /// The client has got a request of the open batch.
   virtual void on_request(std::string_view /*reply*/) {}
   /// The same for a request that is written through the outlet, where `reply` lies. Only the last
-  /// one of a batch counts, which end_requests() passes on.
-  void on_request_in_outlet(std::string_view reply) {
-    if (last_reply_.empty()) flow_.batch.asked.push_back(this);
+  /// one of a batch counts, which end_requests() passes on. This calls nothing, because a call
+  /// would cost the loop of the fan-out its registers.
+  void on_request_in_outlet(std::string_view reply) noexcept {
+    if (last_reply_.empty()) next_asked_ = std::exchange(flow_.batch.asked, this);
     last_reply_ = reply;
   }
-  void end_requests() {
-    if (const std::string_view reply = std::exchange(last_reply_, {}); is_open()) on_request(reply);
+  /// returns: the next subscriber in open_batch::asked.
+  [[nodiscard]] subscriber* end_requests() {
+    if (is_open()) on_request(last_reply_);
+    last_reply_.remove_suffix(last_reply_.size());
+    return next_asked_;
   }
   /// With so many bytes more in output() it lags, and its publishers have to wait.
   [[nodiscard]] bool would_lag(std::size_t more_bytes) const noexcept {
@@ -256,6 +260,7 @@ class subscriber : public stream::handler,
 
   outlet outlet_;
   std::string_view last_reply_;  ///< see on_request_in_outlet()
+  subscriber* next_asked_ = nullptr;
   instant last_delivery_{};
   stream::send_queue* output_;
   const backlog_marks* marks_;  ///< the worker's, or `own_marks_`

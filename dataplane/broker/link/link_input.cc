@@ -41,6 +41,8 @@ void link_input::parse(link_session& owner, const slice& piece, std::string_view
   const bool is_direct = owner.terms().link == link_class::route && state.fanouts.may_append();
   protocol::link_arguments first;
   std::uint64_t tally = 0;
+  // A request takes the general path if it has to be noted, which is about once a second.
+  bool is_request_due = owner.output_form().is_request_due(now);
   const auto scan = [&](const char* line, protocol::batch_item& out, std::uint64_t& hash,
                         std::string_view* groups) {
     if (!scanner.scan_link(line, is_leaf, out, named)) return false;
@@ -59,13 +61,12 @@ void link_input::parse(link_session& owner, const slice& piece, std::string_view
   std::string_view queues;
   while (ahead.next(at, scan, next, &queues)) {
     const bool is_ordinary =
-        is_direct && item.count == 1 && !item.is_large() && !may_be_reply_of_server(item.reply);
+        is_direct && item.count == 1 && !item.is_large() &&
+        (item.reply.empty() || (!is_request_due && !may_be_reply_of_server(item.reply)));
     match_result* const plan = is_ordinary ? &state.interest.plan_for(next.key()) : nullptr;
     if (is_ordinary && plan->is_direct()) [[likely]] {
       at += item.stride;
       tally += outlet::tally_of(1, item.total_size);
-      if (is_reply_of_client(item.reply))
-        owner.output_form().on_request(state, *next.from.account, now);
       state.traffic.on_link_message(item, next.from.account->id, now);
       if (state.fanouts.append<true>(next, *plan, queues, now)) [[likely]]
         continue;
@@ -73,6 +74,7 @@ void link_input::parse(link_session& owner, const slice& piece, std::string_view
       if (state.fanouts.holds(owner)) owner.pause(pause_reason::fanout);
     } else {
       at = take_item(owner, next, queues, at, now);
+      is_request_due = owner.output_form().is_request_due(now);
     }
     if (!owner.may_read()) break;
   }

@@ -47,13 +47,13 @@ void subscriber::commit_outlet() {
 }
 
 [[gnu::noinline]] void batch_output::end_requests() {
-  for (subscriber* const each : batch_.asked) each->end_requests();
-  batch_.asked.clear();
+  subscriber* next = std::exchange(batch_.asked, nullptr);
+  while (next != nullptr) next = next->end_requests();
 }
 
 [[gnu::noinline, gnu::flatten]] void batch_output::end() {
   open_batch& batch = batch_;
-  if (!batch.asked.empty()) end_requests();
+  if (batch.asked != nullptr) end_requests();
   ++number_;
   is_open_ = false;
   for (subscriber* const each : batch.opened) {

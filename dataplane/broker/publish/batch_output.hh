@@ -41,7 +41,7 @@ class batch_output {
   /// still follow.
   void end_record() {
     if (batch_.has_links || !is_anonymous(batch_.from, batch_.is_bulk)) return end();
-    if (!batch_.asked.empty()) end_requests();
+    if (batch_.asked != nullptr) end_requests();
     ++number_;
     is_open_ = false;
     workers_.close_outlets();

@@ -49,15 +49,17 @@ class client_delivery {
         break;
       const std::string_view sid = by.sid();
       const std::size_t bytes = fixed_bytes + sid.size();
-      outlet& out = by.owner->cursor();
+      subscriber& target = *by.owner;
+      outlet& out = target.cursor();
       if (!out.has_room(bytes, has_headers)) [[unlikely]]
-        if (!open(*by.owner, has_headers, bytes)) break;
+        if (!open(target, has_headers, bytes)) break;
       char* const front = out.take(bytes, tally);
       ++by.delivered;
       char* body = write_names(front, item, has_headers, sid);
       if (!item.reply.empty()) {
-        by.owner->on_request_in_outlet({body, item.reply.size()});
-        body = protocol::copy_argument(body, item.reply);
+        const std::string_view reply = item.reply;
+        target.on_request_in_outlet({body, reply.size()});
+        body = protocol::copy_argument(body, reply);
       }
       std::memcpy(body, item.body, item.body_bytes);
     } while (++next != end);

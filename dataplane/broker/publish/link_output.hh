@@ -62,8 +62,10 @@ class system_editor {
 struct link_output {
   /// A message for which is_reply_of_client() holds crosses the link, in either direction.
   void on_request(flow_state& flow, const account_state& account, instant now) const noexcept {
-    if (requests != nullptr && requests->is_due(now) && &account != &flow.tenants.system())
-      requests->note(now);
+    if (is_request_due(now) && &account != &flow.tenants.system()) requests->note(now);
+  }
+  [[nodiscard]] bool is_request_due(instant now) const noexcept {
+    return requests != nullptr && requests->is_due(now);
   }
 
   subscriber* connection = nullptr;     ///< null: it takes no messages yet, or no longer

@@ -32,11 +32,17 @@ namespace wirebird::broker {
   }
 }
 
+// The tests of a block end in a tail call, so that the usual block needs no stack frame.
+
+[[nodiscard, gnu::noinline]] inline bool has_trace_request(std::string_view block,
+                                                           bool by_trace_parent) noexcept {
+  return static_cast<bool>(protocol::read_trace_request(block, by_trace_parent));
+}
+
 [[nodiscard, gnu::noinline]] inline bool asks_for_trace(std::string_view block,
                                                         const account_state& account) noexcept {
-  const bool by_trace_parent = traces_by_trace_parent(account);
-  return (by_trace_parent || may_name_special_header(block)) &&
-         protocol::read_trace_request(block, by_trace_parent);
+  if (traces_by_trace_parent(account)) return has_trace_request(block, true);
+  return may_name_special_header(block) && has_trace_request(block, false);
 }
 
 inline constexpr std::string_view mqtt_headers_front = "NATS/1.0\r\nNmqtt-Pub:";
@@ -59,15 +65,21 @@ inline void disclaim_stored_copy(std::string& block) {
   return claims_stored_copy(block) && !subject.starts_with("$MQTT.");
 }
 
+[[nodiscard, gnu::noinline]] inline bool reads_special_headers(
+    const protocol::batch_item& item, const account_state& account) noexcept {
+  const std::string_view block = item.headers();
+  return forwards_mqtt_message(item.subject, block) || mentions_request_info(block) ||
+         protocol::read_trace_request(block, traces_by_trace_parent(account));
+}
+
 /// Whether the server has to act on a client's headers: they name a requester, ask for a trace, or
 /// belong to an MQTT message.
 [[nodiscard, gnu::noinline]] inline bool has_special_headers(
     const protocol::batch_item& item, const account_state& account) noexcept {
   const std::string_view block = item.headers();
-  if (forwards_mqtt_message(item.subject, block)) return true;
-  const bool by_trace_parent = traces_by_trace_parent(account);
-  return (by_trace_parent || may_name_special_header(block)) &&
-         (mentions_request_info(block) || protocol::read_trace_request(block, by_trace_parent));
+  return (claims_stored_copy(block) || traces_by_trace_parent(account) ||
+          may_name_special_header(block)) &&
+         reads_special_headers(item, account);
 }
 
 }  // namespace wirebird::broker
