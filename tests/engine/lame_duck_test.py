@@ -26,8 +26,8 @@ def servers_of(session, kind, name):
     return {found['leader'], *(each['name'] for each in found.get('replicas', []))}
 
 
-def add_stream(session, name, replicas):
-    engines.insist(session, 'STREAM.CREATE.' + name, name=name, num_replicas=replicas)
+def add_stream(session, name, replicas, **config):
+    engines.insist(session, 'STREAM.CREATE.' + name, name=name, num_replicas=replicas, **config)
     return servers_of(session, 'STREAM', name)
 
 
@@ -68,12 +68,15 @@ def prepare(count, engine):
 
 
 def enter_lame_duck(name, leaving, staying):
-    """Returns when the other servers know that the engine has no room."""
+    """Returns when the other servers know that the engine has less room than they have."""
     events = Client(staying, 'sys').subscribe('$SYS.SERVER.*.STATSZ')
     wait_for('the subscription', lambda: 'SERVER.*.STATSZ' in leaving.text_of('/routez?subs=1'))
     leaving.signal(signal.SIGUSR2)
-    event = events.take(lambda each: '"max_storage":0,' in each.body)
-    expect(event.json['server']['name'], name)
+
+    def shows_little_room(event):
+        storage = event.json['statsz'].get('jetstream', {}).get('config', {}).get('max_storage')
+        return event.json['server']['name'] == name and storage and storage < 60_000_000
+    events.take(shows_little_room)
     wait_for('another leader', lambda: meta_leader(staying) not in (None, '', name))
 
 
@@ -87,7 +90,7 @@ def test_leaders_leave_and_the_engine_stays_only_for_single_replicas():
             wait_for('another leader', lambda: cluster_of(session, *each)['leader'] != name)
         for number in range(6):
             assert name not in add_stream(session, f'NEW{number}', 1)
-        assert name in add_stream(session, 'EVERYWHERE', 3)
+        assert name in add_stream(session, 'EVERYWHERE', 3, max_bytes=10_000_000)
         engines.store_message(session, single)
         expect(add_consumer(session, single, 'C', 1), {name})
         assert not leaving.has_logged(ENGINE_END)

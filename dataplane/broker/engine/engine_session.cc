@@ -3,7 +3,6 @@
 #include "dataplane/auth/password.hh"
 #include "dataplane/broker/engine/engine_api.hh"
 #include "dataplane/broker/engine/engine_links.hh"
-#include "dataplane/broker/engine/leaving_statsz.hh"
 #include "dataplane/broker/engine/server_table.hh"
 #include "dataplane/broker/tenants/system_imports.hh"
 #include "protocol/json_writer.hh"
@@ -226,7 +225,8 @@ void engine_session::publish(publication& message, std::string_view queues, inst
     return stays_in_engine(subject) || is_claims_update(subject);
   std::string pieces;
   std::string event(payload_of(message, pieces));
-  if (is_statsz && gate_.is_leaving) event = leaving_statsz(std::move(event));
+  if (is_statsz && gate_.is_leaving)
+    event = owner_.servers().leaving().edited(std::move(event), now);
   // wirebird-control merges the event into that of the node. While it is away, the other engines
   // get the event as it is.
   message_builder builder(state_.messages);

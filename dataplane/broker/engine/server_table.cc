@@ -31,9 +31,10 @@ server_table::server_table(const engine_gate& gate)
       control_inbox_(protocol::engine_inbox(gate.server_id)),
       own_events_("$SYS.SERVER." + gate.server_id) {}
 
-bool server_table::admits(std::string_view subject, std::string_view reply) const noexcept {
+bool server_table::admits(std::string_view subject, std::string_view reply) noexcept {
   // wirebird-control answers all requests to this node, and asks the engine for its part.
   if (subject.starts_with("$SYS.REQ.")) return reply.starts_with(control_inbox_);
+  if (subject.ends_with(".SHUTDOWN") || subject.ends_with(".LAMEDUCK")) leaving_.on_end(subject);
   // After a LAMEDUCK or SHUTDOWN event with its name, the engine would list itself as offline.
   return !subject.starts_with(own_events_) || is_event(subject);
 }
@@ -47,7 +48,7 @@ bool server_table::is_for_connection_counts(std::string_view subject) noexcept {
          subject.starts_with("$SYS._INBOX_.");
 }
 
-std::optional<std::string> server_table::edited(std::string_view event) {
+std::optional<std::string> server_table::edited(std::string_view event, instant now) {
   protocol::server_description sender;
   std::string time;
   std::uint64_t sequence = 0;
@@ -67,6 +68,7 @@ std::optional<std::string> server_table::edited(std::string_view event) {
        {protocol::role_key, &role},
        {protocol::one_too_many_key, &expects_one_too_many}}};
   if (!protocol::read_json_object(event, members) || sender.name.empty()) return std::nullopt;
+  if (sender.has_jetstream && role != protocol::broker_role) leaving_.observe(event, now);
   // That server gets an entry of its own with its next event. This one corrects the shared entry.
   const bool has_gained_storage = sender.has_jetstream && sender.name == first_without_storage_;
   const bool is_own = sender.id == gate_.server_id;

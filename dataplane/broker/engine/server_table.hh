@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/engine/engine_gate.hh"
+#include "dataplane/broker/engine/leaving_statsz.hh"
 #include "dataplane/broker/publish/link_output.hh"
 
 #include <optional>
@@ -32,14 +33,16 @@ class server_table final : public system_editor {
   /// enforces no connection limit, and would add their senders to its table.
   [[nodiscard]] static bool is_for_connection_counts(std::string_view subject) noexcept;
 
-  [[nodiscard]] bool admits(std::string_view subject,
-                            std::string_view reply) const noexcept override;
-  [[nodiscard]] std::optional<std::string> edited(std::string_view event) override;
+  [[nodiscard]] bool admits(std::string_view subject, std::string_view reply) noexcept override;
+  [[nodiscard]] std::optional<std::string> edited(std::string_view event, instant now) override;
+  /// It has seen the events of the other servers with JetStream.
+  [[nodiscard]] const leaving_statsz& leaving() const noexcept { return leaving_; }
 
  private:
   const engine_gate& gate_;
   std::string control_inbox_;
   std::string own_events_;  ///< the prefix of this node's events
+  leaving_statsz leaving_;
   std::string engine_id_;
   std::optional<std::string> first_without_storage_;  ///< a server name
   bool expects_one_too_many_ = false;

@@ -26,7 +26,7 @@ bool link_delivery::write_edited_statsz(const target& at, const publication& mes
   for (std::uint32_t i = 0; i < message.item.count; ++i) {
     std::optional<publication> event = message.only(i);
     std::string pieces;
-    if (const auto payload = at.link.system->edited(payload_of(*event, pieces)))
+    if (const auto payload = at.link.system->edited(payload_of(*event, pieces), with_.batch.now))
       event = builder.make(at.subject, *payload);
     if (!event) {
       with_.counts.deliveries_no_memory.add();

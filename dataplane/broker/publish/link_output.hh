@@ -49,10 +49,9 @@ class system_editor {
     return subject.starts_with("$SYS.SERVER.") && subject.ends_with(".STATSZ");
   }
   /// Whether the engine gets this message at all.
-  [[nodiscard]] virtual bool admits(std::string_view subject,
-                                    std::string_view reply) const noexcept = 0;
+  [[nodiscard]] virtual bool admits(std::string_view subject, std::string_view reply) noexcept = 0;
   /// returns: the payload that the engine gets instead, or nothing if the event stays as it is.
-  [[nodiscard]] virtual std::optional<std::string> edited(std::string_view event) = 0;
+  [[nodiscard]] virtual std::optional<std::string> edited(std::string_view event, instant now) = 0;
 
  protected:
   ~system_editor() = default;
