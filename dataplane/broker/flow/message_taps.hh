@@ -7,8 +7,9 @@
 
 namespace wirebird::broker {
 
-/// Sees the messages of the NATS clients of one worker. The calls come from within a fan-out, so an
-/// implementation must not publish, subscribe or close a connection.
+/// Sees the messages of the NATS clients of one worker, and of its leaf nodes the requests to queue
+/// groups and the possible answers. The calls come from within a fan-out, so an implementation must
+/// not publish, subscribe or close a connection.
 class request_observer {
  public:
   struct message {

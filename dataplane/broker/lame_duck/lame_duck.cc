@@ -23,12 +23,10 @@ void lame_duck::begin(duration grace, duration length, instant now) {
   first_turn_ = now + grace;
   end_ = first_turn_ + length;
   cutoff_ = end_ - std::min(last_input_time_max, length / 8);
-  last_turn_ = cutoff_ - (end_ - cutoff_);
   withdraw_by_ = cutoff_ - grace - 600ms;
   gap_max_ = std::clamp<duration>(length / clients_left(), 1us, 1s);
-  to_watch_ = with_.sessions.size();
   flow_.observe_requests(&ledger_.emplace(with_.groups.interest, flow_.heap, grace));
-  handover_.add_server(withdraw_by_, now);
+  handover_.add_server(*ledger_, first_turn_, withdraw_by_, now);
   flow_.timers.arm(*this, now);
 }
 
@@ -36,33 +34,30 @@ bool lame_duck::is_passed_on(std::uint64_t& mark) noexcept {
   if (mark == 0 && with_.fanouts.has_unfinished()) return false;
   if (with_.peers.alone()) return true;
   worker_barriers& others = with_.peers.barriers();
-  if (mark == 0) {
-    mark = others.next_change();
-    others.request(mark);
-  }
+  if (mark == 0) others.request(mark = others.next_change());
   return others.is_known(mark);
 }
 
 void lame_duck::step(instant now) {
+  const queue_handover::survey& groups = handover_.last_walk();
   // This repeats if a handshake that was under way has brought another client.
-  if (waiting_.empty() && due_.empty() && with_.open_clients > 0) {
-    for (const auto& each : with_.sessions) waiting_.push_back(each->id());
+  if (waiting_.empty() && due_.empty() && with_.open_clients > 0 && now >= first_turn_) {
+    for (const auto& each : with_.sessions)
+      if (!groups.admitted.contains(each->id())) waiting_.push_back(each->id());
     std::ranges::sort(waiting_);
+    for (const std::uint64_t early : groups.admitted) due_.push_back({early, now});
   }
+  // Leaf nodes leave last, because they may have no other hub.
+  if (due_.empty() && with_.ids.open() == 0)
+    for (const std::uint64_t leaf : groups.leaves) due_.push_back({leaf, now});
   ledger_->expire(now);
   give_turns(now);
   watch_ending_input();
   close_due_clients(now);
-  // The members behind leaf nodes serve until one grace period before the expected end.
-  if (with_.ids.open() == 0 ||
-      std::max(first_turn_, now) + clients_left() * gap_max_ * 5 / 8 <= now + grace_)
-    handover_.add_leaf_nodes();
   if (stage_ == stage::clients) {
-    const bool waits_for_leaves =
-        now < cutoff_ &&
-        (with_.ids.open() > 0 || now - grace_ < handover_.last_request_for_leaves());
+    const bool awaits_leaves = now < cutoff_ && (with_.ids.open() > 0 || !groups.leaves.empty());
     if (with_.open_clients == 0 &&
-        (now >= end_ || (!has_ending_input_ && !waits_for_leaves && is_passed_on(final_mark_)))) {
+        (now >= end_ || (!has_ending_input_ && !awaits_leaves && is_passed_on(final_mark_)))) {
       stage_ = stage::other_workers;
       ++workers_.drained;
     }
@@ -85,29 +80,26 @@ void lame_duck::give_turns(instant now) {
   for (std::size_t i = 0; i < 8 * clients_per_step && !waiting_.empty(); ++i, waiting_.pop_back()) {
     if (with_.find_open(waiting_.back()) == nullptr) continue;
     instant turn = workers_.next_turn;
-    if (now < std::clamp(turn, first_turn_, last_turn_)) return;
+    if (now < std::min(turn, cutoff_ - (end_ - cutoff_))) return;  // leaves time for a pause
     const auto drawn = with_.choices.below(static_cast<std::uint64_t>(gap_max_.count()));
     duration gap = std::max(duration(static_cast<duration::rep>(drawn)), gap_max_ / 2);
-    if (now < withdraw_by_ && handover_.has_successors())
+    if (now < withdraw_by_ && handover_.last_walk().has_successors)
       gap = std::clamp((withdraw_by_ - now) / clients_left(), gap / 4, gap);
     if (!workers_.next_turn.compare_exchange_strong(turn, std::max(turn, now - 10ms) + gap)) return;
     due_.push_front({waiting_.back(), now});
-    handover_.add_client(waiting_.back());
   }
 }
 
 void lame_duck::watch_ending_input() {
-  bool is_ending = with_.find_open(ending_client_) != nullptr;
-  to_watch_ = std::min(to_watch_, with_.sessions.size());  // see broker::places()
+  bool is_ending = false;
+  if (to_watch_ == 0 || to_watch_ > with_.sessions.size()) to_watch_ = with_.sessions.size();
   for (std::size_t i = 0; i < clients_per_step && to_watch_ > 0 && !is_ending; ++i) {
-    const client_session& next = *with_.sessions[--to_watch_];
+    const client_session& next = *with_.sessions[to_watch_ - 1];
     is_ending = next.is_open() && next.has_peer_ended();
-    if (is_ending) ending_client_ = next.id();
+    if (!is_ending) --to_watch_;
   }
-  if (is_ending || to_watch_ == 0) {
-    empty_searches_ = is_ending ? 0 : empty_searches_ + 1;
-    to_watch_ = with_.sessions.size();
-  }
+  if (is_ending) empty_searches_ = -1;  // the search waits at this client, and does not count
+  if (to_watch_ == 0) ++empty_searches_;
   is_ending = is_ending || flow_.input_drains > 0;
   if (is_ending)
     ending_mark_ = 0;
@@ -121,15 +113,20 @@ void lame_duck::close_due_clients(instant now) {
   for (std::size_t left = std::min(due_.size(), now < end_ ? 2 * clients_per_step : due_.size());
        left > 0; --left, due_.pop_front()) {
     due_client& next = due_.front();
-    client_session* const client = with_.find_open(next.id);
-    if (client != nullptr && next.state != client_phase::closing) advance(next, *client, now);
-    client == nullptr ? handover_.remove_client(next.id) : due_.push_back(next);
+    publisher* const client = flow_.by_id.find(next.id);
+    if (client == nullptr || !client->is_open()) continue;
+    // Before the first turn, a leaf node may owe answers to requests that the ledger has not seen.
+    const bool is_due = now >= std::min(first_turn_, client->last_delivery() + grace_);
+    if (is_due && next.state != client_phase::closing) advance(next, *client, now);
+    due_.push_back(next);
   }
 }
 
-void lame_duck::advance(due_client& due, client_session& client, instant now) {
-  if (handover_.members_of(due.id).state == member_state::irreplaceable) workers_.ends_group = true;
-  const bool awaits_input = client.subscribed().size() > 0 && !client.is_peer_gone() &&
+void lame_duck::advance(due_client& due, publisher& client, instant now) {
+  if (handover_.hand_over(due.id).state == member_state::irreplaceable) workers_.ends_group = true;
+  client_session* const session = with_.find_open(due.id);  // null for a leaf node
+  const bool awaits_input = (session == nullptr || session->subscribed().size() > 0) &&
+                            !client.is_peer_gone() &&
                             workers_.without_ending_input < with_.peers.workers();
   const bool is_needed = awaits_input || client.has_peer_ended() || is_serving(client, now);
   due.state = is_needed ? client_phase::needed : client_phase::awaiting_pause;
@@ -149,9 +146,9 @@ void lame_duck::advance(due_client& due, client_session& client, instant now) {
 }
 
 /// Whether closing the client now could lose a request to a group that has a successor.
-bool lame_duck::is_serving(const client_session& client, instant now) {
+bool lame_duck::is_serving(const publisher& client, instant now) {
   using enum member_state;
-  const auto& [state, has_irreplaceable, withdrawn_at] = handover_.members_of(client.id());
+  const auto& [state, has_irreplaceable, withdrawn_at] = handover_.hand_over(client.id());
   if (state == serving || state == irreplaceable) return state == serving;
   // The ledger sees no MQTT packets, and does not tell the groups of a client apart.
   if (client.terms().is_mqtt) return now < std::min(client.last_delivery(), withdrawn_at) + grace_;
@@ -159,9 +156,9 @@ bool lame_duck::is_serving(const client_session& client, instant now) {
          (!has_irreplaceable || now < withdrawn_at + grace_);
 }
 
-bool lame_duck::is_worth_waiting(const due_client& due, const client_session& client, instant now) {
+bool lame_duck::is_worth_waiting(const due_client& due, const publisher& client, instant now) {
   // Requests that were lost with the end of a group get no answer.
-  const bool may_be_lost = handover_.members_of(due.id).has_irreplaceable ||
+  const bool may_be_lost = handover_.hand_over(due.id).has_irreplaceable ||
                            (workers_.ends_group && now >= workers_.next_turn.load());
   const bool is_futile = ledger_->state_of(due.id, due.since, now) >=
                          (may_be_lost ? request_state::waiting : request_state::continuous);

@@ -2,7 +2,6 @@
 
 #include "dataplane/base/random.hh"
 #include "dataplane/broker/lame_duck/queue_handover.hh"
-#include "dataplane/broker/lame_duck/request_ledger.hh"
 #include "dataplane/broker/summaries.hh"
 
 #include <deque>
@@ -17,8 +16,8 @@ class worker_links;
 
 /// Lame duck mode on one worker, and its whole interface to the broker. It works in bounded steps
 /// in the background. After the grace period the clients get their turns, the newest first. At its
-/// turn, a client hands its queue members over, and is closed once it has no open request. When no
-/// worker has a client left, the peers of the links confirm the last messages.
+/// turn, a client hands its queue members over, and is closed once it has no open request. Leaf
+/// nodes with such members follow. Finally the peers of the links confirm the last messages.
 class lame_duck final : public timer {
  public:
   struct collaborators {
@@ -42,7 +41,7 @@ class lame_duck final : public timer {
   /// It finishes at most `length` after the grace period.
   void begin(duration grace, duration length, instant now);
   [[nodiscard]] lame_duck_progress progress() const noexcept {
-    return {with_.open_clients, handover_.standby_members(), missing_receipts_,
+    return {with_.open_clients, handover_.last_walk().standby_members, missing_receipts_,
             flow_.counts.lame_duck_timeouts.value(), stage_ == stage::finished};
   }
 
@@ -65,9 +64,9 @@ class lame_duck final : public timer {
   /// Finds the clients whose last input is being processed, and tells the other workers.
   void watch_ending_input();
   void close_due_clients(instant now);
-  void advance(due_client&, client_session&, instant now);
-  [[nodiscard]] bool is_serving(const client_session&, instant now);
-  [[nodiscard]] bool is_worth_waiting(const due_client&, const client_session&, instant now);
+  void advance(due_client&, publisher&, instant now);
+  [[nodiscard]] bool is_serving(const publisher&, instant now);
+  [[nodiscard]] bool is_worth_waiting(const due_client&, const publisher&, instant now);
   /// Whether the other workers have taken what was published up to the first call after a reset of
   /// `mark`. With messages between links, the lanes may never be empty.
   [[nodiscard]] bool is_passed_on(std::uint64_t& mark) noexcept;
@@ -80,15 +79,13 @@ class lame_duck final : public timer {
   duration grace_{}, gap_max_{};
   instant first_turn_{}, end_{};
   instant withdraw_by_{};  ///< leaves members the time for a withdrawal and a grace period
-  instant last_turn_{};    ///< leaves time for a pause
   instant cutoff_{};  ///< busy clients are closed, which leaves time for their input and the links
   stage stage_ = stage::clients;
   std::vector<std::uint64_t> waiting_;  ///< client ids; the last has the next turn
   std::deque<due_client> due_;
-  std::size_t to_watch_ = 0;          ///< one past the next place in the sessions
-  std::uint64_t ending_client_ = 0;   ///< one whose end lies behind unread input
-  std::uint64_t empty_searches_ = 0;  ///< of all sessions, after the last such client
-  bool has_ending_input_ = true;      ///< assumed until the searches show otherwise
+  std::size_t to_watch_ = 0;  ///< one past the next place in the sessions; see broker::places()
+  std::int64_t empty_searches_ = 0;  ///< of all sessions, since the last ending input
+  bool has_ending_input_ = true;     ///< assumed until the searches show otherwise
   std::uint64_t ending_mark_ = 0, final_mark_ = 0;
   instant receipts_requested_at_{};
   std::size_t missing_receipts_ = 0;

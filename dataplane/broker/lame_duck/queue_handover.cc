@@ -22,15 +22,13 @@ void queue_handover::add_moving_client(std::uint64_t id, instant now) {
   if (!is_armed()) with_.flow.timers.arm(*this, now);
 }
 
-void queue_handover::add_server(instant withdraw_by, instant now) {
+void queue_handover::add_server(request_ledger& ledger, instant first_turn, instant withdraw_by,
+                                instant now) {
+  ledger_ = &ledger;
+  first_turn_ = first_turn;
   withdraw_by_ = withdraw_by;
-  known_.leaves_until = found_.leaves_until = never;
+  known_.leaves = found_.leaves = {0};  // stands for the unknown ones until a whole walk has passed
   if (!is_armed()) with_.flow.timers.arm(*this, now);
-}
-
-void queue_handover::remove_client(std::uint64_t id) {
-  if (const auto gone = clients_.extract(id); gone && gone.mapped().is_admitted)
-    for (const auto& [standby, limit] : gone.mapped().quotas) --*standby;
 }
 
 void queue_handover::step(instant now) {
@@ -40,26 +38,32 @@ void queue_handover::step(instant now) {
       [&](const queue_group& group) { review(group, now); });
   if (!is_at_end) return on_timer(now);
   known_ = std::exchange(found_, {});
-  unvisited_groups_ = std::exchange(groups_, {});
-  if (withdraw_by_ == never)
-    std::erase_if(clients_, [now](const auto& each) { return now >= each.second.moves_until; });
-  for (auto& [id, each] : clients_) conclude(each);
+  for (auto at = clients_.begin(); at != clients_.end();)
+    at = conclude(at->first, at->second, now) ? std::next(at) : clients_.erase(at);
   // The pause keeps the walks over a large table to a small part of the worker's time.
   const auto work = static_cast<duration::rep>(known_.members + clients_.size());
-  if (withdraw_by_ != never || !clients_.empty() || known_.standby_members > 0)
+  if (ledger_ != nullptr || !clients_.empty() || known_.standby_members > 0)
     with_.flow.timers.arm(*this, now + 5ms + work * 2us);
 }
 
-void queue_handover::conclude(client& one) {
+bool queue_handover::conclude(std::uint64_t id, client& one, instant now) {
+  const publisher* const connection = with_.flow.by_id.find(id);
+  if (connection == nullptr || !connection->is_open()) {
+    for (const standby_quota& each : one.quotas) *each.used -= one.is_admitted ? each.weight : 0;
+    return false;
+  }
   // A member that subscribes anew for each request is absent from some walks.
   if (one.found.state != member_state::none || one.known.state != member_state::irreplaceable)
     one.known = one.found;
   one.found = {member_state::none, false, one.found.withdrawn_at};
-  if (one.is_admitted || one.quotas.empty()) return;
-  one.is_admitted = std::ranges::all_of(
-      one.quotas, [](const standby_quota& each) { return *each.first < each.second; });
-  if (!one.is_admitted) one.quotas.clear();
-  for (const auto& [standby, limit] : one.quotas) ++*standby;
+  if (!one.is_admitted && !one.quotas.empty()) {
+    one.is_admitted = std::ranges::all_of(
+        one.quotas, [](const standby_quota& each) { return *each.used < each.limit; });
+    if (!one.is_admitted) one.quotas.clear();
+    for (const standby_quota& each : one.quotas) *each.used += each.weight;
+  }
+  if (one.is_admitted) known_.admitted.insert(id);
+  return ledger_ != nullptr || now < one.moves_until;
 }
 
 queue_handover::successor queue_handover::find_successor(const queue_group& group) {
@@ -90,70 +94,66 @@ queue_handover::successor queue_handover::find_successor(const queue_group& grou
 }
 
 void queue_handover::review(const queue_group& group, instant now) {
-  if (group.text().empty() || (group.members.empty() && withdraw_by_ == never)) return;
+  if (group.text().empty() || (group.members.empty() && ledger_ == nullptr)) return;
   found_.members += group.members.size() + group.remotes.size();
   const successor best = find_successor(group);
   // Of two servers that stop together without knowing it, one must withdraw first. The hash is
   // the same on all workers, and differs between servers.
   const auto jitter = static_cast<duration::rep>(group.hash % 1000) * 1ms;
   const instant due = now + handover_delay + (best == successor::cluster ? 0ms : jitter);
-  groups_.insert(unvisited_groups_.extract(group.hash));
+  found_.groups.insert(known_.groups.extract(group.hash));
   auto& [clients_replaced_at, leaves_replaced_at] =
-      groups_.try_emplace(group.hash, never, never).first->second;
+      found_.groups.try_emplace(group.hash, never, never).first->second;
   clients_replaced_at = best > successor::none ? std::min(clients_replaced_at, due) : never;
   leaves_replaced_at = best > successor::own_leaf ? std::min(leaves_replaced_at, due) : never;
-  review_clients(group, clients_replaced_at, now);
-  for (subscription* const entry : group.remotes.items())
-    if (entry->kind == subscriber_kind::link && peer_of(*entry).of == link_class::leaf &&
-        peer_of(*entry).is_here && withdraw_by_ != never)
-      review_leaf(*entry, leaves_replaced_at, now);
-}
-
-void queue_handover::review_clients(const queue_group& group, instant replaced_at, instant now) {
-  const bool has_successor = replaced_at != never;
-  std::uint32_t size = group.members.size();
-  std::uint32_t on_other_workers = 0;
+  std::uint32_t size = group.members.size(), on_this_server = group.members.size();
   for (const subscription* const entry : group.remotes.items()) {
     size += entry->weight;
-    if (entry->kind == subscriber_kind::worker) on_other_workers += entry->weight;
+    if (entry->kind == subscriber_kind::worker) on_this_server += entry->weight;
   }
-  const standby_quota quota{&with_.workers.standby[group.hash % with_.workers.standby.size()],
-                            std::max(size / members_per_standby, 1U)};
-  client staying;
+  standby_quota quota{&with_.workers.standby[group.hash % with_.workers.standby.size()],
+                      std::max(size / members_per_standby, 1U), 1};
   for (subscription* const member : group.members.items()) {
-    const std::uint64_t id = member->owner->id();
-    client& owner = now >= withdraw_by_ || clients_.contains(id) ? clients_[id] : staying;
-    const bool has_active_neighbour =
-        on_other_workers + group.members.size() - group.standby > member->weight;
-    const bool may_go = has_successor ? owner.is_admitted || now >= withdraw_by_ : owner.is_leaving;
-    const bool is_standby = (may_go && (now >= replaced_at || has_active_neighbour)) ||
-                            (has_successor && now < owner.moves_until);
-    if (has_successor && owner.is_leaving && !owner.is_admitted) owner.quotas.push_back(quota);
-    if (is_standby && !member->is_standby()) owner.found.withdrawn_at = now + withdrawal_time;
-    with_.interest.set_standby(*member, is_standby);
-    const bool is_withdrawn = is_standby && now >= owner.found.withdrawn_at;
-    const member_state state = is_withdrawn ? member_state::standby : member_state::serving;
-    owner.found.state =
-        std::max(owner.found.state, has_successor ? state : member_state::irreplaceable);
-    owner.found.has_irreplaceable = owner.found.has_irreplaceable || !has_successor;
-    found_.has_successors = found_.has_successors || has_successor;
-    if (is_standby) ++found_.standby_members;
+    const bool has_neighbour = on_this_server - group.standby > member->weight;
+    with_.interest.set_standby(*member, review_member(*member, member->owner->id(), quota,
+                                                      clients_replaced_at, has_neighbour, now));
+  }
+  for (subscription* const entry : group.remotes.items()) {
+    const link_peer* const peer = entry->kind == subscriber_kind::link ? &peer_of(*entry) : nullptr;
+    if (peer == nullptr || peer->of != link_class::leaf || !peer->is_here) continue;
+    const std::uint32_t count = link_interest::members(*entry);
+    quota.weight = count == standby_only ? 1 : count;
+    with_.linked.set_standby(
+        *entry, review_member(*entry, peer->link, quota, leaves_replaced_at, false, now));
+    if (leaves_replaced_at != never) found_.leaves.insert(peer->link);
   }
 }
 
-void queue_handover::review_leaf(subscription& entry, instant& replaced_at, instant now) {
-  const bool is_standby = (are_leaves_leaving_ || now >= withdraw_by_) && now >= replaced_at;
-  if (is_standby && !entry.is_standby()) replaced_at = now;
-  with_.linked.set_standby(entry, is_standby);
-  const publisher* const link = with_.flow.by_id.find(peer_of(entry).link);
-  if (replaced_at == never || link == nullptr) return;
-  const std::uint32_t count = link_interest::members(entry);
-  if (is_standby) found_.standby_members += count == standby_only ? 1 : count;
-  // A link does not count its messages by group, so any of them may have been a request.
-  const instant withdrawn_at = replaced_at + withdrawal_time;
-  const instant last =
-      is_standby && now >= withdrawn_at ? std::min(link->last_delivery(), withdrawn_at) : never;
-  found_.leaves_until = std::max(found_.leaves_until, last);
+bool queue_handover::review_member(const subscription& member, std::uint64_t id,
+                                   standby_quota quota, instant replaced_at,
+                                   bool has_active_neighbour, instant now) {
+  const bool has_successor = replaced_at != never;
+  // An irregular member will wait a whole grace period, so it need not wait for its turn too.
+  const bool is_early = has_successor && now + withdrawal_time < first_turn_ &&
+                        member.kind == subscriber_kind::client && ledger_->is_irregular(id);
+  client staying;
+  client& owner = is_early || now >= withdraw_by_ || clients_.contains(id) ? clients_[id] : staying;
+  // A regular one serves on, and lets the others pass, until it can leave soon.
+  const bool is_ready = owner.is_leaving && (ledger_->is_irregular(id) ||
+                                             now + withdrawal_time >= ledger_->doubtful_until(id));
+  if (has_successor && !owner.is_admitted && (is_early || is_ready)) owner.quotas.push_back(quota);
+  const bool may_go = has_successor ? owner.is_admitted || now >= withdraw_by_ : owner.is_leaving;
+  const bool is_standby = (may_go && (now >= replaced_at || has_active_neighbour)) ||
+                          (has_successor && now < owner.moves_until);
+  members& found = owner.found;
+  if (is_standby && !member.is_standby()) found.withdrawn_at = now + withdrawal_time;
+  const bool is_withdrawn = is_standby && now >= found.withdrawn_at;
+  const member_state state = is_withdrawn ? member_state::standby : member_state::serving;
+  found.state = std::max(found.state, has_successor ? state : member_state::irreplaceable);
+  found.has_irreplaceable = found.has_irreplaceable || !has_successor;
+  found_.has_successors = found_.has_successors || has_successor;
+  if (is_standby) found_.standby_members += quota.weight;
+  return is_standby;
 }
 
 }  // namespace wirebird::broker

@@ -1,8 +1,9 @@
 #pragma once
 
-#include "dataplane/broker/flow/flow_state.hh"
+#include "dataplane/broker/lame_duck/request_ledger.hh"
 
 #include <map>
+#include <set>
 #include <vector>
 
 namespace wirebird::broker {
@@ -20,7 +21,8 @@ enum class member_state : std::uint8_t {
 
 /// Puts the queue members of leaving clients on standby, a small part of each group at a time, and
 /// makes them active again if their group needs them. It walks the groups of one worker in the
-/// background. A *successor* is an active member on a server that stays.
+/// background. A *successor* is an active member on a server that stays. A leaf node counts as one
+/// client with all the members behind it.
 class queue_handover final : public timer {
  public:
   struct collaborators {
@@ -35,33 +37,38 @@ class queue_handover final : public timer {
     bool has_irreplaceable = false;
     instant withdrawn_at{};  ///< when the last message for its members on standby can arrive
   };
+  /// What a walk has found.
+  struct survey {
+    std::size_t members = 0, standby_members = 0;
+    bool has_successors = false;
+    std::set<std::uint64_t> leaves;    ///< the leaf connections with a member that has a successor
+    std::set<std::uint64_t> admitted;  ///< the clients that may be on standby
+    /// When successors replace a group's clients and its leaf nodes, by queue_group::hash.
+    std::map<std::uint64_t, std::pair<instant, instant>> groups;
+  };
 
   explicit queue_handover(const collaborators& with) noexcept : with_(with) {}
 
   /// The client has subscribed on another server, and the other servers know that.
   void add_moving_client(std::uint64_t id, instant now);
   /// The server stops. At `withdraw_by`, all members that have a successor go on standby.
-  void add_server(instant withdraw_by, instant now);
-  /// The client's turn has come. requires: add_server().
-  void add_client(std::uint64_t id) { clients_[id].is_leaving = true; }
-  void remove_client(std::uint64_t id);
-  /// The server will end soon, so the members behind its leaf nodes are handed over too.
-  void add_leaf_nodes() noexcept { are_leaves_leaving_ = true; }
-
-  /// What the last complete walk has found. requires: add_client().
-  [[nodiscard]] const members& members_of(std::uint64_t id) { return clients_[id].known; }
-  /// The last time at which a replaceable member behind a leaf node may get a request.
-  [[nodiscard]] instant last_request_for_leaves() const noexcept { return known_.leaves_until; }
-  [[nodiscard]] bool has_successors() const noexcept { return known_.has_successors; }
-  [[nodiscard]] std::size_t standby_members() const noexcept { return known_.standby_members; }
+  void add_server(request_ledger&, instant first_turn, instant withdraw_by, instant now);
+  /// The client's turn has come. returns: the state of its members. requires: add_server().
+  [[nodiscard]] const members& hand_over(std::uint64_t id) {
+    clients_[id].is_leaving = true;
+    return clients_[id].known;
+  }
+  [[nodiscard]] const survey& last_walk() const noexcept { return known_; }
 
  private:
   /// Ordered by what they allow. Behind a leaf node of this server, a successor replaces only
   /// clients. Only the peer of a route says whether it is in lame duck mode itself.
   enum class successor : std::uint8_t { none, own_leaf, other_cluster, cluster };
-  /// A counter of lame_duck_workers::standby, and the limit that a group sets for it.
-  using standby_quota = std::pair<std::atomic<std::uint32_t>*, std::uint32_t>;
-
+  struct standby_quota {
+    std::atomic<std::uint32_t>* used;  ///< in lame_duck_workers::standby
+    std::uint32_t limit;
+    std::uint32_t weight;  ///< the members that the client adds
+  };
   struct client {
     bool is_leaving = false;
     bool is_admitted = false;  ///< it counts against its `quotas`, and may go on standby
@@ -69,29 +76,23 @@ class queue_handover final : public timer {
     members known, found;
     std::vector<standby_quota> quotas;
   };
-  struct totals {
-    std::size_t members = 0, standby_members = 0;
-    bool has_successors = false;
-    instant leaves_until = instant::min();
-  };
 
   void on_timer(instant) override { with_.flow.tasks.wake(job_, stream::work_class::background); }
   void step(instant now);
-  static void conclude(client&);
+  /// Ends a walk for one client. returns: whether the client is still of interest.
+  [[nodiscard]] bool conclude(std::uint64_t id, client&, instant now);
   void review(const queue_group&, instant now);
-  void review_clients(const queue_group&, instant replaced_at, instant now);
-  void review_leaf(subscription& entry, instant& replaced_at, instant now);
+  /// returns: whether the member belongs on standby.
+  [[nodiscard]] bool review_member(const subscription&, std::uint64_t id, standby_quota,
+                                   instant replaced_at, bool has_active_neighbour, instant now);
   [[nodiscard]] successor find_successor(const queue_group&);
 
   collaborators with_;
-  instant withdraw_by_ = never;  ///< `never` unless the server stops
-  bool are_leaves_leaving_ = false;
+  request_ledger* ledger_ = nullptr;  ///< null unless the server stops
+  instant first_turn_{}, withdraw_by_ = never;
   subject_walk position_{{}, subject_walk::part::groups};
-  totals known_{.leaves_until = never}, found_;  ///< of the last walk, and of the present one
+  survey known_, found_;  ///< of the last walk, and of the present one
   std::map<std::uint64_t, client> clients_;
-  /// When successors replace a group's clients and its leaf nodes, by queue_group::hash. The walk
-  /// moves each group that still exists from the second map.
-  std::map<std::uint64_t, std::pair<instant, instant>> groups_, unvisited_groups_;
   stream::job<queue_handover, &queue_handover::step> job_{*this};
 };
 

@@ -41,14 +41,19 @@ class request_ledger final : public request_observer {
     }
   }
 
-  /// Whether the client may still work on a queue message. Unless it has been seen to answer each
-  /// one exactly once, that is assumed for a grace period.
-  [[nodiscard]] bool may_owe_answer(std::uint64_t client, instant now) {
+  /// Whether any of the client's queue messages was not seen to get exactly one answer.
+  [[nodiscard]] bool is_irregular(std::uint64_t client) {
     const history& of = clients_[client][member];
-    // The first request shows only after a whole grace period that it gets a single answer.
-    const bool is_irregular = of.has_unanswered || of.has_several_answers;
-    const instant doubtful = is_irregular ? of.last : std::min(of.first, of.last);
-    return of.open > 0 || now < std::max(doubtful, of.last_untracked) + grace_;
+    return of.has_unanswered || of.has_several_answers || of.has_untracked;
+  }
+  /// Until then the client may work on a queue message that is not open. Its first request shows
+  /// only after a whole grace period that it gets a single answer.
+  [[nodiscard]] instant doubtful_until(std::uint64_t client) {
+    const history& of = clients_[client][member];
+    return (is_irregular(client) ? of.last : std::min(of.first, of.last)) + grace_;
+  }
+  [[nodiscard]] bool may_owe_answer(std::uint64_t client, instant now) {
+    return clients_[client][member].open > 0 || now < doubtful_until(client);
   }
 
   /// Requests that began after `since` are recent.
@@ -73,9 +78,8 @@ class request_ledger final : public request_observer {
   /// The requests of one client in one role. The times are those at which requests began.
   struct history {
     std::uint32_t open = 0;
-    bool has_unanswered = false, has_several_answers = false;
-    instant first = never, last = instant::min();
-    instant last_answered = instant::min(), last_untracked = instant::min();
+    bool has_unanswered = false, has_several_answers = false, has_untracked = false;
+    instant first = never, last = instant::min(), last_answered = instant::min();
     duration longest_answer{};
   };
   struct entry {
@@ -95,7 +99,7 @@ class request_ledger final : public request_observer {
     of.last = request.now;
     if (request.reply.empty() || of.open >= open_max || entries_.size() >= entries_max ||
         heap_.is_full()) {
-      of.last_untracked = request.now;
+      of.has_untracked = true;
       return;
     }
     const std::uint64_t key = key_of(request.client, as, request.reply);

@@ -16,6 +16,12 @@ accepted_leaf* as_accepted(leaf_session& one) noexcept {
   return one.party() == nullptr ? nullptr : static_cast<accepted_leaf*>(&one);
 }
 
+/// In lame duck mode a hub takes no new leaf node, even if the hub is the side that dials.
+/// Otherwise the leaf nodes that it has closed would return, and prolong the stop.
+bool is_wanted(const leaf_remote* remote, const protocol::server_info& identity) noexcept {
+  return remote != nullptr && !(remote->is_hub && identity.ldm);
+}
+
 }  // namespace
 
 leaves::leaves(collaborators with) : with_(std::move(with)) {
@@ -134,7 +140,7 @@ stream::handler* leaves::on_dialled(std::uint64_t dial, stream::connection& conn
   const auto found = dials_.find(dial);
   if (found == dials_.end()) return nullptr;
   const leaf_remote* const remote = find_remote(found->second.remote);
-  if (remote == nullptr || with_.is_shut_down) {
+  if (!is_wanted(remote, *with_.identity) || with_.is_shut_down) {
     on_dial_failed(dial, "the remote is not wanted any more", now);
     return nullptr;
   }
@@ -157,7 +163,8 @@ void leaves::on_first_info(std::uint64_t dial, stream::connection& connection, s
                            bool asks_for_tls, slice_queue& unread, instant now) {
   expected_dial& expected = dials_.find(dial)->second;
   const leaf_remote* const remote = find_remote(expected.remote);
-  if (remote == nullptr) return expected.reader->give_up("the remote is not wanted any more", now);
+  if (!is_wanted(remote, *with_.identity))
+    return expected.reader->give_up("the remote is not wanted any more", now);
   // Nothing that came in clear may count as part of the secured connection.
   const bool has_tls = asks_for_tls || remote->needs_tls;
   if (has_tls && !unread.empty())

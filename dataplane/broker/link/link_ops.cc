@@ -37,6 +37,13 @@ bool has_early_message(const slice_queue& unread) noexcept {
              std::string_view::npos;
 }
 
+/// In lame duck mode, any message of a leaf node may answer a request to one of its queue members.
+void show_answer(const subscriber& link, const protocol::batch_item& item, instant now) {
+  request_observer* const observer = link.flow().taps.requests;
+  if (observer != nullptr && link.terms().link == link_class::leaf)
+    observer->on_published({link.id(), item.subject, {}, now}, item.count);
+}
+
 }  // namespace
 
 void link_session::on_bytes(slice_queue& unread, instant now) {
@@ -161,12 +168,17 @@ bool link_session::may_begin_message(const protocol::route_message_op& op, insta
   last_input_ = now;
   const protocol::batch_item& item = message.item;
   if (is_reply_of_client(item.reply)) output_form_.on_request(state_, *message.from.account, now);
-  if (protocol::is_routed_reply(item.subject))
+  if (protocol::is_routed_reply(item.subject)) {
+    show_answer(*this, item, now);
     state_.rerouted.publish_from_link(message, now);
-  else if (!is_account_edge(terms_.link))
+  } else if (!is_account_edge(terms_.link)) {
     publish_in_account(message, queues, now);
-  else if (!output_form_.takes_bare_replies || !state_.rerouted.publish_with_prefix(message, now))
+  } else if (!output_form_.takes_bare_replies ||
+             !state_.rerouted.publish_with_prefix(message, now)) {
     publish_at_edge(message, queues, now);
+  } else {
+    show_answer(*this, item, now);
+  }
   count_input(*message.from.account, item.count, item.content_bytes());
   if (state_.fanouts.holds(*this)) pause(pause_reason::fanout);
 }
@@ -180,6 +192,8 @@ bool link_session::may_begin_message(const protocol::route_message_op& op, insta
 
 void link_session::publish_at_edge(publication& message, std::string_view queues, instant now) {
   const account_state& account = *message.from.account;
+  if (!account.is_inspected) return publish_with_imports(message, queues, now);
+  show_answer(*this, message.item, now);
   const protocol::subject_mapping* const mapping = mapping_for(account, message.item.subject);
   if (mapping == nullptr || (is_engine() && !is_mapped_for_engine(message)))
     return publish_with_imports(message, queues, now);

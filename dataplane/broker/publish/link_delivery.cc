@@ -140,6 +140,10 @@ bool link_delivery::write(const target& at, const publication& message) {
     if (is_reply_of_client(item.reply)) at.link.on_request(link.flow(), at.account, now);
     if (at.link.takes_bare_replies && protocol::is_routed_reply(item.reply))
       with_.routed.remember(link.id(), item.reply, now);
+    if (with_.taps.requests != nullptr && !at.queues.empty() &&
+        link.terms().link == link_class::leaf)
+      for (std::uint32_t i = 0; i < done; ++i)
+        with_.taps.requests->on_delivered({link.id(), at.subject, line.reply, now}, true);
     reply_permits* const permits = item.reply.empty() ? nullptr : link.terms().replies;
     for (std::uint32_t i = 0; permits != nullptr && i < done; ++i)
       if (!permits->grant(item.reply, now, !with_.heap.is_full()))

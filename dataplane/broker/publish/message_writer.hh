@@ -71,7 +71,8 @@ class message_writer {
 
  private:
   [[nodiscard]] bool is_tapped(const delivery_terms& terms) const noexcept {
-    return with_.rules.trace || (terms.link == link_class::none && !terms.is_mqtt);
+    return with_.rules.trace || terms.link == link_class::leaf ||
+           (terms.link == link_class::none && !terms.is_mqtt);
   }
   void throttle(subscriber& target, std::size_t messages, std::size_t bytes) const;
 

@@ -76,7 +76,10 @@ void checker::on_link_fault() {
 }
 
 void checker::on_link_closed(const node& at, std::string_view reason) {
-  if (!world_.record.has_link_fault && !links_may_close)
+  const bool has_leaving_hub = std::ranges::any_of(world_.nodes, [&at](const auto& each) {
+    return each->is_running() && each->is_leaving() && at.options.hub == each->options.cluster;
+  });
+  if (!world_.record.has_link_fault && !links_may_close && !has_leaving_hub)
     fail("isolation", "a healthy link of " + at.name + " was closed: " + std::string(reason));
   world_.record.has_link_fault = true;
 }

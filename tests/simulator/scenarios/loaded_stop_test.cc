@@ -1,5 +1,7 @@
 // A node stops under a loaded queue group. The reference is the same run with what nats-server
 // does: it closes the members in a random order, whatever they are doing.
+#include "dataplane/broker/leaf/leaves.hh"
+#include "tests/simulator/nodes/host.hh"
 #include "tests/simulator/simulation.hh"
 #include "tests/support/seeds.hh"
 
@@ -26,6 +28,7 @@ struct group_shape {
   unsigned answers = 1;  ///< to each request; only the last one takes time
   duration reconnect_time = 20ms;
   duration lame_duck_duration = 2min;
+  unsigned leaf_nodes = 0;  ///< of the stopping node; they have all its members
 };
 
 struct stop_result {
@@ -36,15 +39,18 @@ struct stop_result {
   duration longest{};  ///< of several runs
 };
 
-/// Each member serves one request at a time, and moves to node 1 when it is closed.
+/// Each member serves one request at a time, and moves to the node that stays when it is closed.
 class loaded_stop {
  public:
   loaded_stop(std::uint64_t seed, const group_shape& shape)
-      : shape_(shape), sim_(seed, {{.workers = shape.workers}, {}}), arrivals_(seed) {
+      : shape_(shape), sim_(seed, {{.workers = shape.workers}}), arrivals_(seed) {
     for (unsigned i = 0; i < shape.members; ++i) {
-      const bool leaves = i < shape.on_stopping_node;
-      nats_client& member = add_member(leaves ? 0 : 1, leaves ? i % shape.workers : 0);
-      if (leaves) leaving_.push_back(&member);
+      if (i >= shape.on_stopping_node)
+        add_member(sim_.nodes.size() - 1, 0);
+      else if (shape.leaf_nodes > 0)
+        add_member(1 + i % shape.leaf_nodes, 0);
+      else
+        leaving_.push_back(&add_member(0, i % shape.workers));
     }
     sim_.settle();
     requester_.on_message = [this](const delivery& answer) {
@@ -70,6 +76,7 @@ class loaded_stop {
     const duration gap_max = std::min<duration>(
         1s, (shape_.lame_duck_duration - grace_period) / shape_.on_stopping_node);
     sim_.run(grace_period);
+    if (shape_.leaf_nodes > 0) sim_[0].stop();
     for (std::vector<nats_client*> left = leaving_; !left.empty();) {
       std::swap(left[sim_.choices().below(left.size())], left.back());
       left.back()->close();
@@ -81,6 +88,19 @@ class loaded_stop {
   }
 
  private:
+  /// returns: the number of the node that stays. The leaving leaf nodes connect before it exists.
+  std::size_t add_other_nodes() {
+    const auto add_leaf = [this] {
+      sim_.add_node({.cluster = static_cast<unsigned>(sim_.nodes.size()), .hub = 0});
+      sim_.settle();
+    };
+    for (unsigned i = 0; i < shape_.leaf_nodes; ++i) add_leaf();
+    const auto& staying = sim_.add_node({}).machine().cores.front().self.broker;
+    // Members in the cluster would get all requests, so the others are behind a leaf node too.
+    while (shape_.leaf_nodes > 0 && staying.leaf_nodes().places() == 0) add_leaf();
+    return 1 + shape_.leaf_nodes;
+  }
+
   nats_client& add_member(std::size_t at, unsigned worker) {
     nats_client& member = sim_.connect(at, {.worker = worker});
     member.subscribe("work", "workers");
@@ -108,7 +128,7 @@ class loaded_stop {
   bool follow_closes() {
     const auto moved = std::erase_if(leaving_, [](const client* one) { return !one->is_open(); });
     for (std::size_t i = 0; i < moved; ++i)
-      sim_.script.after(shape_.reconnect_time, [this] { add_member(1, 0); });
+      sim_.script.after(shape_.reconnect_time, [this] { add_member(staying_, 0); });
     return !leaving_.empty();
   }
 
@@ -122,7 +142,8 @@ class loaded_stop {
   group_shape shape_;
   simulation sim_;
   random arrivals_;
-  nats_client& requester_ = sim_.connect(1);
+  std::size_t staying_ = add_other_nodes();
+  nats_client& requester_ = sim_.connect(staying_);
   std::vector<nats_client*> leaving_;
   std::size_t requests_ = 0, answered_ = 0, in_time_ = 0;
   bool is_sending_ = true;
@@ -156,7 +177,12 @@ void compare_with_nats_server(const group_shape& shape) {
   EXPECT_EQ(ours.lost, 0U);
   // A member's queue exceeds the timeout by chance, too, and then delays a series of requests.
   EXPECT_LE(ours.missed, theirs.missed + ours.requests / 100);
-  if (shape.answers == 1) {
+  if (shape.answers > 1) {
+    // Each member needs a grace period, and the first one uses that of the server.
+    EXPECT_LE(ours.longest, grace_period * shape.on_stopping_node + 3s);
+  } else if (shape.leaf_nodes > 0) {
+    EXPECT_LE(ours.longest, grace_period + 1s * shape.leaf_nodes);
+  } else {
     EXPECT_LE(ours.length, theirs.length * 5 / 4);
   }
 }
@@ -178,6 +204,15 @@ TEST(loaded_stop, a_large_group_leaves_within_a_short_duration) {
 TEST(loaded_stop, members_with_two_answers_go_on_standby_one_at_a_time) {
   compare_with_nats_server(
       {.members = 8, .on_stopping_node = 4, .load_percent = 60, .workers = 4, .answers = 2});
+}
+
+TEST(loaded_stop, leaf_nodes_leave_one_after_the_other) {
+  for (const unsigned leaves : {1U, 6U})
+    compare_with_nats_server({.members = 8,
+                              .on_stopping_node = leaves == 1 ? 4 : leaves,
+                              .load_percent = 70,
+                              .workers = 3,
+                              .leaf_nodes = leaves});
 }
 
 // WIREBIRD_SOAK adds the large groups and the highest load.

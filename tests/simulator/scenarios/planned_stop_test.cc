@@ -192,6 +192,22 @@ TEST(planned_stop, only_a_member_that_answers_each_request_once_leaves_early) {
             grace - 10ms);
 }
 
+TEST(planned_stop, a_member_with_a_late_first_request_serves_on_and_lets_the_next_one_pass) {
+  simulation sim(1, {{}, {}});
+  const nats_client& proven = *add_members(sim, 0, 1, 1ms).front();
+  nats_client& late = sim.connect(0);
+  add_members(sim, 1, 1, 1ms);
+  begin_stop(sim, sim.connect(1), 4s);
+  sim.run(3500ms);
+  late.serve("work", "workers", 1ms);
+  sim.run_until([&] { return proven.was_closed(); }, 2500ms);
+  const std::size_t received = late.received;
+  sim.run(200ms);
+  EXPECT_GT(late.received, received);
+  finish_stop(sim);
+  EXPECT_EQ(unanswered(sim), 0);
+}
+
 TEST(planned_stop, a_member_with_more_requests_than_the_ledger_holds_answers_all) {
   simulation sim(1, {{}, {}});
   nats_client& member = sim.connect(0);
