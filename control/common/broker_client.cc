@@ -1,5 +1,6 @@
 #include "control/common/broker_client.hh"
 
+#include "protocol/limits.hh"
 #include "protocol/plane/messages.hh"
 #include "protocol/writer.hh"
 
@@ -73,7 +74,15 @@ void broker_client::take(std::string_view input) {
 bool broker_client::publish(std::string_view subject, std::string_view headers,
                             std::string_view body, std::string_view reply) {
   const std::size_t total = headers.size() + body.size();
-  const bool has_room = waiting_.size() + being_written_.size() + total <= waiting_bytes_max;
+  // A buffer above the limit holds the one long message of pass_on(), which must not block others.
+  const auto is_long = [this](const std::string& buffer) {
+    return !user_ && buffer.size() > waiting_bytes_max;
+  };
+  const std::size_t bytes_max = is_long(waiting_)
+                                    ? 2 * waiting_bytes_max + protocol::route_limits.max_payload
+                                    : waiting_bytes_max;
+  const std::size_t writing = is_long(being_written_) ? 0 : being_written_.size();
+  const bool has_room = waiting_.size() + writing + total <= bytes_max;
   const bool fits = user_ || total <= protocol::plane::broker_message_bytes_max;
   if (!socket_.is_open() || !has_room || !fits) return false;
   append_publish(waiting_, {.subject = subject, .reply = reply, .headers = headers, .body = body});
