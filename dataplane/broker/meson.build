@@ -54,9 +54,10 @@ broker_lib = static_library('broker',
   'client/advisory.cc', 'route/edge_flow.cc', 'flow/connection_index.cc', 'broker_construction.cc',
   'subjects/shared_interest.cc', 'subjects/interest_mirror.cc', 'peers/worker_links_interest.cc',
   'flow/open_requests.cc',
-  'engine/leaving_statsz.cc',
+  'engine/leaving_statsz.cc', 'engine/engine_traces.cc', 'engine/engine_trace_event.cc',
   include_directories: root_include, cpp_args: packet_path_args + ['-fno-plt'],
-  dependencies: [accounts_dep, login_dep, base_dep, crossing_dep, stream_dep, protocol_dep, s2_dep],
+  dependencies: [accounts_dep, login_dep, base_dep, crossing_dep, stream_dep, protocol_dep, s2_dep,
+    zlib_dep],
   sources: mqtt_sources, override_options: in_groups)
 broker_dep = declare_dependency(link_with: broker_lib,
   dependencies: [accounts_dep, login_dep, base_dep, crossing_dep, stream_dep, protocol_dep, s2_dep])

@@ -156,6 +156,11 @@ def test_a_node_answers_while_its_engine_is_down():
     first, second, third = servers = engines.cluster(3, ACCOUNTS, engine, 'a', workers=1)
     ids, session, operator = ids_of(servers), first.client('a'), first.client('sys')
     engine_id = third.state()['server_id']
+    watchers = [each.client('sys').subscribe(subject) for each in (first, third)
+                for subject in ('$SYS.SERVER.*.SHUTDOWN', '$SYS.SERVER.>', '$SYS._ENGINE.*')]
+    first.file.write_text(first.file.read_text().replace(
+        'password: a}', 'password: a}, {user: b, password: b}'))
+    assert 'error' not in operator.ask(f'SERVER.{ids["n1"]}.RELOAD')  # it reviews subscriptions
     os.mkfifo(gate)
     third.kill_child(third.engine(), signal.SIGKILL)
     wait_for('the end of the engine', lambda: not third.state()['ready'])
@@ -168,6 +173,8 @@ def test_a_node_answers_while_its_engine_is_down():
     expect(operator.ask(f'SERVER.{engine_id}.IDZ')['id'], ids['n3'])
     assert 'jetstream' not in take_events(first.client('sys'), ids)['n3']['statsz']
     wait_for('the other engines to know', lambda: is_offline(session, 'n3'))
+    expect([message.subject for each in watchers for message in each.flush().messages
+            if message.subject.endswith('.SHUTDOWN')], [])
 
     gate.write_text('go\n')
     third.wait_for_restart()
@@ -178,6 +185,9 @@ def test_a_node_answers_while_its_engine_is_down():
     check_commands(third, operator, 'n3')
     expect({each['statsz']['active_servers']
             for each in ask_all(second.client('sys'), 'SERVER.PING', 3).values()}, {3})
+    second.stop()
+    expect([each.flush().messages for each in watchers[2::3]], [[], []])
+    expect(watchers[0].take().subject, f'$SYS.SERVER.{ids["n2"]}.SHUTDOWN')
 
 
 def test_a_single_server_answers_once_also_with_a_long_list():

@@ -1,5 +1,9 @@
 """Mappings, imports and traces on the way to streams and from them."""
 
+import base64
+import os
+import pathlib
+import signal
 import subprocess
 
 from tests.engine import engines
@@ -9,7 +13,7 @@ from tests.harness import (WIREBIRD, Server, expect, folder, free_port, main, ne
 
 ACCOUNTS = '''accounts {
   A { jetstream: true, users: [{user: a, password: a}]
-      mappings: {"orders.>": "stored.orders.>", pushed: elsewhere}
+      mappings: {"orders.>": "stored.orders.>", pushed: elsewhere}, msg_trace: events
       exports: [{service: "$JS.API.>", response_type: stream}, {service: S, response_type: stream}]
   }
   B { users: [{user: b, password: b}]
@@ -129,30 +133,114 @@ def test_a_fast_batch_crosses_imports(binary):
         expect(answer, {'stream': 'S', 'seq': stored + 3, 'batch': user, 'count': 3})
 
 
-def check_trace(client, stream):
-    stored = store_when_heard(client, stream)
-    client.subscribe('events')
-    client.publish(stream, 'x', headers={'Nats-Trace-Dest': 'events', 'Nats-Trace-Only': 'true'})
-    events = [client.event('events')]
-    while len(events) <= sum(each.get('hops', 0) for each in events):
-        events.append(client.event('events'))
-    steps = [step for each in events for step in each['events']]
-    expect([step['stream'] for step in steps if step['type'] == 'js'], [stream])
-    expect([step for step in steps if 'error' in step], [])
-    expect(client.request(stream, 'y', {'Nats-Trace-Dest': 'events'}).json['seq'], stored + 1)
+ONLY = {'Nats-Trace-Dest': 'events', 'Nats-Trace-Only': 'true'}
+SAMPLED = {'traceparent': '00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01'}
+
+
+def take_steps(client):
+    """Returns the steps of the next event, which has no further hop, behind the arrival."""
+    event = client.event('events')
+    expect((event['server']['id'], event.get('hops')), (client.info['server_id'], None))
+    return [{key: value for key, value in each.items() if key != 'ts'}
+            for each in event['events'][1:]]
+
+
+def stored_in(stream, subject=None):
+    return [{'type': 'js', 'stream': stream, 'subject': subject or stream}]
+
+
+def freeze_engine(node):
+    engine = node.kill_child(node.engine(), signal.SIGSTOP)
+    wait_for('the stop', lambda: all('(stopped)' in each.read_text() for each in
+                                     pathlib.Path(f'/proc/{engine}/task').glob('*/status')))
+    return engine
 
 
 @on_both
 def test_a_trace_reaches_the_stream(binary):
-    client = start(binary).client('a')
-    add_stream(client, 'S')
-    check_trace(client, 'S')
-    expect(engines.read_stream(client, 'S'), ['x', 'y'])
+    client = start(binary).client('a').subscribe('events')
+    add_stream(client, 'S', max_msg_size=1000)
+    store_when_heard(client, 'S')
+    client.publish('S', 'x', headers=ONLY)
+    expect(take_steps(client), stored_in('S'))
+    expect(client.request('S', 'y', {'Nats-Trace-Dest': 'events'}).json['seq'], 2)
+    expect(take_steps(client), stored_in('S'))
+    client.publish('S', 'x' * 2000, headers=ONLY)
+    expect(take_steps(client),
+           [{'type': 'js', 'stream': 'S', 'error': 'maximum payload exceeded'}])
+    add_stream(client, 'I', retention='interest')
+    store_when_heard(client, 'I')
+    client.publish('I', 'x', headers=ONLY)
+    expect(take_steps(client), [stored_in('I')[0] | {'nointerest': True}])
+
+    # Only a header with the destination gives Nats-Trace-Only an effect.
+    expect(client.request('S', 'z', SAMPLED).json['seq'], 3)
+    expect(take_steps(client), stored_in('S'))
+    expect(client.request('S', '!', SAMPLED | {'Nats-Trace-Only': 'true'}).json['seq'], 4)
+    expect([each['type'] for each in take_steps(client)], ['js'])
+    expect(engines.read_stream(client, 'S'), ['x', 'y', 'z', '!'])
+    expect([each for each in client.flush().messages if each.subject == 'events'], [])
+
+
+def test_a_trace_has_one_event_whatever_the_worker_encoding_or_state_of_the_engine():
+    node = engines.Node(engine=newest(), workers=2)
+    clients = [node.client() for _ in range(4)]
+    add_stream(clients[0], 'S')
+    store_when_heard(clients[0], 'S')
+    for client, encoding in zip(clients, ('snappy', 'gzip', 'br', 's2')):
+        headers = {'Nats-Trace-Dest': 'events', 'Accept-Encoding': encoding,
+                   'events': '"events":[{"type":"js"}]}', 'Long': 'abc' * 15_000}
+        sequence = client.subscribe('events', 'e').request('S', 'x', headers).json['seq']
+        expect(take_steps(client), stored_in('S'))
+        client.send('UNSUB e\r\n')
+        stored = call(client, 'STREAM.MSG.GET.S', seq=sequence)['message']['hdrs']
+        assert f'Accept-Encoding: {encoding}\r\n'.encode() in base64.b64decode(stored)
+        expect([each for each in client.flush().messages if each.subject == 'events'], [])
+
+    client = clients[0].subscribe('events')
+    silent = [{'type': 'js', 'stream': '', 'error': 'The storage engine has not reported'}]
+    engine = freeze_engine(node)
+    try:
+        client.publish('S', headers=ONLY)
+        done = subprocess.run([WIREBIRD, 'trace', '-s', f'127.0.0.1:{node.port}', '-t', '60s', 'S'],
+                              capture_output=True, text=True, check=False)
+        assert done.returncode == 4 and 'engine has not reported' in done.stdout, done
+        expect(take_steps(client), silent)
+    finally:
+        os.kill(engine, signal.SIGCONT)
+    client.publish('S', headers=ONLY)
+    expect(take_steps(client), stored_in('S'))  # and the late events have been dropped
+
+    # The destination has no subscriber, and the headers fill the memory for waiting traces.
+    freeze_engine(node)
+    client.publish('S', headers=ONLY)
+    for _ in range(50):
+        client.publish('S', headers=ONLY | {'Nats-Trace-Dest': 'nobody', 'Long': '<' * 60_000})
+    client.publish('S', headers=ONLY | {'Long': '<' * 60_000})
+    errors = [take_steps(client)[0]['error']]
+    node.kill_child(engine, signal.SIGKILL)
+    errors.append(take_steps(client)[0]['error'])
+    expect(sorted(errors), ['Not delivered because too many traces wait for the storage engine',
+                            silent[0]['error']])
 
 
 def test_a_trace_reaches_the_stream_in_a_cluster():
-    node = engines.cluster(2, ACCOUNTS, newest(), user='a')[0]
-    check_trace(node.client('a'), 'PROBE')
+    nodes = engines.cluster(2, ACCOUNTS, newest(), user='a')
+    ids = {each.json_of('/varz')['server_id'] for each in nodes}
+    for node in nodes:
+        client = node.client('a').subscribe('events')
+        stored = store_when_heard(client, 'PROBE')
+        client.publish('PROBE', 'x', headers=ONLY)
+        expect(client.request('PROBE', 'y', {'Nats-Trace-Dest': 'events'}).json['seq'], stored + 1)
+        events = [client.event('events') for _ in range(2)]
+        if events[0]['events'][0]['kind'] != 0 or 'hops' in events[0]:  # the other node leads
+            events += [client.event('events') for _ in range(2)]
+        assert {each['server']['id'] for each in events} <= ids, events
+        steps = [step for each in events for step in each['events'] if step['type'] != 'in']
+        expect([(each['stream'], each.get('error')) for each in steps if each['type'] == 'js'],
+               2 * [('PROBE', None)])
+        expect(len(steps), len(events))  # the other steps are on the route between the nodes
+        client.close()
     text = subprocess.check_output(
         [WIREBIRD, 'trace', '-s', f'a:a@127.0.0.1:{node.port}', '-t', '60s', 'PROBE'], text=True)
     assert 'stream PROBE' in text and 'engine' not in text, text
@@ -162,8 +250,9 @@ def test_an_engine_without_tracing_stores_no_trace():
     client = engines.Node(engine=engines.OLDEST).client().subscribe('events')
     add_stream(client, 'S')
     store_when_heard(client, 'S')
-    client.publish('S', 'x', headers={'Nats-Trace-Dest': 'events', 'Nats-Trace-Only': 'true'})
-    assert 'does not support' in client.take('events').body
+    client.publish('S', 'x', headers=ONLY)
+    step, = take_steps(client)
+    assert step['type'] == 'js' and 'does not support' in step['error'], step
     expect(engines.store_message(client, 'S'), 2)
 
 

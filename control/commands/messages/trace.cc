@@ -4,6 +4,7 @@
 #include "control/commands/connect/options.hh"
 #include "control/commands/json_fields.hh"
 #include "control/commands/messages/text.hh"
+#include "protocol/engine_events.hh"
 #include "protocol/statsz_role.hh"
 #include "protocol/subject.hh"
 
@@ -71,7 +72,8 @@ std::string description_of(const json::value& step, const reporter_names& report
   if (type == "sm") text = "mapped" + part(" to ", "to");
   if (type == "se") text = "stream export" + part(" to ", "to") + account;
   if (type == "si") text = "service import" + part(" from ", "from") + part(" to ", "to") + account;
-  if (type == "js") text = "stream" + part(" ", "stream");
+  if (type == "js")
+    text = text_in(step, "stream").empty() ? "JetStream" : part("stream ", "stream");
   if (type == "eg")
     text = "to " + peer_of(step, reporters) + account + part(", subscription ", "sub") +
            part(", queue group ", "queue");
@@ -99,6 +101,7 @@ class trace_report {
   }
 
   [[nodiscard]] bool is_complete() const { return awaited_.empty(); }
+  [[nodiscard]] bool has_silent_engine() const { return has_silent_engine_; }
   [[nodiscard]] bool has_receiver() const { return has_receiver_; }
   /// Why the first server refused the message; empty if it did not.
   [[nodiscard]] const std::string& refusal() const { return refusal_; }
@@ -119,7 +122,7 @@ class trace_report {
   }
 
  private:
-  /// The steps of a storage engine appear among those of its node, without the link between them.
+  /// In release 0.2.0, a storage engine is a hop of its own. Its steps join those of its node.
   void print_steps(const json::value& event, std::size_t depth, bool is_of_engine) {
     const std::string indent(4 * depth, ' ');
     for (const json::value& step : list_in(event, "events")) {
@@ -151,8 +154,10 @@ class trace_report {
     const std::string next = next_hop(step);
     if (type == "in" && is_first_server) refusal_ = error;
     if (!next.empty() && !events_.contains(next)) awaited_.insert(next);
-    // A link that cannot be followed has shown interest, so there is a receiver behind it.
-    const bool is_link = count_in(step, "kind") != 0;
+    if (type == "js" && error == protocol::engine_trace_missing) has_silent_engine_ = true;
+    // A link or engine that cannot be followed has shown interest, so it has a receiver.
+    const bool is_link =
+        count_in(step, "kind") != 0 || (type == "js" && text_in(step, "stream").empty());
     if ((type == "eg" || type == "js") && next.empty() && (error.empty() || is_link))
       has_receiver_ = true;
   }
@@ -162,6 +167,7 @@ class trace_report {
   reporter_names reporters_;
   std::string refusal_;
   bool has_receiver_ = false;
+  bool has_silent_engine_ = false;
 };
 
 trace_report collect_trace(connection& from, const std::string& inbox,
@@ -214,7 +220,8 @@ int trace(const std::vector<std::string>& arguments) {
   if (!as_json) report.print();
   if (std::fflush(stdout) != 0) throw failure("cannot write the output");
   if (!report.refusal().empty()) throw failure("the server says: " + report.refusal());
-  if (!report.is_complete()) throw failure("a server has not reported in time", exit_timeout);
+  if (!report.is_complete() || report.has_silent_engine())
+    throw failure("a server has not reported in time", exit_timeout);
   if (!report.has_receiver())
     throw failure(words[0] + " reaches no subscriber that this account can see",
                   exit_no_responders);

@@ -7,7 +7,7 @@ import {form, has_websocket, login_form, session} from './session.js';
 import {is_literal} from './subjects.js';
 import {no_subscriber, tree} from './tree.js';
 
-const wait_ms = 2000;
+const wait_ms = 5000;  // a node waits for its storage engine for up to 4 s
 // As nats-server numbers the kinds of connections.
 const link_kinds = {1: 'route', 2: 'gateway', 4: 'leaf node'};
 
@@ -26,7 +26,7 @@ function step_of_exit(exit, events) {
   const others = events.filter(event => event !== next);
   if (next) {
     const step = step_of_server(next, others, `node, by ${over}`);
-    // The steps of a storage engine belong to its node.
+    // In release 0.2.0, a storage engine is a hop of its own. Its steps belong to its node.
     return next.server.tags?.includes('wirebird-engine') ? step.children : step;
   }
   return {kind: `node, by ${over}`, name: node_name(exit.name || ''), tone: 'warn',
@@ -39,8 +39,8 @@ function step_of_server(event, events, kind) {
   let children = [
     ...of_type('se').map(one => ({kind: 'stream export', name: one.to, detail: `in ${one.acc}`})),
     ...of_type('si').map(one => ({kind: 'service import', name: one.to, detail: `in ${one.acc}`})),
-    ...of_type('js').map(one => ({kind: 'stream', name: one.stream, detail: one.error,
-      tone: one.error ? 'bad' : 'good'})),
+    ...of_type('js').map(one => ({kind: 'stream', name: one.stream || 'unknown',
+      detail: one.error, tone: one.error ? 'bad' : 'good'})),
     ...exits(event).flatMap(exit => step_of_exit(exit, events)),
   ];
   if (error) children = [{kind: 'refused', name: error, tone: 'bad'}];

@@ -6,6 +6,7 @@
 #include "control/daemon/monitor/peer_json.hh"
 #include "control/daemon/monitor/text/account_text.hh"
 #include "control/daemon/monitor/text/server_fields.hh"
+#include "protocol/engine_events.hh"
 #include "protocol/server_description.hh"
 #include "protocol/statsz_role.hh"
 
@@ -188,7 +189,7 @@ std::string node_event(const snapshot& from, std::uint64_t number, std::size_t s
 }
 
 std::string engine_alias(const snapshot& from) {
-  return from.server.server_id + "_ENGINE";
+  return from.server.server_id + std::string(protocol::engine_id_suffix);
 }
 
 std::string engine_end_event(const snapshot& from) {

@@ -4,6 +4,7 @@
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/client/reserved_replies.hh"
+#include "dataplane/broker/publish/hidden_events.hh"
 #include "dataplane/broker/subjects/account.hh"
 
 #include <algorithm>
@@ -131,10 +132,11 @@ bool client_login::review_some(instant now) {
         if (one.sid() == mqtt_inbox_sid) return;
         const std::string_view queue =
             one.group == nullptr ? std::string_view() : one.group->text();
-        const auto verdict =
-            may_subscribe(owner_.terms_.may, plain_subject(one.subject->text()), queue);
+        const std::string_view subject = plain_subject(one.subject->text());
+        const auto verdict = may_subscribe(owner_.terms_.may, subject, queue);
         subscription& own = *all.find(one.sid(), all.hash_of(one.sid()));
-        owner_.state_.interest.set_filtered(own, verdict == auth::subscribe_verdict::filtered);
+        owner_.state_.interest.set_filtered(own, verdict == auth::subscribe_verdict::filtered ||
+                                                     may_match_hidden_event(owner_, subject));
         if (verdict == auth::subscribe_verdict::refused)
           refused.push_back(&own);
         else

@@ -4,6 +4,7 @@
 #include "dataplane/broker/client/stream_shadows.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/peers/worker_links.hh"
+#include "dataplane/broker/publish/hidden_events.hh"
 #include "dataplane/broker/subjects/account.hh"
 
 #include <algorithm>
@@ -50,7 +51,7 @@ void client_subscriptions::add(subscriber& owner, const protocol::subscribe_op& 
                                std::uint64_t hash, bool filtered) {
   subscription& made = subscription::make(op.sid);
   made.owner = &owner;
-  made.filtered = filtered;
+  made.filtered = filtered || may_match_hidden_event(owner, op.subject);
   // In lame duck mode a new member begins on standby; queue_handover activates it if necessary.
   if (!op.queue.empty() && with_.identity->ldm) made.weight = 0;
   // As for a shadow, a maximum keeps it off the paths that write MSG without a check.

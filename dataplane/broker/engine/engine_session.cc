@@ -3,6 +3,7 @@
 #include "dataplane/auth/password.hh"
 #include "dataplane/broker/engine/engine_api.hh"
 #include "dataplane/broker/engine/engine_links.hh"
+#include "dataplane/broker/engine/engine_subjects.hh"
 #include "dataplane/broker/engine/server_table.hh"
 #include "dataplane/broker/tenants/system_imports.hh"
 #include "protocol/json_writer.hh"
@@ -10,12 +11,13 @@
 #include "protocol/route/info.hh"
 #include "protocol/route/leaf.hh"
 #include "protocol/statsz_role.hh"
-#include "protocol/subject_sets.hh"
 #include "protocol/writer.hh"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstddef>
+#include <cstring>
 #include <utility>
 
 namespace wirebird::broker {
@@ -38,28 +40,18 @@ constexpr std::array account_api_subjects{"$JS.API.*",
                                           "$JS.API.CONSUMER.CREATE.>",
                                           "$JS.API.CONSUMER.DURABLE.>"};
 
-/// The engine has its own copies of account tokens. It would refuse a real one, and another server
-/// would store a copy in place of the real one.
-bool is_claims_update(std::string_view subject) noexcept {
-  return subject.starts_with("$SYS.") && subject.ends_with(".CLAIMS.UPDATE");
+/// On other workers, the subscriptions of clients to that subject are filtered (hidden_events.hh).
+bool includes_control(const match_result& plan) noexcept {
+  return plan.sure_workers() != 0 || std::ranges::any_of(plan.plain(), [](const subscription* one) {
+           return !one->retired && !one->is_shadow && one->owner->terms().is_control;
+         });
 }
 
-/// Whether the subject is that of an event which announces the sender's end.
-bool is_end_event(std::string_view subject) noexcept {
-  return subject.starts_with("$SYS.SERVER.") &&
-         (subject.ends_with(".SHUTDOWN") || subject.ends_with(".LAMEDUCK"));
-}
-
-/// Other events would show the engine as a server of its own, and the keeper's requests to the
-/// engine's ID would get a second answer from wirebird-control. The keeper may ask all servers.
-bool stays_in_engine(std::string_view subject) noexcept {
-  if (subject.starts_with("$SYS.REQ.")) return !subject.starts_with("$SYS.REQ.SERVER.PING");
-  return subject.starts_with("$SYS.SERVER.") || subject.starts_with("$SYS.ACCOUNT.");
-}
-
-/// Whether this is the interest of a JetStream domain in the creation of consumers.
-bool is_domain_api(std::string_view interest) noexcept {
-  return interest.starts_with("$JS.") && protocol::overlap(interest, "$JS.*.API.CONSUMER.CREATE.>");
+/// Unlike starts_with(), this compiles to a few comparisons and no call.
+[[gnu::always_inline]] inline bool has_fixed_prefix(std::string_view text,
+                                                    std::string_view prefix) noexcept {
+  return text.size() >= prefix.size() &&
+         std::memcmp(text.data(), prefix.data(), prefix.size()) == 0;
 }
 
 /// The members that each INFO to the engine has.
@@ -82,6 +74,7 @@ engine_session::engine_session(engine_links& owner, engine_gate& gate, broker_st
       owner_(owner),
       gate_(gate) {
   if (!is_route()) speak_as_leaf();
+  output_form_.engine_trace = &traces_;
 }
 
 bool engine_session::greet(const endpoint& local, instant now) {
@@ -120,6 +113,7 @@ void engine_session::on_info(std::string_view json, instant) {
   protocol::route_info info;
   if (!is_route() || !protocol::read_info(json, info)) return;
   terms_.traces = terms_.traces || info.proto >= protocol::tracing_route_proto;
+  if (!info.version.empty()) traces_.set_engine_version(info.version);
   if (!info.server_id.empty()) owner_.servers().on_route(info.server_id);
 }
 
@@ -134,8 +128,10 @@ void engine_session::on_connect(std::string_view json, instant now) {
   login_timer_.disarm();
   terms_.headers = true;
   protocol::leaf_connect leaf;
-  if (!is_route() && protocol::read_connect(json, leaf))
+  if (!is_route() && protocol::read_connect(json, leaf)) {
     terms_.traces = leaf.protocol >= protocol::tracing_route_proto;
+    traces_.set_engine_version(leaf.version);
+  }
   if (!is_route()) return admit_leaf(said.user, leaf.server_id, now);
   carry_system_account();
   static_cast<void>(register_link());
@@ -207,6 +203,17 @@ void engine_session::on_unsubscribe(const protocol::route_unsubscribe_op& op, in
 }
 
 void engine_session::publish(publication& message, std::string_view queues, instant now) {
+  if (message.from.account == &state_.tenants.system() ||
+      has_fixed_prefix(message.item.subject, engine_traces::prefix) ||
+      has_fixed_prefix(message.item.reply, source_requests::reply_prefix))
+    return publish_inspected(message, queues, now);
+  link_session::publish(message, queues, now);
+}
+
+[[gnu::noinline]] void engine_session::publish_inspected(publication& message,
+                                                         std::string_view queues, instant now) {
+  if (message.item.subject.starts_with(engine_traces::prefix))
+    return traces_.on_event(message, now);
   if (message.from.account == &state_.tenants.system() &&
       ((message.item.subject.starts_with("$SYS.") && take_system_message(message, queues, now)) ||
        (!is_route() && owner_.api().take(message, now))))
@@ -230,16 +237,22 @@ void engine_session::publish(publication& message, std::string_view queues, inst
   // wirebird-control merges the event into that of the node. While it is away, the other engines
   // get the event as it is.
   message_builder builder(state_.messages);
-  for (const std::string& to :
-       {protocol::engine_events_subject(gate_.server_id), std::string(subject)}) {
-    std::optional<publication> copy = builder.make(to, event);
+  std::optional<publication> copy =
+      builder.make(protocol::engine_events_subject(gate_.server_id), event);
+  if (!copy) return false;
+  copy->from = message.from;
+  if (includes_control(*copy->match(state_.interest))) {
+    control_source_ = *message.from.link;
+    control_source_.text.front() = static_cast<char>(link_class::route);
+    copy->from.link = &control_source_;
+  } else {
+    copy = builder.make(subject, event);
     if (!copy) return false;
     copy->from = message.from;
-    copy->received = message.received;
-    if (copy->match(state_.interest)->fan_out() == 0) continue;
-    link_session::publish(*copy, queues, now);
-    break;
+    copy->hash_subject(state_.interest);
   }
+  copy->received = message.received;
+  link_session::publish(*copy, queues, now);
   return true;
 }
 
@@ -300,6 +313,7 @@ void engine_session::on_interest_known() noexcept {
 
 void engine_session::follow_reload(instant now) {
   if (!is_open() || !is_registered()) return;
+  traces_.forget_interest();
   if (is_route()) return walk_alone({});
   if (state_.limits.max_payload > payload_max_) close_for({}, "Maximum Payload Raised", now);
 }
@@ -331,6 +345,7 @@ void engine_session::on_ended(stream::end_reason reason, instant now) {
 }
 
 void engine_session::on_finished() {
+  traces_.expire(never, closed_at());
   owner_.destroy(*this);
 }
 

@@ -2,6 +2,7 @@
 
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/engine/engine_gate.hh"
+#include "dataplane/broker/engine/engine_traces.hh"
 #include "dataplane/broker/engine/source_requests.hh"
 #include "dataplane/broker/link/link_session.hh"
 
@@ -98,6 +99,8 @@ class engine_session final : public link_session, private link_filter {
   /// `account`: as in a line of the engine, so it is empty on a leaf connection.
   [[nodiscard]] bool is_source_reply(std::string_view account, std::string_view subject) const;
   [[nodiscard]] source_requests& sources_of(std::string_view account);
+  /// The rest of publish() for the system account, trace events and the requests of sources.
+  void publish_inspected(publication&, std::string_view queues, instant now);
   /// Handles a message whose subject begins with `$SYS.` in the system account. returns: false if
   /// the caller has to publish it.
   [[nodiscard]] bool take_system_message(const publication&, std::string_view queues, instant now);
@@ -108,6 +111,9 @@ class engine_session final : public link_session, private link_filter {
   engine_links& owner_;
   engine_gate& gate_;
   login_timer login_timer_{*this};
+  engine_traces traces_{*this, state_};
+  /// Events for wirebird-control count as coming from a route, so that they stay off the routes.
+  link_source control_source_;
   /// By account. Announcing interest, which is otherwise constant, notifies them.
   mutable std::map<std::string, source_requests, std::less<>> sources_;
   mutable std::set<account_id> loaded_accounts_;  ///< see append_account_load()

@@ -5,6 +5,7 @@
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/limits.hh"
+#include "dataplane/broker/publish/hidden_events.hh"
 #include "dataplane/broker/subjects/shadow.hh"
 #include "dataplane/broker/trace/message_trace.hh"
 #include "protocol/route/ack_reply.hh"
@@ -29,9 +30,11 @@ protocol::batch_item as_shown_to_clients(const publication& message) noexcept {
 }
 
 bool is_denied(const subscription& by, std::string_view subject) noexcept {
+  if (!by.filtered) return false;
+  if (is_hidden_event(*by.owner, subject)) return true;
   const auth::permissions* const rules = by.owner->terms().may;
-  if (!by.filtered || rules == nullptr) return false;
-  return !auth::may_deliver(*rules, subject, by.group == nullptr ? "" : by.group->text());
+  return rules != nullptr &&
+         !auth::may_deliver(*rules, subject, by.group == nullptr ? "" : by.group->text());
 }
 
 protocol::message_op line_for(const subscription& by, const protocol::batch_item& shown) noexcept {
@@ -163,7 +166,8 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
   if (refuses_echo(target) || !target.is_open()) return false;
   const protocol::batch_item shown = as_shown_to_clients(message);
   if (is_denied(by, shown.subject)) {
-    with_.counts.deliveries_refused.add(shown.count - first);
+    if (!is_hidden_event(target, shown.subject))
+      with_.counts.deliveries_refused.add(shown.count - first);
     return false;
   }
   if (target.terms().is_mqtt) [[unlikely]]

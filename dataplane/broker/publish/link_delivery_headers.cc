@@ -86,6 +86,20 @@ bool link_delivery::write_traced(const target& at, const publication& message, b
     return trace.is_trace_only() ||
            write_with_header(at, message, protocol::trace_destination_header,
                              protocol::trace_disabled);
+  if (trace_collector* const engine = at.link.engine_trace) {
+    std::string pieces;
+    const std::optional<std::string> headers =
+        engine->begin(trace, at.account, headers_of(message, pieces), with_.batch.now);
+    if (!headers) return false;
+    message_builder builder(with_.messages);
+    const std::optional<publication> copy = builder.with_headers(message, *headers);
+    if (!copy) at.connection.on_delivery_failed(with_.batch.now);
+    const std::uint64_t drops = with_.counts.engine_dropped_msgs.value();
+    const bool is_written = copy && write_with_requester(at, *copy);
+    if (!is_written || with_.counts.engine_dropped_msgs.value() != drops)
+      engine->cancel(trace, "Not delivered because the storage engine is down or too slow");
+    return is_written;
+  }
   const std::string hop = trace.next_hop();
   const bool can_trace = at.connection.terms().traces && at.connection.terms().headers;
   const auto note = [&](std::string_view error) {

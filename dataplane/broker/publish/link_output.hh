@@ -10,6 +10,7 @@
 
 namespace wirebird::broker {
 
+class message_trace;
 class remote_accounts;
 class subscriber;
 
@@ -57,6 +58,20 @@ class system_editor {
   ~system_editor() = default;
 };
 
+/// Sees the traced messages that go to the storage engine, and adds its steps to their traces.
+class trace_collector {
+ public:
+  /// Precedes the write. returns: the headers for the engine; nothing if it must not get the
+  /// message.
+  [[nodiscard]] virtual std::optional<std::string> begin(message_trace&, const account_state&,
+                                                         std::string_view headers, instant now) = 0;
+  /// The message of the last begin() was not written after all.
+  virtual void cancel(message_trace&, std::string_view error) = 0;
+
+ protected:
+  ~trace_collector() = default;
+};
+
 /// What a fan-out needs to write messages to one link. Lives in the link's session.
 struct link_output {
   /// A message for which is_reply_of_client() holds crosses the link, in either direction.
@@ -87,6 +102,7 @@ struct link_output {
   system_editor* system = nullptr;  ///< set on a link of the engine with the system account
   std::string system_account{};     ///< with `system`
   crossing::recent_requests* requests = nullptr;  ///< set for gateways, and routes with FLOW
+  trace_collector* engine_trace = nullptr;        ///< set on a link of the engine
 };
 
 }  // namespace wirebird::broker

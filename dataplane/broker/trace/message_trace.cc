@@ -75,6 +75,16 @@ void message_trace::add_service_import(std::string_view account, std::string_vie
   add(std::move(entry));
 }
 
+void message_trace::add_storage(std::string_view stream, std::string_view subject,
+                                bool has_no_interest, std::string_view error) {
+  protocol::json_object_writer entry = begin_entry("js");
+  entry.add("stream", stream);
+  entry.add_if_set("subject", subject);
+  if (has_no_interest) entry.add("nointerest", true);
+  entry.add_if_set("error", error);
+  add(std::move(entry));
+}
+
 void message_trace::add_egress(const egress& step) {
   protocol::json_object_writer entry = begin_entry("eg");
   add_traced_connection(entry, step.to);

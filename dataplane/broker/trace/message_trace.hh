@@ -33,7 +33,7 @@ struct trace_record {
   bool is_trace_only = false;
   std::string request;  ///< JSON
 
-  std::atomic<unsigned> holders{1};  ///< workers and lane records; the last one publishes
+  std::atomic<unsigned> holders{1};  ///< workers, lanes, engine_traces; the last one publishes
   std::atomic<unsigned> hops{0};
   std::atomic<std::size_t> entry_bytes{0};
   std::atomic<part*> parts{nullptr};  ///< of workers that the message was handed to
@@ -58,6 +58,9 @@ class message_trace {
   void add_mapping(std::string_view to);
   void add_stream_export(std::string_view account, std::string_view to);
   void add_service_import(std::string_view account, std::string_view from, std::string_view to);
+  /// An entry `js`. `stream` is empty if the storage engine has not named one.
+  void add_storage(std::string_view stream, std::string_view subject, bool has_no_interest,
+                   std::string_view error);
 
   /// Empty members are left out.
   struct egress {
