@@ -2,7 +2,7 @@ mqtt_sources = files('publish/mqtt_delivery.cc', 'mqtt/internal_client.cc', 'mqt
   'mqtt/mqtt_client_publish.cc', 'mqtt/mqtt_service.cc', 'mqtt/mqtt_session.cc',
   'mqtt/mqtt_session_filters.cc', 'mqtt/mqtt_store.cc', 'mqtt/packet_reader.cc',
   'mqtt/retained_messages.cc', 'mqtt/stored_deliveries.cc', 'mqtt/stream_setup.cc',
-  'mqtt/mqtt_session_takeover.cc', 'mqtt/session_handover.cc', 'mqtt/redelivery.cc',
+  'mqtt/mqtt_session_takeover.cc', 'mqtt/session_handover.cc',
   'mqtt/abandoned_sessions.cc', 'mqtt/retained_reader.cc', 'mqtt/mqtt_client_subscriptions.cc',
   'mqtt/mqtt_client_input.cc', 'mqtt/copy_matcher.cc', 'mqtt/retained_catch_up.cc',
   'mqtt/mqtt_session_consumers.cc', 'mqtt/mqtt_client_properties.cc', 'mqtt/mqtt_client_will.cc',

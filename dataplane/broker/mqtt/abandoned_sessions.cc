@@ -15,7 +15,7 @@ void delete_session(mqtt_store& store, const mqtt::session_record& record, std::
   if (std::ranges::any_of(record.filters, is_shared))
     return mqtt_session::expire(store, record, sequence);
   for (const auto& [sid, consumer] : record.consumers)
-    if (sid != mqtt::pubrel_sid) store.delete_consumer(mqtt::message_stream, consumer.name);
+    if (sid != mqtt::pubrel_sid) store.delete_consumer(consumer.name);
   // The client may be back, and its QoS 2 state has the same names. If such state exists, the
   // record stays, so that the next login discards both.
   if (record.consumers.contains(mqtt::pubrel_sid)) return;

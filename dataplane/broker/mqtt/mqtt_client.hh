@@ -37,7 +37,6 @@ class mqtt_client final : public client_dialect, private timer {
   // For its session.
   void accept(bool has_session);
   void refuse(mqtt::reason_code, std::string_view why);
-  [[nodiscard]] mqtt::version version() const noexcept { return version_; }
   [[nodiscard]] bool is_version_5() const noexcept { return version_ == mqtt::version::v5; }
   /// requires: MQTT 5.
   [[nodiscard]] std::size_t receive_maximum() const noexcept { return v5_->receive_maximum; }

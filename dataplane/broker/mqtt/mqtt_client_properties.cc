@@ -19,6 +19,15 @@ bool has_response_topic(const mqtt::message& message) noexcept {
   return message.properties.find(mqtt::response_header) != std::string::npos;
 }
 
+/// Behind a service import, only the reply subject leads back. Only servers set a reserved one.
+std::string_view response_subject_of(const outgoing_message& message,
+                                     const mqtt::message_properties& properties) noexcept {
+  const std::string_view named = properties.response_subject;
+  return named.empty() || is_reserved_reply(named) || message.reply.starts_with("_R_.")
+             ? message.reply
+             : named;
+}
+
 }  // namespace
 
 bool mqtt_client::read_lines(const mqtt::property_set& properties, std::string& lines) {
@@ -122,19 +131,6 @@ std::string mqtt_client::reply_for(const mqtt::message& message) {
   return v5_->inbox + std::to_string(v5_->last_request);
 }
 
-namespace {
-
-/// Behind a service import, only the reply subject leads back. Only servers set a reserved one.
-std::string_view response_subject_of(const outgoing_message& message,
-                                     const mqtt::message_properties& properties) noexcept {
-  const std::string_view named = properties.response_subject;
-  return named.empty() || is_reserved_reply(named) || message.reply.starts_with("_R_.")
-             ? message.reply
-             : named;
-}
-
-}  // namespace
-
 void mqtt_client::encode(const outgoing_message& message, std::string& packets, instant now) {
   service_.now = now;
   mqtt::message_properties properties = mqtt::properties_in(message.headers);
@@ -192,13 +188,10 @@ void mqtt_client::append_packet(std::string& out, const outgoing_message& messag
 std::string mqtt_client::packet_for(const outgoing_message& message, mqtt::publish_flags flags,
                                     std::uint16_t id) {
   std::string packet;
-  if (is_version_5() || is_bridge_) {
-    append_packet(packet, message, mqtt::properties_in(message.headers), flags, id);
-    return packet;
-  }
-  std::string topic;
-  mqtt::topic_of_subject(message.subject, topic);
-  mqtt::append_publish(packet, flags, id, topic, message.payload);
+  const bool has_options = is_version_5() || is_bridge_;
+  append_packet(packet, message,
+                has_options ? mqtt::properties_in(message.headers) : mqtt::message_properties(),
+                flags, id);
   return packet;
 }
 

@@ -199,7 +199,7 @@ void mqtt_client::retain_unacknowledged(const mqtt::message& message) {
   // Such messages share a step, so their number does not stop the reading.
   if (steps_.empty() || steps_.back().next) steps_.push_back({});
   retain(store, message, await(false));
-  if (store.is_busy() && !store.is_stalled()) store.when_free_or_stalled(wait_for_store());
+  if (store.is_busy() && !store.is_stalled()) store.when_free(wait_for_store(), true);
 }
 
 void mqtt_client::note_retain(mqtt::message& message) const {

@@ -132,8 +132,7 @@ void mqtt_session::write() {
                    fail_unless_ended("store the session", response);
                  } else {
                    if (sequence_ != 0) sequence_ = response.sequence;
-                   for (const std::string& name : deleted)
-                     store_.delete_consumer(mqtt::message_stream, name);
+                   for (const std::string& name : deleted) store_.delete_consumer(name);
                  }
                  while (!after_write_.empty())
                    for (const continuation& each : std::exchange(after_write_, {}))
@@ -205,12 +204,12 @@ void mqtt_session::delete_unsaved_consumers(int attempts) {
           2s, [self, attempts] { self->delete_unsaved_consumers(attempts - 1); });
     auto stored = mqtt::read_session(found.message.payload).value_or(mqtt::session_record{});
     for (const auto& [sid, consumer] : stored.consumers) std::erase(obsolete_, consumer.name);
-    for (const std::string& name : obsolete_) store_.delete_consumer(mqtt::message_stream, name);
+    for (const std::string& name : obsolete_) store_.delete_consumer(name);
     for (const std::string& sid : unsaved_) {
       const auto own = record_.consumers.find(sid);
       if (sid != mqtt::pubrel_sid && own != record_.consumers.end() &&
           stored.consumers[sid].name != own->second.name)
-        store_.delete_consumer(mqtt::message_stream, own->second.name);
+        store_.delete_consumer(own->second.name);
     }
   };
   const std::string subject = store_.streams.session_prefix() + hash_;
@@ -232,9 +231,9 @@ void mqtt_session::clean_up() {
   if (!record_.is_clean) return delete_unsaved_consumers();
   // Without a claim, the consumers still belong to the session that it wanted to resume.
   if (claimed_ == 0) return;
-  for (const std::string& name : obsolete_) store_.delete_consumer(mqtt::message_stream, name);
+  for (const std::string& name : obsolete_) store_.delete_consumer(name);
   for (const auto& [sid, consumer] : record_.consumers)
-    if (sid != mqtt::pubrel_sid) store_.delete_consumer(mqtt::message_stream, consumer.name);
+    if (sid != mqtt::pubrel_sid) store_.delete_consumer(consumer.name);
   if (sequence_ == 0) return;
   const auto done = before_successor([](const mqtt::api_response&) {});
   const auto delete_record = [this, done](const mqtt::api_response& purged) {

@@ -136,8 +136,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
     std::vector<std::size_t> batch{};   ///< the filters whose consumers are being created
     std::set<std::string> requested{};  ///< the sids of those consumers
     std::size_t open_requests = 0;
-    std::uint64_t new_identifiers = 0;  ///< their `max_ack_pending`
-    std::size_t new_bytes = 0;          ///< what they add to the record
+    std::map<std::string, mqtt::consumer_record> new_consumers{};  ///< requested ones, by sid
     std::vector<filter_part> granted{};
     bool has_changed = false;
     bool has_joined = false;  ///< a shared subscription
@@ -189,7 +188,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   [[nodiscard]] static std::string filter_of(std::string_view sid);
   void set_options(const mqtt::topic_filter&);
   void add_filters();
-  void await_retain_flags();
+  void end_filter_request_after_workers();
   void end_filter_request();
   void finish_batch();
   void grant_filter(const mqtt::topic_filter&);
@@ -219,7 +218,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   [[nodiscard]] mqtt::reason_code add_membership(const filter_part&);
   void remove_membership(const std::string& sid);
   void join_group(const std::string& sid);
-  void leave_group(const std::string& sid, int attempts = 5);
+  void leave_group(const std::string& sid);
   void when_groups_left(const continuation&);
 
   mqtt_store& store_;

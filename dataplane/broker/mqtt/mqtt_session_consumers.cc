@@ -43,14 +43,16 @@ mqtt::consumer_record mqtt_session::new_consumer(const filter_part& part) const 
 
 /// Counts the requested consumers too. Whatever nats-server allows is accepted.
 bool mqtt_session::has_too_many_consumers() const {
-  std::uint64_t identifiers = job_->new_identifiers;
+  std::uint64_t identifiers = 0;
   for (const auto& [sid, each] : record_.consumers) identifiers += each.max_ack_pending;
+  for (const auto& [sid, each] : job_->new_consumers) identifiers += each.max_ack_pending;
   if (identifiers <= UINT16_MAX) return false;
   if (record_.consumers.size() >= session_consumers_max) return true;
   std::int64_t limit = store_.context().state.limits.max_payload;
   // A record above the `max_payload` of a hub would close the leaf connection.
   if (!store_.is_local()) limit = std::min(limit, store_.context().rules().hub_payload_max->load());
-  std::size_t bytes = job_->new_bytes;
+  std::size_t bytes = 0;
+  for (const auto& [sid, each] : job_->new_consumers) bytes += recorded_bytes(sid, each);
   for (const auto& [sid, each] : record_.consumers) bytes += recorded_bytes(sid, each);
   // The rest is for unacknowledged messages and filters with QoS 0.
   return bytes > static_cast<std::size_t>(limit) / 8 * 7;
@@ -60,26 +62,23 @@ void mqtt_session::create_consumer(const filter_part& part) {
   const bool is_new = !record_.consumers.contains(part.sid);
   const bool is_pubrel = part.sid == mqtt::pubrel_sid;
   const mqtt::consumer_record consumer = is_new ? new_consumer(part) : record_.consumers[part.sid];
-  const std::size_t new_bytes = is_new ? recorded_bytes(part.sid, consumer) : 0;
   const auto on_response = [=, this,
                             self = shared_from_this()](const mqtt::api_response& response) {
     if (is_new && !is_pubrel && (client_ == nullptr || response.error == mqtt::api_error::timeout))
-      store_.delete_consumer(mqtt::message_stream, consumer.name);
+      store_.delete_consumer(consumer.name);
     if (client_ == nullptr) return;
     // Clients connect again, but hardly any repeats a refused SUBSCRIBE.
     if (response.is_outage() && !fail_unless_ended("add a JetStream consumer", response)) return;
     if (response.failed() && !response.is_outage())
       client_->report("add a JetStream consumer", response);
-    job_->new_bytes -= new_bytes;
-    if (is_new) job_->new_identifiers -= consumer.max_ack_pending;
+    job_->new_consumers.erase(part.sid);
     if (is_new && !response.failed()) {
       record_.consumers.emplace(part.sid, consumer);
       unsaved_.push_back(part.sid);
     }
     end_filter_request();
   };
-  if (is_new) job_->new_identifiers += consumer.max_ack_pending;
-  job_->new_bytes += new_bytes;
+  if (is_new) job_->new_consumers[part.sid] = consumer;
   if (is_new && has_too_many_consumers())
     return on_response(
         {mqtt::api_error::other, "the session has too many filters with QoS 1 or 2"});

@@ -115,7 +115,11 @@ void mqtt_session::add_filters() {
     }
     // The messages that arrive for a new filter are encoded before it is granted.
     if (job_->packet.id == 0 || !record_.filters.contains(filter.subject)) set_options(filter);
-    if (filter.options.keeps_retain) await_retain_flags();
+    if (filter.options.keeps_retain) {
+      store_.request_retain_flags();
+      ++job_->open_requests;
+      end_filter_request_after_workers();
+    }
     job_->batch.push_back(job_->next);
     for (const filter_part& part : parts)
       if (part.qos == 0 && record_.consumers.contains(part.sid) &&
@@ -141,9 +145,7 @@ void mqtt_session::add_filters() {
   });
 }
 
-void mqtt_session::await_retain_flags() {
-  store_.request_retain_flags();
-  ++job_->open_requests;
+void mqtt_session::end_filter_request_after_workers() {
   store_.after_other_workers(while_connected([this] { end_filter_request(); }));
 }
 
@@ -262,8 +264,8 @@ void mqtt_session::load_retained() {
   const auto on_started = [this] {
     if (client_ != nullptr && job_->granted.size() > prompt_suback_filters) acknowledge_filters();
   };
-  store_.retained.visit(std::move(patterns), send, while_connected(on_loaded),
-                        {is_congested, on_started});
+  store_.retained.visit(
+      {std::move(patterns), send, while_connected(on_loaded), is_congested, on_started});
 }
 
 void mqtt_session::acknowledge_filters() {

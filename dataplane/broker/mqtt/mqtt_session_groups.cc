@@ -23,8 +23,7 @@ mqtt::reason_code mqtt_session::add_membership(const filter_part& part) {
   copy_matcher& copies = store_.groups.add_member(member->group, *this);
   ++job_->open_requests;
   // SUBACK waits until all workers know the filter of the group.
-  const auto end_request = while_connected(
-      [this] { store_.after_other_workers(while_connected([this] { end_filter_request(); })); });
+  const auto end_request = while_connected([this] { end_filter_request_after_workers(); });
   part.qos == 0 ? copies.find_consumer(end_request) : end_request();
   return outcome;
 }
@@ -52,7 +51,7 @@ void mqtt_session::join_group(const std::string& sid) {
     groups_[sid] = job_->has_joined = true;
     store_.groups.broadcast(member->group.hash(), {copy_event::consumer_created});
     member->update_announcement();
-    store_.after_other_workers(while_connected([this] { end_filter_request(); }));
+    end_filter_request_after_workers();
   };
   if (groups_.size() >= groups_max && !groups_.contains(sid))
     return on_joined({mqtt::api_error::other, "the session has too many shared subscriptions"});
@@ -62,21 +61,16 @@ void mqtt_session::join_group(const std::string& sid) {
   }));
 }
 
-void mqtt_session::leave_group(const std::string& sid, int attempts) {
+void mqtt_session::leave_group(const std::string& sid) {
   ++open_leaves_;
-  const auto on_left = before_successor([this, sid, attempts](const mqtt::api_response& response) {
-    mqtt_context& context = store_.context();
-    if (!response.is_outage() || attempts <= 1) {
-      if (response.is_outage()) context.state.counts.mqtt_storage_errors.add();
-      --open_leaves_;
-      return;
-    }
-    context.after(2s, before_successor([this, sid, attempts] {
-                    --open_leaves_;
-                    leave_group(sid, attempts - 1);
-                  }));
-  });
-  store_.when_free([this, sid, on_left] { shared_group(store_, sid).leave(hash_, on_left); });
+  const auto leave = [this, sid](const auto& next) {
+    shared_group(store_, sid).leave(hash_, next);
+  };
+  const auto on_left = [this](const mqtt::api_response& response) {
+    if (response.is_outage()) store_.context().state.counts.mqtt_storage_errors.add();
+    --open_leaves_;
+  };
+  store_.repeat_in_outage(5, leave, before_successor(on_left));
 }
 
 void mqtt_session::when_groups_left(const continuation& next) {

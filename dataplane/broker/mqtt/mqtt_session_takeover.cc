@@ -171,7 +171,7 @@ void mqtt_session::claim(std::uint64_t replaced, const std::optional<mqtt::sessi
 
 void mqtt_session::discard(const mqtt::session_record& old) {
   for (const auto& [sid, consumer] : old.consumers)
-    if (sid != mqtt::pubrel_sid) store_.delete_consumer(mqtt::message_stream, consumer.name);
+    if (sid != mqtt::pubrel_sid) store_.delete_consumer(consumer.name);
   for (const auto& [sid, is_joined] : groups_in(old)) leave_group(sid);
   // The new session uses the same name for this consumer, and the same packet identifiers.
   const auto on_purged = before_successor([this](const mqtt::api_response& response) {

@@ -98,7 +98,10 @@ void mqtt_store::watch_deadlines() {
     if (const duration late = context().now - due; late > deadline_check_interval)
       for (auto& [number, each] : requests_) each.deadline += late;
     if (!requests_.empty()) ++quiet_checks_;
-    while (is_stalled() && !impatient_.empty()) serve_impatient();
+    if (is_stalled())
+      for (waiter& each : waiting_)
+        if (std::exchange(each.ends_at_stall, false))
+          context().soon(std::exchange(each.next, [] {}));
     while (!requests_.empty() && requests_.begin()->second.deadline <= due)
       finish(requests_.begin()->first,
              {mqtt::api_error::timeout, "timeout: JetStream does not respond"});
@@ -179,8 +182,8 @@ bool mqtt_store::is_full() const noexcept {
   return requests_.size() >= store_requests_max || request_bytes_ >= store_request_bytes_max;
 }
 
-void mqtt_store::when_free(continuation next) {
-  waiting_.push_back(std::move(next));
+void mqtt_store::when_free(continuation next, bool or_stalled) {
+  waiting_.push_back({std::move(next), or_stalled});
   serve_waiting();
 }
 
@@ -194,23 +197,11 @@ bool mqtt_store::is_overrun() const noexcept {
                           (is_silent_ && is_busy()));
 }
 
-void mqtt_store::when_free_or_stalled(continuation next) {
-  impatient_.push_back(std::move(next));
-  when_free([this] { serve_impatient(); });
-}
-
-void mqtt_store::serve_impatient() {
-  if (impatient_.empty()) return;
-  const continuation next = std::move(impatient_.front());
-  impatient_.pop_front();
-  next();
-}
-
 void mqtt_store::serve_waiting() {
   if (waiting_.empty() || is_full() || std::exchange(is_serving_, true)) return;
   context().soon([this] {
     for (std::size_t i = 0; i < store_waiters_per_turn && !waiting_.empty() && !is_full(); ++i) {
-      const continuation next = std::move(waiting_.front());
+      const continuation next = std::move(waiting_.front().next);
       waiting_.pop_front();
       next();
     }
@@ -352,13 +343,21 @@ void mqtt_store::find_backlog(const std::string& consumer,
   });
 }
 
-void mqtt_store::delete_consumer(const mqtt::stream_names& in, const std::string& name,
-                                 int attempts) {
+void mqtt_store::repeat_in_outage(int attempts,
+                                  const std::function<void(response_handler)>& operation,
+                                  const response_handler& done) {
   const auto on_response = [=, this](const mqtt::api_response& response) {
-    if (response.is_outage() && attempts > 1)
-      context().after(2s, [=, this] { delete_consumer(in, name, attempts - 1); });
+    if (!response.is_outage() || attempts <= 1) return done(response);
+    context().after(2s, [=, this] { repeat_in_outage(attempts - 1, operation, done); });
   };
-  when_free([=, this] { call("CONSUMER.DELETE", in, {}, on_response, name); });
+  when_free([operation, on_response] { operation(on_response); });
+}
+
+void mqtt_store::delete_consumer(const std::string& name) {
+  const auto remove = [this, name](response_handler next) {
+    call("CONSUMER.DELETE", mqtt::message_stream, {}, std::move(next), name);
+  };
+  repeat_in_outage(60, remove, [](const auto&) {});
 }
 
 std::uint64_t mqtt_store::listen(std::string_view subject, message_handler handler,

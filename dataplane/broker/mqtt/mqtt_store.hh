@@ -54,15 +54,17 @@ class mqtt_store final : public internal_client {
   /// Finds the last sequence of `$MQTT_msgs` behind what all workers have published so far. The
   /// result is 0 if the consumer has finished with those messages, and UINT64_MAX in an outage.
   void find_backlog(const std::string& consumer, const std::function<void(std::uint64_t)>& done);
-  /// Nothing waits for this, so it is repeated during an outage.
-  void delete_consumer(const mqtt::stream_names&, const std::string& name, int attempts = 60);
+  /// Starts the operation when the store is not busy, and again 2 s after each outage.
+  void repeat_in_outage(int attempts, const std::function<void(response_handler)>& operation,
+                        const response_handler& done);
+  /// For `$MQTT_msgs`. Nothing waits for this, so it is repeated during an outage.
+  void delete_consumer(const std::string& name);
 
   /// So much is unanswered that clients should wait. JetStream drops what its queues cannot hold.
   [[nodiscard]] bool is_busy() const noexcept { return is_full() || !waiting_.empty(); }
   [[nodiscard]] std::size_t open_requests() const noexcept { return requests_.size(); }
-  void when_free(continuation);
-  /// For a publisher with QoS 0, which keeps the pace of JetStream only while that responds.
-  void when_free_or_stalled(continuation);
+  /// `or_stalled`: a publisher with QoS 0 keeps the pace of JetStream only while that responds.
+  void when_free(continuation, bool or_stalled = false);
   /// JetStream has left all requests unanswered for some tenths of a second.
   [[nodiscard]] bool is_stalled() const noexcept;
   /// It is stalled, and the reserve for publishers that do not wait is used up.
@@ -126,6 +128,10 @@ class mqtt_store final : public internal_client {
     std::size_t bytes;
     purpose serves;
   };
+  struct waiter {
+    continuation next;
+    bool ends_at_stall;
+  };
 
   void on_connected() override;
   void on_message(std::uint64_t sid, const internal_message&) override;
@@ -135,7 +141,6 @@ class mqtt_store final : public internal_client {
   void finish(std::uint64_t number, const mqtt::api_response&);
   void watch_deadlines();
   void serve_waiting();
-  void serve_impatient();
   [[nodiscard]] bool is_full() const noexcept;
   [[nodiscard]] bool is_from_stranger(purpose, const mqtt::api_response&) const;
 
@@ -148,9 +153,8 @@ class mqtt_store final : public internal_client {
   std::string reply_;  ///< for reuse
   std::map<std::uint64_t, open_request> requests_;
   std::unordered_map<std::uint64_t, message_handler> listeners_;
-  std::deque<continuation> waiting_;
-  std::deque<continuation> impatient_;  ///< each also has a turn in `waiting_`
-  std::size_t quiet_checks_ = 0;        ///< of the deadlines, since the last response
+  std::deque<waiter> waiting_;
+  std::size_t quiet_checks_ = 0;  ///< of the deadlines, since the last response
   std::size_t request_bytes_ = 0;
   std::uint64_t last_number_;        ///< of a request or a listener
   std::optional<instant> probe_at_;  ///< see may_be_used()

@@ -78,8 +78,10 @@ void retained_catch_up::load(std::uint64_t last, instant checked_at) {
     if (outcome.is_outage()) return check_later();
     finish(last, checked_at);
   };
-  session_.store().retained.visit(std::move(patterns), send, session_.while_connected(on_done),
-                                  {.after = after});
+  session_.store().retained.visit({.patterns = std::move(patterns),
+                                   .visit = send,
+                                   .done = session_.while_connected(on_done),
+                                   .after = after});
 }
 
 void retained_catch_up::finish(std::uint64_t last, instant checked_at) {

@@ -63,7 +63,7 @@ void delete_forbidden_retained(mqtt_store& store) {
                      std::to_string(sequence), [](const auto&) {});
     return true;
   };
-  store.retained.visit({">"}, review, [](const auto&) {});
+  store.retained.visit({{">"}, review, [](const auto&) {}});
 }
 
 }  // namespace wirebird::broker

@@ -30,15 +30,7 @@ constexpr duration replay_pause_max = 1s;
 /// One call of visit(). Its open requests keep it alive.
 class retained_reader::job : public std::enable_shared_from_this<job> {
  public:
-  job(retained_reader& reader, std::vector<std::string> patterns, retained_visitor visitor,
-      response_handler done, retained_options options)
-      : reader_(reader),
-        store_(reader.store_),
-        patterns_(std::move(patterns)),
-        visit_(std::move(visitor)),
-        done_(std::move(done)),
-        options_(std::move(options)),
-        replayed_at_(store_.context().now) {}
+  job(retained_reader& reader, retained_query query) : reader_(reader), query_(std::move(query)) {}
 
   void start() {
     store_.await_writes(mqtt::retained_stream, counted([this](const mqtt::api_response& response) {
@@ -81,19 +73,21 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
     // A replicated stream numbers a message before it is committed, and a new leader may drop it.
     if (!is_stopped_ && committed_ < written_ && commit_delay_ < 1s)
       return store_.context().after(commit_delay_ *= 2, counted_step([this] { load_state(); }));
-    while (!is_stopped_ && !is_empty_ && next_ < patterns_.size() && (active_ == 0 || has_room()))
+    while (!is_stopped_ && !is_empty_ && next_ < query_.patterns.size() &&
+           (active_ == 0 || has_room()))
       look_up(next_++);
-    if (options_.on_started) std::exchange(options_.on_started, {})();
+    if (query_.on_started) std::exchange(query_.on_started, {})();
     if (!outcome_.failed()) outcome_.sequence = committed_;
-    if (active_ == 0) done_(outcome_);
+    if (active_ == 0) query_.done(outcome_);
   }
 
   /// With a list of the matching subjects, all messages can be requested in one round trip.
   [[nodiscard]] bool may_list(const std::string& pattern) const {
-    return reader_.is_small_ && options_.after == 0 && protocol::has_wildcard(pattern);
+    return reader_.is_small_ && query_.after == 0 && protocol::has_wildcard(pattern);
   }
   [[nodiscard]] std::string list_request(std::size_t pattern) const {
-    return mqtt::object_of("subjects_filter", mqtt::retained_stream.subject(patterns_[pattern]));
+    return mqtt::object_of("subjects_filter",
+                           mqtt::retained_stream.subject(query_.patterns[pattern]));
   }
   [[nodiscard]] static std::vector<std::string> subjects_in(mqtt::raw_members state) {
     const mqtt::raw_members counts = mqtt::split_object(state["subjects"]);
@@ -105,11 +99,11 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   }
 
   void load_state() {
-    const auto first = std::ranges::find_if(patterns_, [this](const std::string& each) {
+    const auto first = std::ranges::find_if(query_.patterns, [this](const std::string& each) {
       return may_list(each) && !reader_.cache_.contains(each);
     });
-    const bool lists = first != patterns_.end() && !std::exchange(reader_.is_listing_, true);
-    listed_pattern_ = lists ? static_cast<std::size_t>(first - patterns_.begin()) : SIZE_MAX;
+    const bool lists = first != query_.patterns.end() && !std::exchange(reader_.is_listing_, true);
+    listed_pattern_ = lists ? static_cast<std::size_t>(first - query_.patterns.begin()) : SIZE_MAX;
     store_.call("STREAM.INFO", mqtt::retained_stream, lists ? list_request(listed_pattern_) : "",
                 counted([this, lists](const mqtt::api_response& info) {
                   if (lists) reader_.is_listing_ = reader_.is_small_ = false;
@@ -135,8 +129,8 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   }
 
   void look_up(std::size_t pattern) {
-    const std::string& text = patterns_[pattern];
-    if (!protocol::has_wildcard(text) || version_ != reader_.version_ || options_.after > 0)
+    const std::string& text = query_.patterns[pattern];
+    if (!protocol::has_wildcard(text) || version_ != reader_.version_ || query_.after > 0)
       return load(pattern, nullptr);
     const auto found = reader_.cache_.find(text);
     if (found == reader_.cache_.end()) {
@@ -171,18 +165,16 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
       const auto& [message, sequence] = cached.messages[next];
       bytes += message.subject.size() + message.payload.size();
       replayed_at_ = now;
-      is_stopped_ = !visit_(pattern, message, sequence);
+      is_stopped_ = !query_.visit(pattern, message, sequence);
     }
     return next;
   }
-  [[nodiscard]] bool is_congested() const {
-    return options_.is_congested && options_.is_congested();
-  }
+  [[nodiscard]] bool is_congested() const { return query_.is_congested && query_.is_congested(); }
 
   void load(std::size_t pattern, std::shared_ptr<matches> shared) {
-    const auto own = std::make_shared<search>(
-        search{pattern, mqtt::retained_stream.subject(patterns_[pattern]), std::move(shared)});
-    if (!may_list(patterns_[pattern])) return scan(own);
+    const auto own = std::make_shared<search>(search{
+        pattern, mqtt::retained_stream.subject(query_.patterns[pattern]), std::move(shared)});
+    if (!may_list(query_.patterns[pattern])) return scan(own);
     if (pattern == listed_pattern_) return on_listed(own, std::exchange(listed_, {}));
     store_.call("STREAM.INFO", mqtt::retained_stream, list_request(pattern),
                 counted([this, own](const mqtt::api_response& info) {
@@ -230,7 +222,7 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
                      counted([this, own](const mqtt::api_response& found) {
                        own->ordered[found.message.sequence] = found.message;
                        if (protocol::has_wildcard(own->subject))
-                         load_range(own, options_.after + 1, found.message.sequence);
+                         load_range(own, query_.after + 1, found.message.sequence);
                        end_request(*own, found);
                      }));
   }
@@ -256,14 +248,14 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   }
 
   void take(const search& own, const mqtt::stream_message& stored) {
-    if (is_stopped_ || stored.sequence <= options_.after ||
+    if (is_stopped_ || stored.sequence <= query_.after ||
         !protocol::matches(own.subject, stored.subject))
       return;
     auto message = mqtt::read_retained(stored);
     if (!message) return;
     if (mqtt::has_expired(mqtt::expiry_in(stored.headers), store_.context().unix_ms()))
       return store_.delete_message(mqtt::retained_stream, stored.sequence, [](const auto&) {});
-    is_stopped_ = !visit_(own.pattern, *message, stored.sequence);
+    is_stopped_ = !query_.visit(own.pattern, *message, stored.sequence);
     if (own.shared == nullptr || !own.shared->is_usable) return;
     if (reader_.reserve(*own.shared,
                         stored.subject.size() + stored.headers.size() + stored.payload.size()))
@@ -284,12 +276,9 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   }
 
   retained_reader& reader_;
-  mqtt_store& store_;
-  std::vector<std::string> patterns_;
-  retained_visitor visit_;
-  response_handler done_;
-  retained_options options_;
-  instant replayed_at_;
+  mqtt_store& store_ = reader_.store_;
+  retained_query query_;
+  instant replayed_at_ = store_.context().now;
   std::size_t listed_pattern_ = SIZE_MAX;
   std::vector<std::string> listed_;  ///< the subjects that match that pattern
   mqtt::api_response outcome_;
@@ -304,11 +293,8 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   bool is_stopped_ = false;
 };
 
-void retained_reader::visit(std::vector<std::string> patterns, retained_visitor visitor,
-                            response_handler done, retained_options options) {
-  const auto added = std::make_shared<job>(*this, std::move(patterns), std::move(visitor),
-                                           std::move(done), std::move(options));
-  store_.when_free([added] { added->start(); });
+void retained_reader::visit(retained_query query) {
+  store_.when_free([added = std::make_shared<job>(*this, std::move(query))] { added->start(); });
 }
 
 void retained_reader::note_stream_size(std::uint64_t bytes) noexcept {

@@ -5,11 +5,11 @@
 
 namespace wirebird::broker {
 
-/// `pattern` is the index of the pattern that has matched. returns: whether to go on.
-using retained_visitor =
-    std::function<bool(std::size_t pattern, const mqtt::message&, std::uint64_t sequence)>;
-
-struct retained_options {
+struct retained_query {
+  std::vector<std::string> patterns;
+  /// `pattern` is the index of the pattern that has matched. returns: whether to go on.
+  std::function<bool(std::size_t pattern, const mqtt::message&, std::uint64_t sequence)> visit;
+  response_handler done;
   std::function<bool()> is_congested{};  ///< delays cached messages
   continuation on_started{};  ///< called when the earlier writes are stored, and the lookups begin
   std::uint64_t after = 0;    ///< only higher sequences are visited
@@ -24,8 +24,7 @@ class retained_reader {
   /// Visits the retained messages that match, in no particular order. That includes the messages
   /// that are on their way to the stream, whose live copies a new subscription has missed.
   /// The `sequence` of the outcome is the last one that the visit has covered.
-  void visit(std::vector<std::string> patterns, retained_visitor, response_handler done,
-             retained_options = {});
+  void visit(retained_query);
   void note_stream_size(std::uint64_t bytes) noexcept;
 
  private:

@@ -265,13 +265,7 @@ void stored_deliveries::on_acknowledged(mqtt::packet_type type, std::uint16_t id
 
 void stored_deliveries::on_pubrec(std::uint16_t id, const mqtt::delivery_ledger::entry& known) {
   const std::string consumer = known.consumer;
-  const std::string reply = known.ack_subject;
-  ledger.release(id);
-  // Until the ledger is stored, only a redelivery would lead to the PUBREL after a crash.
-  session_.save_ledger([this, id, reply] {
-    acknowledge(reply);
-    send_pubrel(id);
-  });
+  record_release(id, known.ack_subject);
   if (!ledger.take_wants_floor(consumer)) return;
   const auto on_info = [this, consumer](const mqtt::api_response& response) {
     ledger.set_floor(consumer, mqtt::number_at(response.json, "ack_floor", "stream_seq"));
@@ -286,8 +280,13 @@ void stored_deliveries::on_stored_pubrel(const internal_message& message) {
   // A ledger knows all open PUBRELs, so this one counts only after a nats-server had the session.
   if (id == 0 || session_.had_ledger() || ledger.find(id) != nullptr)
     return acknowledge(message.reply);
+  record_release(id, std::string(message.reply));
+}
+
+/// Until the ledger is stored, only a redelivery would lead to the PUBREL after a crash.
+void stored_deliveries::record_release(std::uint16_t id, std::string ack_subject) {
   ledger.release(id);
-  session_.save_ledger([this, id, reply = std::string(message.reply)] {
+  session_.save_ledger([this, id, reply = std::move(ack_subject)] {
     acknowledge(reply);
     send_pubrel(id);
   });

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/flow/memory/heap_charge.hh"
-#include "dataplane/broker/mqtt/redelivery.hh"
+#include "dataplane/broker/mqtt/mqtt_store.hh"
 #include "dataplane/broker/publish/live_packets.hh"
 #include "protocol/mqtt/ledger.hh"
 
@@ -43,8 +43,7 @@ class stored_deliveries {
   /// Fetches the messages that earlier connections have not acknowledged, and puts them at the
   /// front of the held queue. Calls `listen` when the consumers may start, and then `done`.
   /// requires: a consumer.
-  void recover(const std::vector<std::string>& consumers, const continuation& listen,
-               continuation done);
+  void recover(const std::vector<std::string>& consumers, continuation listen, continuation done);
   /// Leaves the open PUBRELs where a nats-server looks for them.
   void hand_over();
   /// Gives the unacknowledged messages of shared subscriptions to the other members.
@@ -74,12 +73,7 @@ class stored_deliveries {
     std::multimap<std::string, waiting_retained, std::less<>> retained;  ///< by topic
     std::size_t unsent_retained = 0;  ///< with QoS 2, which wait for the ledger
   };
-  struct recovery {
-    continuation done;
-    std::size_t open_requests = 0;
-    std::map<std::string, unacknowledged_messages> missing{};  ///< by consumer
-    bool has_progress = true;
-  };
+  struct recovery;
 
   void count_recovered(const std::string& consumer, std::uint64_t sequence);
   void watch_recovery();
@@ -93,6 +87,7 @@ class stored_deliveries {
   void write_retained(std::string_view sid, std::uint8_t qos, const mqtt::message&);
   void send_queued();
   void on_pubrec(std::uint16_t id, const mqtt::delivery_ledger::entry&);
+  void record_release(std::uint16_t id, std::string ack_subject);
   void send_pubrel(std::uint16_t id);
   void repeat_pubrels();
   void acknowledge(std::string_view ack_subject);
@@ -100,7 +95,7 @@ class stored_deliveries {
   mqtt_session& session_;
   std::list<queued_packet> queue_;  ///< they wait for the ledger, or for `max_ack_pending`
   std::size_t queued_bytes_ = 0;
-  std::unique_ptr<recovery> recovery_;
+  std::shared_ptr<recovery> recovery_;
   std::unique_ptr<send_quota> quota_;  ///< null until an MQTT 5 client gets a message
   heap_charge charge_;
   std::size_t in_flight_ = 0;
