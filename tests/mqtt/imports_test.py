@@ -55,18 +55,36 @@ def test_absent_and_present_subscribers_get_each_message_once():
         check_absent_and_present(server, server, topic)
 
 
-def test_an_import_on_another_node():
-    ports = free_port(), free_port()
+def start_cluster(size, more, replicas):
+    ports = [free_port() for _ in range(size)]
     routes = ', '.join(f'"nats://127.0.0.1:{each}"' for each in ports)
-    near, far = (
+    nodes = [
         Broker(WIREBIRD, f'cluster {{ name: c, listen: "127.0.0.1:{own}", routes: [{routes}] }}\n'
-               + SET_UPS[0][0], OPTIONS + ', stream_replicas: 1', name=f'n{own}', wait='monitoring')
-        for own in ports)
+               + more, f'{OPTIONS}, stream_replicas: {replicas}', name=f'n{own}', wait='monitoring')
+        for own in ports]
     for user in 'ab':
-        engines.insist(near.client(user), 'STREAM.CREATE.PROBE', name='PROBE', storage='memory')
-        for each in near, far:
+        engines.insist(nodes[0].client(user), 'STREAM.CREATE.PROBE', name='PROBE',
+                       storage='memory', num_replicas=replicas)
+        for each in nodes:
             each.device_soon(user=user).disconnect()
-    check_absent_and_present(near, far, 't/a')
+    return nodes
+
+
+def test_an_import_on_another_node():
+    check_absent_and_present(*start_cluster(2, SET_UPS[0][0], replicas=1), 't/a')
+
+
+def test_a_replicated_stream_that_gets_both_copies_delivers_one():
+    near, far, _ = start_cluster(3, imports('stream', 't.>', '$MQTT.msgs.t.>'), replicas=3)
+    watcher = far.device(user='b').subscribe('t/a', qos=1)
+    for user in 'ab':
+        settle([near.client(user)], [far.client(user)])
+    source = near.device(user='a')
+    for body in '123456':
+        source.publish('t/a', body, 1)
+    expect([watcher.take()[1:3] for _ in range(6)], [(body, 1) for body in '123456'])
+    wait_until_acknowledged(near.client('b'))
+    expect(watcher.flush().messages, [])
 
 
 def test_an_account_imports_the_stored_copy_under_two_names():
@@ -93,6 +111,16 @@ def test_an_importer_does_not_export_the_message_again():
     expect(importer.take().body, 'private')
     server.device(user='b').publish('t/a', 'exported', 1)
     expect(outsider.take().body, 'exported')
+
+
+def test_an_export_without_a_known_importer_gets_no_stored_copy():
+    server = Broker(mqtt=OPTIONS, more=accounts(
+        a='exports: [{stream: t.a}]',
+        b='imports: [{stream: {account: A, subject: t.a}}], exports: [{stream: "$MQTT.msgs.>"}]'))
+    importer = server.device(user='b').subscribe('t/a', qos=1)
+    server.device(user='a').publish('t/a', 'private', 1)
+    expect(importer.take()[1:3], ('private', 0))
+    expect(engines.call(server.client('b'), 'STREAM.INFO.$MQTT_msgs')['state']['last_seq'], 0)
 
 
 def test_a_message_that_the_importer_cannot_store_arrives_with_qos_0():

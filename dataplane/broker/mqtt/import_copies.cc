@@ -1,5 +1,7 @@
 #include "dataplane/broker/mqtt/import_copies.hh"
 
+#include "protocol/subject.hh"
+
 #include <algorithm>
 #include <set>
 
@@ -43,8 +45,16 @@ bool has_id_conflict(const stored_places& places) {
   return std::ranges::adjacent_find(places, {}, &stored_places::value_type::first) != places.end();
 }
 
+/// The export decides, because its importers may be known only on other servers.
+bool has_stream_export(const account_state& account, std::string_view subject) {
+  const auto covers = [subject](const auto& rule) {
+    return protocol::matches(rule.subject, subject);
+  };
+  return account.defined != nullptr && std::ranges::any_of(account.defined->stream_exports, covers);
+}
+
 /// An imported message is not exported again, but a copy that is written in the importing account
-/// is. Removes the accounts whose copy would so get anywhere but to `places` and the targets.
+/// is. Removes the accounts whose copy could so get anywhere but to `places` and the targets.
 void remove_reexporters(import_targets& imports, const account_state& origin, stored_places places,
                         std::vector<import_target>& targets) {
   for (const import_target& each : targets)
@@ -56,9 +66,9 @@ void remove_reexporters(import_targets& imports, const account_state& origin, st
   // The header of the live copy names accounts, so each gets all of its copies or none.
   std::set<account_id> removed;
   for (const import_target& each : targets)
-    if (!std::ranges::all_of(
-            imports.find(*each.account, mqtt::message_stream.subject(each.subject), true),
-            is_expected))
+    if (const std::string stored = mqtt::message_stream.subject(each.subject);
+        has_stream_export(*each.account, stored) ||
+        !std::ranges::all_of(imports.find(*each.account, stored, true), is_expected))
       removed.insert(each.account->id);
   for (const import_target& each : targets)
     if (is_required(each)) removed.erase(each.account->id);
