@@ -223,7 +223,7 @@ def test_wirebird_does_not_start_itself():
     link = folder() / 'nats-server'
     link.symlink_to(nodes.BINARY)
     wrapper = engines.script(f'exec {link} "$@"')
-    assert 'apt install' in refusal(settings(folder(), link))
+    assert 'which is not one' in refusal(settings(folder(), link))
     assert 'this is Wirebird' in refusal(settings(folder(), wrapper))
     real = folder() / 'nats-server'
     real.symlink_to(NEWEST)

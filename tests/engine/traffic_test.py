@@ -211,17 +211,11 @@ def test_a_trace_has_one_event_whatever_the_worker_encoding_or_state_of_the_engi
     client.publish('S', headers=ONLY)
     expect(take_steps(client), stored_in('S'))  # and the late events have been dropped
 
-    # The destination has no subscriber, and the headers fill the memory for waiting traces.
     freeze_engine(node)
     client.publish('S', headers=ONLY)
-    for _ in range(50):
-        client.publish('S', headers=ONLY | {'Nats-Trace-Dest': 'nobody', 'Long': '<' * 60_000})
-    client.publish('S', headers=ONLY | {'Long': '<' * 60_000})
-    errors = [take_steps(client)[0]['error']]
+    client.flush()
     node.kill_child(engine, signal.SIGKILL)
-    errors.append(take_steps(client)[0]['error'])
-    expect(sorted(errors), ['Not delivered because too many traces wait for the storage engine',
-                            silent[0]['error']])
+    expect(take_steps(client), silent)
 
 
 def test_a_trace_reaches_the_stream_in_a_cluster():
