@@ -79,6 +79,7 @@ std::unique_ptr<tier> tier_of(balance_options& from, bool needs_services) {
   servers.reserve(from.servers.size());
   for (const std::string& each : from.servers)
     servers.push_back(from.monitoring.monitor_endpoint(each));
+  from.balancer.checks_use_tls = servers.front().is_secure;
   return std::make_unique<monitored_tier>(std::move(servers), from.monitoring.monitor_tls(),
                                           wishes{true, instances});
 }

@@ -54,6 +54,7 @@ template_data settings_data(const balancer_settings& from) {
                 {"gateway_port", port_text(from.gateway_port)},
                 {"websocket_port", port_text(from.websocket_port)},
                 {"check", from.check},
+                {"checks_use_tls", flag_text(from.checks_use_tls)},
                 {"round_robin", flag_text(from.round_robin)},
                 {"proxy_protocol", flag_text(from.proxy_protocol)},
                 {"websocket_proxy_protocol", has(from.proxy_protocol_for, "websocket")},

@@ -39,6 +39,7 @@ struct balancer_settings {
   std::string group{};
   std::string section{};  ///< empty: a whole file
   std::vector<std::string> nginx_modules{};
+  bool checks_use_tls = false;  ///< the monitoring ports serve HTTPS
 
   void add_to(command_line&);
   /// Checks what was parsed, and fills in the defaults that depend on the program.

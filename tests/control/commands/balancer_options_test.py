@@ -156,6 +156,32 @@ def test_tls_and_websocket():
             assert got['Host'] == 'h', got  # HAProxy sends `host`
 
 
+def test_haproxy_checks_an_https_monitoring_port():
+    port, own, monitor = (server.free_port() for _ in range(3))
+    cert = stage.folder() / 'cert.pem'
+    subprocess.run(['openssl', 'req', '-x509', '-newkey', 'ed25519', '-nodes', '-subj', '/CN=n',
+                    '-addext', 'subjectAltName=IP:127.0.0.1', '-out', cert, '-keyout',
+                    f'{cert}.key'], check=True, capture_output=True)
+    server.Server(listen=False, wait='ready', config=f'''
+        listen: "127.0.0.1:{own}", https: "127.0.0.1:{monitor}", allow_non_tls: true
+        tls {{ cert_file: "{cert}", key_file: "{cert}.key" }}''')
+    context = ssl.create_default_context(cafile=cert)
+
+    def request_counts():
+        secure = context.wrap_socket(connect(monitor, '127.0.0.1'), server_hostname='127.0.0.1')
+        with secure:
+            varz = get(secure, '/varz')
+        return varz and json.loads(varz)['http_req_stats']
+    server.wait_for('monitoring', request_counts)
+    text = render('haproxy', '--server', f'https://127.0.0.1:{monitor}', '--tlsca', str(cert),
+                  '--bind', FRONT, '--port', str(port))
+    before = request_counts().get('/healthz', 0)
+    with running('haproxy', text, port):
+        server.wait_for('three checks', lambda: request_counts().get('/healthz', 0) >= before + 3,
+                        pause=0.2)
+        assert server.wait_for('INFO', lambda: answer_to(connect(port), b''))[:4] == b'INFO'
+
+
 def test_proxy_headers_reach_each_listener():
     port, websocket, pages = (server.free_port() for _ in range(3))
     # Both balancers connect from 127.0.0.1. The test reaches monitoring through them only.
