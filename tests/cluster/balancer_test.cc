@@ -33,6 +33,7 @@ class balancer : public testing::TestWithParam<transport> {
     const std::string file = folder_.path() / "haproxy.cfg";
     std::ofstream(file) << "defaults\n mode tcp\n balance roundrobin\n option httpchk GET /varz\n"
                            " timeout connect 1s\n timeout client 60s\n timeout server 60s\n"
+                           " timeout check 30s\n"  // otherwise an answer may take only 100 ms
                            " default-server check inter 100ms rise 5 fall 3\n"
                         << place("clients", clients_, {nodes_[0].port(), nodes_[1].port()})
                         << place("monitoring", monitoring_, {monitors_[0], monitors_[1]});
