@@ -89,6 +89,10 @@ engine_program choose_engine(const std::vector<std::string>& candidates,
     rejected += " (" + path + " says: " + said.output.substr(0, 200) + ")";
   }
   const std::string safe_engine = "nats-server " + std::string(config::repaired_engines);
+  std::error_code ignored;
+  // A directory or Wirebird itself is no candidate.
+  const bool exists = !candidates.empty() || (configured.find('/') != std::string::npos &&
+                                              std::filesystem::exists(configured, ignored));
   std::string error = "JetStream needs nats-server " + oldest_engine.text() +
                       " or later as its storage engine, but ";
   if (configured.empty())
@@ -96,7 +100,7 @@ engine_program choose_engine(const std::vector<std::string>& candidates,
              "jetstream_engine to the path of " + safe_engine;
   else
     error += "jetstream_engine names " + configured +
-             (candidates.empty() ? ", which was not found" : ", which is not one") + rejected +
+             (exists ? ", which is not one" : ", which was not found") + rejected +
              ". Correct that option, so that it names " + safe_engine;
   return {.path = "", .version = {}, .error = std::move(error)};
 }
