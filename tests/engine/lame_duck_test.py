@@ -12,6 +12,7 @@ from tests.harness.nodes import SYSTEM
 SETTINGS = f'''lame_duck_grace_period: "280s", lame_duck_duration: "300s", system_account: SYS
     accounts {{ {SYSTEM}, A {{ jetstream: true, users: [{{user: a, password: a}}] }} }}
     '''
+LIMIT = 'max_file_store: 100MB'  # with equal limits, the servers get new streams in turn
 NOT_FOUND = 10014, 10059  # a server may answer before it has opened a new consumer or stream
 ENGINE_END = 'Stopping the storage engine: other servers hold'
 
@@ -57,8 +58,7 @@ def add_group_led_by(session, server, kind):
 
 def prepare(count, engine):
     """The node that is to leave leads the cluster, and holds a stream with one replica."""
-    # With equal limits, the servers get new streams in turn.
-    started = engines.cluster(count, SETTINGS, engine, 'a', inside='max_file_store: 100MB')
+    started = engines.cluster(count, SETTINGS, engine, 'a', inside=LIMIT)
     nodes = {f'n{number + 1}': each for number, each in enumerate(started)}
     name = wait_for('a leader', lambda: meta_leader(nodes['n1']))
     leaving = nodes.pop(name)
@@ -116,7 +116,7 @@ def test_replicated_streams_go_to_three_other_servers():
 
 
 def test_an_engine_stays_while_a_quorum_needs_it():
-    leaving, staying, stopped = engines.cluster(3, SETTINGS, newest(), 'a')
+    leaving, staying, stopped = engines.cluster(3, SETTINGS, newest(), 'a', inside=LIMIT)
     session = Client(leaving, 'a')
     expect(stopped.stop(), 0)
     enter_lame_duck('n1', leaving, staying)
