@@ -33,6 +33,7 @@ fuzz_text_lib = static_library('fuzz_text',
     '../../control/daemon/plane/account_directory.cc',
     '../../control/daemon/plane/older_accounts.cc',
     '../../control/common/go_text.cc', '../../dataplane/accounts/exports.cc',
+    '../../protocol/credentials/password_hash.cc',
     '../../control/server/control_link/control_connection.cc',
     '../../dataplane/sockets/listening/descriptor_message.cc', '../../control/common/host_port.cc'),
   include_directories: root_include, cpp_args: test_args + fuzz_lib_args + version_args,
@@ -73,7 +74,8 @@ foreach name, seeds : fuzz_seeds + fuzz_path_seeds
     include_directories: root_include, cpp_args: test_args + fuzz_args + version_args,
     link_args: fuzz_args, link_with: [fuzz_text_lib, fuzz_rows_lib, fuzz_tls_lib,
       fuzz_websocket_lib, fuzz_s2_lib, fuzz_tap_lib, fuzz_path_lib],
-    dependencies: [boost_json_dep, openssl_dep, ipsec_mb_dep, zlib_dep, sodium_dep, cctz_dep])
+    dependencies: [boost_json_dep, openssl_dep, ipsec_mb_dep, zlib_dep, sodium_dep, cctz_dep,
+      dependency('libcrypt')])
   paths = []
   foreach seed : seeds
     paths += meson.current_source_dir() / 'corpus' / name.replace('_fuzz', '') / seed
