@@ -3,6 +3,9 @@
 #include "tests/simulator/nodes/host.hh"
 #include "tests/simulator/nodes/link_control.hh"
 
+#include <cstdlib>
+#include <iostream>
+
 namespace wirebird::simulator {
 
 namespace {
@@ -59,6 +62,8 @@ simulation::~simulation() {
     expect(left.empty(), "no leftovers", each->name + " ends with" + left);
   }
   checks.finish();
+  if (std::getenv("WIREBIRD_DIGESTS") != nullptr)
+    std::cout << "digest of seed " << seed << ": " << network.digest << '\n';
 }
 
 node& simulation::add_node(const node_options& options) {
