@@ -25,7 +25,8 @@ import subprocess
 import tempfile
 
 from . import waits
-from .processes import arguments_of, children_of, files_appended_by, name_of, status_of
+from .processes import (arguments_of, children_of, files_appended_by, name_of, resume_if_paused,
+                        status_of)
 
 CRASH_SIGNALS = {signal.SIGABRT, signal.SIGBUS, signal.SIGFPE, signal.SIGILL, signal.SIGSEGV,
                  signal.SIGSYS, signal.SIGTRAP}
@@ -126,7 +127,8 @@ class Process(subprocess.Popen):
     def close(self):
         """Ends the process by SIGINT, so that its leak check runs."""
         self.send_signal(signal.SIGINT)
-        self.send_signal(signal.SIGCONT)
+        if self.returncode is None:
+            resume_if_paused(self.pid)
         try:
             self.wait(waits.PATIENCE)
         finally:

@@ -44,6 +44,15 @@ def test_servers_are_stopped_cleanly_and_side_by_side():
     expect([each.child.returncode for each in servers], [0, 0])
 
 
+def test_only_a_paused_process_gets_sigcont_at_the_end():
+    """SIGCONT would make the leak check of an exiting process hang."""
+    with mock.patch('os.kill', wraps=os.kill) as kill, faults.checked(), cleanup:
+        paused, _ = Server(workers=1), Server(workers=1)
+        paused.signal(signal.SIGSTOP)
+    expect([each.args[0] for each in kill.call_args_list if each.args[1] == signal.SIGCONT],
+           [paused.child.pid])
+
+
 def test_the_runner_reports_a_fault_beside_an_exception():
     def test():
         subprocess.run(['sh', '-c', 'kill -ABRT $$'], check=False)

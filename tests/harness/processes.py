@@ -3,6 +3,7 @@
 import contextlib
 import os
 import pathlib
+import signal
 
 
 def children_of(pid):
@@ -21,6 +22,19 @@ def status_of(pid):
         return {}
     status = {name: value.split() for name, _, value in (each.partition(':') for each in lines)}
     return {} if status['State'][0] == 'Z' and status['Threads'] == ['1'] else status
+
+
+def resume_if_paused(pid):
+    """Sends SIGCONT only to a process that a signal has stopped, or is about to stop.
+
+    The leak check of an exiting process suspends each thread with ptrace. SIGCONT discards the
+    signal that ptrace sends for this purpose, and the check then waits for ever."""
+    with contextlib.suppress(OSError):
+        pending = int(status_of(pid).get('ShdPnd', ['0'])[0], 16)
+        if pending & 1 << signal.SIGSTOP - 1 or any(
+                status_of(task).get('State', ' ')[0] == 'T'
+                for task in os.listdir(f'/proc/{pid}/task')):
+            os.kill(pid, signal.SIGCONT)
 
 
 def arguments_of(pid):

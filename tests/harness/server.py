@@ -11,7 +11,8 @@ from signal import SIGKILL
 
 from .client import connect
 from .faults import Process, kill_on_purpose, watch_log
-from .processes import arguments_of, children_of, descendants_of, name_of, program_of, status_of
+from .processes import (arguments_of, children_of, descendants_of, name_of, program_of,
+                        resume_if_paused, status_of)
 from .programs import OLDEST, WIREBIRD, oldest
 from .runner import cleanup, folder, free_port, started
 from .waits import PATIENCE, Failure, wait_for
@@ -197,9 +198,10 @@ class Server:
         if pid is None:
             self.child.kill()
             return False
-        for each, number in *((each, signal.SIGCONT) for each in family), (pid, signal.SIGINT):
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(each, number)
+        for each in family:
+            resume_if_paused(each)
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGINT)
         return True
 
 

@@ -91,6 +91,7 @@ void process::signal(int number) {
   faults_.observe(pid_);
   is_killed_ = is_killed_ || number == SIGKILL;
   is_terminated_ = is_terminated_ || number == SIGTERM;
+  if (number == SIGSTOP || number == SIGCONT) is_paused_ = number == SIGSTOP;
   ::kill(pid_, number);
 }
 
@@ -113,7 +114,9 @@ std::string process::stop(milliseconds limit) {
   const bool has_test_seen_end = ended_.has_value();
   if (is_running()) {
     signal(program_of(pid_) == "wirebird" ? SIGINT : SIGKILL);
-    signal(SIGCONT);
+    // SIGCONT discards the SIGSTOP with which a leak check suspends the threads of an exiting
+    // process, and the check then waits for ever.
+    if (is_paused_) signal(SIGCONT);
   }
   const std::optional<exit_status> status = wait(limit);
   if (!status) {

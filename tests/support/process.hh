@@ -71,6 +71,7 @@ class process {
   process_faults faults_;
   bool is_killed_ = false;
   bool is_terminated_ = false;  ///< by SIGTERM, upon which the server's exit code is 1
+  bool is_paused_ = false;
   bool is_finished_ = false;
   int output_fd_;
   pid_t pid_ = -1;
