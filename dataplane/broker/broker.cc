@@ -1,11 +1,13 @@
 #include "dataplane/broker/broker.hh"
 
+#include "dataplane/broker/broker_parts.hh"
 #include "dataplane/broker/client/client_session.hh"
-#include "dataplane/broker/client/client_state.hh"
 #include "dataplane/broker/lame_duck/lame_duck.hh"
+#include "dataplane/broker/leaf/leaf_session.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/mqtt/mqtt_client.hh"
 #include "dataplane/broker/mqtt/mqtt_service.hh"
+#include "dataplane/broker/route/route_session.hh"
 #include "dataplane/stream/websocket_link.hh"
 
 #include <algorithm>
@@ -24,16 +26,20 @@ broker::~broker() = default;
 
 stream::handler* broker::on_accepted(stream::connection& connection, instant now) {
   const stream::websocket_link* const link = connection.websocket();
-  if (link != nullptr && link->is_leaf) return leaves_.on_accepted(connection, now);
+  if (link != nullptr && link->is_leaf) return state_->leaf_nodes.on_accepted(connection, now);
   return accept_client(connection, link != nullptr && link->is_mqtt, now);
+}
+
+stream::acceptor& broker::mqtt_clients() noexcept {
+  return state_->mqtt_clients;
 }
 
 mqtt_service& broker::mqtt_side() {
   const auto connect = [this](stream::connection& with, std::string_view name, instant now) {
     return static_cast<client_session*>(on_internal(with, name, now));
   };
-  if (mqtt_ == nullptr) mqtt_ = std::make_unique<mqtt_service>(*state_, connect);
-  return *mqtt_;
+  if (state_->mqtt == nullptr) state_->mqtt = std::make_unique<mqtt_service>(*state_, connect);
+  return *state_->mqtt;
 }
 
 stream::handler* broker::accept_client(stream::connection& connection, bool is_mqtt, instant now) {
@@ -46,9 +52,9 @@ stream::handler* broker::accept_client(stream::connection& connection, bool is_m
   }
   const std::uint32_t limit = state_->rules.max_connections;
   const bool is_one_too_many = state_->ids.on_opened() >= limit && limit != 0;
-  made->position = static_cast<std::uint32_t>(sessions_.size());
-  sessions_.push_back(std::move(made));
-  client_session& accepted = *sessions_.back();
+  made->position = static_cast<std::uint32_t>(state_->sessions.size());
+  state_->sessions.push_back(std::move(made));
+  client_session& accepted = *state_->sessions.back();
   state_->by_id.insert(accepted);
   state_->events.on_client_created(accepted.identity());
   if (is_one_too_many) {
@@ -57,26 +63,30 @@ stream::handler* broker::accept_client(stream::connection& connection, bool is_m
     accepted.refuse_for_memory(now);
   } else if (!is_mqtt) {
     accepted.admit(now);
-    engine_.hold_if_starting(accepted);
+    state_->engine.hold_if_starting(accepted);
   }
   return &accepted;
 }
 
 stream::handler& broker::on_control(stream::connection& connection, instant now) {
-  const std::uint64_t id = first_control_id + controls_++;
-  control_ = std::make_unique<client_session>(*state_, connection, id, now);
-  control_->become_control();
-  state_->by_id.insert(*control_);
-  return *control_;
+  const std::uint64_t id = first_control_id + state_->controls++;
+  state_->control = std::make_unique<client_session>(*state_, connection, id, now);
+  state_->control->become_control();
+  state_->by_id.insert(*state_->control);
+  return *state_->control;
+}
+
+bool broker::serves_control() const noexcept {
+  return state_->control != nullptr;
 }
 
 stream::handler* broker::on_internal(stream::connection& connection, std::string_view account,
                                      instant now) {
   account_state* const found = state_->tenants.find(account);
   if (found == nullptr || found->defined == nullptr) return nullptr;
-  const std::uint64_t id = first_control_id + controls_++;
-  client_session& made =
-      *internals_.emplace_back(std::make_unique<client_session>(*state_, connection, id, now));
+  const std::uint64_t id = first_control_id + state_->controls++;
+  client_session& made = *state_->internals.emplace_back(
+      std::make_unique<client_session>(*state_, connection, id, now));
   made.become_internal(*found);
   state_->by_id.insert(made);
   return &made;
@@ -91,7 +101,7 @@ bool broker::receive(instant now) {
   if (state_->over_share != nullptr || state_->replies_lack_room)
     state_->make_room_for_replies(now);
   state_->weigh_output();
-  if (mqtt_ != nullptr) mqtt_->now = now;
+  if (state_->mqtt != nullptr) state_->mqtt->now = now;
   const bool judged = state_->logins.poll(now);
   return state_->arrivals.receive(now) || judged;
 }
@@ -108,10 +118,10 @@ void broker::poll(instant now) {
   if (!state_->peers.alone()) state_->peers.resume(now);
   state_->fanouts.poll(now);
   if (state_->traces.has_traces()) state_->traces.settle(now);
-  if (links_.empty()) return;
-  routes_.poll(now);
-  gateways_.poll(now);
-  engine_.poll(now);
+  if (state_->all_links.empty()) return;
+  state_->cluster.poll(now);
+  state_->gateways.poll(now);
+  state_->engine.poll(now);
 }
 
 void broker::commit() {
@@ -124,20 +134,20 @@ void broker::commit() {
     state_->interest.release_all_retired();
 }
 
-void broker::destroy(client_session& gone) {
+void broker::parts::remove(client_session& gone) {
   const std::uint32_t position = gone.position;
-  state_->by_id.erase(gone);
-  if (&gone == control_.get()) {
-    control_.reset();
+  by_id.erase(gone);
+  if (&gone == control.get()) {
+    control.reset();
     return;
   }
   if (gone.terms().is_control) {
-    std::erase_if(internals_, [&gone](const auto& each) { return each.get() == &gone; });
+    std::erase_if(internals, [&gone](const auto& each) { return each.get() == &gone; });
     return;
   }
-  std::swap(sessions_[position], sessions_.back());
-  sessions_[position]->position = position;
-  sessions_.pop_back();
+  std::swap(sessions[position], sessions.back());
+  sessions[position]->position = position;
+  sessions.pop_back();
 }
 
 bool broker::has_work() const noexcept {
@@ -151,70 +161,61 @@ void broker::apply(const options& rules, const protocol::server_info& identity, 
   const local_accounts::effects changed =
       state_->tenants.apply(rules.account_table, state_->limits);
   if (changed.matches) state_->interest.clear_cache();
-  if (has_other_accounts) links_.follow_accounts();
+  if (has_other_accounts) state_->all_links.follow_accounts();
   if (has_other_accounts && changed.clients) {
-    successors_ = nullptr;
-    to_review_ = sessions_.size();
-    state_->tasks.wake(reviewing_, stream::work_class::background);
+    state_->successors = nullptr;
+    state_->to_review = state_->sessions.size();
+    state_->tasks.wake(state_->reviewing, stream::work_class::background);
   }
-  engine_.on_snapshot(now);
+  state_->engine.on_snapshot(now);
   if (changed.clients) state_->surplus.close(now);
-  leaves_.follow_snapshot(changed.clients, now);
-  routes_.follow_compression(now);
+  state_->leaf_nodes.follow_snapshot(changed.clients, now);
+  state_->cluster.follow_compression(now);
   if (!tells && !changed.payload) return;
   ++state_->info_number;
-  to_tell_ = sessions_.size();
-  state_->tasks.wake(telling_, stream::work_class::background);
+  state_->to_tell = state_->sessions.size();
+  state_->tasks.wake(state_->telling, stream::work_class::background);
 }
 
 void broker::review(const auth::user_mapping& successors) noexcept {
-  successors_ = &successors;
-  leaves_.review_later(successors);
-  if (mqtt_ != nullptr) mqtt_->review(successors);
-  to_review_ = sessions_.size();
-  state_->tasks.wake(reviewing_, stream::work_class::background);
+  state_->successors = &successors;
+  state_->leaf_nodes.review_later(successors);
+  if (state_->mqtt != nullptr) state_->mqtt->review(successors);
+  state_->to_review = state_->sessions.size();
+  state_->tasks.wake(state_->reviewing, stream::work_class::background);
 }
 
 bool broker::is_reviewing() const noexcept {
-  return to_review_ > 0 || !state_->reviews.empty() || leaves_.is_reviewing();
+  return state_->to_review > 0 || !state_->reviews.empty() || state_->leaf_nodes.is_reviewing();
 }
 
-void broker::review_next(instant now) {
-  to_review_ = std::min(to_review_, sessions_.size());  // see places()
-  if (to_review_ > 0) sessions_[--to_review_]->review(successors_, now);
-  if (to_review_ > 0) state_->tasks.wake(reviewing_, stream::work_class::background);
+void broker::parts::review_next(instant now) {
+  to_review = std::min(to_review, sessions.size());  // see places()
+  if (to_review > 0) sessions[--to_review]->review(successors, now);
+  if (to_review > 0) tasks.wake(reviewing, stream::work_class::background);
 }
 
 void broker::close_account_surplus(instant now) {
   state_->surplus.close(now);
-  leaves_.close_surplus(now);
+  state_->leaf_nodes.close_surplus(now);
 }
 
-std::size_t broker::account_places() const noexcept {
-  return state_->tenants.used().size();
-}
-
-std::optional<account_summary> broker::account(std::size_t place) const noexcept {
-  const auto used = state_->tenants.used();
-  if (place >= used.size() || used[place]->record == nullptr) return std::nullopt;
-  return static_cast<const account_summary&>(*used[place]);
-}
-
-void broker::tell_next(instant now) {
-  to_tell_ = std::min(to_tell_, sessions_.size());  // see places()
-  if (to_tell_ > 0) sessions_[--to_tell_]->tell_info(now);
-  if (to_tell_ > 0) state_->tasks.wake(telling_, stream::work_class::background);
+void broker::parts::tell_next(instant now) {
+  to_tell = std::min(to_tell, sessions.size());  // see places()
+  if (to_tell > 0) sessions[--to_tell]->tell_info(now);
+  if (to_tell > 0) tasks.wake(telling, stream::work_class::background);
 }
 
 lame_duck_progress broker::leave_progress() const noexcept {
-  return leaving_ == nullptr ? lame_duck_progress{.is_finished = true} : leaving_->progress();
+  return state_->leaving == nullptr ? lame_duck_progress{.is_finished = true}
+                                    : state_->leaving->progress();
 }
 
 void broker::finish_input(instant now) {
-  for (const auto& each : sessions_) each->finish_input(now);
-  for (const auto& each : internals_) each->finish_input(now);
-  links_.finish_input(now);
-  if (mqtt_ != nullptr) mqtt_->prepare_shutdown(now);
+  for (const auto& each : state_->sessions) each->finish_input(now);
+  for (const auto& each : state_->internals) each->finish_input(now);
+  state_->all_links.finish_input(now);
+  if (state_->mqtt != nullptr) state_->mqtt->prepare_shutdown(now);
 }
 
 bool broker::is_finishing_input() const noexcept {
@@ -222,17 +223,17 @@ bool broker::is_finishing_input() const noexcept {
 }
 
 void broker::shutdown(instant now) {
-  leaving_.reset();
+  state_->leaving.reset();
   state_->is_shut_down = true;
   state_->bridge.shutdown();
-  if (mqtt_ != nullptr) mqtt_->shutdown();
-  routes_.shutdown(now);
-  leaves_.shutdown(now);
-  gateways_.shutdown(now);
-  engine_.shutdown(now);
-  for (const auto& open : sessions_) open->close(close_reason::server_shutdown, now);
-  for (const auto& open : internals_) open->close(close_reason::server_shutdown, now);
-  if (control_ != nullptr) control_->close(close_reason::server_shutdown, now);
+  if (state_->mqtt != nullptr) state_->mqtt->shutdown();
+  state_->cluster.shutdown(now);
+  state_->leaf_nodes.shutdown(now);
+  state_->gateways.shutdown(now);
+  state_->engine.shutdown(now);
+  for (const auto& open : state_->sessions) open->close(close_reason::server_shutdown, now);
+  for (const auto& open : state_->internals) open->close(close_reason::server_shutdown, now);
+  if (state_->control != nullptr) state_->control->close(close_reason::server_shutdown, now);
 }
 
 void broker::judge_logins_at(auth_client& service) noexcept {
@@ -240,9 +241,9 @@ void broker::judge_logins_at(auth_client& service) noexcept {
 }
 
 void broker::kick(std::uint64_t client, instant now) {
-  client_session* const found = state_->find_client(client);
+  publisher* found = state_->find_client(client);
+  if (found == nullptr) found = state_->leaf_nodes.find(client);
   if (found != nullptr) found->close(close_reason::kicked, now);
-  leaves_.kick(client, now);
 }
 
 void broker::ask_to_leave(std::uint64_t client, instant now) {
@@ -254,75 +255,63 @@ void broker::keep_closed(closed_sink& sink) noexcept {
   state_->closed = &sink;
 }
 
-std::size_t broker::places() const noexcept {
-  return sessions_.size();
+void broker::report_links_to(protocol::link_kind kind, route_sink& sink) noexcept {
+  state_->host_of(kind).sink = &sink;
 }
 
-std::optional<session_summary> broker::summary(std::size_t place) const noexcept {
-  if (place >= sessions_.size() || !sessions_[place]->is_open()) return std::nullopt;
-  return sessions_[place]->summary();
+stream::acceptor& broker::link_acceptor(protocol::link_kind kind) noexcept {
+  return state_->host_of(kind);
 }
 
-bool broker::walk_some(subscription_walk& walk, std::size_t slots, subscription_sink& sink) const {
-  constexpr std::size_t slots_per_session = 8;  // even one without subscriptions costs something
-  while (slots >= slots_per_session) {
-    // Sessions may have gone since the last step; see places().
-    walk.place = std::min(walk.place, sessions_.size());
-    if (walk.place == 0) return true;
-    client_session& next = *sessions_[walk.place - 1];
-    const std::size_t before = walk.client == 0 ? 0 : walk.cursor;
-    if (!next.is_open() || next.subscribed().list_some(next.id(), walk, slots, sink)) --walk.place;
-    const std::size_t done = walk.client == 0 ? slots_per_session : walk.cursor - before;
-    slots -= std::min(slots, std::max(done, slots_per_session));
-  }
-  return false;
+void broker::set_link_info(protocol::link_kind kind, std::string_view json, instant now) {
+  state_->host_of(kind).set_info(json, now);
 }
 
-bool broker::walk_some(cache_walk& walk, std::size_t slots) const noexcept {
-  return state_->interest.cache().walk_some(walk, slots, state_->tenants.system().id);
+stream::dial_user& broker::expect_dial(protocol::link_kind kind, std::uint64_t dial,
+                                       std::string_view connect_json, std::string_view remote) {
+  state_->host_of(kind).expect(dial, connect_json, remote);
+  return state_->host_of(kind);
 }
 
-traffic_insight& broker::traffic() noexcept {
-  return state_->traffic;
+const leaf_remote* broker::find_remote(std::string_view key) const noexcept {
+  return state_->leaf_nodes.find_remote(key);
 }
 
-void broker::end_traffic_window() noexcept {
-  state_->traffic.sampler().end_window();
-  state_->unranked.splice_back(state_->metered);
+void broker::expect_clear_greeting(std::uint64_t dial, std::function<stream::dial_user&()> secure) {
+  state_->leaf_nodes.greets_in_clear(dial, std::move(secure));
 }
 
-bool broker::rank_some_clients(std::size_t count) noexcept {
-  for (; count > 0 && !state_->unranked.empty(); --count) {
-    subscriber& next = state_->unranked.pop_front();
-    if (next.kind() == subscriber_kind::client) static_cast<client_session&>(next).rank_traffic();
-  }
-  return state_->unranked.empty();
+void broker::register_link(std::uint64_t link, const route_peer& peer, instant now) {
+  route_session* const found = find_route(state_->by_id, link);
+  if (found != nullptr && !found->is_registered()) found->register_peer(peer, now);
 }
 
-flushed_ages& broker::flushed() noexcept {
-  return state_->flushed;
+void broker::send_to_link(std::uint64_t link, std::string_view lines, instant now) {
+  route_session* const found = find_route(state_->by_id, link);
+  if (found == nullptr) return;
+  found->send_withheld_greeting(now);
+  found->write(lines);
 }
 
-stream::path_facts broker::facts(std::size_t place) const noexcept {
-  return sessions_[place]->facts();
+void broker::close_link(std::uint64_t link, std::string_view error_text, std::string_view reason,
+                        instant now) {
+  link_session* found = find_route(state_->by_id, link);
+  if (found != nullptr && reason == "Duplicate Route")
+    return found->close_as_replaced(error_text, reason, now);
+  if (found == nullptr) found = state_->leaf_nodes.find(link);
+  if (found != nullptr) found->close_for(error_text, reason, now);
 }
 
-std::size_t broker::open_sessions() const noexcept {
-  return state_->open;
+stream::acceptor& broker::engine_acceptor(engine_gate& gate) noexcept {
+  return state_->engine.admit_by(gate);
 }
 
-const counters& broker::counts() const noexcept {
-  return state_->counts;
+void broker::request_engine_confirmation(instant now) {
+  state_->engine.request_confirmation(now);
 }
 
-std::size_t broker::sessions() const noexcept {
-  return state_->connected;
-}
-
-std::size_t broker::subscriptions() const noexcept {
-  std::size_t own = control_ == nullptr ? 0 : control_->subscribed().size();
-  for (const auto& each : internals_) own += each->subscribed().size();
-  return state_->interest.table().size() - own;
+bool broker::awaits_engine_confirmation() const noexcept {
+  return state_->engine.awaits_confirmation();
 }
 
 }  // namespace wirebird::broker

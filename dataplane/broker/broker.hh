@@ -6,19 +6,19 @@
 #include "dataplane/base/siphash.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/counters.hh"
-#include "dataplane/broker/engine/engine_links.hh"
 #include "dataplane/broker/events.hh"
 #include "dataplane/broker/flow/flushed_ages.hh"
-#include "dataplane/broker/leaf/leaves.hh"
 #include "dataplane/broker/options.hh"
-#include "dataplane/broker/route/routes.hh"
+#include "dataplane/broker/route_events.hh"
 #include "dataplane/broker/summaries.hh"
 #include "dataplane/crossing/mesh.hh"
 #include "dataplane/stream/connection.hh"
+#include "dataplane/stream/dialer.hh"
 #include "dataplane/stream/scheduler.hh"
 #include "protocol/server_info.hh"
 
 #include <cstddef>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string_view>
@@ -27,15 +27,23 @@
 namespace wirebird::broker {
 
 class auth_client;
-class client_session;
-struct client_state;
-class lame_duck;
+class client_ranking;
 class mqtt_service;
-class traffic_insight;
+class subject_sketch;
+struct engine_gate;
+struct leaf_remote;
+
+/// The tables of the traffic insight (insight/).
+struct traffic_tables {
+  subject_sketch& busiest;
+  subject_sketch& unmatched;
+  client_ranking& clients;
+};
 
 /// The broker of one worker: accepts connections, speaks the NATS client protocol on them, and
 /// carries messages from publishers to subscribers. Received bytes go in, final bytes come out; it
-/// knows no transport.
+/// knows no transport. This header has its commands and statistics, and events.hh and
+/// route_events.hh have its events.
 ///
 /// Lives on one worker's thread; its timers and tasks are in the wheel and the scheduler that are
 /// handed in. An idle client uses no arena memory.
@@ -55,16 +63,18 @@ class broker final : public stream::acceptor {
   /// Sends INFO. returns: the session, or null when there is no memory for INFO.
   [[nodiscard]] stream::handler* on_accepted(stream::connection&, instant now) override;
   /// The same for clients that speak MQTT.
-  [[nodiscard]] stream::acceptor& mqtt_clients() noexcept { return mqtt_acceptor_; }
+  [[nodiscard]] stream::acceptor& mqtt_clients() noexcept;
   /// The connection's peer is wirebird-control, which answers requests to this server as a client
   /// of the system account. requires: not serves_control().
   [[nodiscard]] stream::handler& on_control(stream::connection&, instant now);
   /// Something is left of the last such connection.
-  [[nodiscard]] bool serves_control() const noexcept { return control_ != nullptr; }
+  [[nodiscard]] bool serves_control() const noexcept;
   /// The connection's peer is a thread of this process: a client like wirebird-control, in this
   /// account. returns: null if there is no such account.
   [[nodiscard]] stream::handler* on_internal(stream::connection&, std::string_view account,
                                              instant now);
+
+  // One iteration.
   /// Applies what other workers have sent. Before connections are read. returns: whether there was
   /// anything.
   bool receive(instant now);
@@ -79,6 +89,13 @@ class broker final : public stream::acceptor {
   void commit();
   /// Whether work is left for the next iteration.
   [[nodiscard]] bool has_work() const noexcept;
+
+  // Commands.
+  /// The service that judges logins; outlives the broker. At start only. Without it, every login
+  /// that the options require times out.
+  void judge_logins_at(auth_client&) noexcept;
+  /// Gets a summary of every client that is closed; outlives the broker. At start only.
+  void keep_closed(closed_sink&) noexcept;
   /// Applies another snapshot, also to connected clients; a write deadline that runs ends as it
   /// began. `tells`: clients that understand it get a new INFO, some per iteration. Closes clients
   /// beyond a lower max_connections. Between iterations.
@@ -89,6 +106,14 @@ class broker final : public stream::acceptor {
   void review(const auth::user_mapping& successors) noexcept;
   /// A review goes on. Clients that only wait for a verdict do not count.
   [[nodiscard]] bool is_reviewing() const noexcept;
+  /// Closes the newest clients of each account that has more in the cluster than it may have.
+  /// apply() does this too. Between iterations.
+  void close_account_surplus(instant now);
+  /// Closes the client or leaf node with this id if it is open on this worker. What was written to
+  /// it is sent.
+  void kick(std::uint64_t client, instant now);
+  /// Sends the client with this id an INFO with `ldm`, if it is on this worker. It stays connected.
+  void ask_to_leave(std::uint64_t client, instant now);
   /// Begins lame duck mode (lame_duck.hh), which closes the clients after `grace` and ends at most
   /// `length` later. Once, on every worker.
   void leave(duration grace, duration length, instant now);
@@ -101,6 +126,38 @@ class broker final : public stream::acceptor {
   /// one.
   void shutdown(instant now);
 
+  // Links to other servers. wirebird-control decides which exist.
+  /// The sink hears of every link of this kind, except accepted leaf connections. It outlives the
+  /// broker. At start only.
+  void report_links_to(protocol::link_kind, route_sink&) noexcept;
+  [[nodiscard]] stream::acceptor& link_acceptor(protocol::link_kind) noexcept;
+  /// Sets the JSON of INFO for connections from now on.
+  void set_link_info(protocol::link_kind, std::string_view json, instant now);
+  /// A dial is under way. Its CONNECT has the credentials. `remote`: as in plane::dial_route.
+  /// returns: what takes the connection, or hears that the dial has failed.
+  [[nodiscard]] stream::dial_user& expect_dial(protocol::link_kind, std::uint64_t dial,
+                                               std::string_view connect_json,
+                                               std::string_view remote);
+  /// returns: null if the snapshot has no such remote.
+  [[nodiscard]] const leaf_remote* find_remote(std::string_view key) const noexcept;
+  /// The hub of this expected dial greets in clear. If TLS has to follow, `secure()` returns what
+  /// takes the connection then and passes it back.
+  void expect_clear_greeting(std::uint64_t dial, std::function<stream::dial_user&()> secure);
+  /// The route or gateway carries interest and messages from now on. This command and the next two
+  /// have no effect unless the link is open on this worker.
+  void register_link(std::uint64_t link, const route_peer&, instant now);
+  /// Writes whole lines (gossip), or none, to a route or gateway, behind a withheld greeting.
+  void send_to_link(std::uint64_t link, std::string_view lines, instant now);
+  /// Sends `-ERR 'error_text'` unless that is empty, then closes. `reason`: for on_route_closed().
+  void close_link(std::uint64_t link, std::string_view error_text, std::string_view reason,
+                  instant now);
+  /// At start. `gate` outlives the broker. returns: the acceptor for the engine's listener.
+  [[nodiscard]] stream::acceptor& engine_acceptor(engine_gate& gate) noexcept;
+  /// Before the engine is stopped: asks it to confirm that it has read all messages so far.
+  void request_engine_confirmation(instant now);
+  [[nodiscard]] bool awaits_engine_confirmation() const noexcept;
+
+  // Statistics.
   [[nodiscard]] const counters& counts() const noexcept;
   /// Messages that this iteration passed to transports; for measurements, after commit().
   [[nodiscard]] flushed_ages& flushed() noexcept;
@@ -108,31 +165,8 @@ class broker final : public stream::acceptor {
   [[nodiscard]] std::size_t sessions() const noexcept;
   /// Clients whose end is not decided.
   [[nodiscard]] std::size_t open_sessions() const noexcept;
-  /// The service that judges logins; outlives the broker. At start only. Without it, every login
-  /// that the options require times out.
-  void judge_logins_at(auth_client&) noexcept;
-  /// Gets a summary of every client that is closed; outlives the broker. At start only.
-  void keep_closed(closed_sink&) noexcept;
-  /// This worker's connections to other servers of the cluster.
-  [[nodiscard]] routes& cluster_routes() noexcept { return routes_; }
-  [[nodiscard]] const routes& cluster_routes() const noexcept { return routes_; }
-  /// Its connections to other clusters.
-  [[nodiscard]] const routes& gateways() const noexcept { return gateways_; }
-  [[nodiscard]] engine_links& engine() noexcept { return engine_; }
-  [[nodiscard]] leaves& leaf_nodes() noexcept { return leaves_; }
-  [[nodiscard]] const leaves& leaf_nodes() const noexcept { return leaves_; }
-  /// returns: the links of this kind; null if this server has none.
-  [[nodiscard]] link_host* host_of(protocol::link_kind kind) noexcept {
-    if (kind == protocol::link_kind::route) return &routes_;
-    if (kind == protocol::link_kind::leaf) return &leaves_;
-    if (kind == protocol::link_kind::gateway) return &gateways_;
-    return nullptr;
-  }
-  /// Closes the client or leaf node with this id if it is open on this worker. What was written to
-  /// it is sent.
-  void kick(std::uint64_t client, instant now);
-  /// Sends the client with this id an INFO with `ldm`, if it is on this worker. It stays connected.
-  void ask_to_leave(std::uint64_t client, instant now);
+  /// Clients and links whose connection has not ended.
+  [[nodiscard]] std::size_t connections() const noexcept;
   /// One past the highest place of a session. When a session goes, the last one takes its place, so
   /// a walk that counts down may meet a session twice but misses none.
   [[nodiscard]] std::size_t places() const noexcept;
@@ -141,22 +175,26 @@ class broker final : public stream::acceptor {
   /// What the transport knows of that client's path: a system call on kernel sockets.
   /// requires: a summary() in this iteration.
   [[nodiscard]] stream::path_facts facts(std::size_t place) const noexcept;
-  /// Begins a walk over all subscriptions.
-  [[nodiscard]] subscription_walk begin_walk() const noexcept { return {places(), 0, 0, 0}; }
-  /// Continues the walk by about `slots` of work. Meets every subscription that stays, some of them
-  /// more than once when sessions go or lists grow meanwhile. returns: whether the walk is at its
-  /// end.
-  [[nodiscard]] bool walk_some(subscription_walk&, std::size_t slots, subscription_sink&) const;
+  /// As places() and summary(), for the leaf connections that have joined an account.
+  [[nodiscard]] std::size_t leaf_places() const noexcept;
+  [[nodiscard]] std::optional<session_summary> leaf_summary(std::size_t place) const noexcept;
+  /// The number of these connections, and of the subjects and queue groups that their peers want.
+  [[nodiscard]] std::size_t leaf_nodes() const noexcept;
+  [[nodiscard]] std::size_t leaf_subscriptions() const noexcept;
+  /// returns: the routes of this worker, and then its gateways.
+  [[nodiscard]] std::vector<route_summary> route_summaries() const;
+  /// Begins a list of the subscriptions of all clients and links, and abandons an earlier one.
+  void begin_listing() noexcept;
+  /// Continues the list by about `slots` of work. It has every subscription that stays, some of
+  /// them more than once when sessions go or tables grow. returns: whether the list is complete.
+  [[nodiscard]] bool list_subscriptions(std::size_t slots, subscription_sink&);
   /// Continues a walk over the match cache by so many slots. returns: whether it is at its end.
   [[nodiscard]] bool walk_some(cache_walk&, std::size_t slots) const noexcept;
   /// The number of accounts that this worker has used. It only grows, and places stay the same.
   [[nodiscard]] std::size_t account_places() const noexcept;
   /// returns: nothing for an account that only the snapshots of other workers have yet.
   [[nodiscard]] std::optional<account_summary> account(std::size_t place) const noexcept;
-  /// Closes the newest clients of each account that has more in the cluster than it may have.
-  /// apply() does this too. Between iterations.
-  void close_account_surplus(instant now);
-  [[nodiscard]] traffic_insight& traffic() noexcept;
+  [[nodiscard]] traffic_tables traffic() noexcept;
   /// Begins a new window of the traffic insight. rank_some_clients() finishes the old one.
   void end_traffic_window() noexcept;
   /// Enters up to `count` clients with traffic in that window into traffic()'s ranking.
@@ -166,39 +204,12 @@ class broker final : public stream::acceptor {
   [[nodiscard]] std::size_t subscriptions() const noexcept;
 
  private:
-  struct mqtt_acceptor final : stream::acceptor {
-    explicit mqtt_acceptor(broker& of) noexcept : owner(of) {}
-    stream::handler* on_accepted(stream::connection& client, instant now) override {
-      return owner.accept_client(client, true, now);
-    }
-    broker& owner;
-  };
+  struct parts;
 
   [[nodiscard]] stream::handler* accept_client(stream::connection&, bool is_mqtt, instant now);
   [[nodiscard]] mqtt_service& mqtt_side();
-  void destroy(client_session&);
-  void tell_next(instant now);
-  void review_next(instant now);
-  [[nodiscard]] lame_duck& leaving();
 
-  std::unique_ptr<client_state> state_;
-  links links_;
-  routes routes_;
-  routes gateways_;
-  engine_links engine_;
-  leaves leaves_;
-  mqtt_acceptor mqtt_acceptor_{*this};
-  std::unique_ptr<mqtt_service> mqtt_;  ///< null until the first MQTT client
-  std::size_t to_tell_ = 0;             ///< one past the highest place that may lack the last INFO
-  const auth::user_mapping* successors_ = nullptr;  ///< null: only accounts are reviewed
-  std::size_t to_review_ = 0;  ///< one past the highest place that was not reviewed yet
-  stream::job<broker, &broker::tell_next> telling_{*this};
-  stream::job<broker, &broker::review_next> reviewing_{*this};
-  std::unique_ptr<lame_duck> leaving_;  ///< null until the server or a client is to leave
-  std::vector<std::unique_ptr<client_session>> sessions_;
-  std::unique_ptr<client_session> control_;  ///< wirebird-control; null: it is not connected
-  std::vector<std::unique_ptr<client_session>> internals_;
-  std::uint64_t controls_ = 0;  ///< times that it or an internal client has connected
+  std::unique_ptr<parts> state_;
 };
 
 }  // namespace wirebird::broker

@@ -1,5 +1,5 @@
 // Gives the parts of the broker their collaborators, and each host of links a maker of sessions.
-#include "dataplane/broker/broker.hh"
+#include "dataplane/broker/broker_parts.hh"
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/engine/engine_api.hh"
 #include "dataplane/broker/engine/engine_session.hh"
@@ -29,7 +29,6 @@ routes make_routes(client_state& of, links& all, protocol::link_kind kind) {
     return std::make_unique<Session>(host, of, all, peer, of.ids.next_client_id(), dial, now);
   };
   return {{of.rules, of.by_id, of.peers, of.arrivals, of.names, of.is_shut_down, make_session},
-          all,
           kind};
 }
 
@@ -51,44 +50,54 @@ leaves make_leaves(client_state& of, links& all) {
     return std::make_unique<dialled_leaf>(host, of, all, std::forward<decltype(rest)>(rest)...);
   };
   return leaves({of.rules, of.identity, of.timers, of.tasks, of.heap, of.counts, of.by_id, of.peers,
-                 of.arrivals, of.leaf_subscriptions, of.is_shut_down, make_accepted, make_dialled});
+                 of.arrivals, of.is_shut_down, make_accepted, make_dialled});
 }
 
 }  // namespace
+
+broker::parts::parts(broker& owner, const options& rules_, const protocol::server_info& identity_,
+                     arena& memory_, timer_wheel& timers_, stream::scheduler& tasks_,
+                     random& choices_, const siphash_key& secret_, id_source& ids_,
+                     event_sink& events_, const crossing::peer_workers& place)
+    : client_state(rules_, identity_, memory_, timers_, tasks_, choices_, secret_, ids_, events_,
+                   place),
+      all_links(make_links(*this, place.ending)),
+      cluster(make_routes<route_session>(*this, all_links, protocol::link_kind::route)),
+      gateways(make_routes<gateway_session>(*this, all_links, protocol::link_kind::gateway)),
+      engine(make_engine_links(*this, all_links)),
+      leaf_nodes(make_leaves(*this, all_links)),
+      mqtt_clients(owner) {
+  destroy = [this](client_session& gone) { remove(gone); };
+  on_client_moving = [this](std::uint64_t client, instant now) {
+    lame_duck_mode().on_client_moving(client, now);
+  };
+}
+
+broker::parts::~parts() = default;
 
 broker::broker(const options& rules, const protocol::server_info& identity, arena& memory,
                timer_wheel& timers, stream::scheduler& tasks, random& choices,
                const siphash_key& secret, id_source& ids, event_sink& events,
                const crossing::peer_workers& place)
-    : state_(std::make_unique<client_state>(rules, identity, memory, timers, tasks, choices, secret,
-                                            ids, events, place)),
-      links_(make_links(*state_, place.ending)),
-      routes_(make_routes<route_session>(*state_, links_, protocol::link_kind::route)),
-      gateways_(make_routes<gateway_session>(*state_, links_, protocol::link_kind::gateway)),
-      engine_(make_engine_links(*state_, links_)),
-      leaves_(make_leaves(*state_, links_)) {
-  state_->destroy = [this](client_session& gone) { destroy(gone); };
-  state_->on_client_moving = [this](std::uint64_t client, instant now) {
-    leaving().on_client_moving(client, now);
-  };
-}
+    : state_(std::make_unique<parts>(*this, rules, identity, memory, timers, tasks, choices, secret,
+                                     ids, events, place)) {}
 
-lame_duck& broker::leaving() {
-  if (leaving_ != nullptr) return *leaving_;
-  client_state& of = *state_;
+lame_duck& broker::parts::lame_duck_mode() {
+  if (leaving != nullptr) return *leaving;
+  client_state& of = *this;
   const auto find_open = [&of](std::uint64_t id) {
     client_session* const found = of.find_client(id);
     return found != nullptr && found->is_open() ? found : nullptr;
   };
   const queue_handover::collaborators groups{of, of.interest, of.linked, of.routes,
                                              of.ids.lame_duck()};
-  leaving_ = std::make_unique<lame_duck>(lame_duck::collaborators{
-      groups, of.choices, of.ids, of.fanouts, of.peers, links_, sessions_, of.open, find_open});
-  return *leaving_;
+  leaving = std::make_unique<lame_duck>(lame_duck::collaborators{
+      groups, of.choices, of.ids, of.fanouts, of.peers, all_links, sessions, of.open, find_open});
+  return *leaving;
 }
 
 void broker::leave(duration grace, duration length, instant now) {
-  leaving().begin(grace, length, now);
+  state_->lame_duck_mode().begin(grace, length, now);
 }
 
 }  // namespace wirebird::broker

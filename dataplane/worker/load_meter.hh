@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/broker.hh"
+#include "dataplane/broker/flow/flushed_ages.hh"
 #include "protocol/plane/histogram.hh"
 
 #include <algorithm>

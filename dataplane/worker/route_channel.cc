@@ -1,5 +1,6 @@
 #include "dataplane/worker/route_channel.hh"
 
+#include "dataplane/broker/leaf_rules.hh"
 #include "dataplane/proxy/tunnel_stage.hh"
 #include "dataplane/tls/tls_stage.hh"
 #include "dataplane/websocket/dial_stage.hh"
@@ -88,14 +89,14 @@ struct order_visitor {
   }
   /// The same for a leaf connection, whose hub may greet before TLS.
   [[nodiscard]] stream::dial_user& towards_hub(const plane::dial_route& order,
-                                               const broker::leaf_remote& remote) const {
-    broker::leaves& leaves = hosts.leaf_nodes();
+                                               const broker::leaf_remote& remote,
+                                               stream::dial_user& leaves) const {
     if (remote.is_websocket) {
       stream::dial_user& plain = upgrades->wrap(order.dial, request_of(order, remote), leaves);
       return remote.needs_tls ? secured(order, plain) : plain;
     }
     if (remote.has_tls_first) return secured(order, leaves);
-    leaves.greets_in_clear(
+    hosts.expect_clear_greeting(
         order.dial,
         [&stage = stages.of(listener_kind::leaf), &leaves, dial = order.dial,
          names = accepted_names(order),
@@ -105,35 +106,31 @@ struct order_visitor {
     return leaves;
   }
   [[nodiscard]] stream::dial_user& towards_remote(const plane::dial_route& order,
-                                                  const broker::leaf_remote& remote) const {
-    if (!remote.has_proxy) return towards_hub(order, remote);
+                                                  const broker::leaf_remote& remote,
+                                                  stream::dial_user& leaves) const {
+    if (!remote.has_proxy) return towards_hub(order, remote, leaves);
     return tunnels->wrap({order.target, remote.proxy_login, remote.proxy_timeout},
-                         towards_hub(behind_proxy(order), remote));
-  }
-
-  /// A command about one link goes to the hosts of all kinds; one of them has the link.
-  void to_each_host(const auto& command) const {
-    for (std::size_t i = 0; i < protocol::link_kinds; ++i)
-      if (auto* const host = hosts.host_of(static_cast<protocol::link_kind>(i))) command(*host);
+                         towards_hub(behind_proxy(order), remote, leaves));
   }
 
   void operator()(const plane::route_texts& order) const {
-    if (auto* const host = hosts.host_of(order.kind)) host->set_info(order.info, now);
+    if (index_of(order.kind) < protocol::link_kinds)
+      hosts.set_link_info(order.kind, order.info, now);
   }
   void operator()(const plane::dial_route& order) const {
-    broker::link_host* const host = hosts.host_of(order.kind);
-    if (host == nullptr) return;
+    if (index_of(order.kind) >= protocol::link_kinds) return;
     const auto address = parse_ip(order.address);
     duration timeout =
         order.timeout_ms == 0 ? dial_timeout : std::chrono::milliseconds(order.timeout_ms);
-    host->expect(order.dial, order.connect, order.remote);
+    stream::dial_user& host =
+        hosts.expect_dial(order.kind, order.dial, order.connect, order.remote);
     const bool is_leaf = order.kind == protocol::link_kind::leaf;
-    const auto* const remote = is_leaf ? hosts.leaf_nodes().find_remote(order.remote) : nullptr;
+    const auto* const remote = is_leaf ? hosts.find_remote(order.remote) : nullptr;
     if (is_leaf && (remote == nullptr || remote->has_proxy == order.target.empty()))
-      return host->on_dial_failed(order.dial, "the remote is not configured", now);
+      return host.on_dial_failed(order.dial, "the remote is not configured", now);
     if (is_leaf && remote->dial_timeout > duration::zero()) timeout = remote->dial_timeout;
     if (is_leaf && remote->has_proxy) timeout = remote->proxy_timeout;
-    stream::dial_user& user = is_leaf ? towards_remote(order, *remote) : secured(order, *host);
+    stream::dial_user& user = is_leaf ? towards_remote(order, *remote, host) : secured(order, host);
     if (!address || dialer == nullptr ||
         !dialer->dial(order.dial, {*address, order.port}, timeout, user, now))
       user.on_dial_failed(order.dial, "no room for another connection", now);
@@ -145,14 +142,13 @@ struct order_visitor {
                                   .takes_back_messages = order.takes_back,
                                   .terms = order.terms,
                                   .data_of = order.data_of};
-    to_each_host([&](broker::link_host& host) { host.register_route(order.route, peer, now); });
+    hosts.register_link(order.route, peer, now);
   }
   void operator()(const plane::send_to_route& order) const {
-    to_each_host([&](broker::link_host& host) { host.send(order.route, order.text, now); });
+    hosts.send_to_link(order.route, order.text, now);
   }
   void operator()(const plane::close_route& order) const {
-    to_each_host(
-        [&](broker::link_host& host) { host.close(order.route, order.error, order.reason, now); });
+    hosts.close_link(order.route, order.error, order.reason, now);
   }
   void operator()(const auto&) const {}  // not an order for workers
 };

@@ -127,7 +127,7 @@ connection_row row_of(const broker::session_summary& from, const broker::close_r
   return row;
 }
 
-void status_writer::begin(const worker& self, std::uint64_t number) noexcept {
+void status_writer::begin(worker& self, std::uint64_t number) noexcept {
   // These bits may belong to a later request, which gets a sweep of its own.
   const std::uint64_t wanted = wanted_.load(std::memory_order_relaxed);
   at_work_on_ = number;
@@ -135,7 +135,7 @@ void status_writer::begin(const worker& self, std::uint64_t number) noexcept {
   paths_ = rows_ && (wanted & protocol::plane::wanted_paths) != 0;
   if (paths_) share_.tokens.clear_open();
   places_left_ = rows_ ? self.broker.places() : 0;
-  leaves_left_ = rows_ ? self.broker.leaf_nodes().places() : 0;
+  leaves_left_ = rows_ ? self.broker.leaf_places() : 0;
   rows_written_ = 0;
   rows_missing_ = 0;
   cache_ = (wanted & protocol::plane::wanted_cache) != 0;
@@ -145,8 +145,7 @@ void status_writer::begin(const worker& self, std::uint64_t number) noexcept {
   accounts_written_ = 0;
   lists_ = (wanted & protocol::plane::wanted_subscriptions) != 0;
   if (!lists_) return;
-  walk_ = {.of_clients = self.broker.begin_walk(),
-           .of_leaves = {self.broker.leaf_nodes().places()}};
+  self.broker.begin_listing();
   list_written_ = 0;
   list_missing_ = 0;
   // Odd until the list is complete; readers ignore it until then.
@@ -173,10 +172,9 @@ void status_writer::copy_rows(const worker& self) noexcept {
 }
 
 void status_writer::copy_leaves(const worker& self) noexcept {
-  const broker::leaves& all = self.broker.leaf_nodes();
-  leaves_left_ = std::min(leaves_left_, all.places());
+  leaves_left_ = std::min(leaves_left_, self.broker.leaf_places());
   for (std::size_t i = 0; i < rows_per_step && leaves_left_ > 0; ++i) {
-    const auto summary = all.summary(--leaves_left_);
+    const auto summary = self.broker.leaf_summary(--leaves_left_);
     if (summary && rows_written_ == share_.row_count)
       ++rows_missing_;
     else if (summary)
@@ -238,13 +236,8 @@ void status_writer::on_subscription(const broker::subscription_summary& one) noe
   list_written_ += size;
 }
 
-void status_writer::list_subscriptions(const worker& self) noexcept {
-  if (!walk_.has_clients) {
-    walk_.has_clients = self.broker.walk_some(walk_.of_clients, slots_per_step, *this);
-    return;
-  }
-  if (!self.broker.leaf_nodes().list_some(walk_.of_leaves, slots_per_step, *this)) return;
-  if (!self.broker.cluster_routes().list_some(walk_.of_routes, slots_per_step, *this)) return;
+void status_writer::list_subscriptions(worker& self) noexcept {
+  if (!self.broker.list_subscriptions(slots_per_step, *this)) return;
   lists_ = false;
   store(offsetof(worker_record, list_bytes), list_written_);
   store(offsetof(worker_record, list_missing), list_missing_);
@@ -309,10 +302,8 @@ bool status_writer::step(worker& self, instant now) noexcept {
 /// All routes and gateways in one step: there are no more than servers.
 void status_writer::copy_routes(const worker& self) noexcept {
   std::size_t written = 0;
-  for (const broker::routes* const all : {&self.broker.cluster_routes(), &self.broker.gateways()})
-    for (std::size_t place = 0; place < all->places() && written < share_.route_count; ++place)
-      if (const auto summary = all->summary(place))
-        write_row(share_.routes, written++, row_of(*summary));
+  for (const broker::route_summary& each : self.broker.route_summaries())
+    if (written < share_.route_count) write_row(share_.routes, written++, row_of(each));
   store(offsetof(worker_record, route_rows), written);
 }
 
@@ -333,8 +324,8 @@ void status_writer::finish(worker& self, instant now) noexcept {
   write_histogram(share_.loops, self.load.loop());
   write_histogram(share_.listing_steps, self.load.listing_steps());
   store(offsetof(worker_record, clients_plus_one), self.broker.open_sessions() + 1);
-  store(offsetof(worker_record, leaf_nodes), self.broker.leaf_nodes().joined());
-  store(offsetof(worker_record, leaf_subscriptions), self.broker.leaf_nodes().subscriptions());
+  store(offsetof(worker_record, leaf_nodes), self.broker.leaf_nodes());
+  store(offsetof(worker_record, leaf_subscriptions), self.broker.leaf_subscriptions());
   const std::size_t unread = self.port ? self.port->tcp.input_bytes() : 0;
   store(offsetof(worker_record, arena_used), self.memory.used_bytes() + unread);
   store(offsetof(worker_record, arena_limit), self.memory.limit_bytes());

@@ -2,7 +2,6 @@
 
 #include "dataplane/base/spsc_ring.hh"
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/subjects/subject_table.hh"
 #include "dataplane/broker/summaries.hh"
 #include "dataplane/worker/client_command.hh"
 #include "dataplane/worker/closed_ring.hh"
@@ -97,12 +96,12 @@ class status_writer final : public broker::closed_sink, private broker::subscrip
   static constexpr duration heartbeat_interval = std::chrono::milliseconds(100);
 
  private:
-  void begin(const worker&, std::uint64_t number) noexcept;
+  void begin(worker&, std::uint64_t number) noexcept;
   void store(std::size_t offset, std::uint64_t value) noexcept;
   void beat(worker&, instant now) noexcept;
   void copy_rows(const worker&) noexcept;
   void copy_leaves(const worker&) noexcept;
-  void list_subscriptions(const worker&) noexcept;
+  void list_subscriptions(worker&) noexcept;
   void count_cache(const worker&) noexcept;
   void copy_accounts(const worker&) noexcept;
   void copy_routes(const worker&) noexcept;
@@ -126,12 +125,6 @@ class status_writer final : public broker::closed_sink, private broker::subscrip
   bool paths_ = false;  ///< and the transport's figures of each
   bool lists_ = false;  ///< it includes subscriptions, which are not complete yet
   bool cache_ = false;  ///< it includes figures of the match cache, which are not complete yet
-  struct list_walk {
-    broker::subscription_walk of_clients;
-    broker::subscription_walk of_leaves{};
-    bool has_clients = false;
-    broker::subject_walk of_routes{};
-  } walk_;
   broker::cache_walk cache_walk_;
   std::size_t list_written_ = 0;  ///< bytes
   std::uint64_t list_missing_ = 0;

@@ -1,7 +1,8 @@
 #include "dataplane/worker/traffic_writer.hh"
 
 #include "dataplane/broker/broker.hh"
-#include "dataplane/broker/insight/traffic_insight.hh"
+#include "dataplane/broker/insight/client_ranking.hh"
+#include "dataplane/broker/insight/subject_sketch.hh"
 
 #include <chrono>
 #include <utility>
@@ -68,7 +69,7 @@ void traffic_writer::end_window(broker::broker& from, duration busy, instant now
 }
 
 void traffic_writer::write_clients(broker::broker& from) noexcept {
-  broker::client_ranking& ranking = from.traffic().counted().clients;
+  broker::client_ranking& ranking = from.traffic().clients;
   std::size_t written = 0;
   for (std::size_t list = 0; list < broker::client_ranking::lists; ++list)
     for (protocol::plane::busy_client_row row : ranking.rows(list)) {
@@ -83,7 +84,7 @@ void traffic_writer::write_clients(broker::broker& from) noexcept {
 }
 
 bool traffic_writer::write_subjects(broker::broker& from) noexcept {
-  broker::traffic_insight::tables& counted = from.traffic().counted();
+  const broker::traffic_tables counted = from.traffic();
   for (std::size_t written = 0; next_subject_ < protocol::plane::subject_rows; ++next_subject_) {
     if (written == subjects_per_step) return false;
     subject_sketch& sketch =

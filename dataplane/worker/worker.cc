@@ -53,9 +53,7 @@ worker::worker(const worker_options& options, const broker::options& rules,
   tls.put_in_front(listeners, listener_kind::client);
   for (std::size_t i = 0; i < protocol::link_kinds; ++i) {
     const auto kind = static_cast<protocol::link_kind>(i);
-    auto* const host = broker.host_of(kind);
-    if (host == nullptr) continue;
-    listeners.open(listener_of(kind), *host);
+    listeners.open(listener_of(kind), broker.link_acceptor(kind));
     tls.put_in_front(listeners, listener_of(kind));
   }
   proxies.put_in_front(listeners, listener_kind::client);

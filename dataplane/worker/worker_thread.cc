@@ -187,10 +187,8 @@ void worker_thread::sleep(duration time) {
 }
 
 bool worker_thread::is_drained() const noexcept {
-  return self_.broker.sessions() == 0 && self_.broker.cluster_routes().connections() == 0 &&
-         self_.broker.engine().connections() == 0 && self_.broker.gateways().connections() == 0 &&
-         self_.broker.leaf_nodes().connections() == 0 && self_.listeners.are_empty() &&
-         !self_.tasks.has_run() && (!self_.port || !self_.port->link.has_queued());
+  return self_.broker.connections() == 0 && self_.listeners.are_empty() && !self_.tasks.has_run() &&
+         (!self_.port || !self_.port->link.has_queued());
 }
 
 void worker_thread::iterate_until(duration limit, const std::function<bool(bool)>& is_done) {
@@ -215,8 +213,8 @@ void worker_thread::finish_input() {
   iterate_until(broker::last_input_time_max + idle_wait_max,
                 [this](bool) { return !self_.broker.is_finishing_input(); });
   iterate_until(drain_time, [this](bool) { return self_.broker.is_settled(); });
-  self_.broker.engine().request_confirmation(read_clock());
-  iterate_until(drain_time, [this](bool) { return !self_.broker.engine().awaits_confirmation(); });
+  self_.broker.request_engine_confirmation(read_clock());
+  iterate_until(drain_time, [this](bool) { return !self_.broker.awaits_engine_confirmation(); });
   is_finishing_input_.store(false, std::memory_order_release);
 }
 
@@ -265,9 +263,7 @@ void worker_thread::return_frames(packet_queue& queue) {
 
 /// Ends the transports and counts what is still in use, which must be nothing.
 void worker_thread::write_usage() {
-  left_.sessions = self_.broker.sessions() + self_.broker.cluster_routes().connections() +
-                   self_.broker.gateways().connections() + self_.broker.engine().connections() +
-                   self_.broker.leaf_nodes().connections();
+  left_.sessions = self_.broker.connections();
   packet_queue* queue = self_.port ? &self_.port->queue : nullptr;
   self_.dials.reset();
   self_.sockets.reset();

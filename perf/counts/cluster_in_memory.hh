@@ -2,7 +2,7 @@
 // workers in turn.
 #pragma once
 
-#include "dataplane/broker/client/logins.hh"
+#include "dataplane/broker/auth_client.hh"
 #include "dataplane/crossing/mesh.hh"
 #include "perf/counts/broker_in_memory.hh"
 
@@ -50,8 +50,7 @@ class lenient_control final : public auth_client, public route_sink {
 
   /// Registers the connection that greeted last. returns: its id.
   std::uint64_t register_last(worker& on, std::uint64_t data_of) const {
-    on.core().cluster_routes().register_route(
-        greeted_, {.id = "peer", .name = "peer", .data_of = data_of}, on.now());
+    on.core().register_link(greeted_, {.id = "peer", .name = "peer", .data_of = data_of}, on.now());
     return greeted_;
   }
 
@@ -97,9 +96,10 @@ class cluster_in_memory {
         lenient_control& control = controls_.emplace_back(user);
         added.core().judge_logins_at(control);
         if (nodes == 1) continue;
-        routes& host = added.core().cluster_routes();
-        host.tell(control);
-        host.set_info(R"({"server_id":"N)" + std::to_string(node) + "\"}", added.now());
+        added.core().report_links_to(protocol::link_kind::route, control);
+        added.core().set_link_info(protocol::link_kind::route,
+                                   R"({"server_id":"N)" + std::to_string(node) + "\"}",
+                                   added.now());
       }
       for (std::size_t other = 0; other < node; ++other)
         add_route(node, other, rules.route.connections_max);
@@ -148,11 +148,11 @@ class cluster_in_memory {
     const socket dials = open(from);
     const socket accepts = open(to);
     const std::uint64_t dial = pipes_.size() + 1;
-    routes& host = dials.host->core().cluster_routes();
     wire& connection = dials.host->wire_of(dials.number);
-    host.expect(dial, "{}", "");
+    stream::dial_user& host =
+        dials.host->core().expect_dial(protocol::link_kind::route, dial, "{}", "");
     connection.set_handler(*host.on_dialled(dial, connection, dials.host->now()));
-    accept(accepts, accepts.host->core().cluster_routes());
+    accept(accepts, accepts.host->core().link_acceptor(protocol::link_kind::route));
     pipes_.emplace_back(dials, accepts);
     pipes_.emplace_back(accepts, dials);
     for (int i = 0; i < 16; ++i) iterate();

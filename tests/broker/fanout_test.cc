@@ -1,4 +1,5 @@
 // From one publisher to many subscribers: order, strides, groups, and clients that leave meanwhile.
+#include "dataplane/broker/limits.hh"
 #include "tests/broker/world.hh"
 
 #include <map>

@@ -1,5 +1,7 @@
 #include "tests/broker/world.hh"
 
+#include "dataplane/broker/flow/publisher.hh"
+
 #include <algorithm>
 #include <array>
 #include <cstring>
@@ -102,9 +104,7 @@ world::world(const world_options& given)
 world::~world() {
   for (const auto& each : wires) each->stalled = false;
   broker_->shutdown(now);
-  const auto has_connections = [this] {
-    return broker_->sessions() > 0 || broker_->cluster_routes().connections() > 0;
-  };
+  const auto has_connections = [this] { return broker_->connections() > 0; };
   for (int i = 0; i < 10'000 && (has_connections() || broker_->has_work()); ++i) {
     for (const auto& each : wires) each->drain();
     step();

@@ -80,6 +80,20 @@ class RoomsTest(unittest.TestCase):
                          'control/keeper/keeper.hh': '', 'control/keeper/store_access.hh': ''},
                         'main.cc:2: "control/keeper/store_access.hh" is not part of the interface')
 
+    def test_the_core_of_the_broker_is_hidden_from_the_worker_and_control(self):
+        core = 'dataplane/broker/publish/fanout.hh'
+        for user in ('control/server/main.cc', 'dataplane/worker/worker.hh'):
+            self.assert_one({user: f'#include "{core}"\n', core: ''},
+                            f'{user}:1: "{core}" is not part of the interface of broker')
+        self.assertEqual(self.judge({'tests/broker/a_test.cc': f'#include "{core}"\n', core: ''}),
+                         [])
+
+    def test_no_public_header_of_the_broker_leads_to_its_core(self):
+        core = 'dataplane/broker/subjects/subject_table.hh'
+        for public in rooms.INTERFACES['broker'] + sum(rooms.BROKER_PORTS.values(), ()):
+            self.assert_one({public: f'#include "{core}"\n', core: ''},
+                            f'{public}:1: "{core}" is not part of the interface of broker')
+
     def test_broker_must_not_know_tcp(self):
         self.assert_one({'dataplane/tcp/segments/seq.hh': '',
                          'dataplane/broker/client/session.cc':

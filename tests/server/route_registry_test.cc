@@ -229,12 +229,13 @@ TEST_F(route_registry_test, reload_closes_routes_whose_rules_changed) {
   open();
   registry_.obey(plane::follow_routes{});
   EXPECT_EQ(told(), (texts{"begin", "end"}));
-  broker::routes& routes = workers_[0]->broker.cluster_routes();
+  broker::broker& own = workers_[0]->broker;
+  stream::acceptor& routes = own.link_acceptor(protocol::link_kind::route);
   silent_connection from_peer(workers_[0]->memory);
   silent_connection to_peer(workers_[0]->memory);
   from_peer.set_handler(*routes.on_accepted(from_peer, {}));
-  routes.expect(1, "{}", "");
-  to_peer.set_handler(*routes.on_dialled(1, to_peer, {}));
+  to_peer.set_handler(
+      *own.expect_dial(protocol::link_kind::route, 1, "{}", "").on_dialled(1, to_peer, {}));
   EXPECT_EQ(told(), (texts{"opened 4", "opened 5"}));
   const auto reload = [this] {
     policy_.use(cluster_);

@@ -17,18 +17,10 @@ constexpr duration delivery_stall_max = 5s;
 /// The same for a missing link or PONG, which may have to wait for a peer's timeout.
 constexpr duration recovery_stall_max = 5min;
 
-endpoint remote_of(const broker::route_summary& link) {
-  return link.identity.remote;
-}
-
-endpoint remote_of(const broker::session_summary& leaf) {
-  return leaf.remote;
-}
-
-/// Adds the remote ends of the open connections among these routes, gateways or leaf nodes.
-void add_peers(std::vector<endpoint>& peers, const auto& links) {
-  for (std::size_t slot = 0; slot < links.places(); ++slot)
-    if (const auto open = links.summary(slot)) peers.push_back(remote_of(*open));
+/// Adds the remote ends of the open leaf connections.
+void add_leaf_peers(std::vector<endpoint>& peers, const broker::broker& of) {
+  for (std::size_t slot = 0; slot < of.leaf_places(); ++slot)
+    if (const auto open = of.leaf_summary(slot)) peers.push_back(open->remote);
 }
 
 }  // namespace
@@ -193,13 +185,12 @@ bool simulation::has_all_links() const {
     if (!control.has_dialled_all() || std::cmp_not_equal(control.registered(route) + 1, members))
       return false;
     std::vector<endpoint> peers;
-    for (const core& each : one->machine().cores) add_peers(peers, each.self.broker.leaf_nodes());
+    for (const core& each : one->machine().cores) add_leaf_peers(peers, each.self.broker);
     dialled += control.dialled(leaf) + control.dialled(gateway);
     ends += peers.size() + control.registered(gateway);
-    for (const core& each : one->machine().cores) {
-      add_peers(peers, each.self.broker.cluster_routes());
-      add_peers(peers, each.self.broker.gateways());
-    }
+    for (const core& each : one->machine().cores)
+      for (const broker::route_summary& link : each.self.broker.route_summaries())
+        peers.push_back(link.identity.remote);
     for (const auto& other : nodes)
       if (!other->is_running() &&
           std::ranges::count(peers, address_of(other->machine().device.number),

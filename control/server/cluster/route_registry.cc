@@ -81,7 +81,7 @@ void route_registry::open(std::vector<worker::worker*> workers, std::span<const 
 void route_registry::serve(protocol::link_kind kind, const link_policy& policy) {
   policies_[index_of(kind)] = &policy;
   for (worker::worker* const each : workers_)
-    each->broker.host_of(kind)->tell(each->routes ? *each->routes : each->routes.emplace());
+    each->broker.report_links_to(kind, each->routes ? *each->routes : each->routes.emplace());
 }
 
 std::set<std::string_view> route_registry::connected_remotes() const {

@@ -1,7 +1,7 @@
 #include "control/server/login/callout_event.hh"
 
-#include "dataplane/broker/tenants/client_info.hh"
 #include "protocol/json_writer.hh"
+#include "protocol/rfc3339.hh"
 
 #include <utility>
 
@@ -11,7 +11,7 @@ std::string callout_error_event(const jwt::callout_server& server,
                                 const auth::login_question& asked,
                                 const auth::token_login* sentinel, std::string_view account,
                                 std::string_view reason, duration now) {
-  const std::string time = broker::rfc3339_time(now);
+  const std::string time = protocol::rfc3339_time(now);
   const bool is_leaf = (asked.kind & (auth::leafnode | auth::leafnode_websocket)) != 0;
   protocol::json_object_writer out;
   out.add("type", "io.nats.server.advisory.v1.client_disconnect");

@@ -1,9 +1,9 @@
 #include "control/server/ocsp/events.hh"
 
 #include "control/jwt/keys.hh"
-#include "dataplane/broker/tenants/client_info.hh"
 #include "protocol/base64.hh"
 #include "protocol/json_writer.hh"
+#include "protocol/rfc3339.hh"
 #include "protocol/server_description.hh"
 
 #include <algorithm>
@@ -29,7 +29,7 @@ void add_certificate(protocol::json_text& out, const char* key,
 void publish_rejection(const rejection& one, const protocol::server_info& identity,
                        message_sender& client) {
   const std::string time =
-      broker::rfc3339_time(std::chrono::system_clock::now().time_since_epoch());
+      protocol::rfc3339_time(std::chrono::system_clock::now().time_since_epoch());
   for (const bool is_of_link : {true, false}) {
     protocol::json_object_writer out;
     out.add("type", is_of_link ? "io.nats.server.advisory.v1.ocsp_peer_link_invalid"

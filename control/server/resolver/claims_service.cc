@@ -1,7 +1,7 @@
 #include "control/server/resolver/claims_service.hh"
 
-#include "dataplane/broker/tenants/client_info.hh"
 #include "protocol/headers.hh"
+#include "protocol/rfc3339.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -243,7 +243,7 @@ void claims_service::send(std::string_view subject, std::string_view body) {
 }
 
 void claims_service::add_server(protocol::json_text& out) {
-  const std::string time = broker::rfc3339_time(resolver_.clock().wall_time());
+  const std::string time = protocol::rfc3339_time(resolver_.clock().wall_time());
   out.add_json("server", protocol::server_object(server_, time, ++answers_));
 }
 

@@ -8,6 +8,7 @@
 #include "dataplane/broker/tenants/client_info.hh"
 #include "protocol/json_reader.hh"
 #include "protocol/json_writer.hh"
+#include "protocol/rfc3339.hh"
 #include "protocol/route/gateway.hh"
 
 #include <algorithm>
@@ -76,7 +77,7 @@ latency_tracker::latency_tracker(flow_state& flow, subscriptions& interest, own_
       report_subject_(std::string(report_prefix).append(worker_name)) {}
 
 std::string latency_tracker::time_of(instant at) const {
-  return rfc3339_time(at.time_since_epoch() + flow_.rules.wall_clock_offset);
+  return protocol::rfc3339_time(at.time_since_epoch() + flow_.rules.wall_clock_offset);
 }
 
 void latency_tracker::subscribe_to_reports() {

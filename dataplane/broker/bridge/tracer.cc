@@ -8,6 +8,7 @@
 #include "protocol/headers.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/mapping/subject_transform.hh"
+#include "protocol/rfc3339.hh"
 #include "protocol/server_description.hh"
 #include "protocol/subject.hh"
 
@@ -124,7 +125,7 @@ void tracer::join(publication& message, trace_record& record, instant now) {
 }
 
 std::string tracer::time_of(instant when) const {
-  return rfc3339_time(when.time_since_epoch() + flow_.rules.wall_clock_offset);
+  return protocol::rfc3339_time(when.time_since_epoch() + flow_.rules.wall_clock_offset);
 }
 
 void tracer::publish_event(const trace_record& record, instant now) {

@@ -1,6 +1,7 @@
 #include "dataplane/broker/client/advisory.hh"
 
 #include "dataplane/broker/client/client_session.hh"
+#include "protocol/rfc3339.hh"
 #include "protocol/server_description.hh"
 
 #include <string>
@@ -20,7 +21,7 @@ void post_slow_consumer_advisory(
   const duration offset = state.rules.wall_clock_offset;
   std::string client;
   append_json(client, {about, state.names, offset, true});
-  const std::string time = rfc3339_time(now.time_since_epoch() + offset);
+  const std::string time = protocol::rfc3339_time(now.time_since_epoch() + offset);
   protocol::json_object_writer event;
   event.add("type", type);
   const std::string first_half = token_of(state.choices.next(), half_of_id);

@@ -1,17 +1,16 @@
 #pragma once
 
-#include "dataplane/auth/login.hh"
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/siphash.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/base/timer_wheel.hh"
+#include "dataplane/broker/auth_client.hh"
 #include "dataplane/broker/client/pending_login.hh"
 #include "dataplane/broker/flow/connection_index.hh"
 #include "dataplane/stream/scheduler.hh"
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <string>
 
 namespace wirebird::broker {
@@ -19,19 +18,6 @@ namespace wirebird::broker {
 class publisher;
 struct counters;
 struct options;
-
-/// The worker's access to the service that judges logins on other threads. Called on the worker's
-/// thread; does not wait.
-class auth_client {
- public:
-  /// Takes the question. returns: false when there is no room for it.
-  [[nodiscard]] virtual bool ask(auth::login_question&) noexcept = 0;
-  /// returns: an answer to an earlier question, in any order.
-  [[nodiscard]] virtual std::optional<auth::login_answer> next_answer() noexcept = 0;
-
- protected:
-  ~auth_client() = default;
-};
 
 /// The logins of one worker that are being judged. One worker.
 class logins final : private timer, private stream::task {

@@ -3,6 +3,7 @@
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "protocol/json_writer.hh"
+#include "protocol/rfc3339.hh"
 #include "protocol/server_description.hh"
 
 #include <string>
@@ -44,7 +45,8 @@ std::string user_info_text(const client_state& server, const session_summary& cl
                            const auth::permissions* may, const auth::token_login* token,
                            const auth::account_logins* account, instant now) {
   protocol::json_object_writer out;
-  const std::string time = rfc3339_time(now.time_since_epoch() + server.rules.wall_clock_offset);
+  const std::string time =
+      protocol::rfc3339_time(now.time_since_epoch() + server.rules.wall_clock_offset);
   out.add_json("server", protocol::server_object(description_of(*server.identity), time));
   out.begin_object("data");
   out.add("user", client.user);

@@ -19,8 +19,6 @@ stream::handler* engine_links::on_accepted(stream::connection& connection, insta
   if (servers_ == nullptr) servers_ = std::make_unique<server_table>(*gate_);
   auto made = with_.make_session(*this, *gate_, connection, now);
   if (!made->greet(connection.local(), now)) return nullptr;
-  with_.by_id.insert(*made);
-  ++connected_;
   return sessions_.emplace_back(std::move(made)).get();
 }
 
@@ -48,7 +46,6 @@ void engine_links::poll(instant now) {
 }
 
 void engine_links::destroy(engine_session& gone) {
-  with_.by_id.erase(gone);
   std::erase_if(sessions_, [&gone](const auto& each) { return each.get() == &gone; });
 }
 

@@ -42,8 +42,6 @@ class engine_links final : public stream::acceptor {
     return *this;
   }
   [[nodiscard]] stream::handler* on_accepted(stream::connection&, instant now) override;
-  /// Links whose connection has not ended.
-  [[nodiscard]] std::size_t connections() const noexcept { return connected_; }
 
   /// Closes the links when the disk has filled up or has room again. Once per iteration.
   void poll(instant now);
@@ -60,7 +58,6 @@ class engine_links final : public stream::acceptor {
   // For the sessions.
   [[nodiscard]] engine_api& api() noexcept { return *api_; }
   [[nodiscard]] server_table& servers() noexcept { return *servers_; }
-  void on_ended() noexcept { --connected_; }
   void destroy(engine_session&);
 
  private:
@@ -71,7 +68,6 @@ class engine_links final : public stream::acceptor {
   std::vector<std::uint64_t> held_clients_;
   std::uint32_t reloads_ = 0;  ///< that the sessions have followed
   std::vector<std::unique_ptr<engine_session>> sessions_;
-  std::size_t connected_ = 0;
 };
 
 }  // namespace wirebird::broker

@@ -339,11 +339,6 @@ void engine_session::on_closed(std::string_view) {
   if (std::exchange(is_up_, false)) --gate_.links_up;
 }
 
-void engine_session::on_ended(stream::end_reason reason, instant now) {
-  end_connection(reason, now);
-  owner_.on_ended();
-}
-
 void engine_session::on_finished() {
   traces_.expire(never, closed_at());
   owner_.destroy(*this);

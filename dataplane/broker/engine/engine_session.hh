@@ -55,8 +55,6 @@ class engine_session final : public link_session, private link_filter {
                     instant now);
   void retry_sources(std::string_view account, instant now);
 
-  // stream::handler and subscriber.
-  void on_ended(stream::end_reason, instant now) override;
   [[nodiscard]] client_identity identity() const noexcept override;
 
  private:

@@ -123,7 +123,7 @@ void dialled_leaf::finish_handshake(const protocol::leaf_info& confirmation, ins
   account_state* const account = state_.tenants.find(remote_rules_.account);
   if (account == nullptr || account->defined == nullptr)
     return close_for({}, "no local account " + quoted(remote_rules_.account), now);
-  is_reported_ = leaves_.sink().on_route_opened(name());
+  is_reported_ = leaves_.sink->on_route_opened(name());
   if (!is_reported_) return close_for({}, "Too Many Events", now);
   const std::unique_ptr<protocol::leaf_info> first = std::move(first_);
   if (const auto& mqtt = state_.rules.mqtt) mqtt->note_hub_payload_limit(first->max_payload);
@@ -156,7 +156,7 @@ void dialled_leaf::finish_handshake(const protocol::leaf_info& confirmation, ins
 void dialled_leaf::tell_urls(const protocol::leaf_info& info, instant now) {
   protocol::leaf_info urls;
   urls.leafnode_urls = remote_rules_.is_websocket ? info.ws_connect_urls : info.leafnode_urls;
-  if (!urls.leafnode_urls.empty() && !leaves_.sink().on_route_info(name(), protocol::to_json(urls)))
+  if (!urls.leafnode_urls.empty() && !leaves_.sink->on_route_info(name(), protocol::to_json(urls)))
     close_for({}, "Too Many Events", now);
 }
 
@@ -166,9 +166,9 @@ void dialled_leaf::on_closed(std::string_view reason) {
     leaves_.accounts_in_domain().remove(remote_rules_.account, output_form_.remote_account);
   reason = reason.substr(0, leaf_reason_bytes_max);
   if (is_reported_)
-    leaves_.sink().on_route_closed(name(), reason);
+    leaves_.sink->on_route_closed(name(), reason);
   else
-    leaves_.sink().on_dial_failed(dial_, reason);
+    leaves_.sink->on_dial_failed(dial_, reason);
   leaf_session::on_closed(reason);
 }
 

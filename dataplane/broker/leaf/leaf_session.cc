@@ -133,7 +133,7 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
     input_.parser().expect_flow();
   }
   ++account.leaf_nodes;
-  leaves_.on_joined();
+  ++leaves_.joined;
   loops_.start(server_.identity->server_id, account, now);
   write("LS+ " + loops_.own_subject() + "\r\n");
   keepalive_.measure_soon(state_, first_route_ping_max, state_.choices, now);
@@ -170,17 +170,12 @@ void leaf_session::on_closed(std::string_view /*reason*/) {
   if (account_state* const account = only_account()) {
     --account->leaf_nodes;
     state_.leaf_subscriptions -= wanted();
-    leaves_.on_left();
+    --leaves_.joined;
     const close_reason why = why_closed();
     state_.events.on_account_client(describe(), &why, closed_at());
   } else {
     state_.counts.leaf_connections_refused.add();
   }
-}
-
-void leaf_session::on_ended(stream::end_reason reason, instant now) {
-  end_connection(reason, now);
-  leaves_.on_ended();
 }
 
 void leaf_session::on_finished() {

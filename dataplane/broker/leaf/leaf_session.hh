@@ -3,8 +3,8 @@
 #include "dataplane/auth/user_mapping.hh"
 #include "dataplane/broker/client/client_state.hh"
 #include "dataplane/broker/leaf/leaf_permissions.hh"
-#include "dataplane/broker/leaf/leaf_rules.hh"
 #include "dataplane/broker/leaf/loop_detector.hh"
+#include "dataplane/broker/leaf_rules.hh"
 #include "dataplane/broker/link/link_session.hh"
 #include "dataplane/broker/route/edge_flow.hh"
 
@@ -21,8 +21,6 @@ class leaves;
 /// one account here to one account of the peer. The worker's `leaves` owns it, on its thread.
 class leaf_session : public link_session, private loop_listener, private link_filter {
  public:
-  // stream::handler and subscriber.
-  void on_ended(stream::end_reason, instant now) final;
   [[nodiscard]] client_identity identity() const noexcept final;
 
   [[nodiscard]] session_summary describe() const noexcept override;

@@ -34,14 +34,11 @@ leaves::~leaves() {
 
 leaf_session& leaves::add(std::unique_ptr<leaf_session> made) {
   made->position = sessions_.size();
-  with_.by_id.insert(*made);
-  ++connected_;
   return *sessions_.emplace_back(std::move(made));
 }
 
 void leaves::destroy(leaf_session& gone) {
   const std::size_t position = gone.position;
-  with_.by_id.erase(gone);
   std::swap(sessions_[position], sessions_.back());
   sessions_[position]->position = position;
   sessions_.pop_back();
@@ -63,14 +60,14 @@ stream::handler* leaves::on_accepted(stream::connection& connection, instant now
   return nullptr;
 }
 
-void leaves::on_accepted_joined(accepted_leaf& joined, instant now) {
-  const std::string_view key = joined.duplicate_key();
+void leaves::on_accepted_joined(accepted_leaf& added, instant now) {
+  const std::string_view key = added.duplicate_key();
   if (const auto other = by_duplicate_key_.find(key); other != by_duplicate_key_.end()) {
-    if (other->second->id() > joined.id()) return joined.close_as_duplicate(now);
+    if (other->second->id() > added.id()) return added.close_as_duplicate(now);
     by_duplicate_key_.extract(other).mapped()->close_as_duplicate(now);
   }
-  by_duplicate_key_.emplace(key, &joined);
-  with_.peers.tell_leaf_joined(joined.id(), key);
+  by_duplicate_key_.emplace(key, &added);
+  with_.peers.tell_leaf_joined(added.id(), key);
 }
 
 /// Of two connections on different workers, the one that was accepted later stays.
@@ -180,16 +177,7 @@ void leaves::on_first_info(std::uint64_t dial, stream::connection& connection, s
 
 void leaves::on_dial_failed(std::uint64_t dial, std::string_view reason, instant /*now*/) {
   if (const auto gone = dials_.extract(dial))
-    sink_->on_dial_failed(dial, reason.substr(0, leaf_reason_bytes_max));
-}
-
-void leaves::close(std::uint64_t link, std::string_view error_text, std::string_view reason,
-                   instant now) {
-  if (leaf_session* const found = find(link)) found->close_for(error_text, reason, now);
-}
-
-void leaves::kick(std::uint64_t link, instant now) {
-  if (leaf_session* const found = find(link)) found->close(close_reason::kicked, now);
+    sink->on_dial_failed(dial, reason.substr(0, leaf_reason_bytes_max));
 }
 
 void leaves::review(const auth::user_mapping* successors, instant now) {
@@ -218,23 +206,19 @@ std::optional<session_summary> leaves::summary(std::size_t place) const noexcept
   return one.is_open() && one.is_registered() ? std::optional(one.describe()) : std::nullopt;
 }
 
-bool leaves::list_some(subscription_walk& walk, std::size_t slots, subscription_sink& sink) const {
+bool leaves::list_some(subscription_walk& walk, std::size_t slots, subscription_sink& into) const {
   walk.place = std::min(walk.place, sessions_.size());
   for (; walk.place > 0 && slots > 0; --slots) {
     const leaf_session& one = *sessions_[walk.place - 1];
     if (std::exchange(walk.client, one.id()) != one.id()) walk.cursor = SIZE_MAX;
-    if (!one.list_next(walk.cursor, sink)) --walk.place;
+    if (!one.list_next(walk.cursor, into)) --walk.place;
   }
   return walk.place == 0;
 }
 
-std::size_t leaves::subscriptions() const noexcept {
-  return with_.leaf_subscriptions;
-}
-
-std::size_t leaves::connections() const noexcept {
+std::size_t leaves::unread_greetings() const noexcept {
   const auto is_read = [](const auto& each) { return each.second.reader != nullptr; };
-  return connected_ + static_cast<std::size_t>(std::ranges::count_if(dials_, is_read));
+  return static_cast<std::size_t>(std::ranges::count_if(dials_, is_read));
 }
 
 }  // namespace wirebird::broker

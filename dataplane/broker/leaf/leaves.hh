@@ -1,13 +1,13 @@
 #pragma once
 
 #include "dataplane/auth/user_mapping.hh"
-#include "dataplane/broker/broker_state.hh"
+#include "dataplane/broker/arrivals/lane_reader.hh"
 #include "dataplane/broker/leaf/first_info_reader.hh"
-#include "dataplane/broker/leaf/leaf_rules.hh"
-#include "dataplane/broker/link/links.hh"
-#include "dataplane/broker/route/link_host.hh"
+#include "dataplane/broker/leaf_rules.hh"
+#include "dataplane/broker/link/link_host.hh"
 #include "dataplane/broker/tenants/remote_accounts.hh"
 #include "protocol/limits.hh"
+#include "protocol/server_info.hh"
 
 #include <chrono>
 #include <cstddef>
@@ -49,10 +49,9 @@ class leaves final : public link_host, private leaf_join_listener, private strea
     stream::scheduler& tasks;
     heap_rules& heap;
     counters& counts;
-    connection_index& by_id;
+    const connection_index& by_id;
     worker_links& peers;
     lane_reader& arrivals;
-    const std::size_t& leaf_subscriptions;
     const bool& is_shut_down;
     std::function<std::unique_ptr<accepted_leaf>(leaves&, stream::connection&, instant)>
         make_accepted;
@@ -68,7 +67,6 @@ class leaves final : public link_host, private leaf_join_listener, private strea
   leaves& operator=(const leaves&) = delete;
 
   // link_host. wirebird-control hears of dialled connections only.
-  void tell(route_sink& sink) noexcept override { sink_ = &sink; }
   [[nodiscard]] stream::handler* on_accepted(stream::connection&, instant now) override;
   /// Only `leafnode_urls` counts: the listeners of the whole cluster.
   void set_info(std::string_view json, instant now) override;
@@ -76,15 +74,10 @@ class leaves final : public link_host, private leaf_join_listener, private strea
   [[nodiscard]] stream::handler* on_dialled(std::uint64_t dial, stream::connection&,
                                             instant now) override;
   void on_dial_failed(std::uint64_t dial, std::string_view reason, instant now) override;
-  void register_route(std::uint64_t, const route_peer&, instant) override {}
-  void send(std::uint64_t, std::string_view, instant) override {}
-  void close(std::uint64_t link, std::string_view error_text, std::string_view reason,
-             instant now) override;
 
   /// returns: null if the snapshot has no such remote.
   [[nodiscard]] const leaf_remote* find_remote(std::string_view key) const noexcept;
-  /// The hub of this expected dial greets in clear. If TLS has to follow, `secure()` returns what
-  /// takes the connection then and passes it back here.
+  /// As broker::expect_clear_greeting().
   void greets_in_clear(std::uint64_t dial, std::function<stream::dial_user&()> secure);
 
   /// The broker has another snapshot: of the configuration, of accounts or of the cluster's URLs.
@@ -95,28 +88,22 @@ class leaves final : public link_host, private leaf_join_listener, private strea
   [[nodiscard]] bool is_reviewing() const noexcept { return successors_ != nullptr; }
   /// Closes the newest leaf nodes of each account that has more than it may have.
   void close_surplus(instant now);
-  /// Without effect unless this worker has such a connection.
-  void kick(std::uint64_t link, instant now);
+  /// returns: the leaf connection with this id, or null.
+  [[nodiscard]] leaf_session* find(std::uint64_t link) const noexcept;
   void shutdown(instant now);
 
   /// As broker::places() and broker::summary(), for connections that have joined.
   [[nodiscard]] std::size_t places() const noexcept { return sessions_.size(); }
   [[nodiscard]] std::optional<session_summary> summary(std::size_t place) const noexcept;
-  /// As routes::list_some(). `walk.place` begins at places().
+  /// As links::list_some(). `walk.place` begins at places().
   [[nodiscard]] bool list_some(subscription_walk&, std::size_t slots, subscription_sink&) const;
-  [[nodiscard]] std::size_t joined() const noexcept { return joined_; }
-  /// Subjects, and queue groups of subjects, that the peers want.
-  [[nodiscard]] std::size_t subscriptions() const noexcept;
-  /// Connections that have not ended.
-  [[nodiscard]] std::size_t connections() const noexcept;
+  /// Dialled connections that have no session yet, because their first INFO is being read.
+  [[nodiscard]] std::size_t unread_greetings() const noexcept;
+  std::size_t joined = 0;  ///< open connections that have joined an account
 
   // For the sessions.
-  [[nodiscard]] route_sink& sink() const noexcept { return *sink_; }
   [[nodiscard]] const std::vector<std::string>& urls() const noexcept { return urls_; }
   [[nodiscard]] remote_accounts& accounts_in_domain() noexcept { return accounts_in_domain_; }
-  void on_joined() noexcept { ++joined_; }
-  void on_left() noexcept { --joined_; }
-  void on_ended() noexcept { --connected_; }
   void destroy(leaf_session&);
   /// Closes the older connections of the same leaf node, on all workers.
   void on_accepted_joined(accepted_leaf&, instant now);
@@ -136,14 +123,12 @@ class leaves final : public link_host, private leaf_join_listener, private strea
   };
 
   void on_leaf_joined(std::uint64_t link, std::string_view key, instant now) override;
-  [[nodiscard]] leaf_session* find(std::uint64_t link) const noexcept;
   leaf_session& add(std::unique_ptr<leaf_session>);
   void step(instant now) override { review(std::exchange(successors_, nullptr), now); }
   void review(const auth::user_mapping* successors, instant now);
   void tell_urls(bool over_websocket_only);
 
   collaborators with_;
-  route_sink* sink_ = nullptr;
   const auth::user_mapping* successors_ = nullptr;
   std::shared_ptr<const leaf_rules> reviewed_rules_;
   std::string reviewed_cluster_;
@@ -153,8 +138,6 @@ class leaves final : public link_host, private leaf_join_listener, private strea
   std::map<std::uint64_t, expected_dial> dials_;
   std::unordered_map<std::string_view, accepted_leaf*> by_duplicate_key_;
   std::vector<std::unique_ptr<leaf_session>> sessions_;
-  std::size_t joined_ = 0;
-  std::size_t connected_ = 0;
 };
 
 }  // namespace wirebird::broker

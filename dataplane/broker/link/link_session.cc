@@ -41,9 +41,13 @@ link_session::link_session(links& all, broker_state& shared, stream::connection&
   output_form_.takes_bare_replies = of == link_class::inner;
   if (of == link_class::gateway) output_form_.requests = &shared.routes.requests_on_gateways();
   all.add(*this);
+  ++all.connected;
+  shared.by_id.insert(*this);
 }
 
 link_session::~link_session() {
+  if (has_connection()) --links_.connected;
+  state_.by_id.erase(*this);
   links_.announcements().remove(*this);
 }
 
@@ -280,7 +284,7 @@ void link_session::on_closing(close_reason reason, instant now) {
   on_closed(reason_.empty() ? to_string(reason) : reason_);
 }
 
-void link_session::end_connection(stream::end_reason reason, instant now) {
+void link_session::on_ended(stream::end_reason reason, instant now) {
   if (is_open() && !compression_.fault().empty()) {
     reason_ = "Compression Error: " + std::string(compression_.fault());
     state_.counts.link_compression_errors.add();
@@ -288,6 +292,7 @@ void link_session::end_connection(stream::end_reason reason, instant now) {
   }
   if (is_open()) on_closing(close_reason_of(reason), now);
   forget_connection();
+  --links_.connected;
   state_.fanouts.forget(*this);
   wake_upkeep();
 }

@@ -56,6 +56,7 @@ class link_session : public publisher,
   // stream::handler and subscriber.
   void on_bytes(slice_queue& unread, instant now) final;
   void on_progress(instant now) final;
+  void on_ended(stream::end_reason, instant now) final;
   void retire(subscription&) final {}  // no subscription of a peer has a maximum
 
   [[nodiscard]] bool is_registered() const noexcept { return is_registered_; }
@@ -152,8 +153,6 @@ class link_session : public publisher,
   /// For on_closed().
   [[nodiscard]] close_reason why_closed() const noexcept { return why_closed_; }
   [[nodiscard]] instant closed_at() const noexcept { return closed_at_; }
-  /// For on_ended().
-  void end_connection(stream::end_reason, instant now);
   /// Answers with the error's line, if it has one, and closes.
   void close_for_error(protocol::protocol_error, instant now);
   /// Decides by the mode in the peer's INFO. With compression, `last_lines` are sent in front of

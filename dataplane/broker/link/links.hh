@@ -88,6 +88,8 @@ class links final {
   /// For one line of interest.
   [[nodiscard]] std::string& line() noexcept { return line_; }
 
+  std::size_t connected = 0;  ///< links whose connection has not ended
+
  private:
   /// Tells `sink` that a peer wants a subject, or has members of a group there.
   void list(std::uint64_t link, std::string_view table_subject, std::string_view queue,

@@ -1,7 +1,6 @@
 #include "dataplane/broker/route/connection_flow.hh"
 
 #include "dataplane/broker/route/route_session.hh"
-#include "dataplane/broker/route/routes.hh"
 
 namespace wirebird::broker {
 namespace {
@@ -61,7 +60,7 @@ void connection_flow::on_line(const protocol::flow_op& op, instant now) {
     return with_.session.close_with({}, "Unexpected " + text, close_reason::protocol_violation,
                                     now);
   }
-  if (!was_confirmed && is_confirmed()) with_.host.on_confirmed(with_.session);
+  if (!was_confirmed && is_confirmed()) with_.session.on_confirmed();
 }
 
 bool connection_flow::apply(const protocol::flow_op& op, instant now) {

@@ -5,7 +5,7 @@
 #include "dataplane/broker/flow/paced_link.hh"
 #include "dataplane/broker/route/inbound_pacing.hh"
 #include "dataplane/broker/route/outbound_pacing.hh"
-#include "dataplane/broker/route/route_events.hh"
+#include "dataplane/broker/route_events.hh"
 #include "dataplane/crossing/records.hh"
 
 #include <cstdint>

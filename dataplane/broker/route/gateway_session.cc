@@ -65,7 +65,7 @@ void gateway_session::on_connect(std::string_view json, instant now) {
   // A client's PING must not get another error than the one that names the wrong port.
   if (protocol::route_connect said; protocol::read_connect(json, said) && said.gateway.empty())
     hold(pause_reason::verdict);
-  if (!routes_.tell_connect(*this, json)) close_for({}, "Too Many Events", now);
+  if (!routes_.sink->on_route_connect(name(), json)) close_for({}, "Too Many Events", now);
 }
 
 void gateway_session::on_info(std::string_view json, instant now) {

@@ -65,7 +65,7 @@ void route_flow::on_silence(bool is_silent) {
 
 void route_flow::on_heartbeat(duration, instant) {
   if (is_confirmed() && ++heartbeats_ % (confirmation_interval / heartbeat_interval) == 0)
-    with_.host.on_confirmed(with_.session);
+    with_.session.on_confirmed();
 }
 
 void route_flow::on_leaving() {

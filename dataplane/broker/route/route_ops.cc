@@ -67,7 +67,7 @@ void route_session::on_connect(std::string_view json, instant now) {
   if (dial_ == 0 && !has_sent_info_) implied_info_ = info_implied_by(json);
   // A client would take a PONG in front of its refusal for a successful login.
   if (!has_sent_info_ && !is_connect_of_route(json)) hold(pause_reason::verdict);
-  if (!routes_.tell_connect(*this, json)) close_for({}, "Too Many Events", now);
+  if (!routes_.sink->on_route_connect(name(), json)) close_for({}, "Too Many Events", now);
 }
 
 void route_session::on_info(std::string_view json, instant now) {
@@ -116,7 +116,7 @@ void route_session::tell_info(std::string_view json, instant now) {
   finish_greeting(now);
   if (!has_sent_info_) hold(pause_reason::verdict);
   has_sent_info_ = true;
-  if (!routes_.tell_info(*this, json)) close_for({}, "Too Many Events", now);
+  if (!routes_.sink->on_route_info(name(), json)) close_for({}, "Too Many Events", now);
 }
 
 bool route_session::accepts_interest(std::string_view subject) const {

@@ -18,6 +18,14 @@ constexpr duration withheld_greeting_time_max = std::chrono::milliseconds(500);
 
 }  // namespace
 
+route_session* find_route(const connection_index& all, std::uint64_t id) noexcept {
+  publisher* const found = all.find(id);
+  if (found == nullptr || !found->is_open() ||
+      !contains(classes(link_class::route, link_class::gateway), found->terms().link))
+    return nullptr;
+  return static_cast<route_session*>(found);
+}
+
 route_session::route_session(routes& all, broker_state& shared, links& all_links,
                              stream::connection& connection, std::uint64_t id, std::uint64_t dial,
                              instant now, link_class of)
@@ -57,7 +65,7 @@ bool route_session::greet(std::string_view lines, instant now) {
   // A peer expects compression right behind the INFO that agrees on it. So the dialling end sends
   // its INFO second, and neither end sends a PING until then.
   is_greeting_delayed_ = compression_.is_undecided();
-  is_greeting_withheld_ = expects_connect() && routes_.withholds_greetings(now);
+  is_greeting_withheld_ = expects_connect() && routes_.sink->withholds_greetings(now);
   if (is_greeting_withheld_) {
     state_.timers.arm(greeting_timer_, now + withheld_greeting_time_max);
     return true;
@@ -156,12 +164,11 @@ void route_session::admit(const route_peer& peer, instant now) {
 void route_session::on_closed(std::string_view reason) {
   greeting_timer_.disarm();
   if (extension_ != nullptr) extension_->on_closed(why_closed(), closed_at());
-  routes_.on_closed(*this, reason);
+  routes_.sink->on_route_closed(name(), reason);
 }
 
-void route_session::on_ended(stream::end_reason reason, instant now) {
-  end_connection(reason, now);
-  routes_.on_ended();
+void route_session::on_confirmed() const noexcept {
+  if (is_open()) routes_.sink->on_route_confirmed(name());
 }
 
 void route_session::on_greeting_timeout(instant now) {

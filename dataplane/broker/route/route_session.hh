@@ -3,11 +3,10 @@
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/link/link_session.hh"
 #include "dataplane/broker/route/connection_flow.hh"
-#include "dataplane/broker/route/route_events.hh"
+#include "dataplane/broker/route_events.hh"
 #include "protocol/protocol_error.hh"
 #include "protocol/route/info.hh"
 
-#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -16,10 +15,6 @@
 namespace wirebird::broker {
 
 class routes;
-struct route_peer;
-
-/// A connection that has not sent INFO after this time is closed: it takes the place of a peer.
-inline constexpr duration route_greeting_time_max = std::chrono::seconds(10);
 
 /// One connection to another server of the cluster. The worker's `routes` owns it, on its thread,
 /// until its connection has ended and the peer's interest is forgotten.
@@ -37,8 +32,6 @@ class route_session : public link_session {
   route_session(routes&, broker_state&, links&, stream::connection&, std::uint64_t id,
                 std::uint64_t dial, instant now, link_class = link_class::route);
 
-  // stream::handler and subscriber.
-  void on_ended(stream::end_reason, instant now) override;
   [[nodiscard]] client_identity identity() const noexcept override;
 
   // For routes.
@@ -61,6 +54,7 @@ class route_session : public link_session {
   [[nodiscard]] bool is_finished() const noexcept { return is_finished_; }
 
   // For connection_flow.
+  void on_confirmed() const noexcept;
   void stop_at_fence() noexcept { pause(pause_reason::barrier); }
   void pass_fence(instant now) {
     if (is_paused_for(pause_reason::barrier)) resume(pause_reason::barrier, now);
@@ -125,5 +119,8 @@ class route_session : public link_session {
   bool is_greeting_delayed_ = false;
   bool is_greeting_withheld_ = false;
 };
+
+/// returns: the open route or gateway with this id, or null.
+[[nodiscard]] route_session* find_route(const connection_index&, std::uint64_t id) noexcept;
 
 }  // namespace wirebird::broker

@@ -11,8 +11,8 @@
 
 namespace wirebird::broker {
 
-routes::routes(collaborators with, links& all_links, protocol::link_kind of) noexcept
-    : with_(std::move(with)), links_(all_links), kind_(of) {
+routes::routes(collaborators with, protocol::link_kind of) noexcept
+    : with_(std::move(with)), kind_(of) {
   if (of == protocol::link_kind::route) with_.arrivals.route_signals = this;
 }
 
@@ -45,20 +45,20 @@ stream::handler* routes::on_dialled(std::uint64_t dial, stream::connection& conn
   const expected_dial found = std::move(*expected);
   dials_.erase(expected);
   stream::handler* const made = add(connection, found, now);
-  if (made == nullptr && sink_ != nullptr) sink_->on_dial_failed(dial, "no room for another route");
+  if (made == nullptr && sink != nullptr) sink->on_dial_failed(dial, "no room for another route");
   return made;
 }
 
 void routes::on_dial_failed(std::uint64_t dial, std::string_view reason, instant) {
   std::erase_if(dials_, [dial](const auto& one) { return one.number == dial; });
-  if (sink_ != nullptr) sink_->on_dial_failed(dial, reason);
+  if (sink != nullptr) sink->on_dial_failed(dial, reason);
 }
 
 stream::handler* routes::add(stream::connection& connection, const expected_dial& dialled,
                              instant now) {
   const auto counted = std::ranges::count_if(
       sessions_, [](const auto& each) { return !each->is_data_connection(); });
-  if (sink_ == nullptr || with_.is_shut_down ||
+  if (sink == nullptr || with_.is_shut_down ||
       std::cmp_greater_equal(counted, route_connections_max))
     return nullptr;
   const std::uint64_t dial = dialled.number;
@@ -66,39 +66,8 @@ stream::handler* routes::add(stream::connection& connection, const expected_dial
   auto made = with_.make_session(*this, connection, dial, now);
   made->expect_server(dialled.server_id);
   if (!lines.empty() && !made->greet(lines, now)) return nullptr;
-  if (!sink_->on_route_opened(made->name())) return nullptr;
-  with_.by_id.insert(*made);
-  ++connected_;
-  sessions_.push_back(std::move(made));
-  return sessions_.back().get();
-}
-
-route_session* routes::find(std::uint64_t route) const noexcept {
-  publisher* const found = with_.by_id.find(route);
-  const link_class own =
-      kind_ == protocol::link_kind::gateway ? link_class::gateway : link_class::route;
-  const bool is_own = found != nullptr && found->terms().link == own;
-  return is_own && found->is_open() ? static_cast<route_session*>(found) : nullptr;
-}
-
-void routes::register_route(std::uint64_t route, const route_peer& peer, instant now) {
-  route_session* const found = find(route);
-  if (found != nullptr && !found->is_registered()) found->register_peer(peer, now);
-}
-
-void routes::send(std::uint64_t route, std::string_view lines, instant now) {
-  route_session* const found = find(route);
-  if (found == nullptr) return;
-  found->send_withheld_greeting(now);
-  if (!lines.empty()) found->write(lines);
-}
-
-void routes::close(std::uint64_t route, std::string_view error_text, std::string_view reason,
-                   instant now) {
-  route_session* const found = find(route);
-  if (found == nullptr) return;
-  if (reason == "Duplicate Route") return found->close_as_replaced(error_text, reason, now);
-  found->close_for(error_text, reason, now);
+  if (!sink->on_route_opened(made->name())) return nullptr;
+  return sessions_.emplace_back(std::move(made)).get();
 }
 
 void routes::follow_compression(instant now) {
@@ -112,40 +81,19 @@ void routes::shutdown(instant now) {
   }
 }
 
-std::optional<route_summary> routes::summary(std::size_t place) const noexcept {
-  if (place >= sessions_.size() || !sessions_[place]->is_reported()) return std::nullopt;
-  return sessions_[place]->summary();
+void routes::append_summaries(std::vector<route_summary>& all) const {
+  for (const auto& each : sessions_)
+    if (each->is_reported()) all.push_back(each->summary());
 }
 
 void routes::poll(instant now) {
   for (std::size_t i = sessions_.size(); i > 0; --i) {
     route_session& one = *sessions_[i - 1];
     if (one.is_open() && one.extension() != nullptr) one.extension()->run(now);
-    if (one.is_finished() && !one.is_reported()) destroy(i - 1);
+    if (!one.is_finished() || one.is_reported()) continue;
+    std::swap(sessions_[i - 1], sessions_.back());
+    sessions_.pop_back();
   }
-}
-
-void routes::destroy(std::size_t place) {
-  route_session& gone = *sessions_[place];
-  with_.by_id.erase(gone);
-  std::swap(sessions_[place], sessions_.back());
-  sessions_.pop_back();
-}
-
-bool routes::tell_info(const route_session& from, std::string_view json) noexcept {
-  return sink_->on_route_info(from.name(), json);
-}
-
-bool routes::tell_connect(const route_session& from, std::string_view json) noexcept {
-  return sink_->on_route_connect(from.name(), json);
-}
-
-void routes::on_closed(const route_session& closed, std::string_view reason) noexcept {
-  sink_->on_route_closed(closed.name(), reason);
-}
-
-void routes::on_confirmed(const route_session& confirmed) noexcept {
-  if (confirmed.is_open()) sink_->on_route_confirmed(confirmed.name());
 }
 
 void routes::send_signal(unsigned worker, const crossing::route_signal& signal, instant now) {
@@ -156,7 +104,7 @@ void routes::send_signal(unsigned worker, const crossing::route_signal& signal, 
 }
 
 void routes::on_signal(const crossing::route_signal& signal, instant now) {
-  const route_session* const found = find(signal.to);
+  const route_session* const found = find_route(with_.by_id, signal.to);
   if (found != nullptr && found->extension() != nullptr) found->extension()->on_signal(signal, now);
 }
 

@@ -1,6 +1,7 @@
 #include "dataplane/broker/tenants/client_info.hh"
 
 #include "protocol/json_writer.hh"
+#include "protocol/rfc3339.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -9,11 +10,6 @@
 namespace wirebird::broker {
 
 namespace {
-
-void append_digits(std::string& out, std::int64_t value, std::size_t width, char after) {
-  const std::string digits = std::to_string(value);
-  out.append(width - std::min(width, digits.size()), '0').append(digits).push_back(after);
-}
 
 /// Each member ends with a comma. Empty values are left out.
 void append_member(std::string& out, std::string_view key, std::string_view value) {
@@ -51,29 +47,12 @@ void append_user_token(std::string& out, const session_summary& client) {
 
 }  // namespace
 
-std::string rfc3339_time(duration since_1970) {
-  const auto days = std::chrono::floor<std::chrono::days>(since_1970);
-  const std::chrono::year_month_day date{std::chrono::sys_days(days)};
-  const std::chrono::hh_mm_ss<std::chrono::nanoseconds> time(since_1970 - days);
-  std::string text;
-  append_digits(text, int{date.year()}, 4, '-');
-  append_digits(text, unsigned{date.month()}, 2, '-');
-  append_digits(text, unsigned{date.day()}, 2, 'T');
-  append_digits(text, time.hours().count(), 2, ':');
-  append_digits(text, time.minutes().count(), 2, ':');
-  append_digits(text, time.seconds().count(), 2, '.');
-  append_digits(text, time.subseconds().count(), 9, '0');
-  text.erase(text.find_last_not_of('0') + 1);
-  if (text.back() == '.') text.pop_back();
-  return text.append("Z");
-}
-
 void append_json(std::string& out, const client_info& info) {
   const session_summary& client = info.client;
   out.push_back('{');
   if (info.is_detailed) {
     append_member(out, "start",
-                  rfc3339_time(client.start.time_since_epoch() + info.wall_clock_offset));
+                  protocol::rfc3339_time(client.start.time_since_epoch() + info.wall_clock_offset));
     append_member(out, "host", to_string(client.remote.address));
     append_member(out, "id", client.id);
   }

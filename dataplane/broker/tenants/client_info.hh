@@ -21,9 +21,6 @@ struct server_names {
   [[nodiscard]] bool is_clustered() const noexcept { return !cluster.empty() && !is_standalone; }
 };
 
-/// returns: the time in UTC as RFC 3339 has it, with as many decimals as it needs.
-[[nodiscard]] std::string rfc3339_time(duration since_1970);
-
 struct client_info {
   const session_summary& client;
   const server_names& names;

@@ -79,7 +79,7 @@ TEST(interest_mirror, copies_only_the_accounts_of_its_links) {
 class shared_subjects : public two_workers {
  protected:
   shared_subjects() {
-    there.broker_->cluster_routes().set_info(R"({"server_id":"US"})", there.now);
+    there.broker_->set_link_info(protocol::link_kind::route, R"({"server_id":"US"})", there.now);
   }
 
   /// Opens a route on the other worker, which alone runs meanwhile.

@@ -1,5 +1,5 @@
 // Peers that break the route protocol, stay silent, or meet a limit.
-#include "dataplane/broker/route/route_session.hh"
+#include "dataplane/broker/route_events.hh"
 #include "tests/broker/route/route_peers.hh"
 
 #include <memory>
@@ -70,8 +70,7 @@ TEST_F(route, dialled_connection_without_room_is_a_failed_dial) {
   wire& dialled = *around.wires.back();
   dialled.ended = true;
   control.has_room = false;
-  routes& all = around.broker_->cluster_routes();
-  all.expect(7, "{}", "");
+  stream::dial_user& all = around.broker_->expect_dial(protocol::link_kind::route, 7, "{}", "");
   EXPECT_EQ(all.on_dialled(7, dialled, around.now), nullptr);
   dialled.output().clear();  // as a transport does when it aborts
   ASSERT_EQ(control.failed.size(), 1U);

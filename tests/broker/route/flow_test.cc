@@ -210,10 +210,10 @@ TEST_F(flow_route, a_silent_data_connection_closes_the_route) {
 
 TEST_F(flow_route, a_data_connection_greets_only_the_server_of_its_route) {
   for (const std::string server_id : {"OTHER", "PEER"}) {
-    routes& host = around.broker_->cluster_routes();
     wire& made =
         *around.wires.emplace_back(std::make_unique<wire>(around.memory, around.input_memory));
-    host.expect(1, "{}", "PEER");
+    stream::dial_user& host =
+        around.broker_->expect_dial(protocol::link_kind::route, 1, "{}", "PEER");
     made.set_handler(*host.on_dialled(1, made, around.now));
     const std::string sent =
         client(around, made).ask(R"(INFO {"server_id":")" + server_id + "\"}\r\n");

@@ -37,8 +37,7 @@ TEST_F(route_with_permissions, denied_subject_reaches_no_wildcard_of_a_peer) {
 TEST_F(route_with_permissions, they_hold_in_the_system_account) {
   client peer = join();
   peer.send("RS+ $SYS c\r\nRS+ $SYS open.c\r\n");
-  EXPECT_EQ(around.broker_->cluster_routes().summary(0).value_or(route_summary{}).subscriptions,
-            1U);
+  EXPECT_EQ(around.broker_->route_summaries().at(0).subscriptions, 1U);
 }
 
 TEST_F(route_with_permissions, interest_crosses_only_as_they_say) {

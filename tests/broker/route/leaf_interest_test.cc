@@ -17,7 +17,7 @@ class route_with_leaves : public route {
     around.settle();
     return peer;
   }
-  std::size_t wanted() { return around.broker_->cluster_routes().summary(0)->subscriptions; }
+  std::size_t wanted() { return around.broker_->route_summaries().at(0).subscriptions; }
 };
 
 TEST_F(route_with_leaves, peer_without_lnocu_ends_all_origins_at_once) {

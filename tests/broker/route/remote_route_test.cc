@@ -14,7 +14,7 @@ namespace {
 class remote_route : public two_workers {
  protected:
   remote_route() : two_workers(with_little_pending()) {
-    there.broker_->cluster_routes().set_info(R"({"server_id":"US"})", there.now);
+    there.broker_->set_link_info(protocol::link_kind::route, R"({"server_id":"US"})", there.now);
     writer.send("SUB inbox 9\r\n");
   }
   static options with_little_pending() {
@@ -108,7 +108,7 @@ TEST_F(remote_route, that_lags_makes_the_publisher_wait_and_loses_nothing) {
 }
 
 TEST_F(remote_route, is_one_of_hundreds_on_both_workers) {
-  here.broker_->cluster_routes().set_info(R"({"server_id":"US"})", here.now);
+  here.broker_->set_link_info(protocol::link_kind::route, R"({"server_id":"US"})", here.now);
   registrar own_control{here};
   constexpr std::size_t count = 300;
   std::vector<client> peers;

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/broker/route/routes.hh"
+#include "dataplane/broker/route_events.hh"
 #include "tests/broker/world.hh"
 
 #include <cstdint>
@@ -15,8 +15,10 @@ namespace wirebird::broker {
 /// a test decides itself.
 class registrar final : public route_sink {
  public:
-  explicit registrar(world& on) : on_(on) { on.broker_->cluster_routes().tell(*this); }
-  ~registrar() { on_.broker_->cluster_routes().shutdown(on_.now); }
+  explicit registrar(world& on) : on_(on) {
+    on.broker_->report_links_to(protocol::link_kind::route, *this);
+  }
+  ~registrar() { on_.broker_->shutdown(on_.now); }
   registrar(const registrar&) = delete;
   registrar& operator=(const registrar&) = delete;
 
@@ -43,8 +45,7 @@ class registrar final : public route_sink {
   /// Registers the peers that have sent INFO since the last call. returns: whether there was one.
   bool register_all() {
     const std::vector<std::uint64_t> all = std::exchange(waiting_, {});
-    for (const std::uint64_t route : all)
-      on_.broker_->cluster_routes().register_route(route, peer, on_.now);
+    for (const std::uint64_t route : all) on_.broker_->register_link(route, peer, on_.now);
     return !all.empty();
   }
 
@@ -65,7 +66,8 @@ class registrar final : public route_sink {
 inline wire& accept_route(world& at) {
   at.wires.push_back(std::make_unique<wire>(at.memory, at.input_memory));
   wire& made = *at.wires.back();
-  stream::handler* const session = at.broker_->cluster_routes().on_accepted(made, at.now);
+  stream::handler* const session =
+      at.broker_->link_acceptor(protocol::link_kind::route).on_accepted(made, at.now);
   if (session != nullptr)
     made.set_handler(*session);
   else
@@ -77,7 +79,7 @@ inline wire& accept_route(world& at) {
 class route : public testing::Test {
  protected:
   explicit route(const world_options& given = {}) : around(given), control(around) {
-    around.broker_->cluster_routes().set_info(R"({"server_id":"US"})", around.now);
+    around.broker_->set_link_info(protocol::link_kind::route, R"({"server_id":"US"})", around.now);
   }
   /// A peer that is registered; everything so far is taken.
   client join(bool takes_headers = true) {

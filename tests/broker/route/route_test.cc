@@ -20,8 +20,8 @@ TEST_F(route, accepted_peer_gets_info_at_once) {
 TEST_F(route, dialled_peer_gets_connect_and_info_at_once) {
   around.wires.push_back(std::make_unique<wire>(around.memory, around.input_memory));
   wire& dialled = *around.wires.back();
-  routes& all = around.broker_->cluster_routes();
-  all.expect(7, R"({"user":"a"})", "");
+  stream::dial_user& all =
+      around.broker_->expect_dial(protocol::link_kind::route, 7, R"({"user":"a"})", "");
   stream::handler* const session = all.on_dialled(7, dialled, around.now);
   ASSERT_NE(session, nullptr);
   dialled.set_handler(*session);
@@ -268,8 +268,9 @@ TEST_F(route, request_to_jetstream_is_answered_through_the_system_account) {
 }
 
 TEST_F(route, request_to_jetstream_names_server_and_cluster) {
-  around.broker_->cluster_routes().set_info(
-      R"({"server_id":"US","server_name":"us","cluster":"c"})", around.now);
+  around.broker_->set_link_info(protocol::link_kind::route,
+                                R"({"server_id":"US","server_name":"us","cluster":"c"})",
+                                around.now);
   client peer = join();
   peer.send("RS+ $SYS $JS.API.>\r\n");
   client asker = around.connect_quiet();
@@ -306,8 +307,7 @@ TEST_F(route, accounts_do_not_see_each_other) {
 
 TEST_F(route, order_to_close_sends_the_error_and_names_the_reason) {
   client peer = join();
-  around.broker_->cluster_routes().close(control.opened.back(), "No Entry", "Duplicate Route",
-                                         around.now);
+  around.broker_->close_link(control.opened.back(), "No Entry", "Duplicate Route", around.now);
   around.settle();
   EXPECT_EQ(peer.take(), "-ERR 'No Entry'\r\n");
   ASSERT_EQ(control.closed.size(), 1U);
@@ -316,7 +316,7 @@ TEST_F(route, order_to_close_sends_the_error_and_names_the_reason) {
 
 TEST_F(route, gossip_is_sent_as_it_is) {
   client peer = join();
-  around.broker_->cluster_routes().send(control.opened.back(), "INFO {}\r\n", around.now);
+  around.broker_->send_to_link(control.opened.back(), "INFO {}\r\n", around.now);
   around.settle();
   EXPECT_EQ(peer.take(), "INFO {}\r\n");
 }
@@ -359,8 +359,8 @@ TEST_F(route, interest_of_a_peer_takes_a_part_of_each_iteration) {
   std::size_t known = 0;
   for (std::size_t i = 0; i < subjects && known < subjects; ++i) {
     around.step();
-    const std::size_t before = std::exchange(
-        known, around.broker_->cluster_routes().summary(0).value_or(route_summary{}).subscriptions);
+    const std::size_t before =
+        std::exchange(known, around.broker_->route_summaries().at(0).subscriptions);
     ASSERT_LE(known - before, 2 * changes_per_step);
   }
   EXPECT_EQ(known, subjects);

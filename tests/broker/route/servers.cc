@@ -34,8 +34,8 @@ server::server(const std::string& id, unsigned workers, std::uint64_t seed, cons
     given.ids = &ids_;
     workers_.push_back(std::make_unique<world>(given));
     controls_.push_back(std::make_unique<registrar>(*workers_.back()));
-    workers_.back()->broker_->cluster_routes().set_info("{\"server_id\":\"" + id + "\"}",
-                                                        workers_.back()->now);
+    workers_.back()->broker_->set_link_info(protocol::link_kind::route,
+                                            "{\"server_id\":\"" + id + "\"}", workers_.back()->now);
   }
 }
 
@@ -81,11 +81,11 @@ void servers::link(std::size_t one, std::size_t other) {
   pipe made{one, other, {&new_wire(dials), &new_wire(accepts)}};
   join(*made.ends[0], *made.ends[1]);
   join(*made.ends[1], *made.ends[0]);
-  routes& dialling = dials.broker_->cluster_routes();
-  dialling.expect(++dials_, "{}", "");
+  stream::dial_user& dialling =
+      dials.broker_->expect_dial(protocol::link_kind::route, ++dials_, "{}", "");
   stream::handler* const here = dialling.on_dialled(dials_, *made.ends[0], dials.now);
-  stream::handler* const there =
-      accepts.broker_->cluster_routes().on_accepted(*made.ends[1], accepts.now);
+  stream::handler* const there = accepts.broker_->link_acceptor(protocol::link_kind::route)
+                                     .on_accepted(*made.ends[1], accepts.now);
   made.ends[0]->set_handler(*here);
   made.ends[1]->set_handler(*there);
   pipes_.push_back(made);

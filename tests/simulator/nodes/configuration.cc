@@ -1,7 +1,7 @@
 #include "tests/simulator/nodes/configuration.hh"
 
 #include "control/server/network/sha256.hh"
-#include "dataplane/broker/leaf/leaf_rules.hh"
+#include "dataplane/broker/leaf_rules.hh"
 #include "dataplane/broker/mqtt/mqtt_rules.hh"
 #include "protocol/route/gateway.hh"
 

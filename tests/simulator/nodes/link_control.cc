@@ -64,7 +64,7 @@ link_control::link_control(simulation& world, node& self)
   }
   for (worker::worker* const each : workers) {
     relays_.push_back(std::make_unique<event_relay>(*this, *each->routes));
-    for (const link_kind kind : kinds) each->broker.host_of(kind)->tell(*relays_.back());
+    for (const link_kind kind : kinds) each->broker.report_links_to(kind, *relays_.back());
   }
   for (const node* const older : world.running_nodes())
     if (older->options.cluster == self.options.cluster)

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/broker/client/logins.hh"
+#include "dataplane/broker/auth_client.hh"
 #include "tests/simulator/network/timeline.hh"
 
 #include <deque>

@@ -18,10 +18,7 @@ void open_listener(worker::worker& self, listener_kind kind, std::uint16_t port)
 
 bool is_drained(core& each) {
   broker::broker& of = each.self.broker;
-  return of.sessions() + of.cluster_routes().connections() + of.gateways().connections() +
-                 of.leaf_nodes().connections() + of.engine().connections() ==
-             0 &&
-         of.is_settled();
+  return of.connections() == 0 && of.is_settled();
 }
 
 void give_to_all(host& machine, const worker::order& command) {
@@ -70,7 +67,7 @@ node::node(simulation& world, node_options given, std::size_t number)
   gate.later_secret = "later";
   gate.server_id = gate.server_name = name;
   worker::worker& first = worker_at(0);
-  first.listeners.open(listener_kind::engine, first.broker.engine().admit_by(gate));
+  first.listeners.open(listener_kind::engine, first.broker.engine_acceptor(gate));
   open_listener(first, listener_kind::engine, engine_port);
 }
 
@@ -247,12 +244,9 @@ duration node::longest_iteration() const {
 
 std::vector<broker::route_summary> node::route_connections() const {
   std::vector<broker::route_summary> all;
-  for (const core& each : machine().cores) {
-    const broker::routes& routes = each.self.broker.cluster_routes();
-    for (std::size_t slot = 0; slot < routes.places(); ++slot)
-      if (const auto one = routes.summary(slot); one && one->flow.is_confirmed != 0)
-        all.push_back(*one);
-  }
+  for (const core& each : machine().cores)
+    for (const broker::route_summary& one : each.self.broker.route_summaries())
+      if (one.flow.is_confirmed != 0) all.push_back(one);
   return all;
 }
 

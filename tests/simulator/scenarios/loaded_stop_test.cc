@@ -1,6 +1,6 @@
 // A node stops under a loaded queue group. The reference is the same run with what nats-server
 // does: it closes the members in a random order, whatever they are doing.
-#include "dataplane/broker/leaf/leaves.hh"
+#include "dataplane/broker/broker.hh"
 #include "tests/simulator/nodes/host.hh"
 #include "tests/simulator/simulation.hh"
 #include "tests/support/seeds.hh"
@@ -97,7 +97,7 @@ class loaded_stop {
     for (unsigned i = 0; i < shape_.leaf_nodes; ++i) add_leaf();
     const auto& staying = sim_.add_node({}).machine().cores.front().self.broker;
     // Members in the cluster would get all requests, so the others are behind a leaf node too.
-    while (shape_.leaf_nodes > 0 && staying.leaf_nodes().places() == 0) add_leaf();
+    while (shape_.leaf_nodes > 0 && staying.leaf_places() == 0) add_leaf();
     return 1 + shape_.leaf_nodes;
   }
 

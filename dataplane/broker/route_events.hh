@@ -12,6 +12,9 @@
 
 namespace wirebird::broker {
 
+/// A connection that has not sent INFO after this time is closed: it takes the place of a peer.
+inline constexpr duration route_greeting_time_max = std::chrono::seconds(10);
+
 /// A route as events name it.
 struct route_identity {
   std::uint64_t id = 0;    ///< connection id, from the same sequence as clients' ids
@@ -19,6 +22,16 @@ struct route_identity {
   endpoint remote;
   protocol::link_kind kind = protocol::link_kind::route;
   bool is_registered = false;  ///< for on_route_opened(): the worker has admitted the peer itself
+};
+
+/// What the decision to register a link says of its peer.
+struct route_peer {
+  std::string_view id;              ///< server id
+  std::string_view name;            ///< server name
+  bool has_headers = true;          ///< takes HMSG
+  bool takes_back_messages = true;  ///< `echo` of its CONNECT: takes a message that it sent itself
+  std::string_view terms{};         ///< what else the link's kind has to know
+  std::uint64_t data_of = 0;        ///< of a data connection: the id of its route
 };
 
 /// Hears what happens on the routes of one worker. Called on the worker's thread; must not wait.

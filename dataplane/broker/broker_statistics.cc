@@ -1,0 +1,127 @@
+// What monitoring reads from a broker.
+#include "dataplane/broker/broker_parts.hh"
+#include "dataplane/broker/client/client_session.hh"
+
+#include <algorithm>
+
+namespace wirebird::broker {
+
+const counters& broker::counts() const noexcept {
+  return state_->counts;
+}
+
+flushed_ages& broker::flushed() noexcept {
+  return state_->flushed;
+}
+
+std::size_t broker::sessions() const noexcept {
+  return state_->connected;
+}
+
+std::size_t broker::open_sessions() const noexcept {
+  return state_->open;
+}
+
+std::size_t broker::connections() const noexcept {
+  return state_->connected + state_->all_links.connected + state_->leaf_nodes.unread_greetings();
+}
+
+std::size_t broker::places() const noexcept {
+  return state_->sessions.size();
+}
+
+std::optional<session_summary> broker::summary(std::size_t place) const noexcept {
+  if (place >= places() || !state_->sessions[place]->is_open()) return std::nullopt;
+  return state_->sessions[place]->summary();
+}
+
+stream::path_facts broker::facts(std::size_t place) const noexcept {
+  return state_->sessions[place]->facts();
+}
+
+std::size_t broker::leaf_places() const noexcept {
+  return state_->leaf_nodes.places();
+}
+
+std::optional<session_summary> broker::leaf_summary(std::size_t place) const noexcept {
+  return state_->leaf_nodes.summary(place);
+}
+
+std::size_t broker::leaf_nodes() const noexcept {
+  return state_->leaf_nodes.joined;
+}
+
+std::size_t broker::leaf_subscriptions() const noexcept {
+  return state_->leaf_subscriptions;
+}
+
+std::vector<route_summary> broker::route_summaries() const {
+  std::vector<route_summary> all;
+  state_->cluster.append_summaries(all);
+  state_->gateways.append_summaries(all);
+  return all;
+}
+
+void broker::begin_listing() noexcept {
+  state_->listed_clients = {.place = places()};
+  state_->listed_leaves = {.place = leaf_places()};
+  state_->listed_routes = {};
+}
+
+bool broker::list_subscriptions(std::size_t slots, subscription_sink& sink) {
+  constexpr std::size_t slots_per_session = 8;  // even one without subscriptions costs something
+  subscription_walk& walk = state_->listed_clients;
+  walk.place = std::min(walk.place, places());  // sessions may have gone since the last step
+  if (walk.place == 0)
+    return state_->leaf_nodes.list_some(state_->listed_leaves, slots, sink) &&
+           state_->all_links.list_some(state_->listed_routes, static_cast<std::uint32_t>(slots),
+                                       sink);
+  while (slots >= slots_per_session && walk.place > 0) {
+    client_session& next = *state_->sessions[walk.place - 1];
+    const std::size_t before = walk.client == 0 ? 0 : walk.cursor;
+    if (!next.is_open() || next.subscribed().list_some(next.id(), walk, slots, sink)) --walk.place;
+    const std::size_t done = walk.client == 0 ? slots_per_session : walk.cursor - before;
+    slots -= std::min(slots, std::max(done, slots_per_session));
+  }
+  return false;
+}
+
+bool broker::walk_some(cache_walk& walk, std::size_t slots) const noexcept {
+  return state_->interest.cache().walk_some(walk, slots, state_->tenants.system().id);
+}
+
+std::size_t broker::account_places() const noexcept {
+  return state_->tenants.used().size();
+}
+
+std::optional<account_summary> broker::account(std::size_t place) const noexcept {
+  const auto used = state_->tenants.used();
+  if (place >= used.size() || used[place]->record == nullptr) return std::nullopt;
+  return static_cast<const account_summary&>(*used[place]);
+}
+
+traffic_tables broker::traffic() noexcept {
+  auto& [busiest, unmatched, clients] = state_->traffic.counted();
+  return {busiest, unmatched, clients};
+}
+
+void broker::end_traffic_window() noexcept {
+  state_->traffic.sampler().end_window();
+  state_->unranked.splice_back(state_->metered);
+}
+
+bool broker::rank_some_clients(std::size_t count) noexcept {
+  for (; count > 0 && !state_->unranked.empty(); --count) {
+    subscriber& next = state_->unranked.pop_front();
+    if (next.kind() == subscriber_kind::client) static_cast<client_session&>(next).rank_traffic();
+  }
+  return state_->unranked.empty();
+}
+
+std::size_t broker::subscriptions() const noexcept {
+  std::size_t own = state_->control == nullptr ? 0 : state_->control->subscribed().size();
+  for (const auto& each : state_->internals) own += each->subscribed().size();
+  return state_->interest.table().size() - own;
+}
+
+}  // namespace wirebird::broker

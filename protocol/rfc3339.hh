@@ -1,0 +1,11 @@
+#pragma once
+
+#include <chrono>
+#include <string>
+
+namespace wirebird::protocol {
+
+/// returns: the time in UTC as RFC 3339 has it, with as many decimals as it needs.
+[[nodiscard]] std::string rfc3339_time(std::chrono::nanoseconds since_1970);
+
+}  // namespace wirebird::protocol
