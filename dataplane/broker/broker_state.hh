@@ -48,9 +48,10 @@ struct broker_state : flow_state {
                        subject_buffer, recent},
                       linked,
                       peers};
-  peer_choice choice{peers.self(), routes, linked, output.links, choices};
-  fanout fanouts{{tasks, interest, peers, output, choice, choices, counts, messages, memory_use,
-                  flushes, marks, recent, is_shut_down}};
+  receiver_choice choice{{routes, linked, output.clients, output.links, counts, choices},
+                         peers.self()};
+  fanout fanouts{{tasks, interest, peers, output, choice, counts, messages, memory_use, flushes,
+                  marks, recent, is_shut_down}};
   /// The bridge publishes latency reports, and such a report may be a response that it has to take.
   own_messages own{{tasks, counts.import_messages_lost, interest, output, fanouts, bridge,
                     message_builder(messages)}};
@@ -59,7 +60,7 @@ struct broker_state : flow_state {
   routed_responses rerouted{*this, interest, fanouts, bridge};
   tracer traces;
   arrived_messages arrived{{counts, tenants, by_id, messages, is_shut_down, interest, linked, peers,
-                            output, choice, fanouts, bridge, traces, choices}};
+                            output, choice, fanouts, bridge, traces}};
   lane_reader arrivals{
       peers.table(),
       {tasks, by_id, flushes, stopped, peers, interest, linked, mirror, routes, arrived}};

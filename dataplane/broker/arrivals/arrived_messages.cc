@@ -1,7 +1,6 @@
 #include "dataplane/broker/arrivals/arrived_messages.hh"
 
 #include "dataplane/broker/publish/fanout_direct.hh"
-#include "dataplane/broker/subjects/queue_choice.hh"
 #include "protocol/route/parser.hh"
 
 #include <cstring>
@@ -131,24 +130,23 @@ inline const char* arrived_messages::take_message(publication& message, const ch
   item.total_size = head.total_size;
   ++messages_;
   match_result& plan = with_.interest.plan_for({subject, head.hash, message.from.account->id});
-  std::optional<std::size_t> done = 0;
-  if (plan.is_direct() && with_.fanouts.may_append() && !may_be_reply_of_server(item.reply))
-      [[likely]]
-    done = with_.fanouts.append_arrived(message, plan, group, now);
-  if (done) [[unlikely]] {
+  fanout::progress done;
+  if (!plan.is_direct() || !with_.fanouts.may_append() || may_be_reply_of_server(item.reply) ||
+      !with_.fanouts.append_arrived(message, plan, group, done, now)) [[unlikely]] {
     message.hash = head.hash;
-    finish_message(message, plan, group, *done, head.asks, now);
+    finish_message(message, plan, group, done, head.asks, now);
   }
   return at;
 }
 
 [[gnu::noinline]] void arrived_messages::finish_message(publication& message, match_result& plan,
-                                                        std::string_view group, std::size_t done,
-                                                        bool asks, instant now) {
+                                                        std::string_view group,
+                                                        fanout::progress done, bool asks,
+                                                        instant now) {
   const std::uint64_t question = asks ? pending_requests::to_one : 0;
   with_.bridge.on_remote_message(message, now);
-  if (group.empty()) return finish(message, &*match_ref(plan), done, question, now);
-  serve_group(message, {clients_of_worker(with_.lanes.self()), group}, question, now);
+  if (group.empty()) return finish(message, &*match_ref(plan), done.plain, question, now);
+  serve_group(message, {clients_of_worker(with_.lanes.self()), group}, question, now, done.member);
   finish(message, nullptr, 0, 0, now);
 }
 
@@ -241,7 +239,8 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
 
 [[gnu::noinline]] void arrived_messages::serve_group(publication& message,
                                                      const destination& chosen,
-                                                     std::uint64_t question, instant now) {
+                                                     std::uint64_t question, instant now,
+                                                     drawn_member drawn) {
   if (chosen.is_link() && with_.output.links.accepts(chosen, message))
     return links_.own_links.push_back({chosen.peer, chosen.group,
                                        std::max<std::uint8_t>(chosen.passes, origin_.tried != 0),
@@ -249,17 +248,13 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
   const match_ref plan = with_.interest.match(message.key());
   // Another link may already have a redirected message for its plain subscriptions.
   if (chosen.is_link() && origin_.tried == 0)
-    if (const auto other = with_.peers.member_at_own_link(message, *plan, chosen.group))
+    if (const auto other = with_.choice.member_at_own_link(message, *plan, chosen.group))
       return links_.own_links.push_back({other->peer, chosen.group, chosen.passes});
   with_.output.enter(message, now);
   const std::size_t index = plan->index_of(chosen.group);
-  if (index != plan->groups() &&
-      serve_one(plan->group(index).own_clients(), with_.choices,
-                [&](subscription& one) { return with_.output.clients.to(one, message); }))
-    return;
-  if (!serve_any(plan->standby(index), with_.choices, [&](subscription& one) {
-        return one.kind == subscriber_kind::client && with_.output.clients.to(one, message);
-      }))
+  selection at{.plan = &*plan, .drawn = drawn};
+  if (index == plan->groups() ||
+      !with_.choice.serve_group(at, message, links_, index, member_scope::worker))
     on_member_gone(message, chosen, question, now);
 }
 
@@ -274,7 +269,10 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
   // A redirect to a route was the last chance of a message, which bounds its way.
   const bool gives_up =
       with_.is_shut_down || (chosen.is_link() && chosen.passes > 0 && origin_.tried != 0);
-  if (const auto next = gives_up ? std::nullopt : next_member(message, chosen, origin.tried)) {
+  if (const auto next =
+          gives_up ? std::nullopt
+                   : with_.choice.next_member(message, *with_.interest.match(message.key()), chosen,
+                                              origin.worker, origin.tried)) {
     if (next->worker() == self)
       return links_.own_links.push_back(
           {next->peer, chosen.group, std::max<std::uint8_t>(next->passes, 1), next->is_refused});
@@ -291,41 +289,6 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
     on_no_responders(report, now);
   else
     with_.lanes.tell_no_responders(origin.worker, report);
-}
-
-std::optional<destination> arrived_messages::next_member(const publication& message,
-                                                         const destination& chosen,
-                                                         std::uint64_t tried) {
-  const std::string_view group = chosen.group;
-  const match_ref plan = with_.interest.match(message.key());
-  const group_members members = plan->group_named(group);
-  const std::size_t index = plan->index_of(group);
-  const subscription* at_worker = choose_untried(members, tried, with_.choices);
-  for (const subscription* const one : plan->standby(index))
-    if (at_worker == nullptr && one->kind == subscriber_kind::worker &&
-        (tried >> one->number & 1U) == 0)
-      at_worker = one;
-  const std::uint64_t self = std::uint64_t{1} << with_.lanes.self();
-  const auto at_link_of = [&](std::uint64_t workers) {
-    return with_.peers.member_at_link(message, plan->link_members_named(group), workers, &*plan);
-  };
-  if (origin_.worker != with_.lanes.self()) {
-    // This worker will not be asked again, so its links get their turn if no member is nearer.
-    const link_source* const source = message.from.link;
-    const bool is_from_hub = source != nullptr && source->of() == link_class::hub;
-    if (at_worker == nullptr && (is_from_hub || members.cluster().empty()))
-      if (const auto at_link = at_link_of(self)) return at_link;
-    // The publisher's worker decides: only it can tell when all workers have answered.
-    return destination{clients_of_worker(origin_.worker), group, chosen.passes};
-  }
-  if (at_worker != nullptr) {
-    std::optional<destination> member = with_.peers.member_at(*at_worker);
-    if (member) member->passes = chosen.passes;
-    return member;
-  }
-  if (const auto in_cluster = with_.peers.member_in_cluster(message, *plan, index, chosen.passes))
-    return in_cluster;
-  return at_link_of(~tried | self);
 }
 
 void arrived_messages::on_no_responders(const crossing::no_responders& report, instant now) {

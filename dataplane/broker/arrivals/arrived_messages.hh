@@ -6,7 +6,6 @@
 #include "dataplane/broker/publish/fanout.hh"
 
 #include <cstdint>
-#include <optional>
 #include <string_view>
 
 namespace wirebird::broker {
@@ -26,11 +25,10 @@ class arrived_messages {
     const link_interest& linked;
     worker_links& lanes;
     batch_output& output;
-    peer_choice& peers;
+    receiver_choice& choice;
     fanout& fanouts;
     account_bridge& bridge;
     tracer& traces;
-    random& choices;
   };
   explicit arrived_messages(const collaborators& with) noexcept : with_(with) {}
 
@@ -49,8 +47,8 @@ class arrived_messages {
   [[nodiscard]] const char* take_message(publication&, const char* at, instant now);
   [[nodiscard]] const char* take_link_text(publication&, const char* at, instant now);
   [[nodiscard]] const char* take_item(publication&, const lane_batch&, const char* at, instant now);
-  /// Delivers a lane_message that outlets have taken only for `done` plain subscriptions.
-  void finish_message(publication&, match_result& plan, std::string_view group, std::size_t done,
+  /// Delivers a lane_message that outlets have not taken for all its receivers.
+  void finish_message(publication&, match_result& plan, std::string_view group, fanout::progress,
                       bool asks, instant now);
   /// Reads the messages back for a link that is closed, lags or takes no headers.
   void deliver_singly(publication&, const lane_link_text&, std::string_view text, instant now);
@@ -58,12 +56,10 @@ class arrived_messages {
   void finish(publication&, match_result* plan, std::size_t done, std::uint64_t question,
               instant now);
   /// Serves a queue group, or adds the link that does to `links_`.
-  void serve_group(publication&, const destination&, std::uint64_t question, instant now);
+  void serve_group(publication&, const destination&, std::uint64_t question, instant now,
+                   drawn_member = {});
   /// Tries the other members one after another; then reports to the publisher.
   void on_member_gone(publication&, const destination& chosen, std::uint64_t question, instant now);
-  [[nodiscard]] std::optional<destination> next_member(const publication&,
-                                                       const destination& chosen,
-                                                       std::uint64_t tried);
 
   collaborators with_;
   // These describe the record that is being read.

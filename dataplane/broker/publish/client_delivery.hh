@@ -65,6 +65,11 @@ class client_delivery {
     } while (++next != end);
     return next;
   }
+  /// The same for one subscriber. returns: false if it needs a checked delivery.
+  [[nodiscard]] bool append(subscription& by, const protocol::batch_item& item) {
+    subscription* const only = &by;
+    return append(&only, &only + 1, item) != &only;
+  }
 
  private:
   [[nodiscard]] static bool needs_checks(const subscription& by) noexcept {

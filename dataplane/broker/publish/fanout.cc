@@ -2,8 +2,6 @@
 
 #include "dataplane/broker/publish/fanout_direct.hh"
 #include "dataplane/broker/publish/special_headers.hh"
-#include "dataplane/broker/subjects/queue_choice.hh"
-#include "protocol/route/arguments.hh"
 
 #include <algorithm>
 #include <bit>
@@ -27,13 +25,6 @@ std::size_t count_reporters(const destinations& to) noexcept {
 
 }  // namespace
 
-[[gnu::noinline]] std::uint8_t passes_in(std::string_view queues) noexcept {
-  const std::string_view first = protocol::take_argument(queues);
-  std::uint8_t passes = 0;
-  while (!first.empty() && passes < UINT8_MAX && protocol::take_argument(queues) == first) ++passes;
-  return passes;
-}
-
 fanout::~fanout() {
   while (!unfinished_.empty()) delete &unfinished_.pop_front();
 }
@@ -50,7 +41,7 @@ fanout::~fanout() {
   if (!plan.is_direct() || !message.suits_outlets() || !may_append() ||
       those.waits != waiter::connection || holds(*message.from.here) ||
       (!is_from_route && (source != nullptr || those.queues)))
-    return publish_sliced(message, plan, those, 0, now);
+    return publish_sliced(message, plan, those, {}, now);
   std::uint32_t done = 1;
   was_taken_ = true;
   while ((is_from_route ? append<true>(message, plan, *those.queues, now)
@@ -64,24 +55,23 @@ fanout::~fanout() {
 }
 
 [[gnu::noinline]] bool fanout::publish_sliced(publication& message, match_result& plan,
-                                              const audience& those, std::size_t done,
+                                              const audience& those, const progress& done,
                                               instant now) {
   const match_ref kept(plan);
   if (those.waits == waiter::none && !admits_unattended(message)) return true;
-  cursor at{.plan = &plan,
-            .steps = plan.steps(),
-            .done = done,
-            .waits = those.waits,
-            .is_taken = done > 0};
+  cursor at{{.plan = &plan, .drawn = done.member, .is_taken = done.plain > 0},
+            those.waits,
+            plan.steps(),
+            done.plain};
   bool is_for_plain = true;
   if (those.queues || message.from.link != nullptr) {
     if (!those.queues || !those.queues->empty()) {
       with_.output.enter(message, now);
-      is_for_plain = serve_groups_of_link(at, message, those.queues);
+      is_for_plain = with_.choice.serve_groups_of_link(at, message, to_, those.queues);
     }
     at.steps = is_for_plain ? plan.plain().size() : 0;
   }
-  if (is_for_plain) with_.peers.add_plain(to_, message, plan);
+  if (is_for_plain) with_.choice.add_plain(to_, message, plan);
   if (message.item.count > 1 && (to_.workers != 0 || !to_.elsewhere.empty()))
     send_repeats(at, message, now);
   was_taken_ = !run(at, message, to_, now) || at.is_taken;
@@ -110,43 +100,30 @@ fanout::~fanout() {
   return !needs_owner && append_text(message, peer.number, {item, account, group}, asks);
 }
 
-[[gnu::noinline]] bool fanout::append_to_link_member(publication& message, match_result& plan,
-                                                     bool asks) {
+[[gnu::noinline]] bool fanout::append_to_link_member(const publication& message,
+                                                     const match_result& plan,
+                                                     const subscription* member, bool asks) {
   // Members behind routes come first, and a peer with plain interest needs a single line.
-  if (plan.plain_peers() > 0 || plan.group(0).weight > 0) return false;
-  const auto members = plan.link_members(0);
-  const random before = with_.choices;
-  if (const std::optional<destination> chosen = with_.peers.member_at_link(message, members)) {
-    const auto entry = std::ranges::find(
-        members, chosen->peer, [](const subscription* one) { return peer_of(*one).number; });
-    if (append_to_link(message, peer_of(**entry), chosen->group, asks)) {
-      if (asks && chosen->worker() != with_.lanes.self())
-        message.from.here->note_change(with_.lanes.note_question());
-      return true;
-    }
-  }
-  with_.choices = before;  // the sliced fan-out draws the same member
-  return false;
+  if (member == nullptr || plan.plain_peers() > 0 || plan.group(0).weight > 0 ||
+      !append_to_link(message, peer_of(*member), member->group->text(), asks))
+    return false;
+  if (asks) note_question(message, peer_of(*member).number);
+  return true;
 }
 
 [[gnu::noinline]] void fanout::publish_to_rest(publication& message, match_result& plan,
                                                bool is_taken, instant now) {
   const match_ref kept(plan);
   to_.width = 0;
-  cursor at{.plan = &plan, .is_taken = is_taken, .has_unfiltered_member = true};
+  cursor at{{.plan = &plan, .is_taken = is_taken, .has_unfiltered_member = true}};
   was_taken_ = !run(at, message, to_, now) || at.is_taken;
 }
 
 [[gnu::noinline]] bool fanout::deliver(publication& message, match_result* plan, std::size_t done,
                                        destinations& to, unsigned lane, std::uint64_t question,
                                        instant now) {
-  cursor at{.plan = plan,
-            .steps = plan == nullptr ? 0 : plan->plain().size(),
-            .done = done,
-            .question = question,
-            .waits = waiter::lane,
-            .is_taken = done > 0,
-            .lane = lane};
+  const std::size_t steps = plan == nullptr ? 0 : plan->plain().size();
+  cursor at{{.plan = plan, .is_taken = done > 0}, waiter::lane, steps, done, lane, question};
   return run(at, message, to, now);
 }
 
@@ -159,7 +136,8 @@ void fanout::advance(cursor& at, publication& message, destinations& to, std::si
       at.is_taken = true;
     step = plain.size();
   }
-  for (; step < end; ++step) serve_group(at, message, to, step - plain.size(), true);
+  for (; step < end; ++step)
+    with_.choice.serve_group(at, message, to, step - plain.size(), member_scope::cluster);
 }
 
 bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
@@ -173,95 +151,6 @@ bool fanout::hand_over(cursor& at, publication& message, destinations& to) {
     return send_and_await(at, message, to);
   at.is_taken = true;
   return with_.output.lanes.send(message, to, at.question);
-}
-
-[[gnu::always_inline]] inline bool fanout::offer_to(subscription& member, cursor& at,
-                                                    publication& message, destinations& to) {
-  if (member.kind == subscriber_kind::client) {
-    if (!with_.output.clients.to(member, message)) return false;
-    at.is_taken = true;
-    return true;
-  }
-  if (!with_.peers.add(to, with_.peers.member_at(member))) return false;
-  (member.filtered ? at.has_filtered_member : at.has_unfiltered_member) = true;
-  return true;
-}
-
-[[gnu::noinline]] bool fanout::serve_group(cursor& at, publication& message, destinations& to,
-                                           std::size_t index, bool with_routes) {
-  const group_members all = at.plan->group(index);
-  const auto offer = [&](subscription& one) { return offer_to(one, at, message, to); };
-  if (serve_one(with_routes ? all : all.clients(), with_.choices, offer)) [[likely]]
-    return true;
-  if (!with_.peers.add(to, with_.peers.member_at_link(message, at.plan->link_members(index))))
-    return serve_last_resort(at, message, to, index, with_routes);
-  at.has_unfiltered_member = true;
-  return true;
-}
-
-[[gnu::noinline]] bool fanout::serve_last_resort(cursor& at, publication& message, destinations& to,
-                                                 std::size_t index, bool with_routes) {
-  const auto offer = [&](subscription& one) {
-    return (with_routes || one.kind != subscriber_kind::route) && offer_to(one, at, message, to);
-  };
-  if (serve_any(at.plan->standby(index), with_.choices, offer)) return true;
-  if (!with_routes ||
-      !with_.peers.add(to, with_.peers.member_at_silent_peer(at.plan->group(index))))
-    return false;
-  at.has_unfiltered_member = true;
-  return true;
-}
-
-[[gnu::noinline]] bool fanout::serve_groups_of_link(cursor& at, publication& message,
-                                                    std::optional<std::string_view> queues) {
-  const match_result& plan = *at.plan;
-  const bool with_routes = contains(message.receivers(), link_class::route);
-  std::uint8_t passes = 0;
-  const auto pass_on = [&](std::size_t index) {
-    if (!with_.peers.add(to_, with_.peers.member_in_cluster(message, plan, index, passes)))
-      with_.counts.queue_messages_lost.add();
-  };
-  const auto serve = [&](std::size_t index) {
-    if (!serve_group(at, message, to_, index, with_routes) && !with_routes && queues)
-      pass_on(index);
-    at.has_filtered_member = false;  // a link waits for no other worker
-  };
-  if (!queues) {
-    for (std::size_t index = 0; index < plan.groups(); ++index) serve(index);
-    return true;
-  }
-  // Most messages name a single group.
-  if (const std::size_t only = plan.index_of(*queues); only != plan.groups()) {
-    serve(only);
-    return true;
-  }
-  // All groups are looked up first: a member that takes its last message may end its group.
-  named_.clear();
-  for (const std::string_view name : protocol::queue_names(*queues))
-    if (const std::size_t index = plan.index_of(name); index != plan.groups())
-      named_.push_back(index);
-  // A group gets the message once, however often the peer names it.
-  std::ranges::sort(named_);
-  passes = passes_in(*queues);
-  const bool is_for_plain = passes == 0;
-  const bool is_from_route =
-      message.from.link != nullptr && message.from.link->of() == link_class::route;
-  std::for_each(named_.begin(), std::unique(named_.begin(), named_.end()), [&](std::size_t index) {
-    if (is_for_plain || !is_from_route || !plan.group(index).clients().all.empty() ||
-        plan.link_members(index).empty())
-      return serve(index);
-    // A leaf node with plain interest already has the message.
-    if (!with_.peers.add(to_, with_.peers.member_at_link(message, plan.link_members(index),
-                                                         UINT64_MAX, &plan)) &&
-        !serve_last_resort(at, message, to_, index, false))
-      pass_on(index);
-    at.has_filtered_member = false;
-  });
-  if (is_for_plain) return true;
-  // The next servers may have got the first copy for another group.
-  for (auto* const list : {&to_.own_links, &to_.elsewhere})
-    for (destination& one : *list) one.passes = std::max(one.passes, passes);
-  return false;
 }
 
 [[gnu::noinline]] bool fanout::send_to_links(cursor& at, publication& message,

@@ -1,12 +1,11 @@
 #pragma once
 
 #include "dataplane/base/intrusive_list.hh"
-#include "dataplane/base/random.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/publish/batch_output.hh"
 #include "dataplane/broker/publish/confirmed_fanouts.hh"
 #include "dataplane/broker/publish/link_text.hh"
-#include "dataplane/broker/publish/peer_choice.hh"
+#include "dataplane/broker/publish/receiver_choice.hh"
 #include "dataplane/broker/subjects/match_result.hh"
 
 #include <cstddef>
@@ -40,9 +39,6 @@ struct audience {
   waiter waits = waiter::connection;
 };
 
-/// returns: destination::passes, which is how often a line repeats the name of its first group
-/// (protocol/route/README.md).
-[[nodiscard]] std::uint8_t passes_in(std::string_view queues) noexcept;
 [[nodiscard]] inline bool is_for_groups_only(std::string_view queues) noexcept {
   return passes_in(queues) > 0;
 }
@@ -58,10 +54,11 @@ class no_responders_sink {
 };
 
 /// Delivers the items of clients, links and lanes within one account: to each plain subscription,
-/// to one member of each queue group, and then to the destinations that peer_choice has named.
+/// to one member of each queue group, and then to the other workers and the links.
 ///
 /// Most messages only pass through outlets (append). The sliced fan-out takes the items that are
-/// wide, large, repeated or traced, and continues wherever an outlet cannot take a message.
+/// wide, large, repeated or traced, and continues wherever an outlet cannot take a message. Both
+/// write to the receivers that receiver_choice names, and neither chooses any.
 ///
 /// A wide fan-out serves narrow_steps subscribers at a time while the scheduler has time, and a
 /// task continues it. Until it is finished its publisher reads nothing, so its messages keep their
@@ -76,8 +73,7 @@ class fanout final : private stream::task {
     subscriptions& interest;
     worker_links& lanes;
     batch_output& output;
-    peer_choice& peers;
-    random& choices;
+    receiver_choice& choice;
     counters& counts;
     stored_message_pool& messages;
     const memory_budget& memory_use;
@@ -85,6 +81,11 @@ class fanout final : private stream::task {
     const backlog_marks& marks;
     const std::unique_ptr<recent_interest>& recent;
     const bool& is_shut_down;
+  };
+  /// How far append() has come with a message that the sliced fan-out has to finish.
+  struct progress {
+    std::size_t plain = 0;  ///< subscriptions that have got the message
+    drawn_member member{};  ///< has not got it yet
   };
 
   explicit fanout(const collaborators& with) noexcept : with_(with) {}
@@ -106,9 +107,9 @@ class fanout final : private stream::task {
   template <bool FromRoute>
   [[nodiscard]] bool append(publication&, match_result& plan, std::string_view queues, instant now);
   /// The same for a message from another worker, for plain subscriptions or for one `group`.
-  /// returns: the plain subscriptions that have got it if deliver() has to continue.
-  [[nodiscard]] std::optional<std::size_t> append_arrived(publication&, const match_result& plan,
-                                                          std::string_view group, instant now);
+  /// returns: false if the caller has to continue from `done`.
+  [[nodiscard]] bool append_arrived(publication&, const match_result& plan, std::string_view group,
+                                    progress& done, instant now);
   /// Delivers an item from the lane of another worker to the links in `to`, which becomes empty,
   /// and to the plain subscriptions of `plan`, unless that is null, from number `done` on. If none
   /// takes it, the other worker hears of `question` unless that is 0. returns: false if the lane
@@ -142,18 +143,14 @@ class fanout final : private stream::task {
 
  private:
   /// How far the subscribers of an item have been served.
-  struct cursor {
-    match_result* plan = nullptr;
+  struct cursor : selection {
+    waiter waits = waiter::connection;
     std::size_t steps = 0;  ///< plain subscriptions, then groups unless the sender has named them
     std::size_t done = 0;   ///< steps
+    unsigned lane = 0;      ///< the worker whose lane waits
     std::uint64_t question = 0;  ///< number of the request, if its publisher may have to get a 503
-    waiter waits = waiter::connection;
-    bool is_taken = false;               ///< by a subscriber, or by another worker
-    bool has_unfiltered_member = false;  ///< a chosen member on another worker takes everything
-    bool has_filtered_member = false;    ///< a chosen member on another worker may refuse it
-    bool has_remote_link = false;        ///< a link of another worker gets it
-    bool yields_lanes = false;           ///< an older fan-out without a waiter uses the lanes first
-    unsigned lane = 0;                   ///< the worker whose lane waits
+    bool has_remote_link = false;  ///< a link of another worker gets it
+    bool yields_lanes = false;     ///< an older fan-out without a waiter uses the lanes first
 
     /// Whether the steps include queue groups, which may add destinations.
     [[nodiscard]] bool chooses_members() const noexcept {
@@ -186,6 +183,11 @@ class fanout final : private stream::task {
     return !message.item.reply.empty() && message.from.here != nullptr &&
            message.from.here->wants_no_responders() && !message.from.has_responder;
   }
+  /// A request that may need a 503 has gone to this peer.
+  void note_question(const publication& message, std::uint64_t peer) const {
+    if (worker_of_peer(peer) != with_.lanes.self())
+      message.from.here->note_change(with_.lanes.note_question());
+  }
 
   // fanout_direct.hh
   /// Sends the message to the plain peers of a direct plan, and to `member` unless that is null.
@@ -199,13 +201,14 @@ class fanout final : private stream::task {
   [[nodiscard]] bool append_to_link(const publication&, const link_peer&, std::string_view group,
                                     bool asks);
   /// Ends append() for a queue group whose members are all behind leaf connections and gateways.
-  [[nodiscard]] bool append_to_link_member(publication&, match_result& plan, bool asks);
+  [[nodiscard]] bool append_to_link_member(const publication&, const match_result& plan,
+                                           const subscription* member, bool asks);
   /// returns: the plain subscriptions that have got the message, unless all have.
   [[nodiscard]] std::optional<std::size_t> append_to_plain(const publication&, const match_result&);
 
   // fanout.cc
-  /// Publishes the item after `done` plain subscriptions have got it. returns: as publish().
-  bool publish_sliced(publication&, match_result& plan, const audience&, std::size_t done,
+  /// returns: as publish().
+  bool publish_sliced(publication&, match_result& plan, const audience&, const progress& done,
                       instant now);
   /// Sends it to the destinations in `to_`, which outlets could not serve.
   void publish_to_rest(publication&, match_result& plan, bool is_taken, instant now);
@@ -217,15 +220,6 @@ class fanout final : private stream::task {
 
   /// Sends the item to its destinations. returns: false when some of them have to wait.
   [[nodiscard]] bool hand_over(cursor&, publication&, destinations&);
-
-  /// Gives the message to one member of a group. returns: false if there is none.
-  bool serve_group(cursor&, publication&, destinations&, std::size_t index, bool with_routes);
-  /// The same with the members on standby, and then with those of silent peers.
-  bool serve_last_resort(cursor&, publication&, destinations&, std::size_t index, bool with_routes);
-  bool offer_to(subscription& member, cursor&, publication&, destinations&);
-  /// Serves the groups of a message from another server, and passes it on for those without a
-  /// member here. returns: whether the message is also for plain subscriptions.
-  bool serve_groups_of_link(cursor&, publication&, std::optional<std::string_view> queues);
   [[nodiscard]] bool send_to_links(cursor&, publication&, std::vector<destination>&);
   /// Sends a message to other workers that may report back to its publisher.
   [[nodiscard]] bool send_and_await(cursor&, publication&, destinations&);
@@ -270,7 +264,6 @@ class fanout final : private stream::task {
   intrusive_list<unfinished, age_tag> unfinished_;  ///< oldest first
   intrusive_list<unfinished, queue_tag> runnable_;  ///< these wait for time
   intrusive_list<unfinished, queue_tag> blocked_;   ///< these wait for a lane, flushes or the NIC
-  std::vector<std::size_t> named_;                  ///< for reuse
   std::size_t unattended_ = 0;  ///< places of unfinished fan-outs without a waiter
   std::ptrdiff_t untimed_ = stream::policy::untimed_deliveries;  ///< until run() reads the clock
   bool was_taken_ = false;  ///< the last result of the sliced fan-out

@@ -2,7 +2,6 @@
 
 #include "dataplane/broker/publish/fanout.hh"
 #include "dataplane/broker/publish/link_text.hh"
-#include "dataplane/broker/subjects/queue_choice.hh"
 
 #include <bit>
 
@@ -27,8 +26,8 @@ inline std::optional<std::size_t> fanout::append_to_plain(const publication& mes
 template <bool FromRoute>
 bool fanout::append(publication& message, match_result& plan, std::string_view queues,
                     instant now) {
-  const auto continue_sliced = [&](std::size_t done) {
-    publish_sliced(message, plan, FromRoute ? audience{queues} : audience{}, done, now);
+  const auto continue_sliced = [&](std::size_t done, drawn_member member = {}) {
+    publish_sliced(message, plan, FromRoute ? audience{queues} : audience{}, {done, member}, now);
     return false;
   };
   const bool has_group = FromRoute ? !queues.empty() : plan.groups() > 0;
@@ -41,25 +40,22 @@ bool fanout::append(publication& message, match_result& plan, std::string_view q
     if (const auto done = append_to_plain(message, plan)) return continue_sliced(*done);
   const auto asks = [&] { return !FromRoute && !is_taken && wants_no_responders(message); };
   if (has_group) {
-    const group_members members = FromRoute ? plan.group(0).clients() : plan.group(0);
-    if (members.all.empty()) [[unlikely]]
-      return append_to_link_member(message, plan, asks()) || continue_sliced(plan.plain().size());
-    // If the sliced fan-out continues, it draws the same member.
-    const random before = with_.choices;
-    subscription* const* const drawn = &members.all[draw_member(members, with_.choices)];
-    const auto draw_again = [&] {
-      with_.choices = before;
-      return continue_sliced(plan.plain().size());
-    };
-    if ((*drawn)->kind != subscriber_kind::client) {
-      const std::optional<destination> member = with_.peers.member_at(**drawn);
+    const drawn_member drawn = with_.choice.draw(
+        message, plan, 0, FromRoute ? member_scope::server : member_scope::cluster);
+    subscription* const entry = drawn.entry;
+    if (entry == nullptr || entry->kind != subscriber_kind::client) {
       const bool is_asking = asks();
-      if (!member || (*drawn)->filtered || (is_asking && plan.plain_peers() > 0) ||
-          (!FromRoute && plan.has_servers() && with_.peers.may_merge_with_plain(*member, plan)))
-        return draw_again();
+      if (entry == nullptr || entry->kind == subscriber_kind::link) [[unlikely]]
+        return append_to_link_member(message, plan, entry, is_asking) ||
+               continue_sliced(plan.plain().size(), drawn);
+      const std::optional<destination> member = with_.choice.member_at(entry);
+      if (!member || entry->filtered || (is_asking && plan.plain_peers() > 0) ||
+          (!FromRoute && plan.has_servers() && with_.choice.may_merge_with_plain(*member, plan)))
+        return continue_sliced(plan.plain().size(), drawn);
       return append_to_peers<FromRoute>(message, plan, &*member, is_taken, is_asking, now);
     }
-    if (with_.output.clients.append(drawn, drawn + 1, message.item) == drawn) return draw_again();
+    if (!with_.output.clients.append(*entry, message.item)) [[unlikely]]
+      return continue_sliced(plan.plain().size(), drawn);
     is_taken = true;
   }
   if (plan.plain_peers() == 0) return true;
@@ -79,12 +75,11 @@ bool fanout::append_to_peers(publication& message, match_result& plan, const des
       if (group.empty() && peer == clients_of_worker(worker_of_peer(peer)))
         to_.workers |= std::uint64_t{1} << worker_of_peer(peer);
       else
-        with_.peers.add(to_, destination{peer, group});
+        with_.choice.add(to_, destination{peer, group});
       return;
     }
     is_taken = true;
-    if (asks && worker_of_peer(peer) != with_.lanes.self())
-      message.from.here->note_change(with_.lanes.note_question());
+    if (asks) note_question(message, peer);
   };
   for (std::uint64_t left = plan.workers(); left != 0; left &= left - 1) {
     const auto worker = static_cast<unsigned>(std::countr_zero(left));
@@ -98,13 +93,13 @@ bool fanout::append_to_peers(publication& message, match_result& plan, const des
          member->peer, member->group);
   // The line for a queue group reaches the peer's plain subscriptions too.
   if (!FromRoute && plan.has_servers())
-    with_.peers.for_each_route(plan, [&](std::uint64_t peer) {
+    with_.choice.for_each_route(plan, [&](std::uint64_t peer) {
       if (member == nullptr || member->peer != peer)
         note(append_text(message, peer, {message.item, message.from.account->name, {}}, asks), peer,
              {});
     });
   if (plan.has_servers())
-    peer_choice::for_each_link(message, plan, [&](const link_peer& peer) {
+    receiver_choice::for_each_link(message, plan, [&](const link_peer& peer) {
       note(append_to_link(message, peer, {}, asks), peer.number, {});
     });
   if (is_complete && (FromRoute || is_taken) && untimed_ >= 0) [[likely]]
@@ -127,19 +122,18 @@ inline bool fanout::append_text(const publication& message, std::uint64_t peer,
   return true;
 }
 
-inline std::optional<std::size_t> fanout::append_arrived(publication& message,
-                                                         const match_result& plan,
-                                                         std::string_view group, instant now) {
+inline bool fanout::append_arrived(publication& message, const match_result& plan,
+                                   std::string_view group, progress& done, instant now) {
   with_.output.enter(message, now);
-  if (group.empty()) return plan.plain().empty() ? 0 : append_to_plain(message, plan);
-  if (plan.groups() == 0 || !protocol::equal_texts(plan.first_group_name(), group)) return 0;
-  const group_members members = plan.group(0).own_clients();
-  if (members.all.empty()) return 0;
-  const random before = with_.choices;
-  subscription* const* const drawn = &members.all[draw_member(members, with_.choices)];
-  if (with_.output.clients.append(drawn, drawn + 1, message.item) != drawn) return std::nullopt;
-  with_.choices = before;
-  return 0;
+  if (group.empty()) {
+    const auto stopped_at = plan.plain().empty() ? 0 : append_to_plain(message, plan);
+    done.plain = stopped_at.value_or(0);
+    return !stopped_at;
+  }
+  if (plan.groups() == 0 || !protocol::equal_texts(plan.first_group_name(), group)) return false;
+  done.member = with_.choice.draw(message, plan, 0, member_scope::worker);
+  return done.member.entry != nullptr &&
+         with_.output.clients.append(*done.member.entry, message.item);
 }
 
 }  // namespace wirebird::broker

@@ -62,7 +62,7 @@ bool fanout::admits_unattended(const publication& message) noexcept {
   if (untimed_ >= 0) return true;
   untimed_ = stream::policy::untimed_deliveries;
   if (at.waits == waiter::none || !with_.tasks.is_overdue()) return true;
-  cursor empty{.plan = at.plan, .waits = at.waits, .is_taken = true, .lane = at.lane};
+  cursor empty{{.plan = at.plan, .is_taken = true}, at.waits, 0, 0, at.lane};
   return defer(empty, message, to) && at.waits != waiter::lane;
 }
 

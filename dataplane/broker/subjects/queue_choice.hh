@@ -23,26 +23,19 @@ inline std::size_t draw_member(const group_members& group, random& choices) noex
   return std::min<std::size_t>(group.remotes + drawn, group.all.size() - 1);
 }
 
-/// Serves one member of a queue group. Every member has the same chance, wherever it is:
-/// `offer(entry)` is called for a member of this worker, or for the entry that stands for the
-/// members of another worker or server. If it returns false, the other entries are tried, those of
-/// this worker first. returns: whether one has taken the message.
+/// Calls `offer(entry)` for the entries other than the one at `refused`, those of this worker
+/// first, until it returns true. returns: whether one has taken the message.
 template <typename Offer>
-bool serve_one(const group_members& group, random& choices, const Offer& offer) {
-  const std::size_t size = group.all.size();
-  if (size == 0) return false;
-  const std::size_t first = draw_member(group, choices);
-  for (std::size_t next = first, tried = 0; !offer(*group.all[next]);) [[unlikely]] {
-    const std::size_t locals = size - group.remotes;
-    do {
-      if (tried == size) return false;
-      next = tried < locals
-                 ? group.remotes + (first + locals - group.remotes % locals + tried) % locals
-                 : (first + tried) % group.remotes;
-      ++tried;
-    } while (next == first);
+bool serve_others(const group_members& group, std::size_t refused, const Offer& offer) {
+  const std::size_t locals = group.all.size() - group.remotes;
+  for (std::size_t tried = 0; tried < group.all.size(); ++tried) {
+    const std::size_t next =
+        tried < locals
+            ? group.remotes + (refused + locals - group.remotes % locals + tried) % locals
+            : (refused + tried) % group.remotes;
+    if (next != refused && offer(*group.all[next])) return true;
   }
-  return true;
+  return false;
 }
 
 /// Offers a message to one entry after another, beginning at a random one and whatever their
@@ -69,15 +62,6 @@ const subscription* choose_weighted(std::span<subscription* const> entries, rand
     if (choices.below(weight) < one->weight) chosen = one;
   }
   return chosen;
-}
-
-/// Chooses another worker whose clients have members, after those of `tried`, a bit each, had none
-/// left. returns: the entry that stands for them, or null.
-inline const subscription* choose_untried(const group_members& group, std::uint64_t tried,
-                                          random& choices) {
-  return choose_weighted(group.clients().remote(), choices, [tried](const subscription& one) {
-    return (tried >> one.number & 1) == 0;
-  });
 }
 
 }  // namespace wirebird::broker

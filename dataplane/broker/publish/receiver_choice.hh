@@ -1,0 +1,208 @@
+#pragma once
+
+#include "dataplane/base/random.hh"
+#include "dataplane/broker/peers/route_table.hh"
+#include "dataplane/broker/publish/client_delivery.hh"
+#include "dataplane/broker/publish/destinations.hh"
+#include "dataplane/broker/publish/link_delivery.hh"
+#include "dataplane/broker/subjects/queue_choice.hh"
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string_view>
+#include <vector>
+
+namespace wirebird::broker {
+
+/// Applies the rules of link_class.hh. In addition, no message returns to its origin.
+[[nodiscard]] inline bool may_reach(const link_peer& peer, const publication& message) noexcept {
+  const publisher_ref& from = message.from;
+  return contains(message.receivers(), peer.of) && !(peer.is_import && from.is_imported) &&
+         (from.link == nullptr || peer.origin == 0 || from.link->origin != peer.origin);
+}
+
+/// returns: destination::passes, which is how often a line repeats the name of its first group
+/// (protocol/route/README.md).
+[[nodiscard]] std::uint8_t passes_in(std::string_view queues) noexcept;
+
+/// The members of a queue group that may get a message.
+enum class member_scope : std::uint8_t {
+  worker,   ///< the clients of this worker
+  server,   ///< the clients of all workers, and the members behind leaf connections and gateways
+  cluster,  ///< also the members behind routes
+};
+
+/// The first choice for a queue group.
+struct drawn_member {
+  /// A client of this worker, or the entry that stands for the members at another worker or server.
+  subscription* entry = nullptr;
+  std::size_t position = 0;  ///< among the members in scope, unless the entry is that of a link
+};
+
+/// The state of the choice for one item.
+struct selection {
+  match_result* plan = nullptr;
+  drawn_member drawn{};                ///< for the next group, if it has been drawn already
+  bool is_taken = false;               ///< by a subscriber, or by another worker
+  bool has_unfiltered_member = false;  ///< a chosen member on another worker takes everything
+  bool has_filtered_member = false;    ///< a chosen member on another worker may refuse it
+};
+
+/// Decides which queue members, other workers, routes, leaf nodes and gateways get a message. It
+/// runs on the publisher's worker, for the links of all workers, and makes all random draws.
+///
+/// A queue group has this order of preference: the drawn member, the other members, the nearest
+/// leaf node or gateway, the members on standby, and those of silent peers. Only a delivery shows
+/// whether a client takes a message, so the functions that serve a group deliver to the clients of
+/// this worker. They add all other receivers to the destinations.
+///
+/// Only the worker that owns a link knows its permissions. That worker leaves out a link that may
+/// not get the message, and chooses again if the link was to serve a queue group.
+class receiver_choice {
+ public:
+  struct collaborators {
+    const route_table& routes;
+    const link_interest& linked;
+    client_delivery& clients;
+    link_delivery& links;
+    counters& counts;
+    random& choices;
+  };
+  receiver_choice(const collaborators& with, unsigned worker) noexcept
+      : with_(with), worker_(worker) {}
+
+  /// Draws the member of a group. Every member has the same chance, wherever it is. A caller that
+  /// cannot write to this member passes it on in selection::drawn. returns: no entry if only the
+  /// last resorts are left.
+  [[nodiscard]] drawn_member draw(const publication& message, const match_result& plan,
+                                  std::size_t group_index, member_scope scope) {
+    const group_members members = members_in(plan.group(group_index), scope);
+    if (members.all.empty()) [[unlikely]]
+      return {scope == member_scope::worker ? nullptr
+                                            : link_member(message, plan.link_members(group_index))};
+    const std::size_t position = draw_member(members, with_.choices);
+    return {members.all[position], position};
+  }
+  /// Gives the message to one member of a group. returns: false if there is none.
+  bool serve_group(selection&, publication&, destinations&, std::size_t group_index, member_scope);
+  /// Serves the groups of a message from another server, and passes it on for those without a
+  /// member here. returns: whether the message is also for plain subscriptions.
+  [[nodiscard]] bool serve_groups_of_link(selection&, publication&, destinations&,
+                                          std::optional<std::string_view> queues);
+
+  /// Calls `visit(std::uint64_t peer)` for each open route whose peer has plain subscriptions.
+  template <typename Visitor>
+  void for_each_route(const match_result& plan, const Visitor& visit) const {
+    plan.routes().for_each([&](unsigned route) {
+      if (const std::uint64_t peer = with_.routes.peer_of(route)) visit(peer);
+    });
+  }
+  /// Calls `visit(const link_peer&)` for each other link that wants the message and may get it.
+  template <typename Visitor>
+  static void for_each_link(const publication& message, const match_result& plan,
+                            const Visitor& visit) {
+    const link_peer* last = nullptr;
+    for (const subscription* const entry : plan.links()) {
+      if (entry->retired || &peer_of(*entry) == last) continue;
+      last = &peer_of(*entry);
+      if (may_reach(*last, message)) visit(*last);
+    }
+  }
+  /// Adds all peers that have plain subscriptions and may get the message.
+  void add_plain(destinations& to, const publication& message, const match_result& plan) const {
+    to.workers = plan.workers();
+    to.width = plan.remote_width();
+    if (plan.has_servers()) add_servers(to, message, plan);
+  }
+  /// returns: false if there is no destination, or if the names of the groups at links would not
+  /// fit one line. A second line would reach the peer's plain subscriptions again.
+  bool add(destinations& to, const std::optional<destination>& chosen) const;
+
+  /// Whether the worker of a queue member's route may have another link with plain interest. If it
+  /// has to choose that one instead, it needs both destinations together to write a single line.
+  [[nodiscard]] bool may_merge_with_plain(const destination& member,
+                                          const match_result& plan) const {
+    if (!member.is_link() || member.worker() == worker_) return false;
+    bool is_found = !plan.links().empty();
+    for_each_route(plan, [&](std::uint64_t peer) {
+      is_found = is_found || (peer != member.peer && worker_of_peer(peer) == member.worker());
+    });
+    return is_found;
+  }
+
+  // The following functions return nothing if no such member can get the message.
+  /// `entry` stands for the members of a queue group at another worker or server.
+  [[nodiscard]] std::optional<destination> member_at(const subscription* entry) const noexcept {
+    if (entry == nullptr || entry->retired) return std::nullopt;
+    if (entry->kind == subscriber_kind::worker)
+      return destination{clients_of_worker(entry->number), entry->group->text()};
+    const bool is_route = entry->kind == subscriber_kind::route;
+    const std::uint64_t peer =
+        is_route ? with_.routes.peer_of(entry->number) : connection_to(peer_of(*entry));
+    if (peer == 0 || (is_route && with_.routes.is_silent(entry->number))) return std::nullopt;
+    return destination{peer, entry->group->text()};
+  }
+  /// Chooses a link of this worker in place of one that cannot take the message.
+  [[nodiscard]] std::optional<destination> member_at_own_link(const publication&,
+                                                              const match_result&,
+                                                              std::string_view group);
+  /// Chooses again for a message that was published on the worker `origin`, after the workers in
+  /// `tried`, a bit each, had no member left. This worker is the last of those.
+  [[nodiscard]] std::optional<destination> next_member(const publication&, const match_result&,
+                                                       const destination& gone, unsigned origin,
+                                                       std::uint64_t tried);
+
+ private:
+  static constexpr std::size_t link_names_bytes_max = 16 * 1024;
+
+  [[nodiscard]] static group_members members_in(const group_members& group,
+                                                member_scope scope) noexcept {
+    if (scope == member_scope::cluster) return group;
+    return scope == member_scope::server ? group.clients() : group.own_clients();
+  }
+  /// returns: the link_peer that takes the messages for this one, or 0 if there is none.
+  [[nodiscard]] std::uint64_t connection_to(const link_peer& peer) const noexcept {
+    return peer.of == link_class::routed_leaf ? with_.routes.peer_of(peer.route) : peer.number;
+  }
+  /// returns: whether the member, which may be null, has taken the message or is a destination now.
+  bool offer_to(subscription* member, selection&, publication&, destinations&);
+  /// Tries the members on standby, and then those of silent peers.
+  bool serve_last_resort(selection&, publication&, destinations&, std::size_t group_index,
+                         member_scope);
+  /// Chooses by weight among the nearest leaf nodes and gateways of these workers, a bit each.
+  /// Peers with plain interest in `served` are left out, because they already have the message.
+  [[nodiscard]] subscription* link_member(const publication&,
+                                          std::span<subscription* const> members,
+                                          std::uint64_t workers = ~std::uint64_t{0},
+                                          const match_result* served = nullptr);
+  /// Chooses a route after no member was left on this server. Peers with plain subscriptions are
+  /// left out unless they speak FLOW, because others would deliver the message to those again.
+  /// `passes`: those of the message so far.
+  [[nodiscard]] std::optional<destination> member_in_cluster(const publication&,
+                                                             const match_result&,
+                                                             std::size_t group_index,
+                                                             std::uint8_t passes);
+  /// Whether the publisher's worker may have sent the peer a copy on a connection of its own.
+  [[nodiscard]] bool may_have_copy(unsigned route, const match_result& plan) const noexcept {
+    return with_.routes.state_of(route).has_flow && plan.routes().contains(route);
+  }
+  template <typename Predicate>
+  [[nodiscard]] subscription* nearest_member(const publication&,
+                                             std::span<subscription* const> members,
+                                             const Predicate& is_eligible);
+  /// Chooses a route whose members are behind leaf nodes or on standby.
+  template <typename Predicate>
+  [[nodiscard]] std::optional<destination> spare_in_cluster(const publication&, const match_result&,
+                                                            std::size_t group_index,
+                                                            const Predicate& may_use);
+  /// returns: the link_peer of the route that brought the message, if a request may return to it.
+  [[nodiscard]] std::optional<std::uint64_t> way_back(const publication&) const noexcept;
+  void add_servers(destinations&, const publication&, const match_result&) const;
+
+  collaborators with_;
+  unsigned worker_;
+  std::vector<std::size_t> named_;  ///< for reuse
+};
+
+}  // namespace wirebird::broker
