@@ -31,12 +31,13 @@ broker_state::broker_state(const options& rules_, const protocol::server_info& i
       interest(place.others.empty() ? secret_ : place.hash_key, counts),
       linked(interest, place.self),
       peers({memory, counts, by_id, stopped, interest_changes}, rules, place, directory),
-      routes(*this, peers, place.routes),
-      latency(*this, interest, own, names, choices,
+      routes(interest_changes, paced_routes, peers, place.routes),
+      latency({rules, tenants, interest, own, names, choices},
               worker_name(secret_, identity.server_id, place.self)),
-      bridge(*this, interest, linked, output, fanouts, mapper, names, latency, secret,
-             worker_name(secret_, identity.server_id, place.self)),
-      traces(*this, own, choices, identity) {
+      bridge({rules, taps, counts, tenants, heap, timers, messages, interest, linked, output,
+              fanouts, mapper, names, latency},
+             secret, worker_name(secret_, identity.server_id, place.self)),
+      traces({rules, counts, tenants, heap, own, choices, message_builder(messages)}, identity) {
   worker = place.self;
   elsewhere = &peers;
   progress = &peers.barriers();

@@ -43,9 +43,9 @@ struct broker_state : flow_state {
   worker_links peers;
   interest_mirror mirror{peers.alone() ? nullptr : &directory, interest, linked, tasks};
   route_table routes;
-  subject_mapper mapper{*this, names, choices};
-  batch_output output{{rules, taps, counts, batch, messages, memory_use, heap, eviction, routed,
-                       subject_buffer, recent},
+  subject_mapper mapper{subject_buffer, counts, names, choices};
+  batch_output output{{rules, taps, counts, tenants, batch, messages, memory_use, heap, eviction,
+                       routed, subject_buffer, recent},
                       linked,
                       peers};
   receiver_choice choice{{routes, linked, output.clients, output.links, counts, choices},
@@ -57,7 +57,8 @@ struct broker_state : flow_state {
                     message_builder(messages)}};
   latency_tracker latency;
   account_bridge bridge;
-  routed_responses rerouted{*this, interest, fanouts, bridge};
+  routed_responses rerouted{
+      {rules, counts, routed, interest, fanouts, bridge, message_builder(messages)}};
   tracer traces;
   arrived_messages arrived{{counts, tenants, by_id, messages, is_shut_down, interest, linked, peers,
                             output, choice, fanouts, bridge, traces}};

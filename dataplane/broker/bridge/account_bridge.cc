@@ -1,7 +1,6 @@
 // Requests on their way through service imports.
 #include "dataplane/broker/bridge/account_bridge.hh"
 
-#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/publish/special_headers.hh"
@@ -42,21 +41,12 @@ bool is_served_in_cluster(const subject_table& table, std::string_view subject,
 
 }  // namespace
 
-account_bridge::account_bridge(flow_state& flow, subscriptions& interest,
-                               const link_interest& linked, batch_output& output, fanout& fanouts,
-                               subject_mapper& mapper, const server_names& names,
-                               latency_tracker& latency, const siphash_key& secret,
+account_bridge::account_bridge(const collaborators& with, const siphash_key& secret,
                                std::string_view worker_name)
-    : flow_(flow),
-      interest_(interest),
-      linked_(linked),
-      output_(output),
-      fanouts_(fanouts),
-      mapper_(mapper),
-      names_(names),
-      latency_(latency),
-      replies_(flow, interest, latency, secret, worker_name.substr(0, reply_name_bytes)) {
-  fanouts.answer_through(*this);
+    : with_(with),
+      replies_({with.counts, with.heap, with.timers, with.interest, with.latency}, secret,
+               worker_name.substr(0, reply_name_bytes)) {
+  with.fanouts.answer_through(*this);
 }
 
 bool account_bridge::publish(publication& message, match_result& targets,
@@ -72,8 +62,8 @@ void account_bridge::publish_to(const audience& those, publication& message, mat
   for (const service_target* const service : targets.services())
     static_cast<void>(forward(message, *service, false, way));
   // These deliveries may have ended a queue group, whose name the old plan still points to.
-  const match_ref current = interest_.match(message.key());
-  static_cast<void>(fanouts_.publish(message, *current, those, now));
+  const match_ref current = with_.interest.match(message.key());
+  static_cast<void>(with_.fanouts.publish(message, *current, those, now));
 }
 
 void account_bridge::import_from_link(const publication& message, const match_result& targets,
@@ -96,7 +86,7 @@ void account_bridge::import_from_link(const publication& message, const match_re
   request.from.names_subject = protocol::names_subject(protocol::bare_reply(reply));
   if (request.from.names_subject || protocol::is_routed_reply(reply))
     request.from.needs_checks = true;
-  if (request.from.account->tracks_latency) latency_.note_arrivals(request, now);
+  if (request.from.account->tracks_latency) with_.latency.note_arrivals(request, now);
 }
 
 bool account_bridge::spread(publication& message, match_result& targets, passage& way) {
@@ -112,7 +102,7 @@ bool account_bridge::spread(publication& message, match_result& targets, passage
   }
   message.from.has_responder = message.from.has_responder || is_taken;
   if (message.from.has_responder && targets.fan_out() == 0) return is_taken;
-  return fanouts_.publish(message, targets, {.waits = way.waits}, way.now) || is_taken;
+  return with_.fanouts.publish(message, targets, {.waits = way.waits}, way.now) || is_taken;
 }
 
 account_bridge::level* account_bridge::next_level(passage& way, const service_target* service) {
@@ -122,11 +112,11 @@ account_bridge::level* account_bridge::next_level(passage& way, const service_ta
   };
   if (way.depth == levels_.size() || ++way.forwards > imports_per_request_max ||
       std::ranges::any_of(std::span(levels_).first(way.depth), has_same_export)) {
-    flow_.counts.import_cycles.add();
+    with_.counts.import_cycles.add();
     return nullptr;
   }
   std::unique_ptr<level>& next = levels_[way.depth];
-  if (next == nullptr) next = std::make_unique<level>(flow_);
+  if (next == nullptr) next = std::make_unique<level>(with_.messages);
   next->service = service;
   return next.get();
 }
@@ -138,9 +128,9 @@ std::optional<bool> account_bridge::forward(const publication& message,
   if (step == nullptr) return std::nullopt;
   if (way.depth == 0 && is_fast_batch(message.item.reply)) way.batch_reply = message.item.reply;
   const bool is_shared = way.depth == 0 && way.batch_reply.empty();
-  if (!is_shared || last_.batch != output_.number() || last_.service != &service) {
+  if (!is_shared || last_.batch != with_.output.number() || last_.service != &service) {
     describe(message, service, way);
-    last_.batch = output_.number();
+    last_.batch = with_.output.number();
     last_.service = is_shared ? &service : nullptr;
     last_.subject.clear();
     last_.headers.clear();
@@ -151,23 +141,23 @@ std::optional<bool> account_bridge::forward(const publication& message,
   if (subject.empty()) return std::nullopt;
   message_trace* trace = message.from.trace;
   if (trace != nullptr) {
-    trace->add_service_import(flow_.tenants[service.exporter].name, message.item.subject, subject);
+    trace->add_service_import(with_.tenants[service.exporter].name, message.item.subject, subject);
     if (!service.offer->allows_trace && std::exchange(trace, nullptr)->is_trace_only())
       return std::nullopt;
   }
 
   std::optional<publication> made = make_request(step->builder, message, subject, service, way);
   if (!made) {
-    flow_.counts.import_messages_lost.add();
+    with_.counts.import_messages_lost.add();
     return std::nullopt;
   }
   publication& request = *made;
-  request.from.account = &flow_.tenants[service.exporter];
+  request.from.account = &with_.tenants[service.exporter];
   request.from.link = source_in(service.exporter, way);
   request.from.trace = trace;
   request.from.is_imported = true;
   request.from.has_responder = message.from.has_responder || !reports;
-  const match_ref targets = request.match(interest_);
+  const match_ref targets = request.match(with_.interest);
   ++way.depth;
   const bool is_taken = spread(request, *targets, way);
   --way.depth;
@@ -182,7 +172,7 @@ const link_source* account_bridge::source_in(account_id exporter, const passage&
   // The leaf node has not seen it in the exporter's account, so it may go there.
   if (way.link->of() == link_class::leaf) return nullptr;
   // The hub sends it to every server of this cluster, and each one applies the import.
-  if (names_.is_clustered()) return way.link;
+  if (with_.names.is_clustered()) return way.link;
   // A server without a cluster has the only copy, and may pass it to another hub.
   lone_source_ = *way.link;
   lone_source_.text.front() = static_cast<char>(link_class::leaf);
@@ -195,11 +185,11 @@ std::string_view account_bridge::exported_subject(const publication& message,
     subject_.assign(service.rule->subject);
     subject_.replace(subject_.find('*'), 1, message.from.account->name);
   } else {
-    subject_.assign(service.rule->to_exporter.apply(message.item.subject, flow_.subject_buffer));
+    subject_.assign(with_.mapper.transform(service.rule->to_exporter, message.item.subject));
   }
-  const account_state& exporter = flow_.tenants[service.exporter];
+  const account_state& exporter = with_.tenants[service.exporter];
   const protocol::subject_mapping* const mapping = mapping_for(exporter, subject_);
-  if (mapping != nullptr) subject_ = mapper_.apply(*mapping, subject_);
+  if (mapping != nullptr) subject_ = with_.mapper.apply(*mapping, subject_);
   last_.subject = mapping == nullptr ? message.item.subject : std::string_view();
   return subject_;
 }
@@ -209,14 +199,14 @@ void account_bridge::describe(const publication& message, const service_target& 
                               const passage& way) {
   const service_target& first = way.depth == 0 ? service : *levels_.front()->service;
   std::vector<std::string_view> clusters;
-  if (flow_.rules.gateway.is_on()) clusters = other_clusters(interest_.table());
+  if (with_.rules.gateway.is_on()) clusters = other_clusters(with_.interest.table());
   info_.clear();
   append_json(
       info_, {.client = *way.client,
-              .names = names_,
-              .wall_clock_offset = flow_.rules.wall_clock_offset,
+              .names = with_.names,
+              .wall_clock_offset = with_.rules.wall_clock_offset,
               .is_detailed = first.rule->shares,
-              .names_server = service.rule->shares || service.exporter == flow_.tenants.system().id,
+              .names_server = service.rule->shares || service.exporter == with_.tenants.system().id,
               .service = way.depth == 0 ? std::string_view() : message.from.account->name,
               .other_clusters = clusters,
               .reply = way.batch_reply});
@@ -230,16 +220,17 @@ std::optional<publication> account_bridge::make_request(message_builder& builder
   std::string_view headers = headers_of(message, old_headers_);
   if (message.from.trace != nullptr)
     headers = old_headers_ = headers_for_exporter(message, headers, service, way);
-  std::unique_ptr<latency_sample> sample = latency_.begin(service, *way.client, headers, way.now);
+  std::unique_ptr<latency_sample> sample =
+      with_.latency.begin(service, *way.client, headers, way.now);
   reply_mapping* mapping = nullptr;
   reply_.clear();
   if (const std::string_view reply = message.item.reply; !reply.empty()) {
-    mapping = open_mapping(message, reply, flow_.tenants[service.exporter], way);
+    mapping = open_mapping(message, reply, with_.tenants[service.exporter], way);
     if (mapping == nullptr) return std::nullopt;
     // Between clusters a request can overtake new interest, and JetStream would discard the pull.
     if (pull_inboxes::is_pull(subject) &&
-        (!flow_.rules.gateway.is_on() ||
-         is_served_in_cluster(interest_.table(), subject, service.exporter)))
+        (!with_.rules.gateway.is_on() ||
+         is_served_in_cluster(with_.interest.table(), subject, service.exporter)))
       mapping->inbox =
           pulls_.announce(way.client->id, message.from.account->id, reply, service.exporter);
     mapping->threshold = service.offer->response_threshold;
@@ -248,7 +239,7 @@ std::optional<publication> account_bridge::make_request(message_builder& builder
     replies_.renew(*mapping, way.now);
     replies_.append_subject(reply_, *mapping);
   } else if (sample != nullptr) {
-    latency_.report(*sample, latency_status::bad_request, way.now);
+    with_.latency.report(*sample, latency_status::bad_request, way.now);
   }
   new_headers_.clear();
   std::string& block = headers.empty() ? last_.headers : new_headers_;
@@ -274,14 +265,14 @@ reply_mapping* account_bridge::open_mapping(const publication& message, std::str
   if (!std::exchange(responder.has_reply_interest, true)) {
     std::string prefix;
     replies_.append_prefix(prefix, 0);
-    interest_.add_own_interest(prefix + ">", responder.id);
+    with_.interest.add_own_interest(prefix + ">", responder.id);
   }
   return mapping;
 }
 
 void account_bridge::abandon(reply_mapping& mapping, instant now) {
   if (mapping.sample != nullptr)
-    latency_.report(*mapping.sample, latency_status::service_unavailable, now);
+    with_.latency.report(*mapping.sample, latency_status::service_unavailable, now);
   replies_.close(mapping);
 }
 
@@ -296,7 +287,7 @@ void account_bridge::send_no_responders(publisher& to, std::string_view subject,
     subject = std::string_view(original).substr(reply.size());
     abandon(*mapping, now);
   }
-  const match_ref repliers = interest_.match(reply, to.terms().account->id);
+  const match_ref repliers = with_.interest.match(reply, to.terms().account->id);
   const auto plain = repliers->plain();
   const auto own = std::ranges::find_if(plain, [&](const subscription* candidate) {
     return !candidate->retired && candidate->owner == &to && !candidate->is_shadow;
@@ -311,8 +302,8 @@ void account_bridge::send_no_responders(publisher& to, std::string_view subject,
   new_headers_.resize(protocol::size_of(line));
   protocol::write(new_headers_.data(), line);
   new_headers_.append(status).append(subject).append(end_of_headers).append("\r\n");
-  flow_.counts.no_responders.add();
-  if (request_observer* const observer = flow_.taps.requests)
+  with_.counts.no_responders.add();
+  if (request_observer* const observer = with_.taps.requests)
     observer->on_delivered({to.id(), reply, {}, now}, false);
   to.reply(new_headers_, now);
 }

@@ -34,10 +34,24 @@ namespace wirebird::broker {
 /// there. Other workers and servers see ordinary messages in the exporter's account.
 class account_bridge final : public no_responders_sink {
  public:
+  struct collaborators {
+    const options& rules;
+    const message_taps& taps;
+    counters& counts;
+    local_accounts& tenants;
+    const heap_rules& heap;
+    timer_wheel& timers;
+    stored_message_pool& messages;
+    subscriptions& interest;
+    const link_interest& linked;
+    const batch_output& output;
+    fanout& fanouts;
+    subject_mapper& mapper;
+    const server_names& names;
+    latency_tracker& latency;
+  };
   /// `worker_name`: eight characters that no other worker in the cluster has.
-  account_bridge(flow_state& flow, subscriptions& interest, const link_interest& linked,
-                 batch_output& output, fanout& fanouts, subject_mapper& mapper,
-                 const server_names& names, latency_tracker& latency, const siphash_key& secret,
+  account_bridge(const collaborators& with, const siphash_key& secret,
                  std::string_view worker_name);
 
   /// Publishes a client's message in its own account and in all that it crosses into. The client
@@ -61,9 +75,9 @@ class account_bridge final : public no_responders_sink {
       message.item.count = 1;
     if (plan->has_responses() && !(queues && is_for_groups_only(*queues))) [[unlikely]] {
       static_cast<void>(take_responses(message, waiter::connection, now));
-      plan = interest_.match(message.key());  // a response may have ended a member
+      plan = with_.interest.match(message.key());  // a response may have ended a member
     }
-    fanouts_.publish(message, *plan, {.queues = queues}, now);
+    with_.fanouts.publish(message, *plan, {.queues = queues}, now);
   }
   /// Takes messages from another worker or server whose targets have has_responses().
   /// returns: whether one of them had a reply mapping.
@@ -99,7 +113,7 @@ class account_bridge final : public no_responders_sink {
   };
   /// What one step of a passage needs while the following steps run.
   struct level {
-    explicit level(flow_state& shared) noexcept : builder(shared.messages) {}
+    explicit level(stored_message_pool& messages) noexcept : builder(messages) {}
     message_builder builder;
     const service_target* service = nullptr;  ///< null: a response took this step
   };
@@ -143,16 +157,9 @@ class account_bridge final : public no_responders_sink {
   /// Ends a tracked mapping if both the response and the responder's measurement have come.
   void complete(reply_mapping&, instant now);
 
-  flow_state& flow_;
-  subscriptions& interest_;
-  const link_interest& linked_;
-  batch_output& output_;
-  fanout& fanouts_;
-  subject_mapper& mapper_;
-  const server_names& names_;
-  latency_tracker& latency_;
+  collaborators with_;
   reply_mappings replies_;
-  pull_inboxes pulls_{flow_, interest_, replies_};
+  pull_inboxes pulls_{with_.heap, with_.interest, replies_};
   std::array<std::unique_ptr<level>, import_depth_max> levels_;
   /// The requests of one batch through one import share the description of their requester, and
   /// mostly their subject.

@@ -1,6 +1,5 @@
 // Responses on their way back through reply mappings.
 #include "dataplane/broker/bridge/account_bridge.hh"
-#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/trace/message_trace.hh"
 
 #include <string>
@@ -15,8 +14,8 @@ namespace wirebird::broker {
 }
 
 bool account_bridge::take_responses(const publication& responses, passage& way) {
-  if (responses.from.account == &flow_.tenants.system() &&
-      responses.item.subject == latency_.report_subject()) {
+  if (responses.from.account == &with_.tenants.system() &&
+      responses.item.subject == with_.latency.report_subject()) {
     take_latency_reports(responses, way.now);
     return true;
   }
@@ -36,7 +35,7 @@ bool account_bridge::take_response(const publication& responses, passage& way) {
     if (sample->is_answered()) return false;
     sample->answered = way.now;
     if (way.client != nullptr)
-      sample->responder = latency_.measure(*way.client, sample->asked, way.now);
+      sample->responder = with_.latency.measure(*way.client, sample->asked, way.now);
   }
   // The response may open a mapping of its own, which may displace this one.
   const std::string reply(mapping->reply);
@@ -49,7 +48,7 @@ bool account_bridge::take_response(const publication& responses, passage& way) {
     replies_.renew(*mapping, way.now);
   } else {
     if (mapping->sample != nullptr)
-      latency_.report(*mapping->sample, latency_status::request_timeout, way.now);
+      with_.latency.report(*mapping->sample, latency_status::request_timeout, way.now);
     replies_.close(*mapping);
   }
   return is_taken;
@@ -79,7 +78,7 @@ bool account_bridge::return_response(const publication& responses, account_state
                                         ? step->builder.rebuild(responses, reply, reply_, *headers)
                                         : step->builder.rename(responses, reply, reply_);
   if (!made) {
-    flow_.counts.import_messages_lost.add();
+    with_.counts.import_messages_lost.add();
     return true;  // the requester is still there
   }
   publication& response = *made;
@@ -88,7 +87,7 @@ bool account_bridge::return_response(const publication& responses, account_state
   response.from.trace = nullptr;
   response.from.is_imported = true;
   response.from.has_responder = true;
-  const match_ref targets = response.match(interest_);
+  const match_ref targets = response.match(with_.interest);
   const bool was_response = std::exchange(way.is_response, true);
   ++way.depth;
   const bool is_taken = spread(response, *targets, way);
@@ -110,7 +109,7 @@ void account_bridge::take_latency_reports(const publication& reports, instant no
 
 void account_bridge::complete(reply_mapping& mapping, instant now) {
   if (!mapping.sample->is_answered() || !mapping.sample->responder) return;
-  latency_.report(*mapping.sample, latency_status::ok, now);
+  with_.latency.report(*mapping.sample, latency_status::ok, now);
   replies_.close(mapping);
 }
 

@@ -1,6 +1,5 @@
 // Traced messages at the border between two accounts.
 #include "dataplane/broker/bridge/account_bridge.hh"
-#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/trace/message_trace.hh"
 #include "protocol/trace_headers.hh"
 
@@ -22,14 +21,14 @@ std::string account_bridge::headers_for_exporter(const publication& message, std
   const std::string_view destination =
       request ? request->destination : std::string_view(message.from.trace->destination());
   reply_mapping* const mapping =
-      open_mapping(message, destination, flow_.tenants[service.exporter], way);
+      open_mapping(message, destination, with_.tenants[service.exporter], way);
   if (mapping == nullptr) return headers_without_trace(block);
   mapping->threshold = trace_reply_threshold;
   mapping->is_streamed = true;
   replies_.renew(*mapping, way.now);
   std::string subject;
   replies_.append_subject(subject, *mapping);
-  const bool is_alone = !names_.is_clustered() && linked_.empty();
+  const bool is_alone = !with_.names.is_clustered() && with_.linked.empty();
   if (is_alone) replies_.close(*mapping);  // no other server can answer
   return protocol::with_header(block, protocol::trace_destination_header, subject);
 }

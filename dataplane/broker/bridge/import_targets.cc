@@ -16,11 +16,10 @@ std::vector<import_target> import_targets::find(const account_state& origin,
   }
   if (origin.defined != nullptr && !origin.defined->stream_exports.empty())
     for (const account_id id : importers_of(origin))
-      for (const stream_source& each : flow_.tenants[id].streams)
+      for (const stream_source& each : tenants_[id].streams)
         if (each.exporter == origin.id && protocol::matches(each.rule->subject, subject))
-          found.push_back({&flow_.tenants[id],
-                           std::string(each.rule->to_importer.apply(subject, flow_.subject_buffer)),
-                           0});
+          found.push_back(
+              {&tenants_[id], std::string(mapper_.transform(each.rule->to_importer, subject)), 0});
   const auto place_of = [](const import_target& one) {
     return std::pair(one.account->id, std::string_view(one.subject));
   };
@@ -33,7 +32,7 @@ std::vector<import_target> import_targets::find(const account_state& origin,
 }
 
 const std::vector<account_id>& import_targets::importers_of(const account_state& exporter) {
-  const accounts::account_table& table = flow_.tenants.table();
+  const accounts::account_table& table = tenants_.table();
   importer_list& known = importers_[exporter.id];
   if (std::exchange(known.table, table.number()) == table.number()) return known.accounts;
   known.accounts.clear();
@@ -53,8 +52,8 @@ void import_targets::follow_services(const account_state& importer, const std::s
   for (const service_target* const each : plan->services()) {
     if (found.size() >= imports_per_request_max || std::ranges::count(way, each->offer) > 0)
       continue;
-    account_state& exporter = flow_.tenants[each->exporter];
-    std::string exported(each->rule->to_exporter.apply(subject, flow_.subject_buffer));
+    account_state& exporter = tenants_[each->exporter];
+    std::string exported(mapper_.transform(each->rule->to_exporter, subject));
     if (exported.empty()) continue;
     if (const protocol::subject_mapping* const mapping = mapping_for(exporter, exported))
       exported = mapper_.apply(*mapping, exported);

@@ -2,6 +2,7 @@
 
 #include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
+#include "dataplane/broker/tenants/local_accounts.hh"
 
 #include <map>
 #include <string>
@@ -19,8 +20,8 @@ struct import_target {
 /// Predicts where imports carry the message of a client, without publishing it. One worker.
 class import_targets {
  public:
-  import_targets(flow_state& flow, subscriptions& interest, subject_mapper& mapper) noexcept
-      : flow_(flow), interest_(interest), mapper_(mapper) {}
+  import_targets(local_accounts& tenants, subscriptions& interest, subject_mapper& mapper) noexcept
+      : tenants_(tenants), interest_(interest), mapper_(mapper) {}
 
   /// Each target is listed once, and the origin is not listed. The mappings of exporters apply.
   [[nodiscard]] std::vector<import_target> find(const account_state&, std::string_view subject,
@@ -38,7 +39,7 @@ class import_targets {
                        std::vector<const accounts::export_rule*>& way,
                        std::vector<import_target>& found);
 
-  flow_state& flow_;
+  local_accounts& tenants_;
   subscriptions& interest_;
   subject_mapper& mapper_;
   std::map<account_id, importer_list> importers_;  ///< by exporter

@@ -3,7 +3,6 @@
 #include "dataplane/broker/bridge/own_messages.hh"
 #include "dataplane/broker/bridge/reply_mappings.hh"
 #include "dataplane/broker/bridge/trace_sampling.hh"
-#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "protocol/json_reader.hh"
@@ -65,25 +64,19 @@ void add_durations(protocol::json_text& out, duration service, duration system, 
 
 }  // namespace
 
-latency_tracker::latency_tracker(flow_state& flow, subscriptions& interest, own_messages& own,
-                                 const server_names& names, random& choices,
-                                 std::string_view worker_name)
-    : flow_(flow),
-      interest_(interest),
-      own_(own),
-      names_(names),
-      choices_(choices),
+latency_tracker::latency_tracker(const collaborators& with, std::string_view worker_name)
+    : with_(with),
       reply_suffix_(std::string(".").append(worker_name).append(tracked_suffix)),
       report_subject_(std::string(report_prefix).append(worker_name)) {}
 
 std::string latency_tracker::time_of(instant at) const {
-  return protocol::rfc3339_time(at.time_since_epoch() + flow_.rules.wall_clock_offset);
+  return protocol::rfc3339_time(at.time_since_epoch() + with_.rules.wall_clock_offset);
 }
 
 void latency_tracker::subscribe_to_reports() {
-  if (has_interest_ || !flow_.tenants.has_system()) return;
+  if (has_interest_ || !with_.tenants.has_system()) return;
   has_interest_ = true;
-  interest_.add_own_interest(report_subject_, flow_.tenants.system().id);
+  with_.interest.add_own_interest(report_subject_, with_.tenants.system().id);
 }
 
 std::unique_ptr<latency_sample> latency_tracker::begin(const service_target& service,
@@ -91,16 +84,16 @@ std::unique_ptr<latency_sample> latency_tracker::begin(const service_target& ser
                                                        std::string_view headers, instant now) {
   const std::optional<accounts::latency_tracking>& tracking = service.offer->latency;
   if (!tracking || service.offer->responses != accounts::response_type::singleton ||
-      !flow_.tenants.has_system())
+      !with_.tenants.has_system())
     return nullptr;
   std::string sampled = tracking->sampling == 0 ? sampled_trace_headers(headers) : std::string();
-  if (sampled.empty() && !choices_.chance(tracking->sampling, 100)) return nullptr;
+  if (sampled.empty() && !with_.choices.chance(tracking->sampling, 100)) return nullptr;
   subscribe_to_reports();
   auto made = std::make_unique<latency_sample>();
-  made->exporter = &flow_.tenants[service.exporter];
+  made->exporter = &with_.tenants[service.exporter];
   made->subject = tracking->subject;
   append_json(made->requester,
-              {requester, names_, flow_.rules.wall_clock_offset, service.rule->shares});
+              {requester, with_.names, with_.rules.wall_clock_offset, service.rule->shares});
   made->headers = std::move(sampled);
   made->round_trip = requester.round_trip;
   made->asked = now;
@@ -128,8 +121,8 @@ void latency_tracker::report(const latency_sample& sample, latency_status status
   constexpr std::size_t half_of_id = 11;
   protocol::json_object_writer result;
   result.add("type", "io.nats.server.metric.v1.service_latency");
-  const std::string first_half = token_of(choices_.next(), half_of_id);
-  result.add("id", first_half + token_of(choices_.next(), half_of_id));
+  const std::string first_half = token_of(with_.choices.next(), half_of_id);
+  result.add("id", first_half + token_of(with_.choices.next(), half_of_id));
   result.add("timestamp", time_of(now));
   result.add("status", static_cast<unsigned>(status));
   result.add_if_set("description", description_of(status));
@@ -147,7 +140,7 @@ void latency_tracker::report(const latency_sample& sample, latency_status status
   } else {
     add_durations(result, {}, {}, {});
   }
-  own_.post(*sample.exporter, sample.subject, std::move(result).finish());
+  with_.own.post(*sample.exporter, sample.subject, std::move(result).finish());
 }
 
 bool latency_tracker::is_tracked_reply(std::string_view subject) noexcept {
@@ -163,7 +156,7 @@ void latency_tracker::note_arrivals(const publication& requests, instant now) {
     known.by_hash.erase(known.order.front());
     known.order.pop_front();
   }
-  known.order.push_back(interest_.hash()(reply));
+  known.order.push_back(with_.interest.hash()(reply));
   known.by_hash.emplace(known.order.back(), now);
 }
 
@@ -171,7 +164,7 @@ responder_report latency_tracker::measure(const session_summary& responder, inst
                                           instant now) const {
   responder_report made{
       {}, responder.round_trip, std::max(now - asked - responder.round_trip, duration::zero())};
-  append_json(made.client, {responder, names_, flow_.rules.wall_clock_offset, true});
+  append_json(made.client, {responder, with_.names, with_.rules.wall_clock_offset, true});
   return made;
 }
 
@@ -179,7 +172,7 @@ void latency_tracker::on_published(account_state& account, std::string_view subj
                                    const session_summary& client, instant now) {
   const auto known = arrivals_.find(account.id);
   if (known == arrivals_.end()) return;
-  const auto arrived = known->second.by_hash.extract(interest_.hash()(subject));
+  const auto arrived = known->second.by_hash.extract(with_.interest.hash()(subject));
   if (arrived.empty()) return;
   const responder_report measured = measure(client, arrived.mapped(), now);
   protocol::json_object_writer half;
@@ -193,8 +186,8 @@ void latency_tracker::on_published(account_state& account, std::string_view subj
   whole.add("m2", std::move(half));
   const std::string_view name =
       subject.substr(subject.size() - tracked_suffix.size() - worker_name_bytes, worker_name_bytes);
-  own_.post(flow_.tenants.system(), std::string(report_prefix).append(name),
-            std::move(whole).finish());
+  with_.own.post(with_.tenants.system(), std::string(report_prefix).append(name),
+                 std::move(whole).finish());
 }
 
 }  // namespace wirebird::broker

@@ -3,9 +3,10 @@
 #include "dataplane/accounts/account.hh"
 #include "dataplane/base/random.hh"
 #include "dataplane/base/time.hh"
+#include "dataplane/broker/options.hh"
 #include "dataplane/broker/publish/publication.hh"
 #include "dataplane/broker/summaries.hh"
-#include "dataplane/broker/tenants/account_state.hh"
+#include "dataplane/broker/tenants/local_accounts.hh"
 
 #include <cstdint>
 #include <deque>
@@ -18,9 +19,7 @@
 namespace wirebird::broker {
 
 class own_messages;
-class subscriptions;
 struct server_names;
-struct flow_state;
 
 enum class latency_status : std::uint16_t {
   ok = 200,
@@ -56,9 +55,16 @@ struct latency_sample {
 /// the system account, and takes the name from the reply subject, as nats-server does. One worker.
 class latency_tracker {
  public:
+  struct collaborators {
+    const options& rules;
+    local_accounts& tenants;
+    subscriptions& interest;
+    own_messages& own;
+    const server_names& names;
+    random& choices;
+  };
   /// `worker_name`: eight characters that no other worker in the cluster has.
-  latency_tracker(flow_state& flow, subscriptions& interest, own_messages& own,
-                  const server_names& names, random& choices, std::string_view worker_name);
+  latency_tracker(const collaborators& with, std::string_view worker_name);
 
   // The requester's side.
   /// Announces the interest in report_subject(), once. On a route it is early enough in front of
@@ -97,11 +103,7 @@ class latency_tracker {
 
   [[nodiscard]] std::string time_of(instant) const;
 
-  flow_state& flow_;
-  subscriptions& interest_;
-  own_messages& own_;
-  const server_names& names_;
-  random& choices_;
+  collaborators with_;
   std::string reply_suffix_;
   std::string report_subject_;
   bool has_interest_ = false;  ///< in report_subject_

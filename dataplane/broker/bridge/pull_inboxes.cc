@@ -1,7 +1,7 @@
 #include "dataplane/broker/bridge/pull_inboxes.hh"
 
 #include "dataplane/broker/bridge/reply_mappings.hh"
-#include "dataplane/broker/flow/flow_state.hh"
+#include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/flow/subscriber.hh"
 #include "dataplane/broker/subjects/link_peer.hh"
 
@@ -28,7 +28,7 @@ std::string pull_inboxes::subscription_for(std::uint64_t connection, account_id 
 
 std::uint32_t pull_inboxes::announce(std::uint64_t connection, account_id requester,
                                      std::string_view reply, account_id exporter) {
-  if (flow_.heap.is_full()) return 0;
+  if (heap_.is_full()) return 0;
   while (const reply_mapping* const earlier = replies_.find(reply)) {
     reply = earlier->reply;
     requester = earlier->requester->id;

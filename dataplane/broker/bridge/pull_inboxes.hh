@@ -11,9 +11,9 @@
 
 namespace wirebird::broker {
 
+class heap_rules;
 class reply_mappings;
 class subscriptions;
-struct flow_state;
 
 /// The subscriptions on which clients and leaf nodes wait for messages that they pull through a
 /// service import. One worker.
@@ -23,8 +23,9 @@ struct flow_state;
 /// own, which is wanted in the exporter's account exactly as long as the subscription exists.
 class pull_inboxes {
  public:
-  pull_inboxes(flow_state& flow, subscriptions& interest, const reply_mappings& replies) noexcept
-      : flow_(flow), interest_(interest), replies_(replies) {}
+  pull_inboxes(const heap_rules& heap, subscriptions& interest,
+               const reply_mappings& replies) noexcept
+      : heap_(heap), interest_(interest), replies_(replies) {}
 
   /// `subject`: as the exporter gets it.
   [[nodiscard]] static bool is_pull(std::string_view subject) noexcept {
@@ -52,7 +53,7 @@ class pull_inboxes {
   void set_interest(const inbox&, account_id exporter, bool is_wanted);
   inbox_map::iterator withdraw(inbox_map::iterator);
 
-  flow_state& flow_;
+  const heap_rules& heap_;
   subscriptions& interest_;
   const reply_mappings& replies_;
   inbox_map inboxes_;

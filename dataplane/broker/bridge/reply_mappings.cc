@@ -1,6 +1,6 @@
 #include "dataplane/broker/bridge/reply_mappings.hh"
 
-#include "dataplane/broker/flow/flow_state.hh"
+#include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/limits.hh"
 #include "protocol/put_text.hh"
 
@@ -44,13 +44,9 @@ void reply_mapping::on_timer(instant now) {
   owner.expire(*this, now);
 }
 
-reply_mappings::reply_mappings(flow_state& flow, subscriptions& interest, latency_tracker& latency,
-                               const siphash_key& secret, std::string_view worker_name)
-    : flow_(flow),
-      interest_(interest),
-      latency_(latency),
-      secret_(secret),
-      prefix_(std::string("_R_.").append(worker_name)) {}
+reply_mappings::reply_mappings(const collaborators& with, const siphash_key& secret,
+                               std::string_view worker_name)
+    : with_(with), secret_(secret), prefix_(std::string("_R_.").append(worker_name)) {}
 
 reply_mappings::~reply_mappings() {
   clear();
@@ -68,13 +64,13 @@ reply_mapping* reply_mappings::open(account_state& payer, std::string_view subje
   debts& owed = debts_of(payer);
   const std::size_t bytes = heap_bytes_of(reply.size() + subject.size());
   const auto has_room = [&] {
-    return payer.open_responses < reply_mappings_max && flow_.heap.may_take(owed.bytes, bytes);
+    return payer.open_responses < reply_mappings_max && with_.heap.may_take(owed.bytes, bytes);
   };
   // Others may have filled the heap, so a new mapping displaces no more than twice its size.
   std::size_t freed = 0;
   while (!has_room() && freed < 2 * bytes && owed.oldest() != nullptr) {
     freed += heap_bytes_of(owed.oldest()->names.size());
-    flow_.counts.reply_mappings_evicted.add();
+    with_.counts.reply_mappings_evicted.add();
     close(*owed.oldest());
   }
   if (freed < bytes && !has_room()) return nullptr;
@@ -100,7 +96,7 @@ reply_mapping* reply_mappings::open(account_state& payer, std::string_view subje
 }
 
 void reply_mappings::renew(reply_mapping& mapping, instant now) noexcept {
-  flow_.timers.arm(mapping, mapping.threshold < never - now ? now + mapping.threshold : never);
+  with_.timers.arm(mapping, mapping.threshold < never - now ? now + mapping.threshold : never);
 }
 
 void reply_mappings::append_prefix(std::string& out, std::uint32_t inbox) const {
@@ -115,7 +111,7 @@ void reply_mappings::append_prefix(std::string& out, std::uint32_t inbox) const 
   spell_bits(mapping.id, token);
   append_prefix(out, mapping.inbox);
   out.append(token.data(), token.size());
-  if (mapping.sample != nullptr) out.append(latency_.reply_suffix());
+  if (mapping.sample != nullptr) out.append(with_.latency.reply_suffix());
 }
 
 reply_mapping* reply_mappings::find(std::string_view subject) const noexcept {
@@ -134,7 +130,7 @@ reply_mapping* reply_mappings::find(std::string_view subject) const noexcept {
   reply_mapping* const found =
       by_id_.find(id, [id](const reply_mapping& one) { return one.id == id; });
   if (found == nullptr) return nullptr;
-  const std::string_view suffix = found->sample == nullptr ? "" : latency_.reply_suffix();
+  const std::string_view suffix = found->sample == nullptr ? "" : with_.latency.reply_suffix();
   return subject.substr(id_letters) == suffix ? found : nullptr;
 }
 
@@ -153,7 +149,7 @@ reply_mapping* reply_mappings::debts::oldest() noexcept {
 void reply_mappings::on_unsubscribed(const account_state& account) {
   debts& owed = debts_of(account);
   owed.needs_sweep = true;
-  if (!owed.is_armed()) flow_.timers.arm(owed, instant{});
+  if (!owed.is_armed()) with_.timers.arm(owed, instant{});
 }
 
 /// A sweep looks at the mappings that were open when it began, but only after a pause: a client may
@@ -162,35 +158,35 @@ void reply_mappings::sweep(debts& owed, instant now) {
   if (owed.sweep_to != 0) {
     for (std::size_t left = reply_mappings_per_sweep_step;
          !owed.mappings.empty() && owed.mappings.front().number <= owed.sweep_to; --left) {
-      if (left == 0) return flow_.timers.arm(owed, now + timer_wheel::tick);
+      if (left == 0) return with_.timers.arm(owed, now + timer_wheel::tick);
       reply_mapping& next = owed.mappings.pop_front();
       if (!is_abandoned(next)) {
         owed.swept.push_back(next);
         continue;
       }
       if (next.sample != nullptr)
-        latency_.report(*next.sample, latency_status::request_timeout, now);
+        with_.latency.report(*next.sample, latency_status::request_timeout, now);
       close(next);
     }
     owed.swept.splice_back(owed.mappings);
     owed.mappings.splice_back(owed.swept);
   }
   owed.sweep_to = std::exchange(owed.needs_sweep, false) ? opened_ : 0;
-  if (owed.sweep_to != 0) flow_.timers.arm(owed, now + reply_sweep_pause);
+  if (owed.sweep_to != 0) with_.timers.arm(owed, now + reply_sweep_pause);
 }
 
 bool reply_mappings::is_abandoned(const reply_mapping& mapping) {
   if (mapping.sample != nullptr && mapping.sample->is_answered()) return false;
   // In a chain of imports the earlier mapping is the older one, so the sweep has seen it already.
   if (mapping.reply.starts_with(prefix_)) return find(mapping.reply) == nullptr;
-  return interest_.match(mapping.reply, mapping.requester->id)->fan_out() == 0;
+  return with_.interest.match(mapping.reply, mapping.requester->id)->fan_out() == 0;
 }
 
 void reply_mappings::expire(reply_mapping& mapping, instant now) {
   if (mapping.sample == nullptr || !mapping.sample->is_answered()) {
-    flow_.counts.reply_mappings_expired.add();
+    with_.counts.reply_mappings_expired.add();
     if (mapping.sample != nullptr)
-      latency_.report(*mapping.sample, latency_status::service_timeout, now);
+      with_.latency.report(*mapping.sample, latency_status::service_timeout, now);
   }
   close(mapping);
 }

@@ -18,9 +18,8 @@
 
 namespace wirebird::broker {
 
+class heap_rules;
 class reply_mappings;
-class subscriptions;
-struct flow_state;
 struct reply_mapping_tag;
 
 /// Where the responses to one forwarded request go. It refers to no configuration, so it survives
@@ -53,9 +52,16 @@ struct reply_mapping final : timer, list_hook<reply_mapping_tag> {
 /// An account that has too many, by count or by the rules of the heap, loses its own oldest ones.
 class reply_mappings {
  public:
+  struct collaborators {
+    counters& counts;
+    const heap_rules& heap;
+    timer_wheel& timers;
+    subscriptions& interest;
+    latency_tracker& latency;
+  };
   /// `worker_name`: a token that no other worker in the cluster has.
-  reply_mappings(flow_state& flow, subscriptions& interest, latency_tracker&,
-                 const siphash_key& secret, std::string_view worker_name);
+  reply_mappings(const collaborators& with, const siphash_key& secret,
+                 std::string_view worker_name);
   ~reply_mappings();
   reply_mappings(const reply_mappings&) = delete;
   reply_mappings& operator=(const reply_mappings&) = delete;
@@ -106,9 +112,7 @@ class reply_mappings {
   void sweep(debts&, instant now);
   [[nodiscard]] bool is_abandoned(const reply_mapping&);
 
-  flow_state& flow_;
-  subscriptions& interest_;
-  latency_tracker& latency_;
+  collaborators with_;
   siphash_key secret_;
   std::string prefix_;  ///< `_R_.<worker>`
   std::uint64_t opened_ = 0;

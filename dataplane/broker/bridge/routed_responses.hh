@@ -10,13 +10,16 @@ namespace wirebird::broker {
 /// `_GR_` of the reply subject. The publisher waits if fanout::holds() says so. One worker.
 class routed_responses {
  public:
-  routed_responses(flow_state& flow, subscriptions& interest, fanout& fanouts,
-                   account_bridge& bridge) noexcept
-      : flow_(flow),
-        interest_(interest),
-        fanouts_(fanouts),
-        bridge_(bridge),
-        builder_(flow.messages) {}
+  struct collaborators {
+    const options& rules;
+    counters& counts;
+    routed_replies& routed;
+    subscriptions& interest;
+    fanout& fanouts;
+    account_bridge& bridge;
+    message_builder builder;
+  };
+  explicit routed_responses(collaborators with) noexcept : with_(std::move(with)) {}
 
   /// If the publisher has got a request whose reply subject lost the prefix (routed_replies), and
   /// the item is its response, reduces the item to its first message and publishes that with the
@@ -30,11 +33,7 @@ class routed_responses {
   void publish_from_link(publication&, instant now);
 
  private:
-  flow_state& flow_;
-  subscriptions& interest_;
-  fanout& fanouts_;
-  account_bridge& bridge_;
-  message_builder builder_;
+  collaborators with_;
 };
 
 }  // namespace wirebird::broker

@@ -1,7 +1,7 @@
 #include "dataplane/broker/bridge/tracer.hh"
 
 #include "dataplane/broker/bridge/own_messages.hh"
-#include "dataplane/broker/flow/flow_state.hh"
+#include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/publish/special_headers.hh"
 #include "dataplane/broker/tenants/client_info.hh"
@@ -40,10 +40,6 @@ std::string describe_traced_message(std::string_view block, std::size_t size) {
 
 }  // namespace
 
-tracer::tracer(flow_state& flow, own_messages& own, random& choices,
-               const protocol::server_info& identity)
-    : flow_(flow), own_(own), choices_(choices), builder_(flow.messages), identity_(&identity) {}
-
 tracer::~tracer() {
   for (const auto& each : traces_) static_cast<void>(each->finish());
 }
@@ -62,10 +58,10 @@ std::optional<protocol::trace_request> tracer::read_request(const publication& m
   if (request->destination.empty() && !request->names_account) {
     // Only the first server samples.
     const accounts::message_trace& rule = account.defined->trace;
-    if (!is_from_client || choices_.chance(rule.sampling, 100))
+    if (!is_from_client || with_.choices.chance(rule.sampling, 100))
       request->destination = rule.destination;
   } else if (request->names_account || !is_trace_destination(request->destination)) {
-    flow_.counts.traces_skipped.add();
+    with_.counts.traces_skipped.add();
     request->destination = {};
   }
   return request;
@@ -74,8 +70,8 @@ std::optional<protocol::trace_request> tracer::read_request(const publication& m
 bool tracer::begin(publication& message, const protocol::trace_request& request,
                    const client_identity& from, instant now) {
   const bool is_wanted = !request.destination.empty();
-  if (!is_wanted || flow_.heap.is_full()) {
-    if (is_wanted) flow_.counts.traces_skipped.add();
+  if (!is_wanted || with_.heap.is_full()) {
+    if (is_wanted) with_.counts.traces_skipped.add();
     return !request.is_trace_only && set_destination(message, protocol::trace_disabled);
   }
   const std::size_t size = message.item.content_bytes();
@@ -93,10 +89,10 @@ bool tracer::begin(publication& message, const protocol::trace_request& request,
 }
 
 bool tracer::set_destination(publication& message, std::string_view destination) {
-  std::optional<publication> copy = builder_.with_headers(
+  std::optional<publication> copy = with_.builder.with_headers(
       message, protocol::with_header(headers_, protocol::trace_destination_header, destination));
   if (!copy) {
-    flow_.counts.deliveries_no_memory.add();
+    with_.counts.deliveries_no_memory.add();
     return false;
   }
   message = std::move(*copy);
@@ -125,7 +121,7 @@ void tracer::join(publication& message, trace_record& record, instant now) {
 }
 
 std::string tracer::time_of(instant when) const {
-  return protocol::rfc3339_time(when.time_since_epoch() + flow_.rules.wall_clock_offset);
+  return protocol::rfc3339_time(when.time_since_epoch() + with_.rules.wall_clock_offset);
 }
 
 void tracer::publish_event(const trace_record& record, instant now) {
@@ -134,8 +130,9 @@ void tracer::publish_event(const trace_record& record, instant now) {
   event.add_json("request", record.request);
   event.add_unless_zero("hops", record.hops.load());
   event.add_json("events", "[" + record.first_entries + "]");
-  flow_.counts.trace_events.add();
-  own_.publish(flow_.tenants[record.account], record.destination, std::move(event).finish(), now);
+  with_.counts.trace_events.add();
+  with_.own.publish(with_.tenants[record.account], record.destination, std::move(event).finish(),
+                    now);
 }
 
 }  // namespace wirebird::broker

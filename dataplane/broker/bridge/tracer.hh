@@ -2,7 +2,9 @@
 
 #include "dataplane/base/random.hh"
 #include "dataplane/base/time.hh"
+#include "dataplane/broker/options.hh"
 #include "dataplane/broker/publish/message_builder.hh"
+#include "dataplane/broker/tenants/local_accounts.hh"
 #include "dataplane/broker/trace/message_trace.hh"
 #include "protocol/server_info.hh"
 #include "protocol/trace_headers.hh"
@@ -17,8 +19,8 @@
 
 namespace wirebird::broker {
 
+class heap_rules;
 class own_messages;
-struct flow_state;
 
 /// Begins the traces of messages, and publishes their events. One worker.
 ///
@@ -28,7 +30,17 @@ struct flow_state;
 /// server never publishes to a destination that this one has not checked.
 class tracer {
  public:
-  tracer(flow_state& flow, own_messages& own, random& choices, const protocol::server_info&);
+  struct collaborators {
+    const options& rules;
+    counters& counts;
+    local_accounts& tenants;
+    const heap_rules& heap;
+    own_messages& own;
+    random& choices;
+    message_builder builder;
+  };
+  tracer(collaborators with, const protocol::server_info& identity) noexcept
+      : with_(std::move(with)), identity_(&identity) {}
   ~tracer();
   tracer(const tracer&) = delete;
   tracer& operator=(const tracer&) = delete;
@@ -58,10 +70,7 @@ class tracer {
   [[nodiscard]] std::string time_of(instant) const;
   void publish_event(const trace_record&, instant now);
 
-  flow_state& flow_;
-  own_messages& own_;
-  random& choices_;
-  message_builder builder_;
+  collaborators with_;
   std::vector<std::unique_ptr<message_trace>> traces_;  ///< oldest first
   message_trace* arriving_ = nullptr;                   ///< between begin() and settle()
   std::string headers_;                                 ///< that read_request() has read

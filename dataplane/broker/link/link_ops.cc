@@ -167,7 +167,8 @@ bool link_session::may_begin_message(const protocol::route_message_op& op, insta
                                              instant now) {
   last_input_ = now;
   const protocol::batch_item& item = message.item;
-  if (is_reply_of_client(item.reply)) output_form_.on_request(state_, *message.from.account, now);
+  if (is_reply_of_client(item.reply))
+    output_form_.on_request(state_.tenants, *message.from.account, now);
   if (protocol::is_routed_reply(item.subject)) {
     show_answer(*this, item, now);
     state_.rerouted.publish_from_link(message, now);

@@ -180,7 +180,7 @@ void mqtt_client::append_packet(std::string& out, const outgoing_message& messag
   if (!mqtt::append_publish(out, {flags, id, topic, message.payload, section},
                             v5_->packet_bytes_max))
     return service_.state.counts.deliveries_refused.add();
-  client_delivery::permit_reply(owner_, response, service_.now);
+  service_.state.output.clients.permit_reply(owner_, response, service_.now);
   // A message of a consumer waits behind the retained ones.
   if (flags.qos == 0 && !is_from_lookup) session_->deliveries.drop_waiting_retained(topic);
 }

@@ -32,7 +32,7 @@ class mqtt_service final : public mqtt_context {
   /// this server may never return.
   void prepare_shutdown(instant);
 
-  import_targets imports{state, state.interest, state.mapper};
+  import_targets imports{state.tenants, state.interest, state.mapper};
   bool is_stopping = false;  ///< it is too late for a new client with a retained will
   // For reuse by the client that is reading.
   std::string subject_buffer;

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/peers/worker_links.hh"
 #include "dataplane/broker/subjects/route_set.hh"
@@ -16,9 +15,14 @@ namespace wirebird::broker {
 /// gets a message. Each worker has a copy, which the owner of a route updates through the lanes.
 class route_table {
  public:
-  /// `shared` is null for a single worker.
-  route_table(flow_state& flow, worker_links& lanes, crossing::route_numbers* shared) noexcept
-      : flow_(flow), lanes_(lanes), numbers_(shared == nullptr ? own_numbers_ : *shared) {}
+  /// `paced_routes` counts the open routes whose peers speak FLOW. `shared` is null for a single
+  /// worker.
+  route_table(const std::uint64_t& interest_changes, std::size_t& paced_routes, worker_links& lanes,
+              crossing::route_numbers* shared) noexcept
+      : interest_changes_(interest_changes),
+        paced_routes_(paced_routes),
+        lanes_(lanes),
+        numbers_(shared == nullptr ? own_numbers_ : *shared) {}
 
   /// returns: the link_peer of the connection that takes this worker's messages for the route, or 0
   /// if there is none.
@@ -47,7 +51,7 @@ class route_table {
   // A data connection of this worker calls these.
   /// Grows with each change of this worker's interest, and with each line of interest on the route.
   [[nodiscard]] std::uint64_t interest_version(unsigned route) const noexcept {
-    return flow_.interest_changes + numbers_.announcements(route);
+    return interest_changes_ + numbers_.announcements(route);
   }
   void send_through(unsigned route, std::uint64_t peer) noexcept { peers_[route] = peer; }
   void set_data_silent(unsigned route, bool is_silent) noexcept {
@@ -92,7 +96,7 @@ class route_table {
       peers_[route] = changed.peer;
       silences_[route] = 0;
       if (changed.has_flow)
-        flow_.paced_routes = changed.peer == 0 ? flow_.paced_routes - 1 : flow_.paced_routes + 1;
+        paced_routes_ = changed.peer == 0 ? paced_routes_ - 1 : paced_routes_ + 1;
     }
     states_[route] = changed;
     note_silence(route, route_silence, changed.is_silent);
@@ -113,7 +117,8 @@ class route_table {
     apply(changed);
   }
 
-  flow_state& flow_;
+  const std::uint64_t& interest_changes_;
+  std::size_t& paced_routes_;
   worker_links& lanes_;
   crossing::route_numbers own_numbers_;
   crossing::route_numbers& numbers_;

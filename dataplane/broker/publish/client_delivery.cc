@@ -251,14 +251,14 @@ bool client_delivery::make_room_and_write(subscription& by, const publication& m
     target.overflow().hold_message({line, {message.item.body + skipped, bytes}}, now);
 }
 
-void client_delivery::permit_reply(const subscriber& target, std::string_view reply, instant now) {
+void client_delivery::permit_reply(const subscriber& target, std::string_view reply,
+                                   instant now) const {
   reply_permits* const permits = target.terms().replies;
   if (permits == nullptr || reply.empty()) return;
-  flow_state& flow = target.flow();
   const account_state& payer = *target.terms().account;
   const bool may_grow =
-      flow.heap.may_take(flow.tenants.charged_heap_bytes(payer), permits->bytes());
-  if (!permits->grant(reply, now, may_grow)) flow.counts.reply_permissions_dropped.add();
+      with_.heap.may_take(with_.tenants.charged_heap_bytes(payer), permits->bytes());
+  if (!permits->grant(reply, now, may_grow)) with_.counts.reply_permissions_dropped.add();
   permits->charge_to(payer.record);
 }
 

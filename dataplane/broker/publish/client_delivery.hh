@@ -33,7 +33,7 @@ class client_delivery {
   /// returns: whether any of the subscribers has taken a message.
   bool to_each(std::span<subscription* const>, publication&);
   /// Lets a subscriber with `allow_responses` publish to the reply subject of its message.
-  static void permit_reply(const subscriber&, std::string_view reply, instant now);
+  void permit_reply(const subscriber&, std::string_view reply, instant now) const;
 
   /// Writes a message through the outlets of the subscribers, up to the first one that needs a
   /// checked delivery. returns: the position of that one, or `end`. requires: suits_outlets(), and

@@ -1,6 +1,5 @@
 #pragma once
 
-#include "dataplane/broker/flow/flow_state.hh"
 #include "dataplane/broker/flow/subscriber.hh"
 #include "protocol/engine_events.hh"
 #include "protocol/subject_sets.hh"

@@ -137,7 +137,7 @@ bool link_delivery::write(const target& at, const publication& message) {
     done = writer_.write_repeats(link.output(), item);
   while (done < item.count && writer_.write_one(link, message.only(done))) ++done;
   if (done > 0) {
-    if (is_reply_of_client(item.reply)) at.link.on_request(link.flow(), at.account, now);
+    if (is_reply_of_client(item.reply)) at.link.on_request(with_.tenants, at.account, now);
     if (at.link.takes_bare_replies && protocol::is_routed_reply(item.reply))
       with_.routed.remember(link.id(), item.reply, now);
     if (with_.taps.requests != nullptr && !at.queues.empty() &&

@@ -34,7 +34,7 @@ class link_delivery {
     if (!link->cursor().has_room(bytes, has_headers)) [[unlikely]]
       if (!open(*link, has_headers, bytes)) return nullptr;
     if (has_request)
-      found->output->on_request(link->flow(), *with_.batch.from.account, with_.batch.now);
+      found->output->on_request(with_.tenants, *with_.batch.from.account, with_.batch.now);
     return link->cursor().take(bytes, tally);
   }
   /// Whether the link is open and may get the message for this destination.

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/flow/flow_state.hh"
+#include "dataplane/broker/tenants/local_accounts.hh"
 #include "dataplane/crossing/recent_requests.hh"
 
 #include <optional>
@@ -75,8 +75,9 @@ class trace_collector {
 /// What a fan-out needs to write messages to one link. Lives in the link's session.
 struct link_output {
   /// A message for which is_reply_of_client() holds crosses the link, in either direction.
-  void on_request(flow_state& flow, const account_state& account, instant now) const noexcept {
-    if (is_request_due(now) && &account != &flow.tenants.system()) requests->note(now);
+  void on_request(local_accounts& tenants, const account_state& account,
+                  instant now) const noexcept {
+    if (is_request_due(now) && &account != &tenants.system()) requests->note(now);
   }
   [[nodiscard]] bool is_request_due(instant now) const noexcept {
     return requests != nullptr && requests->is_due(now);

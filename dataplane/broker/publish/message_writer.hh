@@ -17,6 +17,7 @@ struct delivery_collaborators {
   const options& rules;
   const message_taps& taps;
   counters& counts;
+  local_accounts& tenants;
   open_batch& batch;
   stored_message_pool& messages;
   const memory_budget& memory_use;

@@ -14,8 +14,6 @@
 
 namespace wirebird::broker {
 
-struct flow_state;
-
 /// One item of a batch on its way to subscribers. Its body lies in received bytes until store()
 /// copies it. A reader of many messages keeps one publication and replaces the item.
 struct publication {
