@@ -12,7 +12,7 @@ mqtt_sources = files('publish/mqtt_delivery.cc', 'mqtt/internal_client.cc', 'mqt
   'bridge/import_targets.cc')
 broker_lib = static_library('broker',
   'arrivals/arrived_messages.cc', 'arrivals/lane_reader.cc', 'bridge/account_bridge.cc',
-  'bridge/account_bridge_responses.cc', 'bridge/account_bridge_tracing.cc', 'bridge/latency.cc',
+  'bridge/account_bridge_responses.cc', 'bridge/latency.cc',
   'bridge/own_messages.cc', 'bridge/pull_inboxes.cc', 'bridge/reply_mappings.cc',
   'bridge/routed_responses.cc', 'bridge/trace_sampling.cc', 'bridge/tracer.cc', 'broker.cc',
   'broker_state.cc', 'client/client_account.cc', 'client/client_flow.cc', 'client/client_input.cc',

@@ -255,6 +255,28 @@ std::optional<publication> account_bridge::make_request(message_builder& builder
   return request;
 }
 
+/// Other servers publish their events in the exporter's account, so the destination becomes a reply
+/// subject that leads back.
+std::string account_bridge::headers_for_exporter(const publication& message, std::string_view block,
+                                                 const service_target& service,
+                                                 const passage& way) {
+  if (!service.offer->allows_trace) return without_trace(block);
+  const auto request = protocol::read_trace_request(block, false);
+  const std::string_view destination =
+      request ? request->destination : std::string_view(message.from.trace->destination());
+  reply_mapping* const mapping =
+      open_mapping(message, destination, with_.tenants[service.exporter], way);
+  if (mapping == nullptr) return without_trace(block);
+  mapping->threshold = trace_reply_threshold;
+  mapping->is_streamed = true;
+  replies_.renew(*mapping, way.now);
+  std::string subject;
+  replies_.append_subject(subject, *mapping);
+  const bool is_alone = !with_.names.is_clustered() && with_.linked.empty();
+  if (is_alone) replies_.close(*mapping);  // no other server can answer
+  return protocol::with_header(block, protocol::trace_destination_header, subject);
+}
+
 reply_mapping* account_bridge::open_mapping(const publication& message, std::string_view reply,
                                             account_state& responder, const passage& way) {
   reply_mapping* const mapping = replies_.open(way.origin, message.item.subject, reply);

@@ -73,7 +73,7 @@ class account_bridge final : public no_responders_sink {
     on_remote_message(message, now);
     if (plan->has_responses() && (!queues || !queues->empty() || plan->fan_out() > 0))
       message.item.count = 1;
-    if (plan->has_responses() && !(queues && is_for_groups_only(*queues))) [[unlikely]] {
+    if (plan->has_responses() && !(queues && passes_in(*queues) > 0)) [[unlikely]] {
       static_cast<void>(take_responses(message, waiter::connection, now));
       plan = with_.interest.match(message.key());  // a response may have ended a member
     }
@@ -141,9 +141,7 @@ class account_bridge final : public no_responders_sink {
   void abandon(reply_mapping&, instant now);
   /// returns: null if the passage is too long; that is counted.
   [[nodiscard]] level* next_level(passage&, const service_target*);
-
-  // account_bridge_tracing.cc: the header block of a traced message in the next account.
-  [[nodiscard]] static std::string headers_without_trace(std::string_view block);
+  /// returns: the header block of a traced message in the next account.
   [[nodiscard]] std::string headers_for_exporter(const publication&, std::string_view block,
                                                  const service_target&, const passage&);
 

@@ -1,5 +1,6 @@
 // Responses on their way back through reply mappings.
 #include "dataplane/broker/bridge/account_bridge.hh"
+#include "dataplane/broker/publish/special_headers.hh"
 #include "dataplane/broker/trace/message_trace.hh"
 
 #include <string>
@@ -60,7 +61,7 @@ bool account_bridge::return_response(const publication& responses, account_state
   std::optional<std::string_view> headers;
   if (responses.from.trace != nullptr) {
     if (responses.from.trace->is_trace_only()) return true;
-    headers = new_headers_ = headers_without_trace(headers_of(responses, old_headers_));
+    headers = new_headers_ = without_trace(headers_of(responses, old_headers_));
   }
   level* const step = next_level(way, nullptr);
   if (step == nullptr) return false;

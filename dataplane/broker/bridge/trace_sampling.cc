@@ -3,7 +3,6 @@
 #include "protocol/headers.hh"
 #include "protocol/json_writer.hh"
 
-#include <algorithm>
 #include <charconv>
 #include <cstddef>
 #include <map>

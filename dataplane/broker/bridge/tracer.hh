@@ -9,8 +9,6 @@
 #include "protocol/server_info.hh"
 #include "protocol/trace_headers.hh"
 
-#include <cstddef>
-#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>

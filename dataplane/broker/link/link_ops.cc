@@ -216,7 +216,7 @@ void link_session::publish_with_imports(publication& message,
   const account_state& account = *message.from.account;
   if (!account.services.empty() || message.item.subject.starts_with('$')) {
     if (const match_ref plan = state_.interest.match(message.key());
-        !plan->services().empty() && !(queues && is_for_groups_only(*queues))) {
+        !plan->services().empty() && !(queues && passes_in(*queues) > 0)) {
       message.item.count = 1;
       session_summary requester = describe();
       requester.account = account.name;

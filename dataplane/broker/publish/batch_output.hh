@@ -4,8 +4,6 @@
 #include "dataplane/broker/publish/lane_delivery.hh"
 #include "dataplane/broker/publish/link_delivery.hh"
 
-#include <algorithm>
-#include <cstddef>
 #include <cstdint>
 
 namespace wirebird::broker {

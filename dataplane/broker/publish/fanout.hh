@@ -13,7 +13,6 @@
 #include <memory>
 #include <optional>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 namespace wirebird::broker {
@@ -38,10 +37,6 @@ struct audience {
   std::optional<std::string_view> queues{};
   waiter waits = waiter::connection;
 };
-
-[[nodiscard]] inline bool is_for_groups_only(std::string_view queues) noexcept {
-  return passes_in(queues) > 0;
-}
 
 /// Answers a request of this worker's clients that no subscriber has taken.
 class no_responders_sink {
@@ -203,8 +198,8 @@ class fanout final : private stream::task {
   /// Ends append() for a queue group whose members are all behind leaf connections and gateways.
   [[nodiscard]] bool append_to_link_member(const publication&, const match_result& plan,
                                            const subscription* member, bool asks);
-  /// returns: the plain subscriptions that have got the message, unless all have.
-  [[nodiscard]] std::optional<std::size_t> append_to_plain(const publication&, const match_result&);
+  /// returns: false if only `done` plain subscriptions have got the message.
+  [[nodiscard]] bool append_to_plain(const publication&, const match_result&, std::size_t& done);
 
   // fanout.cc
   /// returns: as publish().

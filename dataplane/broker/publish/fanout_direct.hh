@@ -10,17 +10,18 @@ namespace wirebird::broker {
 // The fan-out through outlets. These functions are inline, so that they become one loop with the
 // code that reads the items.
 
-inline std::optional<std::size_t> fanout::append_to_plain(const publication& message,
-                                                          const match_result& plan) {
+inline bool fanout::append_to_plain(const publication& message, const match_result& plan,
+                                    std::size_t& done) {
   const auto plain = plan.plain();
   untimed_ -= std::ssize(plain);
   if (untimed_ < 0) [[unlikely]]
-    return 0;
+    return false;
   subscription* const* const end = plain.data() + plain.size();
   subscription* const* const next = with_.output.clients.append(plain.data(), end, message.item);
   if (next == end) [[likely]]
-    return std::nullopt;
-  return static_cast<std::size_t>(next - plan.plain().data());
+    return true;
+  done = static_cast<std::size_t>(next - plan.plain().data());
+  return false;
 }
 
 template <bool FromRoute>
@@ -36,8 +37,8 @@ bool fanout::append(publication& message, match_result& plan, std::string_view q
     return continue_sliced(0);
   with_.output.enter(message, now);
   bool is_taken = !plan.plain().empty();
-  if (is_taken)
-    if (const auto done = append_to_plain(message, plan)) return continue_sliced(*done);
+  if (std::size_t done = 0; is_taken && !append_to_plain(message, plan, done))
+    return continue_sliced(done);
   const auto asks = [&] { return !FromRoute && !is_taken && wants_no_responders(message); };
   if (has_group) {
     const drawn_member drawn = with_.choice.draw(
@@ -125,11 +126,7 @@ inline bool fanout::append_text(const publication& message, std::uint64_t peer,
 inline bool fanout::append_arrived(publication& message, const match_result& plan,
                                    std::string_view group, progress& done, instant now) {
   with_.output.enter(message, now);
-  if (group.empty()) {
-    const auto stopped_at = plan.plain().empty() ? 0 : append_to_plain(message, plan);
-    done.plain = stopped_at.value_or(0);
-    return !stopped_at;
-  }
+  if (group.empty()) return !plan.plain().empty() && append_to_plain(message, plan, done.plain);
   if (plan.groups() == 0 || !protocol::equal_texts(plan.first_group_name(), group)) return false;
   done.member = with_.choice.draw(message, plan, 0, member_scope::worker);
   return done.member.entry != nullptr &&

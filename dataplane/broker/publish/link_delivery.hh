@@ -82,8 +82,7 @@ class link_delivery {
   [[nodiscard]] bool write_with_requester(const target&, const publication&);
   /// `ends_trace`: the message crosses a stream import without `allow_trace`.
   [[nodiscard]] bool write_traced(const target&, const publication&, bool ends_trace);
-  [[nodiscard]] bool write_with_header(const target&, const publication&, std::string_view name,
-                                       std::string_view value);
+  [[nodiscard]] bool write_with_headers(const target&, const publication&, std::string_view block);
 
   delivery_collaborators with_;
   const link_interest& linked_;

@@ -1,9 +1,9 @@
 // The deliveries to links that change the headers or the payload of a message.
 #include "dataplane/broker/publish/link_delivery.hh"
+#include "dataplane/broker/publish/special_headers.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "dataplane/broker/tenants/remote_accounts.hh"
 #include "dataplane/broker/trace/message_trace.hh"
-#include "protocol/trace_headers.hh"
 
 #include <cstdint>
 #include <string>
@@ -69,12 +69,10 @@ bool link_delivery::write_with_requester(const target& at, const publication& me
   return is_taken;
 }
 
-bool link_delivery::write_with_header(const target& at, const publication& message,
-                                      std::string_view name, std::string_view value) {
-  std::string pieces;
+bool link_delivery::write_with_headers(const target& at, const publication& message,
+                                       std::string_view headers) {
   message_builder builder(with_.messages);
-  const std::optional<publication> copy = builder.with_headers(
-      message, protocol::with_header(headers_of(message, pieces), name, value));
+  const std::optional<publication> copy = builder.with_headers(message, headers);
   if (!copy) at.connection.on_delivery_failed(with_.batch.now);
   return copy && write_with_requester(at, *copy);
 }
@@ -82,20 +80,15 @@ bool link_delivery::write_with_header(const target& at, const publication& messa
 bool link_delivery::write_traced(const target& at, const publication& message, bool ends_trace) {
   message_trace& trace = *message.from.trace;
   if (&at.account != message.from.account) trace.add_stream_export(at.account.name, at.subject);
+  std::string pieces;
+  const std::string_view block = headers_of(message, pieces);
   if (ends_trace)
-    return trace.is_trace_only() ||
-           write_with_header(at, message, protocol::trace_destination_header,
-                             protocol::trace_disabled);
+    return trace.is_trace_only() || write_with_headers(at, message, without_trace(block));
   if (trace_collector* const engine = at.link.engine_trace) {
-    std::string pieces;
-    const std::optional<std::string> headers =
-        engine->begin(trace, at.account, headers_of(message, pieces), with_.batch.now);
+    const auto headers = engine->begin(trace, at.account, block, with_.batch.now);
     if (!headers) return false;
-    message_builder builder(with_.messages);
-    const std::optional<publication> copy = builder.with_headers(message, *headers);
-    if (!copy) at.connection.on_delivery_failed(with_.batch.now);
     const std::uint64_t drops = with_.counts.engine_dropped_msgs.value();
-    const bool is_written = copy && write_with_requester(at, *copy);
+    const bool is_written = write_with_headers(at, message, *headers);
     if (!is_written || with_.counts.engine_dropped_msgs.value() != drops)
       engine->cancel(trace, "Not delivered because the storage engine is down or too slow");
     return is_written;
@@ -110,7 +103,8 @@ bool link_delivery::write_traced(const target& at, const publication& message, b
     return false;
   }
   const std::uint64_t dropped_before = with_.counts.policy_dropped_msgs.value();
-  const bool is_taken = write_with_header(at, message, protocol::trace_hop_header, hop);
+  const bool is_taken = write_with_headers(
+      at, message, protocol::with_header(block, protocol::trace_hop_header, hop));
   if (!is_taken)
     note(egress_closed);
   else if (with_.counts.policy_dropped_msgs.value() != dropped_before)

@@ -9,8 +9,6 @@
 #include "protocol/batch_item.hh"
 
 #include <cstdint>
-#include <string>
-#include <string_view>
 
 namespace wirebird::broker {
 

@@ -11,6 +11,32 @@
 namespace wirebird::broker {
 namespace {
 
+/// Offers a message to one entry after another, beginning at a random one and whatever their
+/// weights. returns: whether one has taken it.
+template <typename Offer>
+[[gnu::noinline]] bool serve_any(std::span<subscription* const> entries, random& choices,
+                                 const Offer& offer) {
+  const std::size_t first = entries.size() > 1 ? choices.below(entries.size()) : 0;
+  for (std::size_t i = 0; i < entries.size(); ++i)
+    if (offer(*entries[(first + i) % entries.size()])) return true;
+  return false;
+}
+
+/// Chooses one of the entries for which `may(entry)` holds, each with the chance of its weight.
+/// returns: null when there is none.
+template <typename Predicate>
+const subscription* choose_weighted(std::span<subscription* const> entries, random& choices,
+                                    const Predicate& may) {
+  std::uint64_t weight = 0;
+  const subscription* chosen = nullptr;
+  for (const subscription* const one : entries) {
+    if (one->retired || !may(*one)) continue;
+    weight += one->weight;
+    if (choices.below(weight) < one->weight) chosen = one;
+  }
+  return chosen;
+}
+
 /// A queue group is served by the peers for which this is lowest.
 std::uint64_t distance_of(const subscription& member, const route_table& routes) noexcept {
   constexpr std::uint64_t farthest = std::numeric_limits<std::uint64_t>::max();
@@ -72,8 +98,11 @@ bool may_count_refusal(const publication& message) noexcept {
   return true;
 }
 
-[[gnu::noinline]] void receiver_choice::add_servers(destinations& to, const publication& message,
-                                                    const match_result& plan) const {
+void receiver_choice::add_plain(destinations& to, const publication& message,
+                                const match_result& plan) const {
+  to.workers = plan.workers();
+  to.width = plan.remote_width();
+  if (!plan.has_servers()) return;
   if (contains(message.receivers(), link_class::route))
     for_each_route(plan, [&](std::uint64_t peer) { add(to, destination{peer}); });
   for_each_link(message, plan, [&](const link_peer& peer) { add(to, destination{peer.number}); });
@@ -101,8 +130,15 @@ inline bool receiver_choice::offer_to(subscription* member, selection& at, publi
   if (offer_to(first.entry, at, message, to)) [[likely]]
     return true;
   const group_members members = members_in(plan.group(group_index), scope);
-  const auto offer = [&](subscription& one) { return offer_to(&one, at, message, to); };
-  if (serve_others(members, first.position, offer)) return true;
+  // The members of this worker come first. Both rounds begin at a random place.
+  const std::size_t remotes = members.remotes;
+  const std::size_t locals = members.all.size() - remotes;
+  for (std::size_t tried = 0; tried < members.all.size(); ++tried) {
+    const std::size_t next =
+        tried < locals ? remotes + (first.position + locals - remotes % locals + tried) % locals
+                       : (first.position + tried) % remotes;
+    if (next != first.position && offer_to(members.all[next], at, message, to)) return true;
+  }
   // In a group without other members, the draw has tried the links already.
   if (!members.all.empty() && scope != member_scope::worker &&
       offer_to(link_member(message, plan.link_members(group_index)), at, message, to))
@@ -269,27 +305,6 @@ std::optional<destination> receiver_choice::next_member(const publication& messa
   return at_link_of(~tried | self);
 }
 
-template <typename Predicate>
-std::optional<destination> receiver_choice::spare_in_cluster(const publication& message,
-                                                             const match_result& plan,
-                                                             std::size_t group_index,
-                                                             const Predicate& may_use) {
-  const auto at_links = plan.link_members(group_index);
-  const auto standby = plan.standby(group_index);
-  std::optional<destination> chosen;
-  const auto choose = [&](const subscription& one) {
-    if (one.retired || !is_routed(&one)) return false;
-    const bool is_leaf = one.kind == subscriber_kind::link;
-    const link_source* const source = message.from.link;
-    if (is_leaf && source != nullptr && source->origin == peer_of(one).origin) return false;
-    const unsigned route = is_leaf ? peer_of(one).route : one.number;
-    if (may_use(route)) chosen = destination{with_.routes.peer_of(route), one.group->text()};
-    return chosen.has_value();
-  };
-  if (!serve_any(at_links, with_.choices, choose)) serve_any(standby, with_.choices, choose);
-  return chosen;
-}
-
 std::optional<std::uint64_t> receiver_choice::way_back(const publication& message) const noexcept {
   const publisher_ref& from = message.from;
   if (from.link == nullptr || from.link->of() != link_class::route || from.here == nullptr ||
@@ -336,10 +351,19 @@ std::optional<std::uint64_t> receiver_choice::way_back(const publication& messag
       });
   if (chosen == nullptr) chosen = choose_weighted(group.cluster(), with_.choices, is_candidate);
   std::optional<destination> next;
+  const auto choose = [&](const subscription& one) {
+    if (one.retired || !is_routed(&one)) return false;
+    const bool is_leaf = one.kind == subscriber_kind::link;
+    if (is_leaf && from.link != nullptr && from.link->origin == peer_of(one).origin) return false;
+    const unsigned route = is_leaf ? peer_of(one).route : one.number;
+    if (may_use(route)) next = destination{with_.routes.peer_of(route), one.group->text()};
+    return next.has_value();
+  };
+  // The members behind the leaf nodes of other servers come next, and then those on standby.
   if (chosen != nullptr)
-    next = destination{with_.routes.peer_of(chosen->number), chosen->group->text()};
-  else if (!refuses)
-    next = spare_in_cluster(message, plan, group_index, may_use);
+    choose(*chosen);
+  else if (!refuses && !serve_any(plan.link_members(group_index), with_.choices, choose))
+    serve_any(plan.standby(group_index), with_.choices, choose);
   if (!next || (refuses && passes >= passes_max_of(next->group))) return std::nullopt;
   // A third server may not know the inbox yet. The sender's route to it carries the SUB first.
   if (passes == 0 && !refuses && !message.item.reply.empty() && passes_max_of(next->group) > 0)

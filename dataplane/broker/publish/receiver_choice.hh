@@ -5,8 +5,9 @@
 #include "dataplane/broker/publish/client_delivery.hh"
 #include "dataplane/broker/publish/destinations.hh"
 #include "dataplane/broker/publish/link_delivery.hh"
-#include "dataplane/broker/subjects/queue_choice.hh"
+#include "dataplane/broker/subjects/match_result.hh"
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -81,7 +82,7 @@ class receiver_choice {
     if (members.all.empty()) [[unlikely]]
       return {scope == member_scope::worker ? nullptr
                                             : link_member(message, plan.link_members(group_index))};
-    const std::size_t position = draw_member(members, with_.choices);
+    const std::size_t position = members.all.size() == 1 ? 0 : draw_position(members);
     return {members.all[position], position};
   }
   /// Gives the message to one member of a group. returns: false if there is none.
@@ -110,11 +111,7 @@ class receiver_choice {
     }
   }
   /// Adds all peers that have plain subscriptions and may get the message.
-  void add_plain(destinations& to, const publication& message, const match_result& plan) const {
-    to.workers = plan.workers();
-    to.width = plan.remote_width();
-    if (plan.has_servers()) add_servers(to, message, plan);
-  }
+  void add_plain(destinations&, const publication&, const match_result&) const;
   /// returns: false if there is no destination, or if the names of the groups at links would not
   /// fit one line. A second line would reach the peer's plain subscriptions again.
   bool add(destinations& to, const std::optional<destination>& chosen) const;
@@ -161,6 +158,16 @@ class receiver_choice {
     if (scope == member_scope::cluster) return group;
     return scope == member_scope::server ? group.clients() : group.own_clients();
   }
+  /// Each entry has the chance of its weight.
+  [[nodiscard]] std::size_t draw_position(const group_members& group) const noexcept {
+    std::uint64_t drawn = with_.choices.below(group.weight);
+    for (std::size_t index = 0; index < group.remotes; ++index) {
+      if (drawn < group.all[index]->weight) return index;
+      drawn -= group.all[index]->weight;
+    }
+    // A weight may have changed since the list was made.
+    return std::min<std::size_t>(group.remotes + drawn, group.all.size() - 1);
+  }
   /// returns: the link_peer that takes the messages for this one, or 0 if there is none.
   [[nodiscard]] std::uint64_t connection_to(const link_peer& peer) const noexcept {
     return peer.of == link_class::routed_leaf ? with_.routes.peer_of(peer.route) : peer.number;
@@ -191,14 +198,8 @@ class receiver_choice {
   [[nodiscard]] subscription* nearest_member(const publication&,
                                              std::span<subscription* const> members,
                                              const Predicate& is_eligible);
-  /// Chooses a route whose members are behind leaf nodes or on standby.
-  template <typename Predicate>
-  [[nodiscard]] std::optional<destination> spare_in_cluster(const publication&, const match_result&,
-                                                            std::size_t group_index,
-                                                            const Predicate& may_use);
   /// returns: the link_peer of the route that brought the message, if a request may return to it.
   [[nodiscard]] std::optional<std::uint64_t> way_back(const publication&) const noexcept;
-  void add_servers(destinations&, const publication&, const match_result&) const;
 
   collaborators with_;
   unsigned worker_;

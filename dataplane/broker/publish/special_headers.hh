@@ -45,6 +45,10 @@ namespace wirebird::broker {
   return may_name_special_header(block) && has_trace_request(block, false);
 }
 
+[[nodiscard]] inline std::string without_trace(std::string_view block) {
+  return protocol::with_header(block, protocol::trace_destination_header, protocol::trace_disabled);
+}
+
 inline constexpr std::string_view mqtt_headers_front = "NATS/1.0\r\nNmqtt-Pub:";
 
 /// Whether the block begins exactly as that of an MQTT message which its server stores.
