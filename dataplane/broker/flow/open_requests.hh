@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/timer_wheel.hh"
+#include "dataplane/broker/flow/wait_ids.hh"
 
 #include <array>
 #include <cstddef>
@@ -94,7 +95,6 @@ class open_requests final : private timer {
 
   /// A hash of the middle and the end of a subject, where inboxes differ.
   [[nodiscard]] static std::uint32_t tag_of(std::string_view subject) noexcept {
-    constexpr std::uint64_t spread = 0x9e3779b97f4a7c15;  // 2^64 over the golden ratio
     std::uint64_t middle = 0;
     std::uint64_t end = 0;
     if (subject.size() >= sizeof end) [[likely]] {
@@ -104,7 +104,7 @@ class open_requests final : private timer {
     } else {
       for (const char each : subject) end = end << 8U | static_cast<std::uint8_t>(each);
     }
-    return static_cast<std::uint32_t>((middle * spread + end) * spread >> 32U);
+    return static_cast<std::uint32_t>(mixed_id(mixed_id(middle) + end) >> 32U);
   }
   void on_answer() noexcept;
   void on_timer(instant now) override;

@@ -6,7 +6,6 @@
 #include "protocol/batch_item.hh"
 
 #include <array>
-#include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string_view>

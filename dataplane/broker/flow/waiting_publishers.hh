@@ -7,7 +7,6 @@
 #include "dataplane/stream/scheduler.hh"
 
 #include <array>
-#include <cstddef>
 #include <cstdint>
 #include <vector>
 

@@ -3,7 +3,6 @@
 #include "dataplane/broker/flow/publisher.hh"
 
 #include <algorithm>
-#include <utility>
 
 namespace wirebird::broker {
 

@@ -118,7 +118,6 @@ class memory_budget final : public timer {
     // Two unfinished messages may be charged with the same block.
     return memory_.used_bytes() - std::min(memory_.used_bytes(), message_bytes_ + line_bytes_);
   }
-  [[nodiscard]] std::size_t line_bytes() const noexcept { return line_bytes_; }
   [[nodiscard]] const memory_shares& shares() const noexcept { return shares_; }
 
  private:

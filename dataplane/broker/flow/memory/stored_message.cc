@@ -19,22 +19,18 @@ void extend(slice& piece, std::string_view bytes) noexcept {
   piece.extend(static_cast<std::uint32_t>(bytes.size()));
 }
 
-bool copy_piece(std::vector<slice>& to, std::string_view text, arena& memory) {
-  buffer* const block = memory.take(static_cast<std::uint32_t>(text.size()));
-  if (block == nullptr) return false;
-  extend(to.emplace_back(*block, block->bytes, 0), text);
-  return true;
-}
-
 }  // namespace
 
 bool stored_message::copy(std::string_view text, arena& memory) {
-  return copy_piece(pieces_, text, memory);
+  buffer* const block = memory.take(static_cast<std::uint32_t>(text.size()));
+  if (block == nullptr) return false;
+  extend(pieces_.emplace_back(*block, block->bytes, 0), text);
+  return true;
 }
 
 bool stored_message::copy(std::span<const slice> pieces, arena& memory) {
   for (const slice& piece : pieces) {
-    if (copy_piece(pieces_, as_text(piece.bytes()), memory)) continue;
+    if (copy(as_text(piece.bytes()), memory)) continue;
     clear();
     return false;
   }
@@ -110,10 +106,6 @@ void stored_message::refer_to(stream::send_queue& out, std::uint32_t from) const
     from -= hidden;
     if (hidden < piece.size()) out.append(piece.part(hidden, piece.size() - hidden));
   }
-}
-
-void stored_message::clear() noexcept {
-  pieces_.clear();
 }
 
 stored_handle stored_message_pool::take() {

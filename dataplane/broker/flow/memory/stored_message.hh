@@ -74,7 +74,7 @@ class stored_message {
   void refer_to(stream::send_queue& out, std::uint32_t from) const;
 
   /// Gives the blocks back.
-  void clear() noexcept;
+  void clear() noexcept { pieces_.clear(); }
 
  private:
   protocol::batch_item item_;  ///< points into `line_`
