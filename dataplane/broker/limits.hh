@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <string_view>
 
-/// Bounds that several parts of the broker share. stream/scheduler.hh has the limits in time.
+/// Bounds that several parts of the broker share. See also base/flow_limits.hh.
 namespace wirebird::broker {
 
 using namespace std::chrono_literals;
@@ -49,17 +49,15 @@ inline constexpr std::size_t postponed_logins_per_turn = 32;
 inline constexpr std::size_t routes_max = 4096;
 /// Connections to the cluster port of one worker, with those that are not registered.
 inline constexpr std::size_t route_connections_max = 256;
-/// The largest window of a connection between Wirebird servers: 160 MB/s over a path of 100 ms.
-inline constexpr std::uint64_t route_window_bytes_max = std::uint64_t{16} << 20U;
-/// While requests cross a route, its buffer holds the traffic of this time. The rest of a second is
-/// for messages that are under way when the buffer is full, and for errors of the measured rate.
-inline constexpr duration buffer_time_beside_requests = 700ms;
 /// The first PING measures the round trip: at most this long after the registration.
 inline constexpr duration first_route_ping_max = 1s;
 /// A dead server, or a dead storage engine, takes its share of requests until it is found.
 inline constexpr duration route_ping_interval_max = 30s;
 /// Gateways cross wide networks, and their round trip decides which one serves a queue group.
 inline constexpr duration gateway_ping_interval_max = 15s;
+/// A link without a write deadline of its own gets this multiple of the clients' one. By default,
+/// PINGs need as long to find a dead route.
+inline constexpr int link_deadline_factor = 6;
 /// A list of interest pauses while this much output, or this part of max_pending, awaits its peer.
 inline constexpr std::size_t interest_output_max = std::size_t{1} << 20U;
 inline constexpr std::uint64_t interest_fraction_of_pending = 4;
@@ -92,8 +90,6 @@ inline constexpr std::size_t trace_bytes_max = 32 * 1024;
 inline constexpr duration surplus_wait_max = 3s;
 
 // Output of all clients together (eviction.hh).
-/// The publisher of a wide fan-out waits while this part of the limit waits for the NIC.
-inline constexpr std::size_t nic_backlog_fraction = 8;
 /// Eviction frees up to this part of the limit, so that it does not run for every message.
 inline constexpr std::size_t eviction_fraction = 8;
 /// A client whose output has waited for less than this still reads: a full window takes longer.
@@ -101,69 +97,12 @@ inline constexpr duration eviction_wait_min = 100ms;
 /// Waiting clients compared at a time: about 0.1 ms.
 inline constexpr std::size_t eviction_candidates_max = 8192;
 
-// Publishers that wait for a subscriber that lags (wait_rule.hh, backlog_pace.hh).
-/// A client lags when its output takes this part of the memory that is free for output. With many
-/// clients that lag each gets less, and 40 that begin at the same time still leave some.
-inline constexpr std::size_t lag_fraction_of_free = 8;
-/// With less output it does not lag, however little memory is free, unless max_pending is small.
-inline constexpr std::size_t lag_bytes_min = 256 * 1024;
-/// With less than this part of the above it has no backlog and keeps up.
-inline constexpr std::size_t backlog_fraction_of_lag = 6;
-/// Subscribers that keep up may lose one part in so many of their rate: 5 %.
-inline constexpr std::uint64_t loss_fraction = 20;
-/// A rate is an average over this time: tens of steps in which a slow reader's kernel takes more.
-inline constexpr duration pace_period = 1s;
-/// A shorter measurement shows the buffers of kernels, not the reader.
-inline constexpr duration pace_period_min = 100ms;
-/// The first wait of a publisher: its next messages show which subscribers keep up.
-inline constexpr duration first_wait_max = 1ms;
-/// A wait that slows other subscribers is decided again after this time.
-inline constexpr duration shared_wait_max = 1s;
-/// A subscriber that has got no message for so long does not count any more.
-inline constexpr duration subscribers_known_for = 1s;
-/// A publisher on another worker hears again after this time that a subscriber keeps up.
-inline constexpr duration pace_shown_for = 10ms;
-/// After a publisher has refused to wait, other workers do not ask it for so long.
-inline constexpr duration refusal_time = 10ms;
-/// A subscriber that has taken nothing for this part of the write deadline counts as stopped.
-inline constexpr int stopped_fraction_of_deadline = 2;
-/// Publishers that read again in one iteration when their subscriber has caught up: each may bring
-/// it a message or a read of 64 KiB before it lags again.
-inline constexpr std::size_t resumed_per_turn = 16;
-/// The same for the window of a route, which has room for only a few reads.
-inline constexpr std::size_t resumed_per_window_turn = 2;
-/// Messages that still reach a subscriber while its publishers wait may take this part of the
-/// memory for output, whatever max_pending says.
-inline constexpr std::uint64_t under_way_fraction = 4;
-/// A publisher may add this much to a backlog at once and still count as light.
-inline constexpr std::uint64_t light_burst_bytes = 64 * 1024;
-/// The levels of a backlog (overflow_policy.hh) and their largest distance, which exceeds what
-/// usually arrives after a request to wait. The last one begins below the default max_pending.
-inline constexpr unsigned backlog_levels = 4;
-inline constexpr std::uint64_t level_bytes_max = std::uint64_t{4} << 20U;
-/// Publishers get this part of a subscriber's rate while those of the next level keep it lagging.
-inline constexpr std::uint64_t lower_level_fraction = 8;
-/// A link without a write deadline of its own gets this multiple of the clients' one. By default,
-/// PINGs need as long to find a dead route.
-inline constexpr int link_deadline_factor = 6;
-
-// Subscribers that stall their publishers (stall_meter.hh).
-/// A stall has ended when no publisher has had to wait for this long.
-inline constexpr duration stall_gap_max = 2s;
-inline constexpr duration reported_stall_min = 2s;
-inline constexpr duration stall_report_interval = 10s;
-/// A service stops waiting for a caller when another caller's request has waited so long for that.
-inline constexpr duration request_wait_max = 5s;
-
 // Rate limits (rate_limiter.hh).
 /// A throttled client waits at least so long, so that its wake-ups cost other clients little. One
 /// batch of its messages takes no more than the rate of this time.
 inline constexpr duration throttle_time_min = 10ms;
 
 // Slow-consumer policies (held_messages.hh).
-/// Unsent output beyond which further messages are held, where they can still be dropped. Two
-/// writes of a transport, so that it never runs dry.
-inline constexpr std::uint64_t policy_window_bytes = 256 * 1024;
 /// While the heap is short, each message that is held drops this part of the older ones.
 inline constexpr std::size_t held_shrink_fraction = 16;
 /// Held messages that are still sent when a client is closed.

@@ -1,8 +1,21 @@
 #include "dataplane/crossing/mesh.hh"
 
 #include "dataplane/base/check.hh"
+#include "dataplane/base/flow_limits.hh"
+
+#include <algorithm>
+#include <bit>
 
 namespace wirebird::crossing {
+
+std::size_t mesh::ring_bytes(std::size_t workers) noexcept {
+  return std::bit_floor(4 * lane_capacity_bytes / std::max<std::size_t>(workers, 4));
+}
+
+mesh::mesh(std::size_t workers, const siphash_key& hash_key)
+    : mesh(workers, ring_bytes(workers), lane_capacity_bytes - ring_bytes(workers)) {
+  hash_key_ = hash_key;
+}
 
 mesh::mesh(std::size_t workers, std::size_t bytes_per_ring, std::size_t detached_bytes_max)
     : detached_bytes_max_(detached_bytes_max),

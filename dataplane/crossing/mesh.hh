@@ -9,10 +9,8 @@
 #include "dataplane/crossing/route_numbers.hh"
 #include "dataplane/crossing/worker_set.hh"
 
-#include <algorithm>
 #include <array>
 #include <atomic>
-#include <bit>
 #include <cstddef>
 #include <memory>
 #include <vector>
@@ -47,21 +45,14 @@ struct peer_workers {
 /// the main thread; outlives the workers.
 class mesh {
  public:
-  /// The capacity of one lane, in its ring and outside: some thousand small messages.
-  static constexpr std::size_t lane_bytes = std::size_t{256} * 1024;
   static constexpr std::size_t workers_max = 64;  ///< one bit each in a set of workers
 
   /// returns: the size of a lane's ring. The rings that lead to one worker take 1 MiB at most, so
   /// their memory grows with the number of workers and not with its square.
-  [[nodiscard]] static constexpr std::size_t ring_bytes(std::size_t workers) noexcept {
-    return std::bit_floor(4 * lane_bytes / std::max<std::size_t>(workers, 4));
-  }
+  [[nodiscard]] static std::size_t ring_bytes(std::size_t workers) noexcept;
 
   /// requires: 0 < workers <= workers_max.
-  explicit mesh(std::size_t workers, const siphash_key& hash_key = {})
-      : mesh(workers, ring_bytes(workers), lane_bytes - ring_bytes(workers)) {
-    hash_key_ = hash_key;
-  }
+  explicit mesh(std::size_t workers, const siphash_key& hash_key = {});
   mesh(std::size_t workers, std::size_t bytes_per_ring, std::size_t detached_bytes_max = 0);
   mesh(const mesh&) = delete;
   mesh& operator=(const mesh&) = delete;

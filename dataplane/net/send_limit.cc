@@ -1,41 +1,16 @@
 #include "dataplane/net/send_limit.hh"
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/net/limits.hh"
 
 #include <algorithm>
 
 namespace wirebird::net {
 
-namespace {
-
-using namespace std::chrono_literals;
-
-/// The ring holds this much of the link's time: a short slice of the scheduler, or two long ones.
-constexpr duration quiet_horizon = 40us;
-constexpr duration bulk_horizon = 600us;
-constexpr duration quiet_memory = 20ms;
-/// A late visit lengthens the horizon, and the effect fades within this time.
-constexpr duration gap_memory = 1ms;
-/// Segments stay short for this long after the link was full.
-constexpr duration congestion_memory = 10ms;
-constexpr std::size_t short_segment_bytes_min = 8 * 1024;
-/// TCP does not refill the queue at every visit, because other classes of work have their turns.
-constexpr std::size_t horizons_in_queue = 6;
-/// For a device that reports its backlog but no speed.
-constexpr std::uint32_t assumed_mbps = 40'000;
-/// A device that completes nothing for so long is not waited for. It may report late, or it has
-/// stopped, which the watchdog notices only when the ring is full.
-constexpr duration completion_timeout = 5ms;
-constexpr duration distrust_time = 250ms;
-/// The time of a byte at 1 Mbit/s, plus 0.5 %: any excess over the link's rate would accumulate.
-constexpr std::uint64_t byte_ns = 8040;
-
-}  // namespace
-
 std::size_t send_limit::bytes_in(duration time) const noexcept {
   if (time <= duration::zero()) return 0;
   return static_cast<std::size_t>(time.count()) * (speed_mbps_ != 0 ? speed_mbps_ : assumed_mbps) /
-         byte_ns;
+         wire_byte_ns;
 }
 
 /// returns: whether any worker that sends has quiet clients.
@@ -80,7 +55,7 @@ send_limit::allowance send_limit::allow(instant now, bool has_quiet_clients,
     given.ring_bytes =
         own_free_at_ < now + horizon ? std::max(1 + full / shares, full - backlog) : 0;
     // The NIC finishes a large segment of each ring before it turns to a quiet client's packet.
-    if (has_quiet_clients && now < held_at_ + congestion_memory)
+    if (has_quiet_clients && now < held_at_ + quiet_memory / 2)
       given.segment_bytes = static_cast<std::uint32_t>(std::clamp<std::size_t>(
           horizon_bytes / shares, short_segment_bytes_min, given.segment_bytes));
   }
@@ -97,7 +72,7 @@ void send_limit::on_sent(std::size_t wire_bytes, bool holds_more) noexcept {
   peak_bytes_ = std::max(peak_bytes_, ring_bytes_);
   wire_bytes += std::exchange(uncharged_, 0);
   if (speed_mbps_ == 0 || wire_bytes == 0) return;
-  const duration time(wire_bytes * byte_ns / speed_mbps_);
+  const duration time(wire_bytes * wire_byte_ns / speed_mbps_);
   instant before = wire_.free_at.load(std::memory_order_relaxed);
   while (!wire_.free_at.compare_exchange_weak(before, std::max(before, now_) + time,
                                               std::memory_order_relaxed)) {

@@ -59,10 +59,6 @@ inline constexpr std::size_t changes_per_step = 16;
 inline constexpr std::uint32_t slots_per_step = 32;
 /// Timers of sessions that fire in one iteration. A login timeout takes up to 50 us.
 inline constexpr std::size_t timers_max = 2;
-/// After this time a busy publisher may use a whole lane, so that quiet ones cannot starve it.
-inline constexpr duration busy_wait_max = 1ms;
-/// A publisher of repeated messages waits at most so long for room on all its lanes at once.
-inline constexpr duration lane_wait_max = 10ms;
 
 /// A direction of a connection is busy above 2 MB/s, after a burst of 16 KiB. Small batches do not
 /// count, so a client that awaits each reply stays quiet. A message of output counts as 1 KiB.

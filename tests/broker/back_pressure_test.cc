@@ -1,4 +1,5 @@
 // Publishers wait for slow subscribers, as long as those make progress and cost others nothing.
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/limits.hh"
 #include "tests/broker/peers/two_workers.hh"
 

@@ -1,8 +1,8 @@
 // Whether a publisher waits, and how fast subscribers are: the rules without connections.
 #include "dataplane/broker/flow/wait_rule.hh"
 
-#include "dataplane/broker/flow/backlog_marks.hh"
 #include "dataplane/broker/flow/backlog_pace.hh"
+#include "dataplane/broker/flow/overflow_policy.hh"
 
 #include <chrono>
 #include <cstdint>
@@ -70,7 +70,7 @@ TEST_F(wait_rules, wait_beside_another_slow_subscriber_is_decided_again_soon) {
 
 TEST_F(wait_rules, subscriber_without_messages_is_forgotten) {
   rule.on_delivered(other, backlog_pace::unlimited, now);
-  now += subscribers_known_for + 1ms;
+  now += pace_period + 1ms;
   EXPECT_GT(wait_for(20 * mb), 0s);
 }
 
@@ -160,11 +160,11 @@ TEST_F(paces, offered_rate_counts_until_publishers_wait) {
 
 TEST(backlog_marks, publishers_wait_from_three_quarters_on_or_earlier_where_memory_is_short) {
   constexpr std::uint64_t mib = 1024 * 1024;
-  EXPECT_EQ(backlog_marks::of(64 * mib, 512 * mib).lag, 48 * mib);
-  EXPECT_EQ(backlog_marks::of(64 * mib, 80 * mib).lag, 10 * mib);
-  EXPECT_EQ(backlog_marks::of(64 * mib, 0).lag, lag_bytes_min);
-  EXPECT_EQ(backlog_marks::of(1000, 0).lag, 750U);
-  EXPECT_EQ(backlog_marks::of(64 * mib, 512 * mib).backlog, 8 * mib);
+  EXPECT_EQ(marks_for(64 * mib, 512 * mib).lag, 48 * mib);
+  EXPECT_EQ(marks_for(64 * mib, 80 * mib).lag, 10 * mib);
+  EXPECT_EQ(marks_for(64 * mib, 0).lag, lag_bytes_min);
+  EXPECT_EQ(marks_for(1000, 0).lag, 750U);
+  EXPECT_EQ(marks_for(64 * mib, 512 * mib).backlog, 8 * mib);
 }
 
 }  // namespace

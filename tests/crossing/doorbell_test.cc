@@ -1,3 +1,4 @@
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/crossing/mesh.hh"
 
 #include <chrono>
@@ -87,7 +88,7 @@ TEST(meshes, every_worker_has_a_lane_to_and_from_every_other_one) {
 }
 
 TEST(meshes, rings_shrink_as_workers_grow) {
-  EXPECT_EQ(mesh::ring_bytes(2), mesh::lane_bytes);
+  EXPECT_EQ(mesh::ring_bytes(2), lane_capacity_bytes);
   EXPECT_EQ(mesh::ring_bytes(mesh::workers_max), 16U * 1024);
   for (std::size_t workers = 1; workers <= mesh::workers_max; ++workers)
     EXPECT_LE(mesh::ring_bytes(workers) * (workers - 1), 1024U * 1024) << workers;

@@ -1,3 +1,4 @@
+#include "dataplane/base/flow_limits.hh"
 #include "tests/tcp/dialogue.hh"
 
 namespace wirebird::tcp {
@@ -13,7 +14,7 @@ class shared_windows : public dialogue {
   void join(std::uint16_t source_port, duration round_trip = {}) {
     peer_.port = source_port;
     send({.flags = "S", .mss = segment_bytes, .ws = 7});
-    EXPECT_EQ(said.back().win, receive_credit::window_min);
+    EXPECT_EQ(said.back().win, receive_window_min);
     clock_.advance(round_trip);
     send({.seq = 1, .ack = 1});
   }
@@ -33,7 +34,7 @@ class shared_windows : public dialogue {
 TEST_F(shared_windows, are_divided_among_the_peers_that_send) {
   join(1);
   const std::uint32_t alone = upload(1, 1500);
-  EXPECT_GT(alone, 2 * receive_credit::window_min);
+  EXPECT_GT(alone, 2 * receive_window_min);
   EXPECT_LT(alone, ring_frames * segment_bytes / 2);
   join(2);
   for (int round = 0; round < 80; ++round) {
@@ -60,7 +61,7 @@ TEST_F(shared_windows, lose_nothing_to_a_paused_peer_that_ignores_its_window) {
   const std::uint32_t alone = upload(1, 1500);
   join(2);
   user.below->pause_reading();
-  EXPECT_LE(upload(2, 100), receive_credit::window_min);
+  EXPECT_LE(upload(2, 100), receive_window_min);
   EXPECT_GE(acknowledged_, 99 * segment_bytes);
   EXPECT_EQ(upload(2, 1000), 0U);
   EXPECT_LE(acknowledged_, options{}.receive_buffer_bytes);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/base/plain_frame_pool.hh"
 #include "dataplane/steering/steered_queue.hh"
 #include "dataplane/worker/worker.hh"
@@ -26,7 +27,7 @@ class simulated_workers {
   struct options {
     std::uint64_t seed = 1;
     unsigned count = 2;
-    std::size_t lane_bytes = crossing::mesh::lane_bytes;
+    std::size_t lane_bytes = lane_capacity_bytes;
     std::size_t frames = 4096;  ///< of each worker
     broker::options rules;
     std::uint8_t host = 1;  ///< the last byte of their addresses

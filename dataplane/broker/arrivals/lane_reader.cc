@@ -1,5 +1,6 @@
 #include "dataplane/broker/arrivals/lane_reader.hh"
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/limits.hh"
 
 #include <algorithm>
@@ -101,7 +102,7 @@ void lane_reader::report_congestion(crossing::worker_set lanes, instant now) noe
     delayed.remove(worker);
     from.to.in->set_delays_quiet_clients(!delayed.empty());
     const unsigned congestion = from.is_stalled || is_behind
-                                    ? std::min(from.congestion + 1, congestion_max)
+                                    ? std::min(from.congestion + 1, lane_congestion_max)
                                     : std::max(from.congestion, 1U) - 1;
     if (std::exchange(from.congestion, congestion) != congestion)
       from.to.in->set_congestion(congestion);

@@ -67,8 +67,6 @@ class lane_reader {
   /// `record_cost_bytes`.
   static constexpr std::size_t bytes_per_step = std::size_t{16} * 1024;
   static constexpr std::size_t record_cost_bytes = 512;
-  /// An eighth of a lane still holds enough for full writes to the subscribers of a wide fan-out.
-  static constexpr unsigned congestion_max = 3;
 
   struct waiting_input {
     std::uint64_t stamp = 0;  ///< taken after the read

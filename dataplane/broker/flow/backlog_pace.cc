@@ -1,6 +1,6 @@
 #include "dataplane/broker/flow/backlog_pace.hh"
 
-#include "dataplane/broker/limits.hh"
+#include "dataplane/base/flow_limits.hh"
 
 #include <algorithm>
 #include <chrono>

@@ -1,7 +1,7 @@
 #include "dataplane/broker/flow/flow_state.hh"
 
+#include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/publisher.hh"
-#include "dataplane/broker/limits.hh"
 
 #include <algorithm>
 #include <utility>
@@ -52,6 +52,11 @@ void flow_state::observe_requests(request_observer* observer) noexcept {
   if (observer != nullptr) tenants.inspect_all();
 }
 
+void flow_state::weigh_output() noexcept {
+  memory_use.set_divided(tenants.has_several());
+  marks = marks_for(rules.max_pending, memory_use.free_output_bytes());
+}
+
 void flow_state::make_room_for_replies(instant now) {
   if (over_share != nullptr) [[unlikely]] {
     const account_state& greedy = *std::exchange(over_share, nullptr);
@@ -66,9 +71,8 @@ void flow_state::make_room_for_replies(instant now) {
 std::uint64_t flow_state::under_way_max(bool has_paced_link) const noexcept {
   const std::uint64_t local = std::uint64_t{limits.max_payload} * resumed_per_turn;
   const std::uint64_t share = memory_use.shares().output;
-  // A window is under way when WAIT is written, and another one may leave before WAIT arrives.
   const std::uint64_t on_routes =
-      2 * route_window_bytes_max * std::max<std::size_t>(paced_routes, has_paced_link ? 1 : 0);
+      route_in_flight_bytes_max * std::max<std::size_t>(paced_routes, has_paced_link ? 1 : 0);
   return std::min(local + elsewhere->under_way_max() + on_routes, share / under_way_fraction);
 }
 

@@ -5,7 +5,6 @@
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/counters.hh"
 #include "dataplane/broker/events.hh"
-#include "dataplane/broker/flow/backlog_marks.hh"
 #include "dataplane/broker/flow/connection_index.hh"
 #include "dataplane/broker/flow/flush_queue.hh"
 #include "dataplane/broker/flow/flushed_ages.hh"
@@ -42,10 +41,7 @@ struct flow_state {
   /// The observer sees the messages of NATS clients from now on; null: none. Between iterations.
   void observe_requests(request_observer*) noexcept;
   /// Sets `marks` by the memory that is free. Once per iteration.
-  void weigh_output() noexcept {
-    memory_use.set_divided(tenants.has_several());
-    marks = backlog_marks::of(rules.max_pending, memory_use.free_output_bytes());
-  }
+  void weigh_output() noexcept;
   /// Closes slow consumers when replies have taken output beyond its share, or the output of one
   /// account holds more than is free. Once per iteration, while no list of connections is walked.
   void make_room_for_replies(instant now);

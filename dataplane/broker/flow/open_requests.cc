@@ -1,7 +1,7 @@
 #include "dataplane/broker/flow/open_requests.hh"
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/flow/publisher.hh"
-#include "dataplane/broker/flow/wait_ids.hh"
 
 #include <algorithm>
 #include <span>
@@ -10,7 +10,6 @@
 namespace wirebird::broker {
 namespace {
 
-constexpr duration request_sample_interval = 100ms;
 /// A request that has been open for so long while the service was not paused has been ignored.
 constexpr duration ignored_request_age = 60s;
 
@@ -45,7 +44,7 @@ void open_requests::on_wait(instant now) noexcept {
   waited_at_ = now;
   if (is_armed()) return;
   sampled_at_ = now;
-  service_.flow().timers.arm(*this, now + request_sample_interval);
+  service_.flow().timers.arm(*this, now + stall_sample_interval);
 }
 
 void open_requests::on_timer(instant now) {
@@ -58,7 +57,7 @@ void open_requests::on_timer(instant now) {
     if (has_stall_ended || now - each.at - each.waited > ignored_request_age) each = {};
   }
   if (has_stall_ended) return;
-  service_.flow().timers.arm(*this, now + request_sample_interval);
+  service_.flow().timers.arm(*this, now + stall_sample_interval);
   if (awaited != nullptr) {
     awaited_ = with_level(awaited->subscriber, 0);
     waited_at_ = now;

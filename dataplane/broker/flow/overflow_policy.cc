@@ -11,8 +11,6 @@
 namespace wirebird::broker {
 namespace {
 
-/// One subject may use this part of the reserve.
-constexpr std::uint64_t subject_fraction_of_reserve = 16;
 /// About what a line needs besides its subject and reply.
 constexpr std::size_t engine_line_bytes = 16;
 
@@ -51,7 +49,7 @@ bool overflow_policy::drops_for_engine(const offered_publishes& next, const publ
   const std::size_t hash = std::hash<std::string_view>()(next.subject);
   std::uint64_t& own = engine_->used_by_subject[hash % engine_->used_by_subject.size()];
   const std::uint64_t reserve = owner_.marks_->lag;
-  if (own + bytes <= reserve / subject_fraction_of_reserve && engine_->used + bytes <= reserve) {
+  if (own + bytes <= reserve / reserve_fraction && engine_->used + bytes <= reserve) {
     own += bytes;
     engine_->used += bytes;
     return false;

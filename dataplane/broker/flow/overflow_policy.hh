@@ -1,11 +1,13 @@
 #pragma once
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/flow/backlog_pace.hh"
 #include "dataplane/broker/flow/held_messages.hh"
 #include "dataplane/broker/flow/light_publishers.hh"
 #include "dataplane/broker/flow/stall_meter.hh"
 #include "dataplane/broker/flow/subscriber.hh"
 
+#include <algorithm>
 #include <array>
 #include <memory>
 
@@ -19,13 +21,18 @@ struct offered_publishes {
   std::size_t bytes = 0;  ///< of their headers and payloads
 };
 
+/// `free_output`: bytes that all output may still take of the arena. Each subscriber may take a
+/// part of them, so some memory is always left (Choudhury and Hahne, 1998).
+[[nodiscard]] constexpr backlog_marks marks_for(std::uint64_t max_pending,
+                                                std::size_t free_output) noexcept {
+  const std::uint64_t fair = std::max(free_output / lag_fraction_of_free, lag_bytes_min);
+  const std::uint64_t lag = std::min(max_pending - max_pending / 4, fair);
+  return {lag / backlog_fraction_of_lag, lag};
+}
+
 /// Decides what happens when messages arrive faster than one subscriber takes them: its publishers
 /// wait, or the messages are held or dropped. A subscriber creates it when it first needs it.
-///
-/// Light publishers do not wait. Any other publisher waits only for a backlog of a higher level
-/// than its own, because a client that blocks in a write stops reading. So waits lead to the source
-/// of a burst and form no cycle. Level 1 begins where a subscriber lags, and the last level stops
-/// all.
+/// dataplane/FLOW_CONTROL.md explains the levels of a backlog, and which publishers wait.
 class overflow_policy {
  public:
   struct collaborators {

@@ -1,31 +1,30 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/limits.hh"
 
 #include <array>
 #include <cstdint>
 
 namespace wirebird::broker {
 
-/// Suppresses repeated reports to the publishers behind one lane or route. Without it, every
-/// message for a lagging subscriber would cause a report. `send()` returns false if it had no room.
+/// Suppresses reports that repeat one within `interval`, for the publishers behind a lane or route.
+/// Without it, every message would cause a report. `send()` returns false if it had no room.
 class report_filter {
  public:
   template <typename Send>
-  void stop(std::uint64_t publisher, instant now, const Send& send) {
+  void stop(std::uint64_t publisher, instant now, duration interval, const Send& send) {
     last_reports& last = reports_to(publisher);
-    if (now - last.stopped_at < first_wait_max || !send()) return;
+    if (now - last.stopped_at < interval || !send()) return;
     last.stopped_at = now;
     last.shown_at = {};  // the publisher decides again when it hears of a subscriber that keeps up
   }
 
   template <typename Send>
   void show_pace(std::uint64_t publisher, std::uint64_t subscriber, std::uint64_t rate, instant now,
-                 const Send& send) {
+                 duration interval, const Send& send) {
     last_reports& last = reports_to(publisher);
     if (rate == 0 && last.prompt_subscriber != subscriber) return;
-    if (rate != 0 && now - last.shown_at < pace_shown_for && rate <= last.prompt_rate) return;
+    if (rate != 0 && now - last.shown_at < interval && rate <= last.prompt_rate) return;
     if (!send()) return;
     last.prompt_subscriber = rate == 0 ? 0 : subscriber;
     last.prompt_rate = rate;

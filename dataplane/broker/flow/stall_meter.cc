@@ -1,5 +1,6 @@
 #include "dataplane/broker/flow/stall_meter.hh"
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/flow/subscriber.hh"
 
 #include <algorithm>
@@ -27,7 +28,8 @@ duration stall_meter::allow(duration wanted, const publisher_ref& from, instant 
 }
 
 duration stall_meter::sample_interval() const noexcept {
-  return std::clamp<duration>(owner_.max_publisher_wait() / 8, timer_wheel::tick, 100ms);
+  return std::clamp<duration>(owner_.max_publisher_wait() / 8, timer_wheel::tick,
+                              stall_sample_interval);
 }
 
 void stall_meter::on_wait(cause of, duration length, instant now) {

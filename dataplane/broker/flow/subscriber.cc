@@ -86,7 +86,7 @@ void subscriber::charge_output() noexcept {
   if (terms_.account == nullptr) return;
   const std::size_t held = budget.output_bytes_of(*terms_.account);
   const std::size_t unused = budget.free_output_bytes();
-  own_marks_ = backlog_marks::of(flow_.rules.max_pending, unused - std::min(unused, held));
+  own_marks_ = marks_for(flow_.rules.max_pending, unused - std::min(unused, held));
   marks_ = &own_marks_;
   const account_state*& worst = flow_.over_share;
   if (held > unused && (worst == nullptr || held > budget.output_bytes_of(*worst)))

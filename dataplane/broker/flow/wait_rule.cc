@@ -1,8 +1,8 @@
 #include "dataplane/broker/flow/wait_rule.hh"
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/flow/backlog_pace.hh"
 #include "dataplane/broker/flow/wait_ids.hh"
-#include "dataplane/broker/limits.hh"
 
 #include <algorithm>
 #include <utility>
@@ -52,22 +52,22 @@ void wait_rule::on_delivered(std::uint64_t subscriber, std::uint64_t rate, insta
 }
 
 bool wait_rule::knows_prompt_one(instant now) const noexcept {
-  return prompt_one_ != 0 && now - prompt_at_ <= subscribers_known_for;
+  return prompt_one_ != 0 && now - prompt_at_ <= pace_period;
 }
 
 bool wait_rule::has_others(std::uint64_t than, instant now) const noexcept {
   const auto is_other = [&](std::uint64_t subscriber, instant at) {
-    return subscriber != 0 && subscriber != than && now - at <= subscribers_known_for;
+    return subscriber != 0 && subscriber != than && now - at <= pace_period;
   };
   return knows_prompt_one(now) || is_other(latest_, latest_at_) || is_other(earlier_, earlier_at_);
 }
 
 bool wait_rule::is_watching(instant now) const noexcept {
-  return now - lagged_at_ <= subscribers_known_for;
+  return now - lagged_at_ <= pace_period;
 }
 
 bool wait_rule::is_refusing(instant now) const noexcept {
-  return now - refused_at_ <= refusal_time;
+  return now - refused_at_ <= pace_report_interval;
 }
 
 bool wait_rule::others_lose(const laggard& behind, instant now) const noexcept {

@@ -6,6 +6,12 @@
 
 namespace wirebird::broker {
 
+/// Limits of the unacknowledged output of one subscriber, in bytes; see marks_for().
+struct backlog_marks {
+  std::uint64_t backlog = 0;  ///< above: it does not keep up
+  std::uint64_t lag = 0;      ///< above: its publishers wait for it
+};
+
 enum class wait_cause : std::uint8_t {
   subscriber,
   window,          ///< the window of a route is full; wait_rule does not apply

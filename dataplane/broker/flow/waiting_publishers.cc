@@ -1,7 +1,7 @@
 #include "dataplane/broker/flow/waiting_publishers.hh"
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/flow/publisher.hh"
-#include "dataplane/broker/limits.hh"
 
 #include <algorithm>
 

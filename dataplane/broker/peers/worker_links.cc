@@ -1,5 +1,6 @@
 #include "dataplane/broker/peers/worker_links.hh"
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/peers/lane_batch.hh"
 
 #include <algorithm>
@@ -7,6 +8,16 @@
 #include <utility>
 
 namespace wirebird::broker {
+namespace {
+
+/// Detached records of all lanes together: enough for two lanes at full speed.
+constexpr std::size_t detached_total_max = 2 * lane_capacity_bytes;
+
+std::size_t deliveries_max(const worker_link& to) noexcept {
+  return to.to.out->delays_quiet_clients() ? quiet_lane_deliveries_max : bulk_lane_deliveries_max;
+}
+
+}  // namespace
 
 worker_links::worker_links(const collaborators& with, const options& rules,
                            const crossing::peer_workers& place, shared_interest& interest)

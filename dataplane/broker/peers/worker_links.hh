@@ -146,17 +146,10 @@ class worker_links final : public interest_listener,
 
   /// So many bytes of messages are released at the end of a batch, before the read is finished.
   static constexpr std::size_t released_early_bytes = 4096;
-  /// A lane counts as full when its records refer to so many bytes of payload: all of it still
-  /// reaches a subscriber after its publishers were asked to wait.
-  static constexpr std::size_t referred_bytes_max = std::size_t{2} << 20U;
 
  private:
-  static constexpr std::size_t records_per_lane = 16;  ///< 16 KiB each
   /// Shorter records are not worth a block of the arena.
   static constexpr std::size_t detached_record_bytes_min = 1024;
-  /// Detached records of all lanes together: enough for two lanes at full speed.
-  static constexpr std::size_t detached_total_max = 2 * crossing::mesh::lane_bytes;
-
   /// Delayed removals are finished in one step, which this number keeps short.
   static constexpr std::size_t removals_max = 256;
 
@@ -204,11 +197,6 @@ class worker_links final : public interest_listener,
   /// Frees the memory that acknowledged records refer to.
   void release_acknowledged(worker_link&) noexcept;
 
-  /// About 0.2 ms of work beside quiet clients, and otherwise enough for long writes to
-  /// subscribers.
-  [[nodiscard]] static std::size_t deliveries_max(const worker_link& to) noexcept {
-    return to.to.out->delays_quiet_clients() ? 4096 : 65'536;
-  }
   [[nodiscard]] bool is_full_for_busy(const worker_link&) const noexcept;
 
   collaborators with_;

@@ -1,5 +1,6 @@
 // Publishers of one worker that wait for subscribers of another.
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/flow/wait_rule.hh"
 #include "dataplane/broker/peers/worker_links.hh"
@@ -24,7 +25,7 @@ void worker_links::stop_publisher(const publisher_address& to, const laggard& be
     return;
   }
   worker_link& home = links_[to.worker];
-  home.reports.stop(report_key(to, behind.cause), now, [&] {
+  home.reports.stop(report_key(to, behind.cause), now, first_wait_max, [&] {
     return push_report(
         home, crossing::backpressure{to.connection, behind.subscriber, behind.rate, behind.offered,
                                      static_cast<std::uint64_t>(behind.wait_max.count()),
@@ -48,7 +49,8 @@ void worker_links::show_pace(const publisher_address& to, std::uint64_t subscrib
     return;
   }
   worker_link& home = links_[to.worker];
-  home.reports.show_pace(report_key(to, wait_cause::subscriber), subscriber, rate, now, [&] {
+  const std::uint64_t key = report_key(to, wait_cause::subscriber);
+  home.reports.show_pace(key, subscriber, rate, now, pace_report_interval, [&] {
     return push_report(home, crossing::pace{to.connection, subscriber, rate, to.at_peer});
   });
 }
@@ -61,7 +63,7 @@ bool worker_links::push_report(worker_link& to, const Record& report) noexcept {
 }
 
 std::size_t worker_links::under_way_max() const noexcept {
-  return links_.all.size() * (crossing::mesh::lane_bytes + referred_bytes_max);
+  return links_.all.size() * (lane_capacity_bytes + referred_bytes_max);
 }
 
 }  // namespace wirebird::broker

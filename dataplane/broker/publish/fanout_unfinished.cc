@@ -1,4 +1,5 @@
 // Fan-outs that wait for time, for room on a lane, or for the NIC.
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/publish/fanout.hh"
 #include "dataplane/broker/trace/message_trace.hh"
 #include "protocol/put_text.hh"
@@ -8,9 +9,6 @@
 
 namespace wirebird::broker {
 namespace {
-
-/// Limits the wait for the NIC by the output that a publisher has added, to 16 MB/s at least.
-constexpr duration nic_pause_per_byte = 64ns;
 
 /// Whether so much output of a wide fan-out waits for the NIC that its publisher has to wait too.
 /// Thousands of subscribers would fill the memory for output before any one of them lags.
@@ -93,7 +91,7 @@ bool fanout::take_turn(cursor& at, publication& message, destinations& to, insta
   // The publisher waits now, because a full lane would split its next repeated messages. Other
   // publishers may always keep one of the lanes full, so this wait has a limit.
   if (message.item.count > 1 && at.waits == waiter::connection && at.plan->remote_width() > 0 &&
-      now - message.received < stream::policy::lane_wait_max &&
+      now - message.received < lane_wait_max &&
       !with_.output.lanes.has_room_for_wide(at.plan->workers()))
     return false;
   if (at.steps <= narrow_steps || at.waits != waiter::connection) return true;
@@ -199,7 +197,7 @@ bool fanout::resume(unfinished& one, instant now) {
   const std::size_t before = one.at.done;
   const std::size_t own_links = one.to.own_links.size();
   const std::size_t elsewhere = one.to.elsewhere.size();
-  if (now - one.message.received >= stream::policy::busy_wait_max) one.message.from.is_busy = false;
+  if (now - one.message.received >= busy_lane_wait_max) one.message.from.is_busy = false;
   const bool is_finished = take_turn(one.at, one.message, one.to, now);
   with_.output.end();
   track_confirmed(one);

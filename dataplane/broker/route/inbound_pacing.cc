@@ -1,5 +1,6 @@
 #include "dataplane/broker/route/inbound_pacing.hh"
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/route/flow_output.hh"
 #include "dataplane/broker/route/leaf_mask.hh"
 
@@ -15,7 +16,7 @@ std::uint64_t inbound_pacing::shown_id(std::uint64_t subscriber_id) const noexce
 
 void inbound_pacing::stop_publisher(std::uint64_t at_peer, const laggard& behind, instant now) {
   flow_state& flow = link_.flow();
-  reports_.stop(at_peer, now, [&] {
+  reports_.stop(at_peer, now, first_wait_max, [&] {
     const auto nanoseconds = static_cast<std::uint64_t>(behind.wait_max.count());
     // Without a rate, the peer of a leaf connection uses its own measurement.
     const bool is_exact = mask_ == nullptr || behind.rate == backlog_pace::unlimited ||
@@ -44,7 +45,7 @@ void inbound_pacing::stop_publisher(std::uint64_t at_peer, const laggard& behind
 
 void inbound_pacing::show_pace(std::uint64_t at_peer, std::uint64_t subscriber_id,
                                std::uint64_t rate, instant now) {
-  reports_.show_pace(at_peer, subscriber_id, rate, now, [&] {
+  reports_.show_pace(at_peer, subscriber_id, rate, now, pace_report_interval, [&] {
     const bool is_exact = mask_ == nullptr || rate == backlog_pace::unlimited;
     const std::uint64_t shown = is_exact ? rate : std::min(rate, mask_->rate_max(now));
     return !link_.lags() &&

@@ -1,5 +1,6 @@
 #include "dataplane/broker/route/outbound_pacing.hh"
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/flow/wait_ids.hh"
@@ -16,13 +17,6 @@ constexpr unsigned name_worker_bits = 6;
 constexpr std::size_t sender_slots = 509;
 /// The slots of all sources together. A full table is emptied, which only delays waits.
 constexpr std::size_t source_slots_max = 8 * sender_slots;
-/// The burst of a light publisher at a full window: this, or this part of what is under way.
-constexpr std::uint64_t window_burst_bytes = 4096;
-constexpr std::uint64_t window_burst_fraction = 256;
-/// A leaf node cannot stop a publisher that sends it fewer bytes in a millisecond.
-constexpr std::uint64_t light_sender_bytes_per_ms = 16;
-/// A window that is full again within this time has been congested all the while.
-constexpr duration congestion_gap_max = 50ms;
 /// The number of the peer's subscribers that publishers can wait for at the same time.
 constexpr std::size_t awaited_subscribers_max = 1024;
 
@@ -110,12 +104,13 @@ std::uint64_t outbound_pacing::buffer_bytes(instant now) const noexcept {
   if (requests_ != nullptr && requests_->has_any(now))
     time = std::min(time, buffer_time_beside_requests);
   const std::uint64_t lag = link_.flow().marks.lag;
-  return std::min({lag - lag / 4, 2 * route_window_bytes_max,
+  return std::min({lag - lag / 4, route_in_flight_bytes_max,
                    window_.rate() / std::milli::den * static_cast<std::uint64_t>(time / 1ms)});
 }
 
 bool outbound_pacing::is_congested(instant now) const noexcept {
-  return window_workers_ != 0 || now - full_at_ <= congestion_gap_max;
+  // A window that is full again so soon has been congested all the while.
+  return window_workers_ != 0 || now - full_at_ <= pace_period_min / 2;
 }
 
 bool outbound_pacing::has_delayed_acks(instant now) const noexcept {
@@ -130,7 +125,7 @@ void outbound_pacing::on_full_window(const publisher_ref& from, std::uint64_t by
   if (from.at_peer != 0 || link_.flow().rules.no_fast_producer_stall || has_delayed_acks(now))
     return;
   const std::uint64_t burst = std::max(window_burst_bytes, under_way() / window_burst_fraction);
-  const std::uint64_t reserve = std::max(link_.flow().marks.backlog, send_window::bytes_min);
+  const std::uint64_t reserve = std::max(link_.flow().marks.backlog, route_window_bytes_min);
   if (light_.admits(named_, bytes, {window_.credited(), burst, reserve})) return;
 
   laggard full{route_window_id(peer_, link_.id()), window_.rate(), backlog_pace::unlimited,

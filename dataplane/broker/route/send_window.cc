@@ -1,21 +1,12 @@
 #include "dataplane/broker/route/send_window.hh"
 
-#include "dataplane/broker/limits.hh"
+#include "dataplane/base/flow_limits.hh"
 
 #include <algorithm>
 
 namespace wirebird::broker {
-namespace {
 
-/// Enough for a full buffer, whose progress only the ACKs show.
-constexpr std::size_t open_syncs_max = 1024;
-/// The path may have become longer, so the shortest round trip is measured again after this time.
-constexpr duration shortest_round_trip_age_max = 10s;
-/// A SYNC is overdue after the first of these times plus four round trips, or after the second.
-constexpr duration ack_timeout_min = 250ms;
-constexpr duration ack_timeout_max = 1s;
-
-}  // namespace
+send_window::send_window() noexcept : bytes_(2 * route_window_bytes_min) {}
 
 bool send_window::may_sync() const noexcept {
   return open_.size() < open_syncs_max;
@@ -23,7 +14,8 @@ bool send_window::may_sync() const noexcept {
 
 bool send_window::needs_sync(std::uint64_t end) const noexcept {
   const bool is_probe_due = phase_ == phase::closed || phase_ == phase::empty;
-  return (end - synced_ >= std::max(bytes_ / 4, bytes_min / 2) || is_probe_due) && may_sync();
+  return (end - synced_ >= std::max(bytes_ / 4, route_window_bytes_min / 2) || is_probe_due) &&
+         may_sync();
 }
 
 void send_window::on_sync(std::uint64_t end, instant now) {
@@ -54,10 +46,10 @@ bool send_window::on_ack(std::uint64_t position, instant now) noexcept {
   if (answered.under_way < bytes_ - bytes_ / 4) return true;
   rate_ = 1 + answered.under_way * std::micro::den / static_cast<std::uint64_t>(taken / 1us);
   if (position > resized_at_) {
-    const double factor = std::chrono::duration<double>(2 * round_trip_ + queue_time) / taken;
+    const double factor = std::chrono::duration<double>(2 * round_trip_ + route_queue_time) / taken;
     const auto wanted =
         static_cast<std::uint64_t>(static_cast<double>(answered.under_way) * factor);
-    bytes_ = std::clamp(wanted, std::max(bytes_ - bytes_ / 4, bytes_min),
+    bytes_ = std::clamp(wanted, std::max(bytes_ - bytes_ / 4, route_window_bytes_min),
                         std::min(2 * bytes_, route_window_bytes_max));
     resized_at_ = synced_;
   }

@@ -9,14 +9,12 @@ namespace wirebird::broker {
 
 /// Bounds the bytes that one connection has written and its peer has not yet passed on.
 ///
-/// The window holds what the peer takes in two round trips of the empty path plus `queue_time`.
+/// The window holds what the peer takes in two round trips of the empty path plus route_queue_time.
 /// That keeps a long path full, and leaves little in front of a small message on a short one.
 /// Positions are those of the connection's send queue.
 class send_window {
  public:
-  /// Two reads of a publisher: the peer works on one while the next one is written.
-  static constexpr std::uint64_t bytes_min = std::uint64_t{128} * 1024;
-  static constexpr duration queue_time = std::chrono::milliseconds(2);
+  send_window() noexcept;
 
   [[nodiscard]] std::uint64_t bytes() const noexcept { return bytes_; }
   [[nodiscard]] std::uint64_t credited() const noexcept { return credited_; }
@@ -61,7 +59,7 @@ class send_window {
 
   ring_queue<open_sync> open_;
   std::uint64_t rate_ = 0;
-  std::uint64_t bytes_ = 2 * bytes_min;
+  std::uint64_t bytes_;
   std::uint64_t credited_ = 0;
   std::uint64_t synced_ = 0;
   std::uint64_t resized_at_ = 0;  ///< only a SYNC beyond this position reflects the present size

@@ -1,42 +1,15 @@
 #include "dataplane/tcp/congestion/receive_credit.hh"
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/tcp/limits.hh"
 
+#include <algorithm>
 #include <utility>
 
 namespace wirebird::tcp {
 
 namespace {
 
-using namespace std::chrono_literals;
-
-constexpr std::uint32_t usual_mss = 1448;
-/// The rest of the ring is for ACKs, for the smallest windows and for headroom.
-constexpr std::uint32_t credit_per_frame = usual_mss / 3;
-/// A quiet client waits behind the whole credit, so only a part is used while one is active.
-constexpr std::uint32_t quiet_divisor = 4;
-/// A thread that polls for window updates sees them late, which the shortest round trip does not
-/// show. With the usual credit, that thread and the worker would take turns waiting for each other.
-constexpr std::uint32_t software_peer_factor = 2;
-/// Smaller parts of the whole credit mean so many senders that their own segments fill a third of
-/// the ring. These parts shrink as they do beside a quiet client.
-constexpr std::uint32_t crowded_part_bytes = 6 * 1024;
-/// An epoch ends after this many credits of input. One burst therefore earns only a small window.
-constexpr std::uint32_t credits_per_epoch = 4;
-/// The input over which the means are taken.
-constexpr std::int64_t mean_span_bytes = 1 << 20;
-/// About one long iteration. A rate over a shorter time would show only single reads.
-constexpr duration sample_time_min = 250us;
-/// Only the part of a round trip above this earns headroom; the credit covers the rest.
-constexpr duration local_round_trip = 50us;
-/// Headroom covers round trips of four times the shortest. Beside quiet clients, which may wait
-/// behind it in a switch, it covers twice the shortest.
-constexpr std::int64_t headroom_paths_max = 3;
-/// Each round trip of growth would be felt from here on, so a window is as large as a new buffer.
-constexpr duration distant_round_trip = 5ms;
-constexpr std::uint32_t distant_window_min = 512 * 1024;
-/// From here on only the buffer limits a window. The largest buffer carries 350 MB/s.
-constexpr duration unlimited_round_trip = 12ms;
 constexpr std::uint32_t unlimited_window = 1U << 30;
 
 /// Four segments bring the duplicate ACKs that report a loss. Four jumbo segments would let a peer
@@ -59,9 +32,18 @@ std::uint32_t moving_mean(std::int64_t mean, std::int64_t value, std::int64_t by
 }  // namespace
 
 receive_credit::receive_credit(const options& settings) noexcept
-    : bytes_(settings.receive_ring_frames * credit_per_frame),
+    : bytes_(settings.receive_ring_frames * credit_bytes_per_frame),
       bulk_factor_(settings.has_software_peer ? software_peer_factor : 1),
       recent_bytes_(credits_per_epoch * bytes_ / quiet_divisor) {}
+
+receive_credit::share::share() noexcept : window_(receive_window_min) {
+  static_assert(renewal_bytes <= receive_window_min / 2, "a window is renewed before it closes");
+}
+
+std::uint32_t receive_credit::first_window(const options& settings) noexcept {
+  const std::uint32_t bytes = settings.receive_buffer_bytes;
+  return settings.receive_ring_frames == 0 ? bytes : std::min(bytes, receive_window_min);
+}
 
 void receive_credit::measure_path(share& own, duration round_trip, std::uint32_t part,
                                   bool has_quiet_clients, instant now) const noexcept {
@@ -82,9 +64,9 @@ void receive_credit::measure_path(share& own, duration round_trip, std::uint32_t
   if (is_main_sender)
     wanted = limits::receive_window_max;
   else if (has_spare_time)
-    wanted = own.headroom_bytes_ + (part + window_min) / 2;
+    wanted = own.headroom_bytes_ + (part + receive_window_min) / 2;
   else if (part < mean_part_ - mean_part_ / 16)
-    wanted = std::max(wanted, std::min(mean_part_, part + window_min));
+    wanted = std::max(wanted, std::min(mean_part_, part + receive_window_min));
   const std::int64_t most = (round_trip - local_round_trip) * own.path_bytes_ *
                             (has_quiet_clients ? 1 : headroom_paths_max) / round_trip;
   own.headroom_bytes_ = static_cast<std::uint32_t>(
@@ -126,8 +108,8 @@ void receive_credit::renew(share& own, const path& over, bool has_quiet_clients,
     part -= std::min(2 * (part - mean_part_), part / 2);
   const std::uint32_t in_ring =
       std::max(own_bytes(over.mss) + part, has_quiet_clients ? 0 : part * bulk_factor_);
-  own.window_ =
-      std::max(is_distant ? distant_window_min : window_min, in_ring + own.path_bytes_ + headroom);
+  own.window_ = std::max(is_distant ? distant_window_min : receive_window_min,
+                         in_ring + own.path_bytes_ + headroom);
   for (; recent_bytes_ >= 2 * credit * credits_per_epoch; ++epoch_) recent_bytes_ /= 2;
 }
 

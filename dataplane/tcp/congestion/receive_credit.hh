@@ -3,7 +3,6 @@
 #include "dataplane/base/time.hh"
 #include "dataplane/tcp/options.hh"
 
-#include <algorithm>
 #include <cstdint>
 
 namespace wirebird::tcp {
@@ -20,24 +19,22 @@ namespace wirebird::tcp {
 /// than the other senders, and otherwise decays, because it would then only fill the ring.
 class receive_credit {
  public:
-  /// A window cannot be taken back, and many new connections may begin to send at once.
-  static constexpr std::uint32_t window_min = 8 * 1024;
-
   /// One connection's part.
   class share {
    public:
+    share() noexcept;
     /// The bytes that the peer may send beyond those that the handler has seen.
     [[nodiscard]] std::uint32_t window() const noexcept { return window_; }
     /// returns: whether so much was read that renew() is due.
     [[nodiscard]] bool on_read(std::uint32_t bytes) noexcept {
       fresh_bytes_ += bytes;
-      return fresh_bytes_ >= window_min / 2;
+      return fresh_bytes_ >= renewal_bytes;
     }
 
    private:
     friend receive_credit;
     instant sampled_at_{};
-    std::uint32_t window_ = window_min;
+    std::uint32_t window_;
     std::uint32_t fresh_bytes_ = 0;   ///< since the last renewal
     std::uint32_t recent_bytes_ = 0;  ///< halved in each epoch
     std::uint32_t epoch_ = 0;
@@ -54,10 +51,7 @@ class receive_credit {
   explicit receive_credit(const options&) noexcept;
 
   /// The window of a SYN.
-  [[nodiscard]] static std::uint32_t first_window(const options& settings) noexcept {
-    const std::uint32_t buffer_bytes = settings.receive_buffer_bytes;
-    return settings.receive_ring_frames == 0 ? buffer_bytes : std::min(buffer_bytes, window_min);
-  }
+  [[nodiscard]] static std::uint32_t first_window(const options& settings) noexcept;
   /// The handler was offered new input. A client counts as quiet only after several such reads, in
   /// none of which it was busy. Logins and the first writes of a publisher are over before smaller
   /// windows could shorten their wait, and would cost the others many more segments.
@@ -78,6 +72,7 @@ class receive_credit {
 
  private:
   static constexpr std::uint32_t reads_of_quiet_client = 7;
+  static constexpr std::uint32_t renewal_bytes = 4096;
 
   void measure_path(share&, duration round_trip, std::uint32_t part, bool has_quiet_clients,
                     instant now) const noexcept;

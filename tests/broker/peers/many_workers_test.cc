@@ -7,13 +7,13 @@
 namespace wirebird::broker {
 namespace {
 
-constexpr std::size_t smallest_ring = crossing::mesh::ring_bytes(crossing::mesh::workers_max);
+const std::size_t smallest_ring = crossing::mesh::ring_bytes(crossing::mesh::workers_max);
 
 /// Two workers with the lanes that 64 would have.
 class smallest_rings : public testing::Test, protected worker_pair {
  protected:
   smallest_rings()
-      : worker_pair(with_long_lines(), smallest_ring, crossing::mesh::lane_bytes - smallest_ring) {}
+      : worker_pair(with_long_lines(), smallest_ring, lane_capacity_bytes - smallest_ring) {}
 
  private:
   static world_options with_long_lines() {

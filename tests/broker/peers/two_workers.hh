@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/crossing/mesh.hh"
 #include "tests/broker/world.hh"
 
@@ -10,8 +11,7 @@ namespace wirebird::broker {
 /// Two brokers and the lanes between them, run by one thread in the order that the test chooses.
 class worker_pair {
  protected:
-  explicit worker_pair(const world_options& both,
-                       std::size_t lane_bytes = crossing::mesh::lane_bytes,
+  explicit worker_pair(const world_options& both, std::size_t lane_bytes = lane_capacity_bytes,
                        std::size_t detached_bytes = 0)
       : lanes(2, lane_bytes, detached_bytes), here(at(0, both)), there(at(1, both)) {}
   ~worker_pair() {
@@ -38,8 +38,7 @@ class worker_pair {
 
 class two_workers : public testing::Test, protected worker_pair {
  protected:
-  explicit two_workers(const options& rules = {},
-                       std::size_t lane_bytes = crossing::mesh::lane_bytes)
+  explicit two_workers(const options& rules = {}, std::size_t lane_bytes = lane_capacity_bytes)
       : worker_pair({.rules = rules}, lane_bytes) {}
 };
 

@@ -144,7 +144,7 @@ TEST_F(two_workers, a_lane_refers_to_no_more_payload_than_a_subscriber_can_take)
   for (std::size_t i = 0; i < count; ++i) writer.on_wire().send("PUB a" + message);
   writer.on_wire().send("PING\r\n");
   here.settle();
-  EXPECT_EQ(here.counts().worker_messages_sent.value(), worker_links::referred_bytes_max / size);
+  EXPECT_EQ(here.counts().worker_messages_sent.value(), referred_bytes_max / size);
   EXPECT_GE(here.counts().worker_queues_full.value(), 1U);
   for (std::size_t i = 0; i < count; ++i) settle();
   EXPECT_EQ(reader.take().size(), count * ("MSG a 1" + message).size());
@@ -247,7 +247,7 @@ TEST_F(two_workers, busy_publisher_leaves_room_on_the_lane_and_fills_less_of_a_c
     here.settle();
   }
   const crossing::byte_ring& ring = lanes.peers_of(0).others.front().out->ring;
-  EXPECT_LT(ring.produced() - ring.consumed(), crossing::mesh::lane_bytes / 4);
+  EXPECT_LT(ring.produced() - ring.consumed(), lane_capacity_bytes / 4);
   EXPECT_TRUE(busy.on_wire().paused);
   const std::uint64_t before = ring.produced();
   here.now += 2ms;
@@ -283,7 +283,7 @@ TEST_F(of_large_payloads, message_of_any_size_fits_on_an_empty_lane) {
   reader.send("SUB a 1\r\n");
   settle();
   constexpr std::size_t size = 3 << 20U;
-  static_assert(size > worker_links::referred_bytes_max);
+  static_assert(size > referred_bytes_max);
   const std::string message = " 3145728\r\n" + std::string(size, 'x') + "\r\n";
   writer.on_wire().send("PUB a" + message + "PUB a" + message);
   here.settle();
