@@ -1,6 +1,7 @@
-"""Links and anchors resolve, and the README leads to every page."""
+"""Links and anchors resolve, the README leads to every page, and pause reasons are documented."""
 
 import pathlib
+import re
 import tempfile
 import unittest
 
@@ -61,6 +62,29 @@ class LinksTest(unittest.TestCase):
             page = pathlib.Path(folder).resolve() / 'a.md'
             page.write_text("# A `b`'s c\n[1](#a-bs-c) [2](#d) [3](e.md)\n```sh\n# d\n```\n")
             self.assertEqual(broken_links(page), [f'{page}#d', f'{page.parent}/e.md#'])
+
+
+class PauseReasonsTest(unittest.TestCase):
+    def setUp(self):
+        page = (manual.ROOT / 'dataplane/FLOW_CONTROL.md').read_text()
+        table = page.partition('## Why a connection pauses')[2]
+        self.rows = [[cell.strip() for cell in line.strip('|').split('|')]
+                     for line in table.splitlines() if line.startswith('| `')]
+
+    def test_every_reason_has_one_complete_row(self):
+        sources = ''.join(path.read_text() for path in manual.ROOT.glob('dataplane/**/*.hh'))
+        (body,) = re.findall(r'enum class pause_reason\b[^;{]*\{(.*?)\}',
+                             re.sub(r'//.*', '', sources), re.DOTALL)
+        reasons = re.findall(r'(?:^|,)\s*(\w+)', body)
+        self.assertCountEqual([row[0].strip('`') for row in self.rows], reasons)
+        for row in self.rows:
+            self.assertEqual(len([cell for cell in row if cell]), 7, row)
+
+    def test_every_counter_is_a_metric(self):
+        metrics = (manual.ROOT / 'docs/metrics.md').read_text()
+        counters = [name for row in self.rows for name in re.findall(r'`(\w+)`', row[-1])]
+        self.assertTrue(counters)
+        self.assertEqual([name for name in counters if f'`broker_{name}_total`' not in metrics], [])
 
 
 if __name__ == '__main__':
