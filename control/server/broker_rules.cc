@@ -5,7 +5,7 @@
 #include "control/server/engine/mqtt_replicas.hh"
 #include "control/server/login/login_delegate.hh"
 #include "control/server/network/sha256.hh"
-#include "dataplane/broker/mqtt/mqtt_rules.hh"
+#include "dataplane/mqtt/mqtt.hh"
 #include "dataplane/tls/admission.hh"
 
 #include <algorithm>
@@ -41,8 +41,8 @@ void add_mqtt_rules(broker::options& rules, const config::options& options,
   const auth::rules& logins = options.authorization;
   rules.mqtt_login = with_own(rules.login, from.logins);
   if (!rules.mqtt_login.required && logins.timeout + from.logins.timeout == duration::zero())
-    rules.mqtt_login.timeout = broker::mqtt_open_connect_timeout;
-  const auto made = std::make_shared<broker::mqtt_rules>();
+    rules.mqtt_login.timeout = mqtt::open_connect_timeout;
+  const auto made = std::make_shared<mqtt::mqtt_rules>();
   protocol::assign_part<protocol::broker_mqtt_options>(*made, from);
   if (from.ack_wait != duration::zero()) made->ack_wait = from.ack_wait;
   if (from.api_timeout != duration::zero()) made->api_timeout = from.api_timeout;
@@ -62,10 +62,7 @@ void add_mqtt_rules(broker::options& rules, const config::options& options,
   if (!logins.by_tokens && !logins.callout && !from.logins.has_credentials() &&
       (logins.kinds_by_certificate & auth::mqtt) == 0)
     for (const auth::user& each : logins.users) made->users.emplace(each.name, each.may);
-  if (previous != nullptr && previous->mqtt != nullptr) {
-    made->takeovers = previous->mqtt->takeovers;
-    made->hub_payload_max = previous->mqtt->hub_payload_max;
-  }
+  if (previous != nullptr && previous->mqtt != nullptr) made->takeovers = previous->mqtt->takeovers;
   rules.mqtt = made;
 }
 

@@ -2,7 +2,7 @@
 #include "control/server/log/server_lines.hh"
 #include "control/server/nic_check.hh"
 #include "control/server/server_class.hh"
-#include "dataplane/broker/mqtt/mqtt_rules.hh"
+#include "dataplane/mqtt/mqtt.hh"
 #include "dataplane/worker/clock.hh"
 #include "dataplane/worker/worker.hh"
 
@@ -67,7 +67,7 @@ void server::serve_accounts_and_engine() {
 
 void server::set_mqtt_replicas(const config::options& run, broker::options& rules) const {
   if (rules.mqtt == nullptr) return;
-  const auto changed = std::make_shared<broker::mqtt_rules>(*rules.mqtt);
+  const auto changed = std::make_shared<mqtt::mqtt_rules>(*rules.mqtt);
   changed->stream_replicas = mqtt_stream_replicas(run, route_addresses_.counts());
   rules.mqtt = changed;
 }

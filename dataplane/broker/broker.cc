@@ -1,12 +1,10 @@
 #include "dataplane/broker/broker.hh"
 
 #include "dataplane/broker/broker_parts.hh"
-#include "dataplane/broker/client/client_session.hh"
+#include "dataplane/broker/client/dialect_host.hh"
 #include "dataplane/broker/lame_duck/lame_duck.hh"
 #include "dataplane/broker/leaf/leaf_session.hh"
 #include "dataplane/broker/limits.hh"
-#include "dataplane/broker/mqtt/mqtt_client.hh"
-#include "dataplane/broker/mqtt/mqtt_service.hh"
 #include "dataplane/broker/route/route_session.hh"
 #include "dataplane/stream/websocket_link.hh"
 
@@ -30,22 +28,15 @@ stream::handler* broker::on_accepted(stream::connection& connection, instant now
   return accept_client(connection, link != nullptr && link->is_mqtt, now);
 }
 
-stream::acceptor& broker::mqtt_clients() noexcept {
+stream::acceptor& broker::mqtt_clients(module_maker make) noexcept {
+  state_->mqtt_clients.make_module = make;
   return state_->mqtt_clients;
-}
-
-mqtt_service& broker::mqtt_side() {
-  const auto connect = [this](stream::connection& with, std::string_view name, instant now) {
-    return static_cast<client_session*>(on_internal(with, name, now));
-  };
-  if (state_->mqtt == nullptr) state_->mqtt = std::make_unique<mqtt_service>(*state_, connect);
-  return *state_->mqtt;
 }
 
 stream::handler* broker::accept_client(stream::connection& connection, bool is_mqtt, instant now) {
   const std::uint64_t id = state_->ids.next_client_id();
   auto made = std::make_unique<client_session>(*state_, connection, id, now);
-  if (is_mqtt) made->speak_mqtt(std::make_unique<mqtt_client>(*made, mqtt_side()));
+  if (is_mqtt) mqtt_host(now).adopt(*made);
   if (!made->greet(is_mqtt ? std::string() : state_->info_line(*made), now)) {
     state_->counts.connections_no_memory.add();
     return nullptr;
@@ -180,7 +171,7 @@ void broker::apply(const options& rules, const protocol::server_info& identity, 
 void broker::review(const auth::user_mapping& successors) noexcept {
   state_->successors = &successors;
   state_->leaf_nodes.review_later(successors);
-  if (state_->mqtt != nullptr) state_->mqtt->review(successors);
+  if (state_->mqtt != nullptr) state_->mqtt->module->on_reload(successors);
   state_->to_review = state_->sessions.size();
   state_->tasks.wake(state_->reviewing, stream::work_class::background);
 }
@@ -215,7 +206,7 @@ void broker::finish_input(instant now) {
   for (const auto& each : state_->sessions) each->finish_input(now);
   for (const auto& each : state_->internals) each->finish_input(now);
   state_->all_links.finish_input(now);
-  if (state_->mqtt != nullptr) state_->mqtt->prepare_shutdown(now);
+  if (state_->mqtt != nullptr) state_->mqtt->module->prepare_shutdown(live_input_time_max);
 }
 
 bool broker::is_finishing_input() const noexcept {

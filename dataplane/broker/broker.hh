@@ -28,8 +28,10 @@ namespace wirebird::broker {
 
 class auth_client;
 class client_ranking;
-class mqtt_service;
+class dialect_host;
+class dialect_module;
 class subject_sketch;
+class worker_services;
 struct engine_gate;
 struct leaf_remote;
 
@@ -62,8 +64,9 @@ class broker final : public stream::acceptor {
 
   /// Sends INFO. returns: the session, or null when there is no memory for INFO.
   [[nodiscard]] stream::handler* on_accepted(stream::connection&, instant now) override;
-  /// The same for clients that speak MQTT.
-  [[nodiscard]] stream::acceptor& mqtt_clients() noexcept;
+  /// The same for clients that speak MQTT. The first one makes the module that serves them.
+  using module_maker = std::unique_ptr<dialect_module> (*)(worker_services&);
+  [[nodiscard]] stream::acceptor& mqtt_clients(module_maker) noexcept;
   /// The connection's peer is wirebird-control, which answers requests to this server as a client
   /// of the system account. requires: not serves_control().
   [[nodiscard]] stream::handler& on_control(stream::connection&, instant now);
@@ -207,7 +210,7 @@ class broker final : public stream::acceptor {
   struct parts;
 
   [[nodiscard]] stream::handler* accept_client(stream::connection&, bool is_mqtt, instant now);
-  [[nodiscard]] mqtt_service& mqtt_side();
+  [[nodiscard]] dialect_host& mqtt_host(instant now);
 
   std::unique_ptr<parts> state_;
 };

@@ -1,13 +1,12 @@
 // Gives the parts of the broker their collaborators, and each host of links a maker of sessions.
 #include "dataplane/broker/broker_parts.hh"
-#include "dataplane/broker/client/client_session.hh"
+#include "dataplane/broker/client/dialect_host.hh"
 #include "dataplane/broker/engine/engine_api.hh"
 #include "dataplane/broker/engine/engine_session.hh"
 #include "dataplane/broker/lame_duck/lame_duck.hh"
 #include "dataplane/broker/leaf/accepted_leaf.hh"
 #include "dataplane/broker/leaf/dialled_leaf.hh"
 #include "dataplane/broker/link/fixed_interest.hh"
-#include "dataplane/broker/mqtt/mqtt_service.hh"
 #include "dataplane/broker/route/gateway_session.hh"
 
 #include <utility>
@@ -81,6 +80,35 @@ broker::broker(const options& rules, const protocol::server_info& identity, aren
                const crossing::peer_workers& place)
     : state_(std::make_unique<parts>(*this, rules, identity, memory, timers, tasks, choices, secret,
                                      ids, events, place)) {}
+
+dialect_host& broker::mqtt_host(instant now) {
+  parts& of = *state_;
+  if (of.mqtt != nullptr) return *of.mqtt;
+  of.mqtt = std::make_unique<dialect_host>(
+      worker_state{of.rules, of.limits, of.counts, of.timers, of.input_drains, now},
+      dialect_host::collaborators{of.tasks,
+                                  of.memory,
+                                  of.events,
+                                  of.heap,
+                                  of.stalls,
+                                  of.tenants,
+                                  of.interest,
+                                  of.peers,
+                                  of.output,
+                                  of.batch,
+                                  of.fanouts,
+                                  of.mapper,
+                                  of.names,
+                                  of.identity,
+                                  of.secret,
+                                  of.ids,
+                                  of.is_shut_down,
+                                  message_builder(of.messages),
+                                  {of.tenants, of.interest, of.mapper},
+                                  std::bind_front(&broker::on_internal, this)});
+  of.mqtt->module = of.mqtt_clients.make_module(*of.mqtt);
+  return *of.mqtt;
+}
 
 lame_duck& broker::parts::lame_duck_mode() {
   if (leaving != nullptr) return *leaving;

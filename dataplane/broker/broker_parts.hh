@@ -13,7 +13,6 @@
 namespace wirebird::broker {
 
 class lame_duck;
-class mqtt_service;
 
 /// The members of a broker. Only the broker's own sources include this header.
 struct broker::parts : client_state {
@@ -28,6 +27,7 @@ struct broker::parts : client_state {
       return owner.accept_client(client, true, now);
     }
     broker& owner;
+    module_maker make_module = nullptr;
   };
 
   [[nodiscard]] link_host& host_of(protocol::link_kind kind) noexcept {
@@ -45,7 +45,7 @@ struct broker::parts : client_state {
   engine_links engine;
   leaves leaf_nodes;
   mqtt_acceptor mqtt_clients;
-  std::unique_ptr<mqtt_service> mqtt;  ///< null until the first MQTT client
+  std::unique_ptr<dialect_host> mqtt;  ///< null until the first MQTT client
   std::size_t to_tell = 0;             ///< one past the highest place that may lack the last INFO
   const auth::user_mapping* successors = nullptr;  ///< null: only accounts are reviewed
   std::size_t to_review = 0;  ///< one past the highest place that was not reviewed yet

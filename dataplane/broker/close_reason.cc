@@ -44,9 +44,4 @@ close_reason close_reason_of_refusal(std::string_view refusal) noexcept {
   return close_reason::authentication_failure;
 }
 
-bool is_refused_login(close_reason reason) noexcept {
-  return reason == close_reason::authentication_failure ||
-         reason == close_reason::proxy_not_trusted || reason == close_reason::proxy_required;
-}
-
 }  // namespace wirebird::broker

@@ -38,6 +38,9 @@ enum class close_reason : std::uint8_t {
 [[nodiscard]] std::string_view to_string(close_reason) noexcept;
 /// `refusal`: the `reason` of an auth::login_answer.
 [[nodiscard]] close_reason close_reason_of_refusal(std::string_view refusal) noexcept;
-[[nodiscard]] bool is_refused_login(close_reason) noexcept;
+[[nodiscard]] constexpr bool is_refused_login(close_reason reason) noexcept {
+  return reason == close_reason::authentication_failure ||
+         reason == close_reason::proxy_not_trusted || reason == close_reason::proxy_required;
+}
 
 }  // namespace wirebird::broker

@@ -45,6 +45,12 @@ class id_source {
   }
   /// Open clients of all workers.
   [[nodiscard]] std::size_t open() const noexcept { return open_.load(std::memory_order_relaxed); }
+  /// The lowest `max_payload` of the hubs that any worker has dialled.
+  [[nodiscard]] std::int64_t hub_max_payload() const noexcept { return hub_max_payload_; }
+  void note_hub_max_payload(std::int64_t bytes) noexcept {
+    for (std::int64_t known = hub_max_payload_; bytes > 0 && bytes < known;)
+      if (hub_max_payload_.compare_exchange_weak(known, bytes)) return;
+  }
   [[nodiscard]] client_roster& roster() noexcept { return roster_; }
   [[nodiscard]] lame_duck_workers& lame_duck() noexcept { return lame_duck_; }
 
@@ -53,6 +59,7 @@ class id_source {
 
  private:
   std::atomic<std::size_t> open_{0};
+  std::atomic<std::int64_t> hub_max_payload_{INT64_MAX};
   client_roster roster_;
   lame_duck_workers lame_duck_;
 };

@@ -1,15 +1,3 @@
-mqtt_sources = files('publish/mqtt_delivery.cc', 'mqtt/internal_client.cc', 'mqtt/mqtt_client.cc',
-  'mqtt/mqtt_client_publish.cc', 'mqtt/mqtt_service.cc', 'mqtt/mqtt_session.cc',
-  'mqtt/mqtt_session_filters.cc', 'mqtt/mqtt_store.cc', 'mqtt/packet_reader.cc',
-  'mqtt/retained_messages.cc', 'mqtt/stored_deliveries.cc', 'mqtt/stream_setup.cc',
-  'mqtt/mqtt_session_takeover.cc', 'mqtt/session_handover.cc',
-  'mqtt/abandoned_sessions.cc', 'mqtt/retained_reader.cc', 'mqtt/mqtt_client_subscriptions.cc',
-  'mqtt/mqtt_client_input.cc', 'mqtt/copy_matcher.cc', 'mqtt/retained_catch_up.cc',
-  'mqtt/mqtt_session_consumers.cc', 'mqtt/mqtt_client_properties.cc', 'mqtt/mqtt_client_will.cc',
-  'mqtt/absent_sessions.cc', 'mqtt/shared_group.cc', 'mqtt/mqtt_session_groups.cc',
-  'mqtt/group_member.cc', 'mqtt/group_directory.cc', 'mqtt/departed_login.cc',
-  'mqtt/stored_deliveries_recovery.cc', 'mqtt/peer_channel.cc', 'mqtt/import_copies.cc',
-  'bridge/import_targets.cc')
 broker_lib = static_library('broker',
   'arrivals/arrived_messages.cc', 'arrivals/lane_reader.cc', 'bridge/account_bridge.cc',
   'bridge/account_bridge_responses.cc', 'bridge/latency.cc',
@@ -56,9 +44,11 @@ broker_lib = static_library('broker',
   'flow/open_requests.cc',
   'engine/leaving_statsz.cc', 'engine/engine_traces.cc', 'engine/engine_trace_event.cc',
   'broker_statistics.cc',
+  'publish/mqtt_delivery.cc', 'bridge/import_targets.cc', 'client/dialect_host.cc',
+  'client/dialect_port.cc', 'client/internal_client.cc',
   include_directories: root_include, cpp_args: packet_path_args + ['-fno-plt'],
   dependencies: [accounts_dep, login_dep, base_dep, crossing_dep, stream_dep, protocol_dep, s2_dep,
     zlib_dep],
-  sources: mqtt_sources, override_options: in_groups)
+  override_options: in_groups)
 broker_dep = declare_dependency(link_with: broker_lib,
   dependencies: [accounts_dep, login_dep, base_dep, crossing_dep, stream_dep, protocol_dep, s2_dep])

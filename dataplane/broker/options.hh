@@ -14,6 +14,10 @@
 #include <memory>
 #include <string>
 
+namespace wirebird::mqtt {
+struct mqtt_rules;
+}
+
 namespace wirebird::broker {
 
 /// What a worker knows about logins. An auth_client judges them.
@@ -61,7 +65,6 @@ struct gateway_rules {
 };
 
 struct leaf_rules;
-struct mqtt_rules;
 
 /// The configuration of a broker: one immutable, numbered snapshot that all workers share and that
 /// outlives their brokers. Defaults are nats-server's.
@@ -80,7 +83,7 @@ struct options : protocol::broker_client_options {
   login_rules login;
   login_rules websocket_login;
   login_rules mqtt_login;
-  std::shared_ptr<const mqtt_rules> mqtt;  ///< null: the server has no MQTT listener
+  std::shared_ptr<const wirebird::mqtt::mqtt_rules> mqtt;  ///< null: there is no MQTT listener
   route_rules route;
   gateway_rules gateway;
   /// Null: the server has no leaf nodes. Once set, it is set in all later snapshots.

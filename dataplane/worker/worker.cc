@@ -1,5 +1,6 @@
 #include "dataplane/worker/worker.hh"
 
+#include "dataplane/mqtt/mqtt.hh"
 #include "dataplane/worker/limits.hh"
 
 #include <cerrno>
@@ -49,7 +50,7 @@ worker::worker(const worker_options& options, const broker::options& rules,
   listeners.open(listener_kind::unix_socket, local_clients);
   listeners.open(listener_kind::client, broker);
   listeners.open(listener_kind::websocket, broker);
-  listeners.open(listener_kind::mqtt, broker.mqtt_clients());
+  listeners.open(listener_kind::mqtt, broker.mqtt_clients(mqtt::make_service));
   tls.put_in_front(listeners, listener_kind::client);
   for (std::size_t i = 0; i < protocol::link_kinds; ++i) {
     const auto kind = static_cast<protocol::link_kind>(i);

@@ -94,6 +94,22 @@ class RoomsTest(unittest.TestCase):
             self.assert_one({public: f'#include "{core}"\n', core: ''},
                             f'{public}:1: "{core}" is not part of the interface of broker')
 
+    def test_mqtt_sees_the_broker_only_through_its_ports(self):
+        source, port = 'dataplane/mqtt/mqtt_client.cc', 'dataplane/broker/api/session_port.hh'
+        self.assertEqual(self.judge({source: f'#include "{port}"\n', port: ''}), [])
+        for name in 'broker.hh', 'client/client_session.hh', 'publish/fanout.hh':
+            header = 'dataplane/broker/' + name
+            self.assert_one({source: f'#include "{header}"\n', header: ''},
+                            f'"{header}" is not part of the interface of broker')
+
+    def test_only_the_settings_of_mqtt_are_visible_and_not_to_the_broker(self):
+        settings, inner = 'dataplane/mqtt/mqtt.hh', 'dataplane/mqtt/mqtt_store.hh'
+        self.assert_one({'dataplane/broker/broker.cc': f'#include "{settings}"\n', settings: ''},
+                        'room broker must not include room mqtt')
+        self.assert_one({'dataplane/worker/worker.cc':
+                         f'#include "{settings}"\n#include "{inner}"\n', settings: '', inner: ''},
+                        f'worker.cc:2: "{inner}" is not part of the interface of mqtt')
+
     def test_broker_must_not_know_tcp(self):
         self.assert_one({'dataplane/tcp/segments/seq.hh': '',
                          'dataplane/broker/client/session.cc':

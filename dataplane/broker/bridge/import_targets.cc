@@ -18,10 +18,9 @@ std::vector<import_target> import_targets::find(const account_state& origin,
     for (const account_id id : importers_of(origin))
       for (const stream_source& each : tenants_[id].streams)
         if (each.exporter == origin.id && protocol::matches(each.rule->subject, subject))
-          found.push_back(
-              {&tenants_[id], std::string(mapper_.transform(each.rule->to_importer, subject)), 0});
+          found.push_back({id, std::string(mapper_.transform(each.rule->to_importer, subject)), 0});
   const auto place_of = [](const import_target& one) {
-    return std::pair(one.account->id, std::string_view(one.subject));
+    return std::pair(one.account, std::string_view(one.subject));
   };
   std::erase_if(found, [&](const import_target& one) {
     return one.subject.empty() || place_of(one) == std::pair(origin.id, subject);
@@ -59,7 +58,7 @@ void import_targets::follow_services(const account_state& importer, const std::s
       exported = mapper_.apply(*mapping, exported);
     if (exported.empty()) continue;
     way.push_back(each->offer);
-    found.push_back({&exporter, exported, way.size()});
+    found.push_back({exporter.id, exported, way.size()});
     follow_services(exporter, exported, way, found);
     way.pop_back();
   }

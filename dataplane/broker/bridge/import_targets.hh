@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/broker/api/local_client.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
 #include "dataplane/broker/tenants/local_accounts.hh"
@@ -9,13 +10,6 @@
 #include <vector>
 
 namespace wirebird::broker {
-
-/// A subject in which a message appears through an import.
-struct import_target {
-  account_state* account;
-  std::string subject;
-  std::size_t services;  ///< the number of service imports on the way; 0 for a stream import
-};
 
 /// Predicts where imports carry the message of a client, without publishing it. One worker.
 class import_targets {

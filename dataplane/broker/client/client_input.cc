@@ -17,7 +17,7 @@ namespace wirebird::broker {
     if (caught_up_bytes_ > 0) input = input.substr(0, caught_up_bytes_);
     const std::size_t offered = input.size();
     if (dialect_ != nullptr) [[unlikely]]
-      dialect_->parse(piece, input, now);
+      dialect_->parse(piece, input);
     else
       input_.parse(*this, piece, input, now);
     // The rest of this piece arrived before everything that the UNSUB waits for.

@@ -56,7 +56,7 @@ void client_session::enter(instant now) {
   apply_limits();
   if (dialect_ != nullptr) {
     state_.events.on_account_client(summary(), nullptr, now);
-    return dialect_->on_login(now);
+    return dialect_->on_login();
   }
   keepalive_.measure_soon(state_, first_ping_max, state_.choices, now);
   verbose_ = said.verbose;
@@ -164,7 +164,6 @@ void client_session::on_subscribe(const protocol::subscribe_op& op, instant now)
       return;
     }
     subscriptions_.add(*this, op, hash, may == auth::subscribe_verdict::filtered);
-    needs_fence_ = terms_.is_mqtt;
     on_interest_changed();
   }
   acknowledge(now);
@@ -224,9 +223,6 @@ void client_session::finish_unsubscribe(instant now) {
 void client_session::on_ping(instant now) {
   keepalive_.on_ping(now);
   yield_if_late(1, upkeep_);
-  // A message that has missed the new subscription must be retained before the client's lookup.
-  if (needs_fence_) note_change(state_.peers.send_fence());
-  needs_fence_ = false;
   if (!state_.peers.alone()) state_.interest.refresh();  // for the input behind the PING
   if (barrier_.passes(barrier_wait::pong, *state_.progress)) {
     pong(now);
@@ -237,7 +233,7 @@ void client_session::on_ping(instant now) {
 }
 
 void client_session::pong(instant now) {
-  if (dialect_ != nullptr) return dialect_->on_workers_caught_up(now);
+  if (dialect_ != nullptr) return dialect_->on_workers_caught_up();
   reply(protocol::pong_line, now);
   if (has_ponged_ || !is_connected_) return tell_info(now);
   has_ponged_ = true;

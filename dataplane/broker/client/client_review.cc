@@ -3,7 +3,6 @@
 #include "dataplane/broker/client/client_login.hh"
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/client/quoted.hh"
-#include "dataplane/broker/client/reserved_replies.hh"
 #include "dataplane/broker/publish/hidden_events.hh"
 #include "dataplane/broker/subjects/account.hh"
 
@@ -129,7 +128,7 @@ bool client_login::review_some(instant now) {
   std::vector<subscription*> refused;
   const std::size_t end =
       all.index().visit_some(start, slots_per_step, [&](const subscription& one) {
-        if (one.sid() == mqtt_inbox_sid) return;
+        if (one.sid() == inbox_sid) return;
         const std::string_view queue =
             one.group == nullptr ? std::string_view() : one.group->text();
         const std::string_view subject = plain_subject(one.subject->text());
@@ -164,7 +163,7 @@ void client_login::revoke(subscription& refused, instant now) {
 }
 
 void client_login::on_reviewed(instant now) {
-  if (owner_.dialect_ != nullptr) owner_.dialect_->on_permissions_changed(now);
+  if (owner_.dialect_ != nullptr) owner_.dialect_->on_permissions_changed();
   owner_.note_change(owner_.state_.peers.barriers().changes());
   owner_.resume(pause_reason::review, now);
 }

@@ -140,7 +140,9 @@ void client_session::retire(subscription& leaving) {
 /// Other workers get the last messages and the end of the subscriptions before the client sees its
 /// end. So a client that has seen its end gets nothing more from them.
 void client_session::on_closing(close_reason reason, instant now) {
+  ++flow_.batch.dialect_calls;
   if (dialect_ != nullptr) dialect_->on_closing(reason, now);
+  --flow_.batch.dialect_calls;
   end_flow_rules(now);
   if (!terms_.is_control) {
     rank_traffic();
@@ -186,7 +188,6 @@ void client_session::upkeep(instant now) {
   if (is_open() && !is_withdrawn()) return;
   if (!is_open()) {
     input_.release(*this);
-    if (dialect_ != nullptr) dialect_->release_input();
     release_replies();
   }
   subscriptions_.remove_some();

@@ -2,7 +2,7 @@
 
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/slice_queue.hh"
-#include "dataplane/broker/client/client_dialect.hh"
+#include "dataplane/broker/api/session_port.hh"
 #include "dataplane/broker/client/client_input.hh"
 #include "dataplane/broker/client/client_login.hh"
 #include "dataplane/broker/client/client_state.hh"
@@ -61,12 +61,7 @@ class client_session final : public publisher {
   void on_ended(stream::end_reason, instant now) override;
   [[nodiscard]] client_identity identity() const noexcept override;
   void retire(subscription&) override;
-  [[nodiscard]] bool withhold(const live_packets& packets, instant now) override {
-    return dialect_->withhold(packets, now);
-  }
-  void encode(const outgoing_message& message, std::string& packets, instant now) override {
-    dialect_->encode(message, packets, now);
-  }
+  [[nodiscard]] client_dialect* dialect() const noexcept override { return dialect_.get(); }
 
   // For the broker.
   /// requires: its connection has not ended.
@@ -105,7 +100,7 @@ class client_session final : public publisher {
  private:
   friend class client_input;
   friend class client_login;
-  friend class mqtt_client;
+  friend class dialect_port;
 
   void on_closing(close_reason, instant now) override;
   void on_barrier_passed(barrier_wait, instant now) override;
@@ -239,7 +234,6 @@ class client_session final : public publisher {
   bool is_member_ : 1 = false;              ///< it has joined account()
   bool is_counted_in_account_ : 1 = false;  ///< towards the limit of connections
   bool is_asked_to_leave_ : 1 = false;
-  bool needs_fence_ : 1 = false;  ///< MQTT: it has subscribed since its last barrier
   client_input input_;
   client_meter meter_;
   stream::job<client_session, &client_session::upkeep> upkeep_{*this};

@@ -20,8 +20,4 @@ namespace wirebird::broker {
   return reply.starts_with("_R_.") || lies_under(reply, "$JS.ACK.") || is_gateway_reply(reply);
 }
 
-/// The subscription to the responses for an MQTT 5 client. It needs no permission, because that for
-/// each response topic applies. The sid of no filter and of no NATS client has this suffix.
-inline constexpr std::string_view mqtt_inbox_sid = "_INBOX responses";
-
 }  // namespace wirebird::broker

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/auth/flow_rules.hh"
-#include "dataplane/broker/flow/memory/heap_charge.hh"
+#include "dataplane/broker/api/heap_charge.hh"
 #include "dataplane/broker/flow/memory/stored_message.hh"
 #include "dataplane/broker/subjects/hash_index.hh"
 #include "dataplane/broker/subjects/subject_hash.hh"

@@ -50,6 +50,7 @@ struct open_batch {
   instant now{};
   bool is_bulk = false;             ///< the output of wide fan-outs need not be flushed at once
   bool has_links = false;           ///< among `opened`
+  unsigned dialect_calls = 0;       ///< that are under way and must not publish (client_dialect)
   std::vector<subscriber*> opened;  ///< may list a connection twice
   subscriber* asked = nullptr;      ///< a list of those that have got requests through an outlet
 };

@@ -3,7 +3,7 @@
 #include "dataplane/auth/rules.hh"
 #include "dataplane/base/siphash.hh"
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/flow/memory/heap_charge.hh"
+#include "dataplane/broker/api/heap_charge.hh"
 
 #include <cstddef>
 #include <cstdint>

@@ -29,10 +29,9 @@ struct permissions;
 
 namespace wirebird::broker {
 
+class client_dialect;
 class overflow_policy;
 class reply_permits;
-struct live_packets;
-struct outgoing_message;
 
 /// Which messages a subscriber gets, and in which form.
 struct delivery_terms {
@@ -162,11 +161,8 @@ class subscriber : public stream::handler,
   void on_delivery_failed(instant now);
   /// The subscription has got as many messages as its UNSUB allows.
   virtual void retire(subscription&) = 0;
-  /// Offers packets to the session of an MQTT client, which may delay or drop them.
-  /// returns: false if the caller has to deliver the packets after all.
-  [[nodiscard]] virtual bool withhold(const live_packets&, instant) { return false; }
-  /// Appends the packets with QoS 0 that an MQTT 5 client gets for the message, which may be none.
-  virtual void encode(const outgoing_message&, std::string& /*packets*/, instant) {}
+  /// returns: null if it speaks the NATS protocol.
+  [[nodiscard]] virtual client_dialect* dialect() const noexcept { return nullptr; }
 
   // For the flush queue and the eviction of slow consumers.
   void flush(instant now);

@@ -2,7 +2,6 @@
 
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/leaf/leaves.hh"
-#include "dataplane/broker/mqtt/mqtt_rules.hh"
 
 #include <array>
 #include <utility>
@@ -126,7 +125,7 @@ void dialled_leaf::finish_handshake(const protocol::leaf_info& confirmation, ins
   is_reported_ = leaves_.sink->on_route_opened(name());
   if (!is_reported_) return close_for({}, "Too Many Events", now);
   const std::unique_ptr<protocol::leaf_info> first = std::move(first_);
-  if (const auto& mqtt = state_.rules.mqtt) mqtt->note_hub_payload_limit(first->max_payload);
+  state_.ids.note_hub_max_payload(first->max_payload);
   permissions_.learn(confirmation.import_rules, confirmation.export_rules,
                      unlisted_mqtt_subjects(*first, rules()));
   permissions_.deny_incoming(remote_rules_.denied_imports);

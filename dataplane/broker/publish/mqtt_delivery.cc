@@ -1,17 +1,14 @@
 #include "dataplane/broker/publish/mqtt_delivery.hh"
 
+#include "dataplane/broker/api/session_port.hh"
 #include "dataplane/broker/flow/output_trace.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
-#include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/publish/special_headers.hh"
-#include "protocol/mqtt/property_headers.hh"
 #include "protocol/mqtt/records.hh"
 #include "protocol/mqtt/topics.hh"
 #include "protocol/route/gateway.hh"
-#include "protocol/subject.hh"
 
-#include <algorithm>
 #include <cstring>
 
 namespace wirebird::broker {
@@ -20,77 +17,48 @@ namespace mqtt = protocol::mqtt;
 
 namespace {
 
-/// Permissions, imports and mappings on the way may have separated a message from its stored copy.
-bool is_from_other_cluster(const publication& message) noexcept {
-  const link_source* const link = message.from.link;
-  return link != nullptr && (link->of() != link_class::route || !link->origin_name().empty());
-}
+/// The dialect of a subscriber, for the calls of one statement. They must not publish.
+class dialect_of {
+ public:
+  explicit dialect_of(subscriber& of) noexcept : of_(of) { ++of_.flow().batch.dialect_calls; }
+  ~dialect_of() { --of_.flow().batch.dialect_calls; }
+  client_dialect* operator->() const noexcept { return of_.dialect(); }
 
-/// Whether `$MQTT_msgs` of the subscriber's account has a message with QoS 1 or 2 too. The header
-/// with the QoS remains when a stream, an import or a NATS client passes only the live copy on.
-[[gnu::noinline]] stored_copy copy_in(const account_state& target, const publication& message,
-                                      std::string_view subject, std::string_view headers) {
-  using enum stored_copy;
-  const auto value_of = [headers](std::string_view name) {
-    return headers.size() > mqtt::publish_headers(0).size() ? mqtt::header_value(headers, name)
-                                                            : std::string_view();
-  };
-  const bool is_request = !value_of(mqtt::response_header).empty();
-  if (!value_of("Nats-Stream").empty()) return none;
-  // Only the request of a device has both a reply subject and a stored copy.
-  if (const std::string_view reply = protocol::bare_reply(message.item.reply);
-      !reply.empty() && (reply.starts_with("_R_.") || reply.starts_with("$JS.ACK.") || !is_request))
-    return none;
-  const account_state& source = *message.from.account;
-  const bool is_service = message.from.is_imported || !value_of("Nats-Request-Info").empty();
-  if (is_service && is_request) return none;
-  const stored_copy promised =
-      claims_stored_copy(headers) && !is_from_other_cluster(message) ? certain : possible;
-  if (!is_service && &target == &source) return promised;
-  const std::string_view listed = value_of(mqtt::stored_in_header);
-  if (claims_stored_copy(headers) && !listed.empty() &&
-      listed.find(mqtt::account_tag(target.name)) != std::string_view::npos)
-    return promised;
-  // The publisher's server has made no copy for this import, but an import may carry its own copy.
-  const std::string stored = mqtt::message_stream.subject(subject);
-  const auto imports = [&](const stream_source& each) {
-    return each.exporter == source.id && protocol::matches(each.rule->local(), stored);
-  };
-  if (&target != &source) return std::ranges::any_of(target.streams, imports) ? possible : none;
-  if (listed.empty() && has_mappings(source)) return promised;
-  const auto exports = [&](const auto& rule) { return protocol::matches(rule.subject, stored); };
-  const bool is_exported =
-      source.defined != nullptr && std::ranges::any_of(source.defined->service_exports, exports);
-  return is_exported || is_from_other_cluster(message) ? possible : none;
-}
-
-/// Lets the session drop, hold or relay the messages of a subscription that may have a consumer.
-/// returns: false if the whole item has to be written as usual.
-[[gnu::noinline]] bool offer_to_session(mqtt_delivery& delivery, subscription& by,
-                                        const publication& message, protocol::batch_item shown,
-                                        std::string_view headers, instant now) {
-  subscriber& target = *by.owner;
-  const stored_copy copy = mqtt::qos_in(headers) == 0
-                               ? stored_copy::none
-                               : copy_in(*target.terms().account, message, shown.subject, headers);
-  if ((copy == stored_copy::none && by.group == nullptr) ||
-      !target.withhold({by.sid(), shown.subject, {}, copy, &message, shown.reply}, now))
-    return false;
-  // The session has taken only the first message.
-  const std::uint32_t count = std::exchange(shown.count, 1);
-  for (std::uint32_t i = 1; i < count && target.is_open(); ++i) {
-    delivery.forget_item();
-    static_cast<void>(delivery.deliver(by, message.only(i), shown));
-    delivery.forget_item();
-  }
-  return true;
-}
-
-}  // namespace
+ private:
+  subscriber& of_;
+};
 
 std::string with_time_of_death(std::string_view payload, const options& rules, instant now) {
   const duration unix_time = now.time_since_epoch() + rules.wall_clock_offset;
   return mqtt::with_timestamp(payload, static_cast<std::uint64_t>(unix_time / 1ms));
+}
+
+}  // namespace
+
+[[gnu::noinline]] bool mqtt_delivery::offer(subscription& by, const publication& message,
+                                            const protocol::batch_item& shown,
+                                            std::string_view headers) {
+  const std::uint8_t qos = mqtt::qos_in(headers);
+  if (qos == 0 && by.group == nullptr) return false;
+  const link_source* const link = message.from.link;
+  std::string pieces;
+  if (!dialect_of(*by.owner)->offer(
+          {{by.sid(), {shown.subject, payload_of(message, pieces), headers, shown.reply}},
+           qos,
+           message.from.account->id,
+           claims_stored_copy(headers),
+           message.from.is_imported,
+           link != nullptr && (link->of() != link_class::route || !link->origin_name().empty())}))
+    return false;
+  // The dialect has taken only the first message.
+  for (std::uint32_t i = 1; i < shown.count && by.owner->is_open(); ++i) {
+    protocol::batch_item one = shown;
+    one.count = 1;
+    forget_item();
+    static_cast<void>(deliver(by, message.only(i), one));
+    forget_item();
+  }
+  return true;
 }
 
 [[gnu::noinline]] bool mqtt_delivery::deliver(subscription& by, const publication& message,
@@ -98,10 +66,8 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
   const std::string_view subject = shown.subject;
   if (mqtt::is_hidden_from(by.sid(), subject)) return false;
   subscriber& target = *by.owner;
-  if (by.has_consumer &&
-      offer_to_session(*this, by, message, shown, headers_of(message, pieces_), with_.batch.now))
-    return true;
-  if (by.is_mqtt_5) [[unlikely]] {
+  if (by.is_offered && offer(by, message, shown, headers_of(message, pieces_))) return true;
+  if (by.is_encoded) [[unlikely]] {
     encode_for(by, message, shown);
     if (packets_.empty()) return false;
   } else if (!is_encoded_ || subject != subject_) {
@@ -112,7 +78,7 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
     with_.counts.deliveries_refused.add(item.count);
     return false;
   }
-  if ((by.is_new && target.withhold({by.sid(), subject, packets_}, with_.batch.now)) ||
+  if ((by.is_withheld && dialect_of(target)->withhold(by.sid(), subject, packets_)) ||
       write_all(target)) {
     by.delivered += item.count;
     if (target.is_open())
@@ -157,9 +123,9 @@ inline bool mqtt_delivery::prepare(const publication& message, std::string_view 
     const publication one = message.only(i);
     std::string_view payload = payload_of(one, pieces_);
     if (is_death) payload = stamped = with_time_of_death(payload, with_.rules, now);
-    by.owner->encode(
-        {by.sid(), shown.subject, headers_of(one, header_pieces), payload, shown.reply}, packets_,
-        now);
+    dialect_of(*by.owner)->encode(
+        {by.sid(), {shown.subject, payload, headers_of(one, header_pieces), shown.reply}},
+        packets_);
   }
   if (const char* const reply = message.item.reply.data(); shown.reply.data() != reply)
     with_.routed.remember(by.owner->id(),

@@ -1,14 +1,10 @@
 #pragma once
 
-#include "dataplane/broker/publish/live_packets.hh"
 #include "dataplane/broker/publish/message_writer.hh"
 
 #include <string>
 
 namespace wirebird::broker {
-
-/// returns: the payload of a Sparkplug B death message, with the present time in it.
-[[nodiscard]] std::string with_time_of_death(std::string_view payload, const options&, instant now);
 
 /// Writes items to MQTT clients as PUBLISH packets with QoS 0. Before MQTT 5, these name no
 /// subscription, so an item is encoded once, and its subscribers share the bytes. One worker.
@@ -24,6 +20,10 @@ class mqtt_delivery {
   [[nodiscard]] bool deliver(subscription&, const publication&, const protocol::batch_item& shown);
 
  private:
+  /// Lets the dialect drop, hold or relay the messages. returns: false if the whole item has to be
+  /// written as usual.
+  [[nodiscard]] bool offer(subscription&, const publication&, const protocol::batch_item& shown,
+                           std::string_view headers);
   /// Sets the members that do not depend on the version. returns: whether MQTT can carry the item.
   [[nodiscard]] bool prepare(const publication&, std::string_view subject);
   void encode_for(const subscription&, const publication&, const protocol::batch_item& shown);

@@ -58,9 +58,9 @@ struct subscription final : with_text<subscription> {
   /// It stands for an importer's subscription in the exporter's account (shadow.hh).
   bool is_shadow = false;
   bool has_shadows = false;
-  bool has_consumer : 1 = false;  ///< MQTT: messages with QoS 1 and 2 reach it through JetStream
-  bool is_new : 1 = false;        ///< MQTT: its session orders live and retained messages
-  bool is_mqtt_5 : 1 = false;     ///< its owner encodes the packets
+  bool is_offered : 1 = false;  ///< this and the next two are the values of delivery_hook
+  bool is_encoded : 1 = false;
+  bool is_withheld : 1 = false;
   subscriber_kind kind = subscriber_kind::client;
   subscriber* owner = nullptr;       ///< not to be followed once retired
   subject_entry* subject = nullptr;  ///< null when not in the table

@@ -2,7 +2,7 @@
 
 #include "control/server/network/sha256.hh"
 #include "dataplane/broker/leaf_rules.hh"
-#include "dataplane/broker/mqtt/mqtt_rules.hh"
+#include "dataplane/mqtt/mqtt.hh"
 #include "protocol/route/gateway.hh"
 
 namespace wirebird::simulator {
@@ -85,7 +85,7 @@ worker::snapshot first_snapshot(const node& self, const account_options& all) {
   }
   made.identity.jetstream = self.options.has_engine;
   if (self.options.has_mqtt) {
-    const auto mqtt = std::make_shared<broker::mqtt_rules>();
+    const auto mqtt = std::make_shared<wirebird::mqtt::mqtt_rules>();
     mqtt->sha256 = agent::sha256;
     rules.mqtt = mqtt;
   }

@@ -21,6 +21,7 @@ class gathering_parser {
 
   [[nodiscard]] Parser& parser() noexcept { return parser_; }
   [[nodiscard]] const Parser& parser() const noexcept { return parser_; }
+  [[nodiscard]] partial_input& partial() noexcept { return partial_; }
   /// Between two operations: whole messages can be read in place. A lent line buffer goes back with
   /// the next event.
   [[nodiscard]] bool is_at_boundary() const noexcept {

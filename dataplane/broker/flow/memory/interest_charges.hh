@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/broker/flow/memory/heap_charge.hh"
+#include "dataplane/broker/api/heap_charge.hh"
 #include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/tenants/account_state.hh"
 

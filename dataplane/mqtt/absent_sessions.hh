@@ -1,0 +1,48 @@
+#pragma once
+
+#include "dataplane/mqtt/vocabulary.hh"
+
+namespace wirebird::mqtt {
+
+struct delayed_will {
+  continuation publish{};  ///< empty: there is no will
+  instant due{};
+};
+
+/// The timers of MQTT 5 sessions without a connection: at most one will and one expiry for each
+/// client ID. A timer has an effect only if the record of its session is still the same.
+class absent_sessions {
+ public:
+  explicit absent_sessions(mqtt_store& store) noexcept : store_(store) {}
+
+  /// `expiry`: in Unix milliseconds, or 0. Without memory, the will is published at once, and the
+  /// session expires at its next login or after a restart.
+  void watch(const std::string& hash, std::uint64_t sequence, std::uint64_t expiry,
+             delayed_will = {});
+  /// A connection that resumes the session in time discards the will. Any other one publishes it.
+  void on_successor(std::string_view hash, bool resumes);
+  /// Some connection has written the record with this sequence.
+  void on_claim(std::string_view hash, std::uint64_t sequence);
+  /// Publishes the wills, which this process alone has.
+  void prepare_shutdown();
+
+ private:
+  struct entry {
+    std::uint64_t sequence;
+    instant expires_at;
+    delayed_will will;
+    instant check_at{};  ///< its key in `checks_`
+  };
+
+  void schedule(const std::string& hash, instant not_before);
+  void check_later();
+  void on_record(const std::string& hash, const api_response&);
+
+  mqtt_store& store_;
+  std::map<std::string, entry, std::less<>> entries_;
+  std::set<std::pair<instant, std::string>> checks_;
+  bool will_check_ = false;
+  bool is_shutting_down_ = false;
+};
+
+}  // namespace wirebird::mqtt

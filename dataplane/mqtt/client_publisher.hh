@@ -1,0 +1,63 @@
+#pragma once
+
+#include "dataplane/mqtt/request_inbox.hh"
+
+namespace wirebird::mqtt {
+
+inline constexpr std::uint16_t topic_aliases_max = 64;
+
+/// returns: the bytes that count against `max_payload`.
+[[nodiscard]] inline std::size_t live_size(const mqtt::message& of) noexcept {
+  return publish_headers(0).size() + of.properties.size() + of.payload.size();
+}
+
+/// The messages of one client. Present subscribers get them from the fan-out. Those with QoS 1 or 2
+/// are also stored, for the consumers of subscriptions with QoS 1 or 2.
+class client_publisher : client_part {
+ public:
+  using client_part::client_part;
+
+  /// Takes the PUBLISH at the front of the input, and perhaps more like it.
+  void on_publish(const fixed_header&, std::string_view& input);
+  /// PUBREL. Opens the gate when it is finished.
+  void release(std::uint16_t id);
+  [[nodiscard]] request_inbox& inbox() { return version_5().inbox; }
+
+  // For the will too. Functions that read return false if they have closed the client.
+  [[nodiscard]] bool read_topic(std::string_view topic, std::string& subject);
+  [[nodiscard]] bool read_lines(const property_set&, std::string& lines);
+  /// returns: the header line for No Local, if the client needs it.
+  [[nodiscard]] std::string publisher_line() const;
+  [[nodiscard]] bool permits_response_topic(const mqtt::message&);
+  /// Adds the header for Retain As Published, unless the message would exceed `max_payload`.
+  void note_retain(mqtt::message&) const;
+
+ private:
+  struct version_5_state {
+    request_inbox inbox;
+    std::map<std::uint16_t, std::string> aliases{};  ///< subjects
+    /// The packet identifiers of responses with QoS 2, until PUBREL. The permission of
+    /// `allow_responses` ends with the connection, so these messages are published at once.
+    std::set<std::uint16_t> permitted_responses{};
+  };
+
+  [[nodiscard]] version_5_state& version_5();
+  [[nodiscard]] bool read_version_5(const publish_packet&, std::string& subject,
+                                    std::string& lines);
+  void publish_one(const publish_packet&, const std::string& subject, std::string lines);
+  /// The message exceeds a limit when its properties have become headers.
+  void refuse_size(const publish_packet&, std::size_t bytes, std::size_t limit);
+  void queue_answer(const publish_packet&, reason_code);
+  void retain_unacknowledged(const mqtt::message&);
+  /// `id`: the packet identifier.
+  [[nodiscard]] bool may_publish(const mqtt::message&, std::uint16_t id);
+  [[nodiscard]] bool is_permitted_response(const mqtt::message&, std::uint16_t id);
+  /// returns: an empty text unless the message is a request.
+  [[nodiscard]] std::string reply_for(const mqtt::message&);
+  void store_released(std::uint16_t id, const stream_message&);
+  void complete_release(std::uint16_t id, reason_code = reason_code::success);
+
+  std::unique_ptr<version_5_state> v5_;  ///< null until it is needed
+};
+
+}  // namespace wirebird::mqtt

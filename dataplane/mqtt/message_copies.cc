@@ -1,0 +1,239 @@
+#include "dataplane/mqtt/message_copies.hh"
+
+#include "dataplane/mqtt/mqtt_service.hh"
+#include "protocol/subject.hh"
+
+namespace wirebird::mqtt {
+
+namespace {
+
+using broker::account_port, broker::import_target;
+/// Subjects of stored copies, each with its account.
+using stored_places = std::set<std::pair<accounts::account_id, std::string>>;
+
+bool has_mappings(const account_port& account) noexcept {
+  return account.definition() != nullptr && !account.definition()->mappings.empty();
+}
+
+/// As in nats-server, such an exporter always gets a copy, and its failure is the publisher's.
+bool is_required(worker_services& worker, const import_target& target) {
+  return target.services == 1 && has_mappings(worker.account(target.account));
+}
+
+/// An older server would deliver both copies. It listens to claims, but not to unstored messages.
+bool has_older_server(const account_port& account) {
+  const std::size_t servers = account.interested_peers("$MQTT.JSA.any.SP.any.any");
+  return servers > 0 && servers > account.interested_peers("$MQTT.JSA.unstored.GL.all.any");
+}
+
+/// returns: the places of the copies that have the same ID as the one in the publisher's account.
+/// Imports may carry that copy too, and JetStream then discards the second one.
+stored_places places_with_same_id(account_port& origin, std::string_view subject,
+                                  const std::vector<import_target>& targets) {
+  const std::string stored = message_stream.subject(subject);
+  stored_places places{{origin.id(), stored}};
+  for (const import_target& each : origin.importers_of(stored, true))
+    if (each.subject.starts_with(message_stream.prefix)) places.emplace(each.account, each.subject);
+  for (const import_target& each : targets)
+    if (each.subject == subject) places.emplace(each.account, stored);
+  return places;
+}
+
+/// Whether a stream gets copies with different subjects, all but one of which it would discard.
+bool has_id_conflict(const stored_places& places) {
+  return std::ranges::adjacent_find(places, {}, &stored_places::value_type::first) != places.end();
+}
+
+/// `kind`: the exports of streams or of services.
+bool exports(const account_port& account, auto kind, std::string_view subject) {
+  const auto covers = [subject](const auto& rule) {
+    return protocol::matches(rule.subject, subject);
+  };
+  return account.definition() != nullptr &&
+         std::ranges::any_of(account.definition()->*kind, covers);
+}
+
+/// An imported message is not exported again, but a copy that is written in the importing account
+/// is. Removes the accounts whose copy could so get anywhere but to `places` and the targets.
+void remove_reexporters(mqtt_store& origin, stored_places places,
+                        std::vector<import_target>& targets) {
+  for (const import_target& each : targets)
+    places.emplace(each.account, message_stream.subject(each.subject));
+  const auto is_expected = [&](const import_target& next) {
+    return places.contains({next.account, next.subject}) ||
+           (next.account == origin.account.id() &&
+            !next.subject.starts_with(message_stream.prefix));
+  };
+  // The header of the live copy names accounts, so each gets all of its copies or none.
+  std::set<accounts::account_id> removed;
+  for (const import_target& each : targets) {
+    account_port& importer = origin.worker.account(each.account);
+    const std::string stored = message_stream.subject(each.subject);
+    // The export decides, because its importers may be known only on other servers.
+    if (exports(importer, &accounts::account::stream_exports, stored) ||
+        !std::ranges::all_of(importer.importers_of(stored, true), is_expected))
+      removed.insert(each.account);
+  }
+  for (const import_target& each : targets)
+    if (is_required(origin.worker, each)) removed.erase(each.account);
+  std::erase_if(targets, [&](const import_target& each) { return removed.contains(each.account); });
+}
+
+/// Calls `done` with the first failure, or after so many successes.
+response_handler after_all(std::size_t count, const response_handler& done) {
+  return [done, open = std::make_shared<std::size_t>(count)](const api_response& response) {
+    if (*open == 0) return;
+    *open = response.failed() ? 0 : *open - 1;
+    if (*open == 0) done(response);
+  };
+}
+
+/// A replicated stream gives this answer until it has committed another copy with the same ID.
+constexpr auto duplicate_in_flight = static_cast<api_error>(10158);
+
+/// Repeats a write until the other copy is committed or has failed. `append`: how the store writes.
+void write_unique(mqtt_store& in, decltype(&mqtt_store::append) append,
+                  const std::shared_ptr<const kept_message>& copy, const response_handler& done,
+                  duration pause = 2ms) {
+  (in.*append)(copy->view(), [=, &in](const api_response& response) {
+    if (response.error != duplicate_in_flight || pause > in.rules().api_timeout)
+      return done(response);
+    in.worker.after(pause, [=, &in] { write_unique(in, append, copy, done, 2 * pause); });
+  });
+}
+
+/// A write without an answer may have succeeded, which only its repetition with the same ID shows.
+void write_copy(mqtt_store& in, const std::shared_ptr<const kept_message>& copy, bool may_repeat,
+                const response_handler& done) {
+  write_unique(in, &mqtt_store::append_if_used, copy, [=, &in](const api_response& response) {
+    if (!may_repeat || response.error != api_error::timeout) return done(response);
+    write_copy(in, copy, false, done);
+  });
+}
+
+}  // namespace
+
+message_copies::message_copies(mqtt_store& own, const mqtt::message& content, std::string id)
+    : own_(own), message_(content), id_(std::move(id)) {
+  if (content.flags.qos == 0) return;
+  // Only the live copy of a request has a reply subject that leads back through a service import.
+  auto found = own.account.importers_of(content.subject, !has_response_topic(content));
+  if (!found.empty()) choose_targets(std::move(found));
+}
+
+void message_copies::choose_targets(std::vector<import_target> found) {
+  worker_services& worker = own_.worker;
+  const auto is_optional = [&](const import_target& each) { return !is_required(worker, each); };
+  const stored_places same_id = places_with_same_id(own_.account, message_.subject, found);
+  const bool may_share_id = !has_id_conflict(same_id);
+  remove_reexporters(own_, same_id, found);
+  std::erase_if(found, [&](const import_target& each) {
+    if (each.subject.size() > subject_bytes_max) return true;
+    return is_optional(each) &&
+           (!worker.account(each.account).has_subscribers(message_stream.subject(each.subject)) ||
+            !own_.service.store_of(each.account).may_be_used());
+  });
+  std::string tags;
+  for (const import_target& each : found)
+    tags.append(" ").append(account_tag(worker.account(each.account).name()));
+  constexpr std::size_t header_bytes = 128;
+  const bool fits = std::cmp_less_equal(
+      header_bytes + tags.size() + message_.properties.size() + message_.payload.size(),
+      std::min<std::int64_t>(worker.limits.max_payload, worker.hub_max_payload()));
+  const auto is_older = [&](const auto& one) {
+    return has_older_server(worker.account(one.account));
+  };
+  if (!may_share_id || !fits || tags.size() > property_lines_bytes_max / 2 ||
+      std::ranges::any_of(found, is_older))
+    std::erase_if(found, is_optional);
+  if (std::ranges::any_of(found, is_optional))
+    live_line_.append(stored_in_header).append(":").append(tags).append("\r\n");
+  if (id_.empty() && may_share_id && !found.empty() && fits) id_ = unique_name(worker);
+  for (const import_target& each : found) {
+    const bool shares_id =
+        id_.empty() ||
+        (may_share_id && same_id.contains({each.account, message_stream.subject(each.subject)}));
+    targets_.emplace_back(each, shares_id ? id_ : id_ + own_.rules().short_hash(each.subject));
+  }
+}
+
+void message_copies::publish(broker::message_source& from, std::string_view reply) const {
+  std::string buffer;
+  from.publish(
+      {message_.subject, message_.payload, publish_headers(message_, buffer, live_line_), reply},
+      message_.flags.qos > 0 ? own_.groups.choose_live_queues(message_) : std::nullopt);
+}
+
+void message_copies::store_imported(const response_handler& done) const {
+  if (targets_.empty()) return done({});
+  const response_handler on_stored = after_all(targets_.size(), done);
+  const std::string headers = block_of(message_.properties);
+  for (const auto& [target, id] : targets_) {
+    mqtt_store& in = own_.service.store_of(target.account);
+    const auto copy = std::make_shared<const kept_message>(internal_message{
+        message_stream.subject(target.subject), message_.payload, stored_headers(message_, id)});
+    const bool must_succeed = is_required(in.worker, target);
+    const auto on_response = [=, &in](const api_response& response) {
+      const bool has_stream = response.error != api_error::no_responders;
+      if (!response.failed() || (must_succeed && has_stream)) return on_stored(response);
+      if (has_stream) in.worker.counts.mqtt_storage_errors.add();
+      const std::string_view subject = copy->subject;
+      const internal_message live{subject.substr(message_stream.prefix.size()), copy->payload,
+                                  headers};
+      in.post({"unstored", live_envelope, "all"}, live);
+      in.groups.relay_unstored(live);
+      on_stored({});
+    };
+    write_copy(in, copy, !must_succeed && !id.empty(), on_response);
+  }
+}
+
+void message_copies::store_all(const response_handler& done) const {
+  const std::string subject = message_stream.subject(message_.subject);
+  const std::string headers = stored_headers(message_, id_);
+  const internal_message copy{subject, message_.payload, headers};
+  if (targets_.empty()) return own_.append(copy, done);
+  const response_handler on_stored = after_all(2, done);
+  write_unique(own_, &mqtt_store::append, std::make_shared<const kept_message>(copy), on_stored);
+  store_imported(on_stored);
+}
+
+mqtt_store* message_copies::busy_store() const {
+  for (const auto& [target, id] : targets_)
+    if (mqtt_store& in = own_.service.store_of(target.account); in.is_busy()) return &in;
+  return nullptr;
+}
+
+stored_copy stored_copy_of(const mqtt_store& subscriber, const broker::live_message& live) {
+  using enum stored_copy;
+  const std::string_view headers = live.content.headers;
+  const std::string_view reply = live.content.reply;
+  const auto value_of = [headers,
+                         is_plain = headers.size() <= publish_headers(0).size()](auto name) {
+    return is_plain ? std::string_view() : header_value(headers, name);
+  };
+  if (live.qos == 0 || !value_of("Nats-Stream").empty()) return none;
+  // Only the request of a device has both a reply subject and a stored copy.
+  const bool is_request = !value_of(response_header).empty();
+  if (!reply.empty() && (reply.starts_with("_R_.") || reply.starts_with("$JS.ACK.") || !is_request))
+    return none;
+  const bool is_service = live.is_imported || !value_of("Nats-Request-Info").empty();
+  if (is_service && is_request) return none;
+  // Permissions, imports and mappings on the way may have separated the two copies.
+  const stored_copy promised =
+      live.claims_stored_copy && !live.is_from_other_cluster ? certain : possible;
+  const account_port& account = subscriber.account;
+  if (!is_service && live.source == account.id()) return promised;
+  const std::string_view listed = value_of(stored_in_header);
+  if (live.claims_stored_copy && !listed.empty() &&
+      listed.find(account_tag(account.name())) != std::string_view::npos)
+    return promised;
+  // The publisher's server has made no copy for this import, but an import may carry its own copy.
+  const std::string stored = message_stream.subject(live.content.subject);
+  if (live.source != account.id()) return account.imports(live.source, stored) ? possible : none;
+  if (listed.empty() && has_mappings(account)) return promised;
+  const bool is_exported = exports(account, &accounts::account::service_exports, stored);
+  return is_exported || live.is_from_other_cluster ? possible : none;
+}
+
+}  // namespace wirebird::mqtt

@@ -1,0 +1,34 @@
+#pragma once
+
+#include "dataplane/auth/user_mapping.hh"
+#include "dataplane/mqtt/mqtt_store.hh"
+
+namespace wirebird::mqtt {
+
+/// The MQTT side of one worker: a store for each account that has had an MQTT client here.
+class mqtt_service final : public broker::dialect_module {
+ public:
+  explicit mqtt_service(worker_services& services) noexcept : worker(services) {}
+
+  std::unique_ptr<broker::client_dialect> accept(std::unique_ptr<broker::session_port>) override;
+  void on_reload(const auth::user_mapping&) override;
+  /// Publishes delayed and retained wills, and deletes the consumers of clean sessions, because
+  /// this server may never return.
+  void prepare_shutdown(duration limit) override;
+
+  /// The store stays until the worker ends.
+  [[nodiscard]] mqtt_store& store_of(accounts::account_id);
+
+  worker_services& worker;
+  std::shared_ptr<const auth::user_mapping> last_reload;  ///< null before the first one
+  bool is_stopping = false;    ///< it is too late for a new client with a retained will
+  std::string subject_buffer;  ///< for reuse by the client that is reading
+
+ private:
+  void publish_retained_wills(instant input_deadline, duration limit);
+  void delete_clean_consumers(duration limit);
+
+  std::map<accounts::account_id, mqtt_store> stores_;
+};
+
+}  // namespace wirebird::mqtt

@@ -1,0 +1,106 @@
+#pragma once
+
+#include "dataplane/mqtt/mqtt_store.hh"
+#include "protocol/mqtt/ledger.hh"
+
+namespace wirebird::mqtt {
+
+class group_member;
+
+/// The messages that a session gets from JetStream, until the client has acknowledged them. With
+/// QoS 2, neither PUBLISH nor PUBREL leaves before the ledger that records it is stored. All
+/// functions but the last two require that the session has its client.
+class stored_deliveries : session_part {
+ public:
+  using session_part::session_part;
+
+  /// A message of the consumer of a subscription with this QoS.
+  void on_message(const std::string& sid, const std::string& consumer, std::uint8_t qos,
+                  const internal_message&, instant offered_at);
+  [[nodiscard]] bool may_queue(std::size_t bytes) const noexcept;
+  /// Whether JetStream will repeat a message before a progress report could reach it.
+  [[nodiscard]] bool is_ending(instant offered_at) const noexcept;
+  void send_retained(std::string_view sid, std::uint8_t qos, const mqtt::message&);
+  /// A live message of this topic is sent, so a retained one that still waits is outdated.
+  void drop_waiting_retained(std::string_view topic);
+  /// The messages of consumers wait from hold() until release().
+  void hold() noexcept { is_held_ = true; }
+  void release();
+  [[nodiscard]] std::size_t queued_bytes() const noexcept { return queued_bytes_; }
+  /// A message of the session's consumer of PUBRELs.
+  void on_stored_pubrel(const internal_message&);
+  /// Whether the delivery with this identifier, if any, can be answered with this packet.
+  [[nodiscard]] bool may_be_answered(std::uint16_t id, packet_type);
+  /// PUBACK, PUBREC or PUBCOMP.
+  void on_acknowledged(packet_type, std::uint16_t id);
+  /// The sent messages of this consumer no longer count against `max_ack_pending`.
+  void free_window(const std::string& consumer);
+  /// Sends the PUBRELs that an earlier connection has left open.
+  void resume();
+  /// Fetches the messages that earlier connections have not acknowledged, and puts them at the
+  /// front of the held queue. Calls `listen` when the consumers may start, and then `done`.
+  /// requires: a consumer.
+  void recover(const std::vector<std::string>& consumers, continuation listen, continuation done);
+  /// Leaves the open PUBRELs where a nats-server looks for them.
+  void hand_over();
+  /// Gives the unacknowledged messages of shared subscriptions to the other members.
+  void return_shared();
+
+  delivery_ledger ledger;
+  bool had_ledger = false;                       ///< false if nats-server has had the session last
+  std::map<std::string, group_member*> members;  ///< by consumer; they add and remove themselves
+
+ private:
+  using stage = delivery_ledger::stage;
+  struct queued_packet {
+    std::uint16_t id;
+    bool is_recorded;
+    std::size_t payload_bytes;
+    std::string bytes;
+    std::uint64_t expiry;  ///< in Unix milliseconds, or 0
+  };
+  struct waiting_retained {
+    std::string sid;
+    std::uint8_t qos;
+    mqtt::message message;
+    std::size_t bytes;
+  };
+  /// The Receive Maximum of an MQTT 5 client.
+  struct send_quota {
+    std::set<std::uint16_t> used;  ///< until PUBACK or PUBCOMP
+    std::multimap<std::string, waiting_retained, std::less<>> retained;  ///< by topic
+    std::size_t unsent_retained = 0;  ///< with QoS 2, which wait for the ledger
+  };
+  struct recovery;
+
+  void count_recovered(const std::string& consumer, std::uint64_t sequence);
+  void watch_recovery();
+  /// Keeps JetStream from repeating messages within `ack_wait` of the last acknowledgement.
+  void report_progress();
+  void enqueue(std::uint16_t id, publish_flags, const outgoing_message&);
+  /// Ends a delivery that the client does not get.
+  void discard(std::uint16_t id);
+  [[nodiscard]] bool has_quota() const noexcept;
+  void use_quota(std::uint16_t id);
+  void write_retained(std::string_view sid, std::uint8_t qos, const mqtt::message&);
+  void send_queued();
+  void on_pubrec(std::uint16_t id, const delivery_ledger::entry&);
+  void record_release(std::uint16_t id, std::string ack_subject);
+  void send_pubrel(std::uint16_t id);
+  void repeat_pubrels();
+  void acknowledge(std::string_view ack_subject);
+
+  std::list<queued_packet> queue_;  ///< they wait for the ledger, or for `max_ack_pending`
+  std::size_t queued_bytes_ = 0;
+  std::shared_ptr<recovery> recovery_;
+  std::unique_ptr<send_quota> quota_;  ///< null until an MQTT 5 client gets a message
+  heap_charge charge_;
+  std::size_t in_flight_ = 0;
+  std::map<std::uint16_t, instant> pubrels_;  ///< when each open one was sent
+  instant acknowledged_at_{};
+  bool will_report_ = false;
+  bool is_held_ = false;
+  bool will_repeat_ = false;
+};
+
+}  // namespace wirebird::mqtt
