@@ -4,7 +4,7 @@ import collections
 import time
 
 from tests.engine import engines
-from tests.harness import WIREBIRD, expect, free_port, main, settle, wait_for
+from tests.harness import WIREBIRD, expect, free_port, main, newest, settle, wait_for
 from tests.harness.mqtt import PUBACK, publish_packet
 from tests.mqtt.brokers import (Broker, accounts, cluster, consumers, hash_of,
                                 wait_until_acknowledged)
@@ -123,6 +123,19 @@ def test_a_relayed_message_obeys_the_permissions_of_a_leaf_connection():
     settle(clients, clients)
     for side, denied in enumerate(('t.down', 't.up')):
         expect_only_near(clients[side], denied, members[side], members[1 - side])
+
+
+def test_a_relayed_message_obeys_the_permissions_of_a_hub_that_sees_only_its_envelope():
+    users = ('accounts { A { jetstream: true, users: [{user: a, password: a}, '
+             '{user: u, password: u, permissions: {subscribe: {deny: t.secret}}}] } }')
+    sites = Sites(newest(), users)
+    sites.binary = WIREBIRD
+    edges = [sites.edge(login=each) for each in ('a:a@', 'u:u@')]
+    members = [each.device().subscribe('$share/g/' + name)
+               for each, name in zip(edges, ('t/+', 't/#'))]
+    clients = [each.client() for each in edges]
+    settle(clients, clients)
+    expect_only_near(clients[0], 't.secret', *members)
 
 
 def test_a_relayed_message_obeys_the_permissions_of_a_route():
