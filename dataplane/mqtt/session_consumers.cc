@@ -198,8 +198,13 @@ bool session_consumers::on_live(const broker::live_message& live, stored_copy co
 
 void session_consumers::count_copy(std::string_view sid, copy_event event,
                                    const internal_message& copy) {
-  // Behind a link, the stored copy of a message may precede the first live copy that needs it.
-  if (!copies_.contains(sid) && !worker_.has_links()) return;
+  // Without links, only a forwarded stored copy can precede its live copy. Until one may have done
+  // so, the number of copies is enough.
+  if (!copies_.contains(sid) && !worker_.has_links()) {
+    if (event == copy_event::live_dropped) ++awaited_copies_;
+    if (event != copy_event::delivered) return;
+    if (awaited_copies_ > 0 && has_server_header(copy.headers)) return void(--awaited_copies_);
+  }
   copy_matcher& copies = copies_of(sid);
   copies.on_receipt(copies.receipt_of(event, copy));
 }

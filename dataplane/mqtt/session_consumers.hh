@@ -59,6 +59,7 @@ class session_consumers : session_part {
   std::vector<std::string> obsolete_;                 ///< names to delete after the next write
   std::map<std::string, std::uint64_t> listeners_;    ///< by sid
   std::map<std::string, std::shared_ptr<copy_matcher>, std::less<>> copies_;  ///< by sid
+  std::size_t awaited_copies_ = 0;  ///< stored ones, see count_copy()
   bool will_renew_ = false;
 };
 

@@ -35,7 +35,8 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   std::uint16_t id = ledger.id_of(consumer, info->sequence);
   if (qos == 0 || !subscriber.may_receive(sid, subject)) return acknowledge(message.reply);
   if (id == 0 && !is_shared(sid))
-    session_.consumers.count_copy(sid, copy_event::delivered, {subject, message.payload});
+    session_.consumers.count_copy(sid, copy_event::delivered,
+                                  {subject, message.payload, message.headers});
   session_.note_delivered(subject);
   if (id == 0 && ledger.was_received(consumer, *info))
     return session_.when_saved([this, reply = std::string(message.reply)] { acknowledge(reply); });
