@@ -150,11 +150,10 @@ void group_directory::broadcast(const std::string& hash, const copy_receipt& rec
 }
 
 const std::string& group_directory::storage() {
-  if (!storage_.empty()) return storage_;
-  const broker::server_facts server = store_.worker.server();
-  std::string name = "domain " + store_.domain();
-  if (store_.domain().empty()) name = server.cluster.empty() ? server.id : server.cluster;
-  return storage_ = store_.rules().short_hash(name);
+  if (storage_.empty())
+    storage_ = store_.domain().empty() ? store_.cluster_tag()
+                                       : store_.rules().short_hash("domain " + store_.domain());
+  return storage_;
 }
 
 std::uint64_t group_directory::announce_consumer(const shared_group& group) {

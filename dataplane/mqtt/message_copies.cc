@@ -180,7 +180,8 @@ void message_copies::store_imported(const response_handler& done) const {
       const std::string_view subject = copy->subject;
       const internal_message live{subject.substr(message_stream.prefix.size()), copy->payload,
                                   headers};
-      in.post({"unstored", live_envelope, "all"}, live);
+      in.post({"unstored", live_envelope, "all"},
+              {live.subject, live.payload, headers, in.cluster_tag()});
       in.groups.relay_unstored(live);
       on_stored({});
     };

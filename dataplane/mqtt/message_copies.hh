@@ -4,7 +4,8 @@
 
 namespace wirebird::mqtt {
 
-/// A message that an importing account could not store is posted on these subjects.
+/// A message that an importing account could not store is posted on these subjects, with
+/// mqtt_store::cluster_tag() as its reply subject. Only that cluster has dropped the live copy.
 inline constexpr std::string_view unstored_subjects = "$MQTT.JSA.unstored.GL.all.>";
 
 /// The copies of one message: the live one, and with QoS 1 or 2 a stored one in its own account and

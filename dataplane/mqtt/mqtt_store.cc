@@ -151,7 +151,10 @@ void mqtt_store::on_message(std::uint64_t sid, const internal_message& received)
   const auto posted = read_envelope(received.subject);
   internal_message message = received;
   if (posted) message = {posted->subject, received.payload, received.headers, posted->reply};
-  if (posted && sid == unstored_sid) return account.deliver_to_hooked(message);
+  if (posted && sid == unstored_sid) {
+    if (std::exchange(message.reply, {}) == cluster_tag()) account.deliver_to_hooked(message);
+    return;
+  }
   if (sid == claims_sid)
     return on_claim(message.subject, read_response(message.headers, message.payload));
   if (!posted && sid == responses_sid) {

@@ -139,6 +139,11 @@ class mqtt_store final : broker::local_client::listener {
   [[nodiscard]] const std::string& domain() const noexcept { return domain_; }
   /// This server, as records name it.
   [[nodiscard]] const std::string& origin() const noexcept { return origin_; }
+  /// returns: a hash of the name of the cluster, or else of the ID of this server.
+  [[nodiscard]] std::string cluster_tag() const {
+    const broker::server_facts server = worker.server();
+    return rules().short_hash(server.cluster.empty() ? server.id : server.cluster);
+  }
   /// Unique among all stores of all servers.
   [[nodiscard]] const std::string& id() const noexcept { return id_; }
   /// Whether this server is part of the JetStream that it uses.

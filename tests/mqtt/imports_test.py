@@ -3,6 +3,7 @@
 from tests.engine import engines
 from tests.harness import WIREBIRD, expect, free_port, main, settle
 from tests.mqtt.brokers import Broker, accounts, wait_until_acknowledged, wait_until_offline
+from tests.mqtt.lines import Sites
 
 OPTIONS = 'js_api_timeout: "60s", ack_wait: "1h"'
 BETWEEN = 'M { exports: [{service: t.a}], imports: [{service: {account: B, subject: t.a}}] }\n'
@@ -139,6 +140,21 @@ def test_a_message_that_the_importer_cannot_store_arrives_with_qos_0():
         source.publish('t/a', '3', 1)
         expect([each.take()[1:3] for each in watchers], [('3', qos) for qos in (0, 1, 1, 1, 0)])
         expect([observer.take().body for _ in '123'], list('123'))
+
+
+def test_a_message_that_the_importer_cannot_store_reaches_a_leaf_node_once():
+    sites = Sites(more=imports('stream', 't.>'))
+    edge, client = sites.edge(login='b:b@'), sites.hub.client('b')
+    watcher = edge.device().subscribe('t/a', qos=2)
+    settle([client], [edge.client()])
+    config = engines.call(client, 'STREAM.INFO.$MQTT_msgs')['config']
+    engines.call(client, 'STREAM.UPDATE.$MQTT_msgs', **config | {'max_msg_size': 1})
+    source = sites.hub.device(user='a')
+    for body in '123':
+        source.publish('t/a', body, 2)
+        expect(watcher.take()[1:3], (body, 0))
+    source.publish('t/a', 'last', 1)
+    expect(watcher.take().body, 'last')
 
 
 def test_an_importer_without_mqtt_gets_no_streams():

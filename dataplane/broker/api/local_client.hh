@@ -77,7 +77,7 @@ class account_port {
   /// With a `prefix`, only members count whose own subject begins with it in this account.
   [[nodiscard]] virtual std::vector<std::string> queues(std::string_view subject,
                                                         std::string_view prefix) const = 0;
-  /// returns: how many other servers of the cluster have a plain subscription.
+  /// returns: how many routes and gateways lead to a plain subscription.
   [[nodiscard]] virtual std::size_t interested_peers(std::string_view subject) const = 0;
   /// Delivers the message only to this worker's plain subscriptions with delivery_hook::offer.
   /// requires: not within a fan-out.

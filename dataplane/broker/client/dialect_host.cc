@@ -42,7 +42,11 @@ class hosted_account final : public account_port {
     return names;
   }
   std::size_t interested_peers(std::string_view subject) const override {
-    return match(subject)->routes().size();
+    const match_ref plan = match(subject);
+    std::set<std::uint64_t> gateways;
+    for (const subscription* const each : plan->links())
+      if (peer_of(*each).of == link_class::gateway) gateways.insert(peer_of(*each).number);
+    return plan->routes().size() + gateways.size();
   }
   void deliver_to_hooked(const internal_message& message) override {
     std::optional<publication> made = host_.publication_of(message);
