@@ -1,0 +1,210 @@
+#include "tests/mqtt/unit/fake_broker.hh"
+
+namespace wirebird::mqtt::test {
+namespace {
+
+using namespace std::string_literals;
+
+std::string field(const std::string& text) {
+  return std::string{'\0', static_cast<char>(text.size())} + text;
+}
+std::string packet(unsigned first, const std::string& body) {
+  return std::string{static_cast<char>(first), static_cast<char>(body.size())} + body;
+}
+std::string connack(bool has_session) {
+  return connack_packet(version::v3_1_1, has_session, {});
+}
+std::string publish(publish_flags flags, std::uint16_t id, std::string_view payload) {
+  std::string bytes;
+  append_publish(bytes, flags, id, "t", payload);
+  return bytes;
+}
+
+/// An MQTT 3.1.1 client with the ID `device` and the will `gone`.
+struct device {
+  device(mqtt_service& service, fake_worker& worker, bool is_clean) {
+    auto made = std::make_unique<fake_port>(worker);
+    port = made.get();
+    dialect = service.accept(std::move(made));
+    port->dialect = dialect.get();
+    const std::string level_flags_keep_alive{4, static_cast<char>(is_clean ? 6 : 4), 0, 60};
+    first_answer = send(packet(0x10, field("MQTT") + level_flags_keep_alive + field("device") +
+                                         field("will") + field("gone")));
+  }
+
+  /// returns: what the server has sent since the last call.
+  std::string send(const std::string& bytes = {}, duration wait = 10ms) const {
+    port->input += bytes;
+    port->read();
+    port->worker.run(wait);
+    return std::exchange(port->output, {});
+  }
+  std::string subscribe(char qos) const { return send(packet(0x82, "\0\1"s + field("t") + qos)); }
+
+  fake_port* port;
+  std::unique_ptr<broker::client_dialect> dialect;
+  std::string first_answer;
+};
+
+struct sessions : testing::Test {
+  device connect(bool is_clean = true) { return {service, worker, is_clean}; }
+  /// The only consumer delivers the message with this sequence.
+  void deliver(unsigned sequence, std::string_view payload, unsigned deliveries = 1) {
+    const auto& [name, subject] = *worker.jetstream.consumers.begin();
+    const std::string reply = "$JS.ACK.$MQTT_msgs." + name + "." + std::to_string(deliveries) +
+                              "." + std::to_string(sequence) + ".1.1.0";
+    worker.route({subject, payload, publish_headers(1), reply}, nullptr, "$MQTT.msgs.t");
+  }
+  /// The fan-out offers the live copy. returns: whether the session has taken it.
+  bool offer(const device& to, std::string_view payload, bool is_forwarded) {
+    const std::string_view headers =
+        is_forwarded ? "NATS/1.0\r\nNmqtt-Pub: 1\r\n\r\n" : publish_headers(1);
+    worker.is_in_fanout = true;
+    const bool is_taken =
+        to.dialect->offer({{"t", {"t", payload, headers}}, 1, 0, !is_forwarded, false, false});
+    worker.is_in_fanout = false;
+    return is_taken;
+  }
+  std::size_t count(std::string_view filter) const { return worker.jetstream.find(filter).size(); }
+
+  fake_worker worker;
+  mqtt_service service{worker};
+};
+
+TEST_F(sessions, connack_waits_for_the_record) {
+  worker.is_stopped = true;
+  const device client = connect();
+  EXPECT_EQ(client.first_answer, "");
+  worker.is_stopped = false;
+  worker.release_requests();
+  EXPECT_EQ(client.send(), connack(false));
+  EXPECT_EQ(count("$MQTT.sess.*"), 1U);
+}
+
+TEST_F(sessions, a_persistent_session_keeps_its_subscription_and_its_consumer) {
+  const device first = connect(false);
+  EXPECT_EQ(first.subscribe(1), packet(0x90, "\0\1\1"s));
+  first.send(packet(0xe0, ""));
+  const auto consumers = worker.jetstream.consumers;
+  const device second = connect(false);
+  EXPECT_EQ(second.first_answer, connack(true));
+  EXPECT_TRUE(second.port->is_subscribed("t"));
+  EXPECT_EQ(worker.jetstream.consumers, consumers);
+  deliver(7, "kept");
+  EXPECT_EQ(second.send(), publish({1}, 1, "kept"));
+  EXPECT_TRUE(worker.published.empty()) << "DISCONNECT discards the will";
+}
+
+TEST_F(sessions, a_clean_session_leaves_only_its_will_and_a_shutdown_waits_for_that) {
+  const device client = connect();
+  client.subscribe(1);
+  ASSERT_EQ(worker.jetstream.consumers.size(), 1U);
+  client.port->close(close_reason::read_error, {});
+  EXPECT_EQ(worker.shutdown_holds, 1U);
+  worker.run(10ms);
+  ASSERT_EQ(worker.published.size(), 1U);
+  EXPECT_EQ(worker.published[0].payload, "gone");
+  EXPECT_TRUE(worker.jetstream.consumers.empty());
+  EXPECT_EQ(count(">"), 0U);
+  EXPECT_EQ(worker.shutdown_holds, 0U);
+}
+
+TEST_F(sessions, a_second_connection_takes_the_session_over) {
+  const device first = connect(false);
+  const device second = connect(false);
+  EXPECT_EQ(first.port->closed_for, close_reason::duplicate_client_id);
+  EXPECT_EQ(second.first_answer, connack(true));
+  EXPECT_EQ(worker.counts.mqtt_takeovers.value(), 1U);
+}
+
+TEST_F(sessions, answers_keep_their_order_but_an_overdue_pingresp_overtakes) {
+  const device client = connect();
+  worker.is_stopped = true;
+  EXPECT_EQ(client.send(publish({1}, 1, "a") + publish({1}, 2, "b") + packet(0xc0, "")), "");
+  EXPECT_EQ(client.send({}, 250ms), pingresp_packet);
+  std::ranges::reverse(worker.held);
+  worker.release_requests();
+  EXPECT_EQ(client.send(), ack_packet(packet_type::puback, 1) + ack_packet(packet_type::puback, 2));
+}
+
+TEST_F(sessions, a_message_that_is_not_stored_is_not_acknowledged) {
+  const device client = connect();
+  worker.is_stopped = true;
+  EXPECT_EQ(client.send(publish({1}, 1, "a"), 6s), "");
+  EXPECT_EQ(client.port->closed_for, close_reason::storage_failure);
+}
+
+TEST_F(sessions, a_repeated_message_with_qos_2_is_published_once_after_its_pubrel) {
+  const device client = connect();
+  for (const bool is_duplicate : {false, true})
+    EXPECT_EQ(client.send(publish({2, false, is_duplicate}, 5, "a")),
+              ack_packet(packet_type::pubrec, 5));
+  EXPECT_TRUE(worker.published.empty());
+  for (int i = 0; i < 2; ++i)
+    EXPECT_EQ(client.send(ack_packet(packet_type::pubrel, 5)), ack_packet(packet_type::pubcomp, 5));
+  EXPECT_EQ(worker.published.size(), 1U);
+  EXPECT_EQ(count("$MQTT.msgs.t"), 1U);
+  EXPECT_EQ(count("$MQTT.qos2.>"), 0U);
+}
+
+TEST_F(sessions, a_subscription_with_a_consumer_gets_only_the_stored_copy) {
+  const device client = connect();
+  client.subscribe(1);
+  EXPECT_TRUE(offer(client, "a", false));
+  deliver(7, "a");
+  EXPECT_EQ(client.send({}, 10s), publish({1}, 1, "a"));
+  deliver(7, "a", 2);
+  EXPECT_EQ(client.send(), publish({1, false, true}, 1, "a"));
+  EXPECT_TRUE(worker.jetstream.acknowledgements.empty());
+  client.send(ack_packet(packet_type::puback, 1));
+  EXPECT_EQ(worker.jetstream.acknowledgements.size(), 1U);
+}
+
+TEST_F(sessions, a_forwarded_message_arrives_once_whichever_copy_comes) {
+  const device client = connect();
+  client.subscribe(1);
+  deliver(7, "stored first");
+  EXPECT_TRUE(offer(client, "stored first", true));
+  EXPECT_EQ(client.send({}, 10s), publish({1}, 1, "stored first"));
+  EXPECT_TRUE(offer(client, "live first", true));
+  deliver(8, "live first");
+  EXPECT_EQ(client.send({}, 10s), publish({1}, 2, "live first"));
+  EXPECT_TRUE(offer(client, "only live", true));
+  EXPECT_EQ(client.send({}, 10s), publish({}, 0, "only live"));
+}
+
+TEST_F(sessions, a_new_subscription_gets_the_retained_message) {
+  const device client = connect();
+  client.send(publish({0, true}, 0, "on"));
+  EXPECT_EQ(client.subscribe(0), packet(0x90, "\0\1\0"s) + publish({0, true}, 0, "on"));
+}
+
+/// The sanitizers would report a call into the freed client.
+TEST_F(sessions, the_end_of_a_client_cancels_its_lookup_of_retained_messages) {
+  device client = connect();
+  client.send(publish({0, true}, 0, "on"));
+  worker.is_stopped = true;
+  client.subscribe(0);
+  const std::vector<kept_message> lookup = std::exchange(worker.held, {});
+  ASSERT_FALSE(lookup.empty());
+  worker.is_stopped = false;
+  const std::weak_ptr session = service.store_of(0).sessions.begin()->second;
+  client.port->close(close_reason::read_error, {});
+  client.dialect.reset();
+  worker.run(10ms);
+  worker.held = lookup;
+  worker.release_requests();
+  worker.run(10ms);
+  EXPECT_TRUE(session.expired());
+}
+
+TEST_F(sessions, a_silent_client_is_closed_after_one_and_a_half_intervals) {
+  const device client = connect();
+  worker.run(89s);
+  EXPECT_TRUE(client.port->is_open());
+  worker.run(2s);
+  EXPECT_EQ(client.port->closed_for, close_reason::stale_connection);
+}
+
+}  // namespace
+}  // namespace wirebird::mqtt::test
