@@ -122,7 +122,7 @@ bool server::is_alone() {
     log_.info("Closing existing clients");
     closing_at_ = never;
   }
-  const broker::lame_duck_progress left = workers_.leave_progress();
+  const lame_duck::worker_progress left = workers_.leave_progress();
   if (left.is_finished && left.timeouts > 0)
     log_.warning("Lame duck mode: connections closed before they were quiet: " +
                  std::to_string(left.timeouts));

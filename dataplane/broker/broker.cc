@@ -2,7 +2,6 @@
 
 #include "dataplane/broker/broker_parts.hh"
 #include "dataplane/broker/client/dialect_host.hh"
-#include "dataplane/broker/lame_duck/lame_duck.hh"
 #include "dataplane/broker/leaf/leaf_session.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/route/route_session.hh"
@@ -54,7 +53,7 @@ stream::handler* broker::accept_client(stream::connection& connection, bool is_m
     accepted.refuse_for_memory(now);
   } else if (!is_mqtt) {
     accepted.admit(now);
-    state_->engine.hold_if_starting(accepted);
+    state_->engine.on_new_client(accepted);
   }
   return &accepted;
 }
@@ -112,7 +111,6 @@ void broker::poll(instant now) {
   if (state_->all_links.empty()) return;
   state_->cluster.poll(now);
   state_->gateways.poll(now);
-  state_->engine.poll(now);
 }
 
 void broker::commit() {
@@ -197,15 +195,10 @@ void broker::parts::tell_next(instant now) {
   if (to_tell > 0) tasks.wake(telling, stream::work_class::background);
 }
 
-lame_duck_progress broker::leave_progress() const noexcept {
-  return state_->leaving == nullptr ? lame_duck_progress{.is_finished = true}
-                                    : state_->leaving->progress();
-}
-
 void broker::finish_input(instant now) {
   for (const auto& each : state_->sessions) each->finish_input(now);
   for (const auto& each : state_->internals) each->finish_input(now);
-  state_->all_links.finish_input(now);
+  state_->all_links.for_each([now](link_session& each) { each.finish_input(now); });
   if (state_->mqtt != nullptr) state_->mqtt->module->prepare_shutdown(live_input_time_max);
 }
 
@@ -214,14 +207,15 @@ bool broker::is_finishing_input() const noexcept {
 }
 
 void broker::shutdown(instant now) {
-  state_->leaving.reset();
+  if (state_->lame_duck.listener != nullptr) state_->lame_duck.listener->on_shutdown();
   state_->is_shut_down = true;
   state_->bridge.shutdown();
   if (state_->mqtt != nullptr) state_->mqtt->shutdown();
   state_->cluster.shutdown(now);
   state_->leaf_nodes.shutdown(now);
   state_->gateways.shutdown(now);
-  state_->engine.shutdown(now);
+  state_->all_links.for_each(
+      [now](link_session& rest) { rest.close(close_reason::server_shutdown, now); });
   for (const auto& open : state_->sessions) open->close(close_reason::server_shutdown, now);
   for (const auto& open : state_->internals) open->close(close_reason::server_shutdown, now);
   if (state_->control != nullptr) state_->control->close(close_reason::server_shutdown, now);
@@ -293,16 +287,12 @@ void broker::close_link(std::uint64_t link, std::string_view error_text, std::st
   if (found != nullptr) found->close_for(error_text, reason, now);
 }
 
-stream::acceptor& broker::engine_acceptor(engine_gate& gate) noexcept {
-  return state_->engine.admit_by(gate);
+engine_port& broker::for_engine() noexcept {
+  return state_->engine;
 }
 
-void broker::request_engine_confirmation(instant now) {
-  state_->engine.request_confirmation(now);
-}
-
-bool broker::awaits_engine_confirmation() const noexcept {
-  return state_->engine.awaits_confirmation();
+lame_duck_port& broker::for_lame_duck() noexcept {
+  return state_->lame_duck;
 }
 
 }  // namespace wirebird::broker

@@ -30,9 +30,10 @@ class auth_client;
 class client_ranking;
 class dialect_host;
 class dialect_module;
+class engine_port;
+class lame_duck_port;
 class subject_sketch;
 class worker_services;
-struct engine_gate;
 struct leaf_remote;
 
 /// The tables of the traffic insight (insight/).
@@ -117,11 +118,6 @@ class broker final : public stream::acceptor {
   void kick(std::uint64_t client, instant now);
   /// Sends the client with this id an INFO with `ldm`, if it is on this worker. It stays connected.
   void ask_to_leave(std::uint64_t client, instant now);
-  /// Begins lame duck mode (lame_duck.hh), which closes the clients after `grace` and ends at most
-  /// `length` later. Once, on every worker.
-  void leave(duration grace, duration length, instant now);
-  /// requires: leave() was called.
-  [[nodiscard]] lame_duck_progress leave_progress() const noexcept;
   /// Prepares a shutdown: every connection processes the input that has arrived by now.
   void finish_input(instant now);
   [[nodiscard]] bool is_finishing_input() const noexcept;
@@ -154,11 +150,10 @@ class broker final : public stream::acceptor {
   /// Sends `-ERR 'error_text'` unless that is empty, then closes. `reason`: for on_route_closed().
   void close_link(std::uint64_t link, std::string_view error_text, std::string_view reason,
                   instant now);
-  /// At start. `gate` outlives the broker. returns: the acceptor for the engine's listener.
-  [[nodiscard]] stream::acceptor& engine_acceptor(engine_gate& gate) noexcept;
-  /// Before the engine is stopped: asks it to confirm that it has read all messages so far.
-  void request_engine_confirmation(instant now);
-  [[nodiscard]] bool awaits_engine_confirmation() const noexcept;
+
+  // For the modules above the broker (api/).
+  [[nodiscard]] engine_port& for_engine() noexcept;
+  [[nodiscard]] lame_duck_port& for_lame_duck() noexcept;
 
   // Statistics.
   [[nodiscard]] const counters& counts() const noexcept;

@@ -1,9 +1,7 @@
 // Gives the parts of the broker their collaborators, and each host of links a maker of sessions.
 #include "dataplane/broker/broker_parts.hh"
 #include "dataplane/broker/client/dialect_host.hh"
-#include "dataplane/broker/engine/engine_api.hh"
-#include "dataplane/broker/engine/engine_session.hh"
-#include "dataplane/broker/lame_duck/lame_duck.hh"
+#include "dataplane/broker/hosts/inner_link.hh"
 #include "dataplane/broker/leaf/accepted_leaf.hh"
 #include "dataplane/broker/leaf/dialled_leaf.hh"
 #include "dataplane/broker/link/fixed_interest.hh"
@@ -31,14 +29,13 @@ routes make_routes(client_state& of, links& all, protocol::link_kind kind) {
           kind};
 }
 
-engine_links make_engine_links(client_state& of, links& all) {
-  const auto make_api = [&](engine_gate& gate) { return std::make_unique<engine_api>(of, gate); };
-  const auto make_session = [&](engine_links& host, engine_gate& gate, stream::connection& peer,
-                                instant now) {
-    return std::make_unique<engine_session>(host, gate, of, all, peer, of.ids.next_client_id(),
-                                            now);
+engine_host make_engine_host(client_state& of, links& all) {
+  const auto make_link = [&](stream::connection& peer,
+                             auto&&... rest) -> std::unique_ptr<engine_link> {
+    if (of.is_shut_down) return nullptr;
+    return std::make_unique<inner_link>(all, of, peer, of.ids.next_client_id(), rest...);
   };
-  return engine_links({of.by_id, of.is_shut_down, make_api, make_session});
+  return engine_host({of.tenants, of.limits, of.by_id, of.peers, of.own, of.traces, make_link});
 }
 
 leaves make_leaves(client_state& of, links& all) {
@@ -63,12 +60,14 @@ broker::parts::parts(broker& owner, const options& rules_, const protocol::serve
       all_links(make_links(*this, place.ending)),
       cluster(make_routes<route_session>(*this, all_links, protocol::link_kind::route)),
       gateways(make_routes<gateway_session>(*this, all_links, protocol::link_kind::gateway)),
-      engine(make_engine_links(*this, all_links)),
+      engine(make_engine_host(*this, all_links)),
       leaf_nodes(make_leaves(*this, all_links)),
-      mqtt_clients(owner) {
+      mqtt_clients(owner),
+      lame_duck({by_id, heap, counts, interest, linked, routes, fanouts, peers, all_links, sessions,
+                 open, input_drains, [this](request_observer* next) { observe_requests(next); }}) {
   destroy = [this](client_session& gone) { remove(gone); };
   on_client_moving = [this](std::uint64_t client, instant now) {
-    lame_duck_mode().on_client_moving(client, now);
+    if (lame_duck.listener != nullptr) lame_duck.listener->on_client_moving(client, now);
   };
 }
 
@@ -108,24 +107,6 @@ dialect_host& broker::mqtt_host(instant now) {
                                   std::bind_front(&broker::on_internal, this)});
   of.mqtt->module = of.mqtt_clients.make_module(*of.mqtt);
   return *of.mqtt;
-}
-
-lame_duck& broker::parts::lame_duck_mode() {
-  if (leaving != nullptr) return *leaving;
-  client_state& of = *this;
-  const auto find_open = [&of](std::uint64_t id) {
-    client_session* const found = of.find_client(id);
-    return found != nullptr && found->is_open() ? found : nullptr;
-  };
-  const queue_handover::collaborators groups{of, of.interest, of.linked, of.routes,
-                                             of.ids.lame_duck()};
-  leaving = std::make_unique<lame_duck>(lame_duck::collaborators{
-      groups, of.choices, of.ids, of.fanouts, of.peers, all_links, sessions, of.open, find_open});
-  return *leaving;
-}
-
-void broker::leave(duration grace, duration length, instant now) {
-  state_->lame_duck_mode().begin(grace, length, now);
 }
 
 }  // namespace wirebird::broker

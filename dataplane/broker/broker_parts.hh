@@ -2,7 +2,8 @@
 
 #include "dataplane/broker/broker.hh"
 #include "dataplane/broker/client/client_state.hh"
-#include "dataplane/broker/engine/engine_links.hh"
+#include "dataplane/broker/hosts/engine_host.hh"
+#include "dataplane/broker/hosts/lame_duck_host.hh"
 #include "dataplane/broker/leaf/leaves.hh"
 #include "dataplane/broker/link/links.hh"
 #include "dataplane/broker/route/routes.hh"
@@ -11,8 +12,6 @@
 #include <vector>
 
 namespace wirebird::broker {
-
-class lame_duck;
 
 /// The members of a broker. Only the broker's own sources include this header.
 struct broker::parts : client_state {
@@ -37,12 +36,11 @@ struct broker::parts : client_state {
   void remove(client_session&);
   void tell_next(instant now);
   void review_next(instant now);
-  [[nodiscard]] lame_duck& lame_duck_mode();
 
   links all_links;
   class routes cluster;
   class routes gateways;
-  engine_links engine;
+  engine_host engine;
   leaves leaf_nodes;
   mqtt_acceptor mqtt_clients;
   std::unique_ptr<dialect_host> mqtt;  ///< null until the first MQTT client
@@ -51,11 +49,11 @@ struct broker::parts : client_state {
   std::size_t to_review = 0;  ///< one past the highest place that was not reviewed yet
   stream::job<parts, &parts::tell_next> telling{*this};
   stream::job<parts, &parts::review_next> reviewing{*this};
-  std::unique_ptr<lame_duck> leaving;  ///< null until the server or a client is to leave
   std::vector<std::unique_ptr<client_session>> sessions;
   std::unique_ptr<client_session> control;  ///< wirebird-control; null: it is not connected
   std::vector<std::unique_ptr<client_session>> internals;
   std::uint64_t controls = 0;  ///< times that it or an internal client has connected
+  lame_duck_host lame_duck;
   /// The positions of list_subscriptions().
   subscription_walk listed_clients, listed_leaves;
   subject_walk listed_routes;

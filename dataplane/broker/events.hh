@@ -6,23 +6,12 @@
 #include "dataplane/broker/close_reason.hh"
 #include "dataplane/broker/link_class.hh"
 
-#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
 
 namespace wirebird::broker {
-
-/// What the workers know of each other in lame duck mode.
-struct lame_duck_workers {
-  std::atomic<std::size_t> without_ending_input{0};  ///< they publish for no closing client
-  std::atomic<std::size_t> drained{0};               ///< they have nothing more for the links
-  std::atomic<instant> next_turn{};                  ///< of a client on any worker
-  std::atomic<bool> ends_group{false};  ///< a queue member without a successor has had its turn
-  /// The members that lame duck mode has put on standby, by the hash of their group.
-  std::array<std::atomic<std::uint32_t>, 1024> standby{};
-};
 
 /// Numbers the connections of all workers, and counts the clients that are open. Called on any
 /// worker's thread, so an implementation is an atomic counter. Ids are never reused.
@@ -52,7 +41,6 @@ class id_source {
       if (hub_max_payload_.compare_exchange_weak(known, bytes)) return;
   }
   [[nodiscard]] client_roster& roster() noexcept { return roster_; }
-  [[nodiscard]] lame_duck_workers& lame_duck() noexcept { return lame_duck_; }
 
  protected:
   ~id_source() = default;
@@ -61,7 +49,6 @@ class id_source {
   std::atomic<std::size_t> open_{0};
   std::atomic<std::int64_t> hub_max_payload_{INT64_MAX};
   client_roster roster_;
-  lame_duck_workers lame_duck_;
 };
 
 /// A client or link as the log names it. Views are good during the call only.

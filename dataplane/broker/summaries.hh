@@ -133,13 +133,4 @@ class closed_sink {
   ~closed_sink() = default;
 };
 
-/// What lame duck mode still waits for on one worker.
-struct lame_duck_progress {
-  std::size_t clients = 0;
-  std::size_t standby_members = 0;
-  std::size_t links = 0;       ///< whose peers have not confirmed the last messages
-  std::uint64_t timeouts = 0;  ///< counters::lame_duck_timeouts
-  bool is_finished = false;
-};
-
 }  // namespace wirebird::broker

@@ -4,6 +4,7 @@
 #include "dataplane/crossing/doorbell.hh"
 #include "dataplane/crossing/ending_links.hh"
 #include "dataplane/crossing/interest_directory.hh"
+#include "dataplane/crossing/lame_duck_workers.hh"
 #include "dataplane/crossing/lane.hh"
 #include "dataplane/crossing/lane_clock.hh"
 #include "dataplane/crossing/route_numbers.hh"
@@ -63,6 +64,8 @@ class mesh {
   /// A worker that is awake. returns: whether another one needs the CPU that it runs on.
   [[nodiscard]] bool shares_cpu(std::size_t worker) const noexcept;
 
+  [[nodiscard]] lame_duck_workers& lame_duck() noexcept { return lame_duck_; }
+
   // How workers end together: none may end while another can still send to it.
   static constexpr std::size_t stages = 3;
   /// Any worker, once per stage: it has come so far.
@@ -82,6 +85,7 @@ class mesh {
   siphash_key hash_key_{};
   route_numbers routes_;
   ending_links ending_;
+  lame_duck_workers lame_duck_;
   std::unique_ptr<lane_clock> clock_ = std::make_unique<lane_clock>();
   std::unique_ptr<workers_by_cpu> cpus_ = std::make_unique<workers_by_cpu>();
   std::unique_ptr<interest_directory> interest_;

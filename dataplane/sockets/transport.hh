@@ -125,9 +125,11 @@ class transport {
   [[nodiscard]] std::size_t lingering() const noexcept { return in_use_ - connections_; }
   [[nodiscard]] const counters& counts() const noexcept { return host_.counts; }
 
+  /// For its listeners: accepts the connections that wait there.
+  void accept_from(listener&, instant now);
+
  private:
   friend class connection;
-  friend class listener;
 
   /// Place of one connection; the generation tells an event for it from one for its predecessor.
   struct place {
@@ -144,7 +146,6 @@ class transport {
   };
 
   void dispatch(const epoll_event&, instant now);
-  void accept_from(listener&, instant now);
   [[nodiscard]] int add_listener(listener::kind, precedence, int descriptor, stream::acceptor&);
   [[nodiscard]] bool is_for_another(listener&, const accepted_socket&) noexcept;
   void dispatch_events(instant now);

@@ -5,8 +5,8 @@ worker_lib = static_library('worker',
   'dialers.cc', 'closed_ring.cc',
   include_directories: root_include, cpp_args: packet_path_args,
   dependencies: [net_dep, tcp_dep, sockets_dep, broker_dep, proxy_dep, relay_dep, threads_dep,
-    tls_dep, websocket_dep, mqtt_dep],
+    tls_dep, websocket_dep, mqtt_dep, engine_dep, lame_duck_dep],
   override_options: as_one_unit)
 worker_dep = declare_dependency(link_with: worker_lib,
   dependencies: [net_dep, tcp_dep, sockets_dep, broker_dep, proxy_dep, relay_dep, threads_dep,
-    tls_dep, websocket_dep, mqtt_dep])
+    tls_dep, websocket_dep, mqtt_dep, engine_dep, lame_duck_dep])

@@ -4,7 +4,7 @@
 
 namespace wirebird::worker {
 
-void orders::publish(const broker::lame_duck_progress& progress) noexcept {
+void orders::publish(const lame_duck::worker_progress& progress) noexcept {
   clients_left_.store(progress.clients, std::memory_order_relaxed);
   standby_members_.store(progress.standby_members, std::memory_order_relaxed);
   links_left_.store(progress.links, std::memory_order_relaxed);
@@ -20,6 +20,7 @@ void orders::obey(worker& self, instant now) {
   for (order next; !reviewing_ && waiting_.pop(next);) {
     if (next.next != nullptr) {
       self.broker.apply(next.next->rules, next.next->identity, next.tells_clients, now);
+      self.engine.on_snapshot(now);
       self.tls.use(next.next->tls, next.next->rules.heap_bytes_max);
       self.tls.use(next.next->remote_tls);
       if (next.next->successors != nullptr) self.broker.review(*next.next->successors);
@@ -39,12 +40,12 @@ void orders::obey(worker& self, instant now) {
         if (self.port) self.port->tcp.stop_listening(self.listeners.port(kind));
       }
       if (self.sockets) self.sockets->stop_listening(self.local_clients);
-      self.broker.leave(next.grace, next.length, now);
-      publish(self.broker.leave_progress());
+      self.lame_duck.begin(next.grace, next.length, now);
+      publish(self.lame_duck.progress());
     }
     if (!reviewing_) done_.fetch_add(1, std::memory_order_release);
   }
-  if (leaving_) publish(self.broker.leave_progress());
+  if (leaving_) publish(self.lame_duck.progress());
 }
 
 }  // namespace wirebird::worker

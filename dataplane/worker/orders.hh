@@ -4,7 +4,7 @@
 #include "dataplane/base/spsc_ring.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/options.hh"
-#include "dataplane/broker/summaries.hh"
+#include "dataplane/lame_duck/lame_duck.hh"
 #include "dataplane/worker/tls_stages.hh"
 #include "protocol/server_info.hh"
 
@@ -58,7 +58,7 @@ class orders {
     return done_.load(std::memory_order_acquire) == given_;
   }
   /// Valid once the order for lame duck mode is carried out.
-  [[nodiscard]] broker::lame_duck_progress leave_progress() const noexcept {
+  [[nodiscard]] lame_duck::worker_progress leave_progress() const noexcept {
     const bool is_finished = has_left_.load(std::memory_order_acquire);
     return {clients_left_.load(std::memory_order_relaxed),
             standby_members_.load(std::memory_order_relaxed),
@@ -71,7 +71,7 @@ class orders {
   void obey(worker&, instant now);
 
  private:
-  void publish(const broker::lame_duck_progress&) noexcept;
+  void publish(const lame_duck::worker_progress&) noexcept;
 
   spsc_ring<order, waiting_max> waiting_;
   std::uint64_t given_ = 0;  // the main thread's

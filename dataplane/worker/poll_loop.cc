@@ -86,6 +86,7 @@ bool iterate(worker& self, instant now) {
   self.timers.advance(now, stream::policy::timers_max);
   if (self.port) self.port_timers.advance(now, port_timers_max);
   self.broker.poll(now);
+  self.engine.poll(now);
   tasks.run([&] {
     self.broker.commit();
     if (!self.port) return;

@@ -8,6 +8,8 @@
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/broker.hh"
 #include "dataplane/crossing/mesh.hh"
+#include "dataplane/engine/engine_links.hh"
+#include "dataplane/lame_duck/lame_duck.hh"
 #include "dataplane/net/link.hh"
 #include "dataplane/net/send_limit.hh"
 #include "dataplane/sockets/transport.hh"
@@ -120,6 +122,8 @@ struct worker {
   siphash_key secret;
   std::optional<route_channel> routes;  ///< with a cluster: the broker's events about routes
   ::wirebird::broker::broker broker;
+  ::wirebird::engine::engine_links engine{broker.for_engine(), timers};
+  ::wirebird::lame_duck::lame_duck lame_duck;
   local_acceptor local_clients{broker};
   refusal_events refusals;
   rest_events rests;

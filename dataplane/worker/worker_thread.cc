@@ -213,8 +213,8 @@ void worker_thread::finish_input() {
   iterate_until(broker::last_input_time_max + idle_wait_max,
                 [this](bool) { return !self_.broker.is_finishing_input(); });
   iterate_until(drain_time, [this](bool) { return self_.broker.is_settled(); });
-  self_.broker.request_engine_confirmation(read_clock());
-  iterate_until(drain_time, [this](bool) { return !self_.broker.awaits_engine_confirmation(); });
+  self_.engine.request_confirmation(read_clock());
+  iterate_until(drain_time, [this](bool) { return !self_.engine.awaits_confirmation(); });
   is_finishing_input_.store(false, std::memory_order_release);
 }
 

@@ -23,7 +23,7 @@ broker_test = executable('broker_test',
   'route/mixed_batches_test.cc', 'route/remote_route_test.cc',
   'route/flow_test.cc', 'route/send_window_test.cc',
   'peers/order_test.cc', 'peers/shared_interest_test.cc',
-  'open_requests_test.cc', 'route/refusal_marks_test.cc', 'leaving_statsz_test.cc',
+  'open_requests_test.cc', 'route/refusal_marks_test.cc',
   dialect_table,
   include_directories: root_include, cpp_args: test_args, dependencies: [broker_dep, gtest_dep],
   link_whole: engine_backlog_test, override_options: in_test_groups)

@@ -110,6 +110,23 @@ class RoomsTest(unittest.TestCase):
                          f'#include "{settings}"\n#include "{inner}"\n', settings: '', inner: ''},
                         f'worker.cc:2: "{inner}" is not part of the interface of mqtt')
 
+    def test_a_module_above_the_broker_sees_only_its_own_port(self):
+        ports = rooms.BROKER_PORTS
+        for module, own in ports.items():
+            user = f'dataplane/{module}/a.cc'
+            for allowed in own + ('dataplane/broker/summaries.hh',):
+                self.assertEqual(self.judge({user: f'#include "{allowed}"\n', allowed: ''}), [])
+            for refused in set(sum(ports.values(), ())) - set(own) | {
+                    'dataplane/broker/broker.hh', 'dataplane/broker/publish/fanout.hh'}:
+                self.assert_one({user: f'#include "{refused}"\n', refused: ''},
+                                'is not part of the interface of broker')
+
+    def test_the_broker_must_not_know_the_modules_above_it(self):
+        for module in rooms.BROKER_PORTS:
+            header = f'dataplane/{module}/a.hh'
+            self.assert_one({'dataplane/broker/broker.cc': f'#include "{header}"\n', header: ''},
+                            f'room broker must not include room {module}')
+
     def test_broker_must_not_know_tcp(self):
         self.assert_one({'dataplane/tcp/segments/seq.hh': '',
                          'dataplane/broker/client/session.cc':

@@ -48,6 +48,15 @@ class TidyTest(unittest.TestCase):
         self.assert_clean('//' + 'x' * 98 + '\n')
         self.assert_one('\n//' + 'x' * 99 + '\n', 'x.cc:2: 101 columns')
 
+    def test_a_friend_must_lie_in_the_same_folder(self):
+        definition = 'class parser final : public base {};\n'
+        other = {'dataplane/net/x.cc': definition, 'dataplane/net/meson.build': "files('x.cc')\n"}
+        for declaration in ('friend class parser;', 'friend parser;', 'friend struct a::parser;'):
+            text = f'class parser;\nclass session {{ {declaration} }};\n'
+            self.assert_clean(text + definition)
+            complaint, = self.judge({'dataplane/tcp/x.cc': text, **BUILD, **other})
+            self.assertIn('tcp/x.cc:2: the friend parser lies outside this folder', complaint)
+
     def test_blanks_tabs_and_missing_line_end(self):
         self.assert_one('int a(); \n', 'blanks at the end')
         self.assert_one('\tint a();\n', 'a tab')

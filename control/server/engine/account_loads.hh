@@ -19,7 +19,7 @@ namespace wirebird::agent {
 /// the engine says that it has the account. A thread of this class asks the engine.
 ///
 /// A subscription on the route of a clustered engine would also publish an unfinished account, so
-/// the broker makes the engine load the account first (dataplane/broker/engine/engine_session.cc).
+/// the broker makes the engine load the account first (dataplane/engine/engine_session.cc).
 class account_loads {
  public:
   /// Asks whether the engine has loaded the account, and may block for a few seconds.

@@ -2,7 +2,7 @@
 
 #include "control/server/engine/keeper_link.hh"
 #include "control/server/log/log.hh"
-#include "dataplane/broker/engine/engine_gate.hh"
+#include "dataplane/engine/engine_gate.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -16,7 +16,7 @@ namespace wirebird::agent {
 /// which engine_setup is in effect. Main thread.
 class change_tracker {
  public:
-  change_tracker(broker::engine_gate& gate, log& sink) noexcept : gate_(gate), log_(sink) {}
+  change_tracker(engine::engine_gate& gate, log& sink) noexcept : gate_(gate), log_(sink) {}
 
   void on_configured(std::uint64_t serial) noexcept { wanted_ = serial; }
   /// Takes `linking`, `refused`, `applied` and `not_applied`.
@@ -37,7 +37,7 @@ class change_tracker {
   [[nodiscard]] const std::set<std::string>& refused() const noexcept { return refused_; }
 
  private:
-  broker::engine_gate& gate_;
+  engine::engine_gate& gate_;
   log& log_;
   // Serial numbers of setups.
   std::uint64_t wanted_ = 0;

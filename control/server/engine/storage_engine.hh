@@ -112,7 +112,7 @@ class storage_engine {
   std::optional<keeper_link> keeper_;
   instant next_keeper_at_ = never;
   restart_backoff keeper_backoff_{std::chrono::seconds(1), std::chrono::seconds(10)};
-  broker::engine_gate gate_;
+  engine::engine_gate gate_;
   sockets::kernel_buffers link_buffers_;
   /// The engine dials this loopback socket, and so needs no address of its own.
   owned_descriptor link_listener_;

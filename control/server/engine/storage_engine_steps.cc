@@ -43,7 +43,7 @@ bool opens_stored_tiers(const engine_plan& plan) {
 result<> storage_engine::open(transport& connections, std::span<worker::worker* const> workers,
                               const std::vector<unsigned>& cpus) {
   for (worker::worker* const each : workers)  // also without an engine: a reload may add one
-    each->listeners.open(worker::listener_kind::engine, each->broker.engine_acceptor(gate_));
+    each->listeners.open(worker::listener_kind::engine, each->engine.admit_by(gate_));
   link_buffers_ = connections.buffers();
   arguments_.cpus = cpus;
   step_sequence steps(loop_);

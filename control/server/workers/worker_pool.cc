@@ -137,10 +137,10 @@ bool worker_pool::have_obeyed() const {
   });
 }
 
-broker::lame_duck_progress worker_pool::leave_progress() const {
-  broker::lame_duck_progress sum{.is_finished = true};
+lame_duck::worker_progress worker_pool::leave_progress() const {
+  lame_duck::worker_progress sum{.is_finished = true};
   for (const auto& each : workers_) {
-    const broker::lame_duck_progress part = each->thread.told().leave_progress();
+    const lame_duck::worker_progress part = each->thread.told().leave_progress();
     sum.clients += part.clients;
     sum.standby_members += part.standby_members;
     sum.links += part.links;

@@ -53,7 +53,7 @@ class worker_pool {
   /// The worker announces the addresses of its NIC again. This call does not wait for that.
   void announce_addresses(unsigned worker);
   /// The sum over all workers.
-  [[nodiscard]] broker::lame_duck_progress leave_progress() const;
+  [[nodiscard]] lame_duck::worker_progress leave_progress() const;
   /// Turns waiting events into lines of the log and events for wirebird-control.
   void write_events();
   /// The same at the end, with the numbers of omitted errors. requires: stop().

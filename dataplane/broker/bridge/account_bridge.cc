@@ -8,6 +8,7 @@
 #include "dataplane/broker/tenants/system_imports.hh"
 #include "dataplane/broker/trace/message_trace.hh"
 #include "protocol/mqtt/records.hh"
+#include "protocol/request_info.hh"
 #include "protocol/writer.hh"
 
 #include <algorithm>
@@ -243,7 +244,7 @@ std::optional<publication> account_bridge::make_request(message_builder& builder
   }
   new_headers_.clear();
   std::string& block = headers.empty() ? last_.headers : new_headers_;
-  if (block.empty()) append_request_headers(block, headers, info_);
+  if (block.empty()) protocol::append_request_headers(block, headers, info_);
   // An MQTT client's server stores copies behind its own imports. Beyond the first import, only a
   // list of the accounts in the headers tells where.
   if ((way.depth > 0 || way.link != nullptr) && forwards_mqtt_message(subject, block) &&

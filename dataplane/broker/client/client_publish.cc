@@ -10,6 +10,7 @@
 #include "dataplane/broker/tenants/client_info.hh"
 #include "dataplane/broker/tenants/system_imports.hh"
 #include "protocol/batch_scanner.hh"
+#include "protocol/request_info.hh"
 #include "protocol/subject.hh"
 
 #include <optional>
@@ -30,9 +31,10 @@ bool remove_server_claims(publication& message, message_builder& builder, bool m
   std::string pieces;
   const std::string_view block = headers_of(message, pieces);
   const std::string_view subject = message.item.subject;
-  if (!mentions_request_info(block) && !forwards_mqtt_message(subject, block)) return true;
+  if (!protocol::mentions_request_info(block) && !forwards_mqtt_message(subject, block))
+    return true;
   std::string kept;
-  append_without_request_info(kept, block);
+  protocol::append_without_request_info(kept, block);
   if (may_grow && forwards_mqtt_message(subject, kept)) disclaim_stored_copy(kept);
   std::optional<publication> copy = builder.with_headers(message, kept);
   if (copy) message = std::move(*copy);

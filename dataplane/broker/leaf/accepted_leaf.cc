@@ -5,6 +5,7 @@
 #include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "dataplane/stream/websocket_link.hh"
+#include "protocol/request_info.hh"
 
 #include <algorithm>
 #include <utility>
@@ -246,12 +247,12 @@ void accepted_leaf::publish(publication& message, std::string_view queues, insta
   if (!message.item.has_headers()) return leaf_session::publish(message, queues, now);
   std::string pieces;
   const std::string_view block = headers_of(message, pieces);
-  if (!mentions_request_info(block)) return leaf_session::publish(message, queues, now);
+  if (!protocol::mentions_request_info(block)) return leaf_session::publish(message, queues, now);
   // Services trust this header, so it describes what this server knows: the leaf node.
   std::string requester;
   append_json(requester, {describe(), state_.names, state_.rules.wall_clock_offset});
   std::string headers;
-  append_request_headers(headers, block, requester);
+  protocol::append_request_headers(headers, block, requester);
   message_builder builder(state_.messages);
   message.item.count = 1;
   std::optional<publication> copy = builder.with_headers(message, headers);

@@ -72,7 +72,6 @@ class leaf_session : public link_session, private loop_listener, private link_fi
   void on_finished() final;
   void on_flow(const protocol::flow_op& op, instant now) final { edge_->on_line(op, now); }
   void report_stall(const publisher_stall&, instant now) final;
-  [[nodiscard]] bool accepts_interest(std::string_view) const final { return true; }
   [[nodiscard]] bool lets_out(std::string_view subject, std::string_view queue) const final;
   [[nodiscard]] bool may_trace_to(std::string_view destination) const final;
   void append_interest_line(std::string& lines, std::string_view account,

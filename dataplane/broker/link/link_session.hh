@@ -178,7 +178,7 @@ class link_session : public publisher,
 
   // The interest. Subjects are as peers know them.
   /// Whether the peer's interest in this subject counts.
-  [[nodiscard]] virtual bool accepts_interest(std::string_view subject) const = 0;
+  [[nodiscard]] virtual bool accepts_interest(std::string_view /*subject*/) const { return true; }
   /// Whether the server may publish trace events there for the peer.
   [[nodiscard]] virtual bool may_trace_to(std::string_view destination) const = 0;
   virtual void append_interest_line(std::string& lines, std::string_view account,

@@ -60,25 +60,6 @@ void links::sweep() {
   if (compression_ != nullptr) compression_->sweep();
 }
 
-void links::finish_input(instant now) {
-  all_.for_each([now](link_session& each) { each.finish_input(now); });
-}
-
-void links::request_receipts(instant now) {
-  all_.for_each([now](link_session& each) {
-    if (each.is_open() && !each.is_engine() && each.last_delivery() != instant{})
-      each.request_receipt(now);
-  });
-}
-
-std::size_t links::missing_receipts(instant progress_since) {
-  std::size_t count = 0;
-  all_.for_each([&](const link_session& each) {
-    if (each.awaits_receipt() && each.waits_since() >= progress_since) ++count;
-  });
-  return count;
-}
-
 void links::follow_accounts() {
   fixed_->follow_accounts();
   all_.for_each([](link_session& each) { each.follow_accounts(); });

@@ -58,6 +58,7 @@ class links final {
   /// A session is in this list from its construction to its destruction.
   void add(link_session&) noexcept;
   [[nodiscard]] bool empty() const noexcept { return all_.empty(); }
+  void for_each(const auto& visit) { all_.for_each(visit); }
   /// returns: the route's number; nothing if all are taken.
   [[nodiscard]] std::optional<unsigned> add_route(link_session&) noexcept;
   /// requires: the table has no interest of that route any more.
@@ -65,12 +66,6 @@ class links final {
 
   /// Frees the compression of ended links.
   void sweep();
-  /// See publisher::finish_input().
-  void finish_input(instant now);
-  /// Asks the other servers that have got messages to confirm them.
-  void request_receipts(instant now);
-  /// returns: the links that lack their receipt and have made progress since that time.
-  [[nodiscard]] std::size_t missing_receipts(instant progress_since);
   /// The snapshot has other accounts.
   void follow_accounts();
   /// Tells `sink` of what peers want in the next `slots` of the subject table, with account,

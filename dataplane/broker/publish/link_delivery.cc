@@ -1,5 +1,6 @@
 #include "dataplane/broker/publish/link_delivery.hh"
 
+#include "dataplane/broker/api/engine_port.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/publish/link_text.hh"

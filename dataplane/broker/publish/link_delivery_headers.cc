@@ -1,9 +1,10 @@
 // The deliveries to links that change the headers or the payload of a message.
+#include "dataplane/broker/api/engine_port.hh"
 #include "dataplane/broker/publish/link_delivery.hh"
 #include "dataplane/broker/publish/special_headers.hh"
-#include "dataplane/broker/tenants/client_info.hh"
 #include "dataplane/broker/tenants/remote_accounts.hh"
 #include "dataplane/broker/trace/message_trace.hh"
+#include "protocol/request_info.hh"
 
 #include <cstdint>
 #include <string>
@@ -14,7 +15,7 @@ namespace {
 /// returns: no block at all if that header was the only one.
 std::string without_requester(std::string_view block) {
   std::string kept;
-  append_without_request_info(kept, block);
+  protocol::append_without_request_info(kept, block);
   return kept == "NATS/1.0\r\n\r\n" ? "" : kept;
 }
 
@@ -48,15 +49,16 @@ bool link_delivery::write_with_requester(const target& at, const publication& me
   if (at.link.api != nullptr &&
       !at.link.api->on_request(item.subject, item.reply, block, with_.batch.now))
     return true;
-  if (!reads_headers || !mentions_request_info(block)) return write(at, message);
+  if (!reads_headers || !protocol::mentions_request_info(block)) return write(at, message);
 
   const std::string_view account =
       at.link.remote_account.empty() ? at.account.name : at.link.remote_account;
   std::string headers(block);
   if (at.link.requesters != nullptr)
-    headers = with_requester_account(block, at.link.requesters->of_requester(block, account));
+    headers =
+        protocol::with_requester_account(block, at.link.requesters->of_requester(block, account));
   else if (!at.link.is_storage_engine)
-    headers = with_requester_account(block, account);
+    headers = protocol::with_requester_account(block, account);
   else
     headers = at.link.api != nullptr ? at.link.api->shortened(block) : without_requester(block);
   message_builder builder(with_.messages);

@@ -4,15 +4,16 @@
 #include "dataplane/broker/tenants/local_accounts.hh"
 #include "dataplane/crossing/recent_requests.hh"
 
-#include <optional>
 #include <string>
 #include <string_view>
 
 namespace wirebird::broker {
 
-class message_trace;
+class api_observer;
 class remote_accounts;
 class subscriber;
+class system_editor;
+class trace_collector;
 
 /// Whether a client waits for an answer. Reply subjects that begin with `$` belong to servers and
 /// the storage engine, but an MQTT client waits while its message is stored.
@@ -28,48 +29,6 @@ class link_filter {
 
  protected:
   ~link_filter() = default;
-};
-
-/// Sees the JetStream requests that go to a standalone storage engine in the system account.
-class api_observer {
- public:
-  /// returns: false if it has answered the request, which then must not reach the engine.
-  [[nodiscard]] virtual bool on_request(std::string_view subject, std::string_view reply,
-                                        std::string_view headers, instant now) = 0;
-  /// returns: the headers with nothing but the account in `Nats-Request-Info`.
-  [[nodiscard]] virtual std::string shortened(std::string_view headers) const = 0;
-
- protected:
-  ~api_observer() = default;
-};
-
-/// Sees the messages with the prefix `$SYS.` that go to the storage engine in the system account.
-class system_editor {
- public:
-  [[nodiscard]] static bool is_event(std::string_view subject) noexcept {
-    return subject.starts_with("$SYS.SERVER.") && subject.ends_with(".STATSZ");
-  }
-  /// Whether the engine gets this message at all.
-  [[nodiscard]] virtual bool admits(std::string_view subject, std::string_view reply) noexcept = 0;
-  /// returns: the payload that the engine gets instead, or nothing if the event stays as it is.
-  [[nodiscard]] virtual std::optional<std::string> edited(std::string_view event, instant now) = 0;
-
- protected:
-  ~system_editor() = default;
-};
-
-/// Sees the traced messages that go to the storage engine, and adds its steps to their traces.
-class trace_collector {
- public:
-  /// Precedes the write. returns: the headers for the engine; nothing if it must not get the
-  /// message.
-  [[nodiscard]] virtual std::optional<std::string> begin(message_trace&, const account_state&,
-                                                         std::string_view headers, instant now) = 0;
-  /// The message of the last begin() was not written after all.
-  virtual void cancel(message_trace&, std::string_view error) = 0;
-
- protected:
-  ~trace_collector() = default;
 };
 
 /// What a fan-out needs to write messages to one link. Lives in the link's session.

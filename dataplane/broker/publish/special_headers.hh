@@ -1,9 +1,9 @@
 #pragma once
 
 #include "dataplane/broker/tenants/account_state.hh"
-#include "dataplane/broker/tenants/client_info.hh"
 #include "protocol/batch_item.hh"
 #include "protocol/byte_vector.hh"
+#include "protocol/request_info.hh"
 #include "protocol/trace_headers.hh"
 
 #include <algorithm>
@@ -72,7 +72,7 @@ inline void disclaim_stored_copy(std::string& block) {
 [[nodiscard, gnu::noinline]] inline bool reads_special_headers(
     const protocol::batch_item& item, const account_state& account) noexcept {
   const std::string_view block = item.headers();
-  return forwards_mqtt_message(item.subject, block) || mentions_request_info(block) ||
+  return forwards_mqtt_message(item.subject, block) || protocol::mentions_request_info(block) ||
          protocol::read_trace_request(block, traces_by_trace_parent(account));
 }
 

@@ -1,7 +1,7 @@
 #include "dataplane/broker/tenants/remote_accounts.hh"
 
-#include "dataplane/broker/tenants/client_info.hh"
 #include "protocol/json_writer.hh"
+#include "protocol/request_info.hh"
 
 #include <algorithm>
 
@@ -30,7 +30,7 @@ void remote_accounts::remove(std::string_view local, std::string_view remote) {
 
 std::string_view remote_accounts::of_requester(std::string_view block,
                                                std::string_view otherwise) const {
-  const auto found = names_.find(requester_account(block));
+  const auto found = names_.find(protocol::requester_account(block));
   return found == names_.end() ? otherwise : std::string_view(found->second);
 }
 

@@ -1,6 +1,6 @@
 #include "tests/simulator/nodes/node.hh"
 
-#include "dataplane/broker/engine/engine_gate.hh"
+#include "dataplane/engine/engine_gate.hh"
 #include "tests/simulator/nodes/configuration.hh"
 #include "tests/simulator/nodes/host.hh"
 #include "tests/simulator/nodes/link_control.hh"
@@ -34,7 +34,7 @@ struct node::parts {
   explicit parts(timeline& time) : main_thread(time) {}
 
   agenda main_thread;
-  broker::engine_gate gate;
+  engine::engine_gate gate;
   std::deque<worker::snapshot> snapshots;
   std::deque<user_directory> earlier_users;
   user_directory users;
@@ -62,12 +62,12 @@ node::node(simulation& world, node_options given, std::size_t number)
   }
   parts_->control.emplace(world, *this);
   if (!options.has_engine) return;
-  broker::engine_gate& gate = parts_->gate;
+  engine::engine_gate& gate = parts_->gate;
   gate.secret = "secret";
   gate.later_secret = "later";
   gate.server_id = gate.server_name = name;
   worker::worker& first = worker_at(0);
-  first.listeners.open(listener_kind::engine, first.broker.engine_acceptor(gate));
+  first.listeners.open(listener_kind::engine, first.engine.admit_by(gate));
   open_listener(first, listener_kind::engine, engine_port);
 }
 

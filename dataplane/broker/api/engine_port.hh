@@ -1,0 +1,174 @@
+#pragma once
+
+#include "dataplane/broker/summaries.hh"
+#include "protocol/route/parser.hh"
+
+#include <atomic>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+/// All that the module `engine` sees of the broker. The broker runs each connection from the
+/// storage engine as a link of the class `inner`, and the module decides what crosses it. All calls
+/// are on the worker's thread.
+namespace wirebird::broker {
+
+class message_trace;
+struct publication;
+struct trace_record;
+
+// A fan-out calls the next three interfaces, so they must not publish, subscribe or close.
+
+/// Sees the JetStream requests that go to a standalone storage engine in the system account.
+class api_observer {
+ public:
+  /// returns: false if it has answered the request, which then must not reach the engine.
+  [[nodiscard]] virtual bool on_request(std::string_view subject, std::string_view reply,
+                                        std::string_view headers, instant now) = 0;
+  /// returns: the headers with nothing but the account in `Nats-Request-Info`.
+  [[nodiscard]] virtual std::string shortened(std::string_view headers) const = 0;
+
+ protected:
+  ~api_observer() = default;
+};
+
+/// Sees the messages with the prefix `$SYS.` that go to the storage engine in the system account.
+class system_editor {
+ public:
+  [[nodiscard]] static bool is_event(std::string_view subject) noexcept {
+    return subject.starts_with("$SYS.SERVER.") && subject.ends_with(".STATSZ");
+  }
+  /// Whether the engine gets this message at all.
+  [[nodiscard]] virtual bool admits(std::string_view subject, std::string_view reply) noexcept = 0;
+  /// returns: the payload that the engine gets instead, or nothing if the event stays as it is.
+  [[nodiscard]] virtual std::optional<std::string> edited(std::string_view event, instant now) = 0;
+
+ protected:
+  ~system_editor() = default;
+};
+
+/// Sees the traced messages that go to the storage engine, and adds its steps to their traces.
+class trace_collector {
+ public:
+  /// Precedes the write. returns: the headers for the engine; nothing if it must not get the
+  /// message.
+  [[nodiscard]] virtual std::optional<std::string> begin(message_trace&, const account_summary&,
+                                                         std::string_view headers, instant now) = 0;
+  /// The message of the last begin() was not written after all.
+  virtual void cancel(message_trace&, std::string_view error) = 0;
+
+ protected:
+  ~trace_collector() = default;
+};
+
+/// A message of the engine that needs a decision. It is in the system account, or has one of these
+/// prefixes. The link publishes all others without a call. Views are good during the call only.
+struct engine_message {
+  /// Of the subjects of the engine's trace events. No stream with acknowledgements can have one.
+  static constexpr std::string_view trace_prefix = "$SYS._T.";
+  /// Of the reply subjects of mirrors and sources.
+  static constexpr std::string_view source_prefix = "$JSC.R.";
+
+  const account_summary& account;
+  std::string_view subject;
+  std::string_view reply;
+  bool is_plain = false;  ///< it has no headers, and does not stand for several messages
+  std::string_view queues{};
+  const publication* content = nullptr;  ///< only for the engine_link
+};
+
+/// Hears what happens on one link. Before its login, the engine can send nothing but CONNECT.
+class engine_handler {
+ public:
+  /// Has to admit, refuse or close the link.
+  virtual void on_connect(std::string_view json, instant now) = 0;
+  virtual void on_info(std::string_view json) = 0;
+  /// The first PONG follows the engine's first list of interest.
+  virtual void on_pong(instant now) = 0;
+  /// These two return whether the link applies the operation.
+  [[nodiscard]] virtual bool on_subscribe(const protocol::route_subscribe_op&) = 0;
+  [[nodiscard]] virtual bool on_unsubscribe(const protocol::route_unsubscribe_op&, instant now) = 0;
+  /// This server's interest has changed. The engine gets what this appends to `lines` first.
+  /// returns: whether the engine learns of the change.
+  [[nodiscard]] virtual bool on_announce(std::string& lines, std::string_view account,
+                                         std::string_view subject, bool is_wanted) = 0;
+  /// returns: whether the link publishes the message.
+  [[nodiscard]] virtual bool on_message(const engine_message&, instant now) = 0;
+  /// The link's end is decided; called once.
+  virtual void on_closed() = 0;
+  /// Nothing is left of the connection, so this has to destroy the link.
+  virtual void on_finished(instant closed_at) = 0;
+
+ protected:
+  ~engine_handler() = default;
+};
+
+/// One connection from the engine: a route for all accounts, or a leaf connection for one.
+class engine_link {
+ public:
+  virtual ~engine_link() = default;
+
+  [[nodiscard]] virtual std::uint64_t id() const noexcept = 0;
+  [[nodiscard]] virtual bool is_open() const noexcept = 0;
+  /// Sends the first line. returns: the handler for the transport; null without memory.
+  [[nodiscard]] virtual stream::handler* greet(std::string_view info_line, instant now) = 0;
+  /// Begins to exchange interest and messages. `only`: null on a route. `system`: null unless the
+  /// link carries the system account. `api` may be null. returns: whether the link is in service.
+  virtual bool admit(const account_summary* only, system_editor* system, api_observer* api) = 0;
+  /// Logs the error, sends it, and closes.
+  virtual void refuse(std::string_view error, instant now) = 0;
+  virtual void disconnect(std::string_view reason, instant now) = 0;
+
+  /// Sends whole lines. Within a fan-out, only write() may be used.
+  virtual void reply(std::string_view lines, instant now) = 0;
+  virtual void write(std::string_view lines) noexcept = 0;
+  /// returns: false when there is no memory for a PING.
+  [[nodiscard]] virtual bool send_ping(instant now) = 0;
+  /// Sets interest that the engine does not announce. requires: a leaf connection.
+  virtual void assume_interest(std::string_view subject, std::string_view queue, bool wanted) = 0;
+  /// Sends all of this server's interest again.
+  virtual void announce_all() = 0;
+
+  /// returns: the payload, which lies in the message or in `buffer`.
+  [[nodiscard]] virtual std::string_view payload(const engine_message&,
+                                                 std::string& buffer) const = 0;
+  /// Publishes `event` in place of the message: on `control_subject` within this node if
+  /// wirebird-control subscribes to that, and otherwise on the message's own subject.
+  /// returns: false without memory.
+  [[nodiscard]] virtual bool publish_event(const engine_message&, std::string_view control_subject,
+                                           std::string_view event, instant now) = 0;
+};
+
+/// The broker of one worker.
+class engine_port {
+ public:
+  /// The link must not outlive the broker, the handler or the collector.
+  /// returns: null after broker::shutdown(), which also closes the links.
+  [[nodiscard]] virtual std::unique_ptr<engine_link> open_link(stream::connection&, bool is_route,
+                                                               engine_handler&, trace_collector&,
+                                                               instant now) = 0;
+  /// While the flag is set, new clients are not read. They go on at the first broker::apply() that
+  /// finds it cleared. The flag outlives the broker.
+  virtual void hold_clients_while(const std::atomic<bool>&) noexcept = 0;
+  /// Makes the interest of the links visible to the other workers at once.
+  virtual void share_interest() = 0;
+
+  [[nodiscard]] virtual const accounts::account_table& table() const noexcept = 0;
+  /// returns: null for an unknown account, which a resolver may then load.
+  [[nodiscard]] virtual const account_summary* find_account(std::string_view name) = 0;
+  [[nodiscard]] virtual const account_summary& system_account() const noexcept = 0;
+  [[nodiscard]] virtual std::uint32_t max_payload() const noexcept = 0;
+  /// Publishes in the system account from a later task, so this may be called at any time.
+  virtual void post(std::string subject, std::string payload) = 0;
+
+  /// Takes over one count of the record. returns: a share of the trace for further steps.
+  [[nodiscard]] virtual message_trace& resume_trace(trace_record&, instant now) = 0;
+  /// Publishes the events of complete traces. requires: no fan-out is running.
+  virtual void settle_traces(instant now) = 0;
+
+ protected:
+  ~engine_port() = default;
+};
+
+}  // namespace wirebird::broker

@@ -1,0 +1,144 @@
+#include "dataplane/broker/hosts/inner_link.hh"
+
+#include "dataplane/broker/tenants/system_imports.hh"
+#include "protocol/writer.hh"
+
+#include <algorithm>
+#include <cstring>
+
+namespace wirebird::broker {
+
+namespace {
+
+constexpr duration engine_login_time_max = std::chrono::seconds(10);
+/// The engine's monitoring responses have no bound. One that is too large for a link is skipped,
+/// because closing the link would interrupt all streams.
+constexpr protocol::limits engine_parser_limits{
+    .max_control_line = protocol::route_limits.max_control_line, .max_payload = 999'999'999};
+
+/// On other workers, the subscriptions of clients to that subject are filtered (hidden_events.hh).
+bool includes_control(const match_result& plan) noexcept {
+  return plan.sure_workers() != 0 || std::ranges::any_of(plan.plain(), [](const subscription* one) {
+           return !one->retired && !one->is_shadow && one->owner->terms().is_control;
+         });
+}
+
+/// Unlike starts_with(), this compiles to a few comparisons and no call.
+[[gnu::always_inline]] inline bool has_fixed_prefix(std::string_view text,
+                                                    std::string_view prefix) noexcept {
+  return text.size() >= prefix.size() &&
+         std::memcmp(text.data(), prefix.data(), prefix.size()) == 0;
+}
+
+}  // namespace
+
+stream::handler* inner_link::greet(std::string_view info_line, instant now) {
+  if (!output().append_copy(as_bytes(info_line))) return nullptr;
+  state_.timers.arm(*this, now + engine_login_time_max);
+  on_output(now);
+  return this;
+}
+
+bool inner_link::may_begin(char first, instant now) {
+  if (is_registered() || first == 'C' || first == 'c') return true;
+  refuse("Authorization Violation", now);
+  return false;
+}
+
+bool inner_link::admit(const account_summary* only, system_editor* system, api_observer* api) {
+  disarm();
+  input_.parser().set_limits(engine_parser_limits);
+  terms_.headers = true;
+  output_form_.replaces_requester = output_form_.is_storage_engine = only != nullptr;
+  output_form_.filter = system == nullptr ? this : nullptr;
+  output_form_.api = api;
+  output_form_.system = system;
+  output_form_.system_account = state_.tenants.system().name;
+  account_state* const account = only == nullptr ? nullptr : &state_.tenants[only->id];
+  return is_open() && register_link({.account = account}) && is_open();
+}
+
+void inner_link::publish(publication& message, std::string_view queues, instant now) {
+  if (message.from.account == &state_.tenants.system() ||
+      has_fixed_prefix(message.item.subject, engine_message::trace_prefix) ||
+      has_fixed_prefix(message.item.reply, engine_message::source_prefix))
+    return publish_inspected(message, queues, now);
+  link_session::publish(message, queues, now);
+}
+
+[[gnu::noinline]] void inner_link::publish_inspected(publication& message, std::string_view queues,
+                                                     instant now) {
+  const protocol::batch_item& item = message.item;
+  const bool is_plain = item.count == 1 && !item.has_headers();
+  if (user_.on_message(
+          {*message.from.account, item.subject, item.reply, is_plain, queues, &message}, now))
+    link_session::publish(message, queues, now);
+}
+
+bool inner_link::publish_event(const engine_message& original, std::string_view control_subject,
+                               std::string_view event, instant now) {
+  const publication& message = *original.content;
+  message_builder builder(state_.messages);
+  std::optional<publication> copy = builder.make(control_subject, event);
+  if (!copy) return false;
+  copy->from = message.from;
+  if (includes_control(*copy->match(state_.interest))) {
+    control_source_ = *message.from.link;
+    control_source_.text.front() = static_cast<char>(link_class::route);
+    copy->from.link = &control_source_;
+  } else {
+    copy = builder.make(original.subject, event);
+    if (!copy) return false;
+    copy->from = message.from;
+    copy->hash_subject(state_.interest);
+  }
+  copy->received = message.received;
+  link_session::publish(*copy, original.queues, now);
+  return true;
+}
+
+void inner_link::on_interest_sent(instant now) {
+  if (is_open()) keepalive_.start(state_, now);
+  reply(protocol::ping_line, now);
+}
+
+void inner_link::on_pong(instant now) {
+  link_session::on_pong(now);
+  if (is_registered()) user_.on_pong(now);
+}
+
+void inner_link::refuse(std::string_view error, instant now) {
+  state_.events.on_client_error(identity(), error);
+  close_for(error, error, now);
+}
+
+void inner_link::on_peer_error(std::string_view text, instant now) {
+  state_.events.on_client_error(identity(), "Error '" + std::string(text) + "'");
+  close_for({}, "Client Closed", now);
+}
+
+void inner_link::on_protocol_error(protocol::protocol_error error, instant now) {
+  state_.events.on_client_error(identity(), "malformed or unknown operation");
+  close_for_error(error, now);
+}
+
+void inner_link::on_closed(std::string_view) {
+  disarm();
+  user_.on_closed();
+}
+
+bool inner_link::lets_out(std::string_view subject, std::string_view) const {
+  // A consumer subscribes to some requests itself, such as CONSUMER.RESET.
+  return !subject.starts_with('$') || !may_be_system_import(subject) ||
+         interest_of_peer().has(*only_account(), subject, {});
+}
+
+void inner_link::append_interest_line(std::string& lines, std::string_view account,
+                                      const announcement& told) const {
+  if (!user_.on_announce(lines, account, told.subject, told.members > 0)) return;
+  announcement plain = told;
+  plain.origin = {};
+  append_route_interest(lines, output_form_.names_account ? account : std::string_view(), plain);
+}
+
+}  // namespace wirebird::broker

@@ -1,0 +1,80 @@
+#pragma once
+
+#include "dataplane/broker/api/engine_port.hh"
+#include "dataplane/broker/link/link_session.hh"
+
+namespace wirebird::broker {
+
+/// Implements engine_link. The peer is a part of this node, so other servers see its interest and
+/// messages as those of clients.
+class inner_link final : public link_session,
+                         public engine_link,
+                         private link_filter,
+                         private timer {
+ public:
+  inner_link(links& all, broker_state& shared, stream::connection& peer, std::uint64_t number,
+             bool is_route, engine_handler& user, trace_collector& traces, instant now)
+      : link_session(all, shared, peer, link_class::inner, number, now), user_(user) {
+    if (!is_route) speak_as_leaf();
+    output_form_.engine_trace = &traces;
+  }
+
+ private:
+  // engine_link.
+  std::uint64_t id() const noexcept override { return link_session::id(); }
+  bool is_open() const noexcept override { return link_session::is_open(); }
+  stream::handler* greet(std::string_view info_line, instant now) override;
+  bool admit(const account_summary* only, system_editor*, api_observer*) override;
+  void refuse(std::string_view error, instant now) override;
+  void disconnect(std::string_view reason, instant now) override { close_for({}, reason, now); }
+  void reply(std::string_view lines, instant now) override { link_session::reply(lines, now); }
+  void write(std::string_view lines) noexcept override { link_session::write(lines); }
+  bool send_ping(instant now) override { return link_session::send_ping(now); }
+  void assume_interest(std::string_view subject, std::string_view queue, bool wanted) override {
+    set_interest(*only_account(), {}, {subject, queue, wanted ? 1U : 0U});
+  }
+  void announce_all() override { walk_alone({}); }
+  std::string_view payload(const engine_message& message, std::string& buffer) const override {
+    return payload_of(*message.content, buffer);
+  }
+  bool publish_event(const engine_message&, std::string_view control_subject,
+                     std::string_view event, instant now) override;
+
+  // link_session.
+  client_identity identity() const noexcept override {
+    return {id(), remote(), "storage engine", {}, {}, link_class::inner};
+  }
+  bool may_begin(char first, instant now) override;
+  void on_connect(std::string_view json, instant now) override {
+    if (is_registered()) return refuse("Authorization Violation", now);
+    user_.on_connect(json, now);
+  }
+  void on_info(std::string_view json, instant) override { user_.on_info(json); }
+  void on_peer_error(std::string_view text, instant now) override;
+  void on_protocol_error(protocol::protocol_error, instant now) override;
+  void on_closed(std::string_view reason) override;
+  void on_pong(instant now) override;
+  void on_finished() override { user_.on_finished(closed_at()); }
+  void on_interest_sent(instant now) override;
+  bool may_trace_to(std::string_view) const override { return false; }
+  void append_interest_line(std::string& lines, std::string_view account,
+                            const announcement&) const override;
+  void on_subscribe(const protocol::route_subscribe_op& op, instant now) override {
+    if (user_.on_subscribe(op)) link_session::on_subscribe(op, now);
+  }
+  void on_unsubscribe(const protocol::route_unsubscribe_op& op, instant now) override {
+    if (user_.on_unsubscribe(op, now)) link_session::on_unsubscribe(op, now);
+  }
+  void publish(publication&, std::string_view queues, instant now) override;
+
+  /// Wirebird applies the system account's imports, and the engine must not do so too.
+  bool lets_out(std::string_view subject, std::string_view queue) const override;
+  void on_timer(instant now) override { refuse("Authentication Timeout", now); }
+  void publish_inspected(publication&, std::string_view queues, instant now);
+
+  engine_handler& user_;
+  /// Events for wirebird-control count as coming from a route, so that they stay off the routes.
+  link_source control_source_;
+};
+
+}  // namespace wirebird::broker

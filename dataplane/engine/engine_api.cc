@@ -1,0 +1,256 @@
+#include "dataplane/engine/engine_api.hh"
+
+#include "dataplane/engine/engine_session.hh"
+#include "protocol/json_reader.hh"
+#include "protocol/json_writer.hh"
+#include "protocol/request_info.hh"
+#include "protocol/writer.hh"
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <chrono>
+#include <utility>
+
+namespace wirebird::engine {
+
+namespace {
+
+/// Beyond these limits a response does not wait for the interest of its account.
+constexpr std::size_t api_requests_max = 64 * 1024;
+constexpr std::size_t api_held_bytes_max = 16 * 1024 * 1024;
+constexpr duration api_request_time_max = std::chrono::seconds(30);
+constexpr duration api_hold_time_max = std::chrono::seconds(5);
+constexpr duration api_tick = std::chrono::seconds(1);
+/// A response to SUBSZ with so many entries stays below the engine's `max_pending`.
+constexpr std::size_t listed_subscriptions_max = 150'000;
+/// Consumers also end without a request, so the list is read again: a long one less often.
+constexpr duration list_pause_per_byte = std::chrono::microseconds(10);
+constexpr std::string_view list_inbox = "_INBOX.wirebird-subsz.";
+
+std::string api_refusal(std::string_view call, bool is_temporary) {
+  return std::string(R"({"type":"io.nats.jetstream.api.v1.)") +
+         (call == "INFO" ? "account_info" : "system") +
+         R"(_response","error":{"code":503,"err_code":)" +
+         (is_temporary ? R"(10008,"description":"JetStream system temporarily unavailable"}})"
+                       : R"(10039,"description":"JetStream not enabled for account"}})");
+}
+
+/// returns: the account in which the engine carries the request out.
+std::string api_account_in(std::string_view headers) {
+  constexpr std::string_view name = "\r\nNats-Request-Info:";
+  const std::size_t at = headers.find(name);
+  if (at == headers.npos) return {};
+  headers.remove_prefix(at + name.size());
+  std::string account;
+  std::string service;
+  const std::array<protocol::json_member, 2> members{{{"acc", &account}, {"svc", &service}}};
+  if (!protocol::read_json_object(headers.substr(0, headers.find('\r')), members)) return {};
+  return service.empty() ? account : service;
+}
+
+bool api_call_may_end_interest(std::string_view call) noexcept {
+  return call.starts_with("STREAM.DELETE.") || call.starts_with("STREAM.UPDATE.") ||
+         call.starts_with("CONSUMER.DELETE.") || call.starts_with("ACCOUNT.PURGE.");
+}
+
+bool api_call_may_add_interest(std::string_view call) noexcept {
+  return call.starts_with("STREAM.CREATE.") || call.starts_with("STREAM.RESTORE.") ||
+         call.starts_with("CONSUMER.CREATE.") || call.starts_with("CONSUMER.DURABLE.");
+}
+
+/// The error follows the type, which is the first member.
+bool is_api_error(std::string_view payload) noexcept {
+  return payload.substr(std::min(payload.find(','), payload.size())).starts_with(",\"error\":");
+}
+
+}  // namespace
+
+bool engine_api::add(engine_session& session, const std::string& engine_id, instant now) {
+  account_link& link = links_[session.account().id];
+  if (link.session != nullptr) link.session->link().disconnect("Duplicate Link", now);
+  link.session = &session;
+  link.needs_list = session.is_of_later_account();
+  if (&session.account() == &port_.system_account()) {
+    system_ = &session;
+    keep_ticking(now);
+    session.link().reply("LS+ " + std::string(list_inbox) + ">\r\n", now);
+    for (const auto& [id, each] : links_)
+      if (each.at == stage::listing) request_list(each, now);
+  }
+  return std::exchange(link.engine_id, engine_id) != engine_id;
+}
+
+void engine_api::remove(const engine_session& session) {
+  if (&session == system_) {
+    system_ = nullptr;
+    disarm();
+    requests_.clear();
+    for (auto& [id, each] : links_) {
+      release(each.this_round);
+      release(each.next_round);
+    }
+  }
+  account_link& link = links_[session.account().id];
+  if (link.session != &session) return;
+  link.session = nullptr;
+  link.at = stage::opening;
+  link.list_at = never;
+  link.unannounced = {};
+}
+
+/// The rare PONG for a PING of the keepalive may end a round early.
+void engine_api::on_pong(engine_session& session, instant now) {
+  account_link& link = links_[session.account().id];
+  if (link.at != stage::opening && link.at != stage::pinging) return;
+  if (link.at == stage::pinging || !link.needs_list) {
+    session.on_interest_known();
+    release(link.this_round);
+  }
+  link.at = stage::idle;
+  begin_round(link, now);
+}
+
+void engine_api::begin_round(account_link& link, instant now) {
+  if (link.at != stage::idle || (link.next_round.empty() && !link.needs_list)) return;
+  for (response& each : std::exchange(link.next_round, {}))
+    link.this_round.push_back(std::move(each));
+  link.at = std::exchange(link.needs_list, false) ? stage::listing : stage::pinging;
+  if (link.at == stage::pinging) return link.session->link().reply(protocol::ping_line, now);
+  request_list(link, now);
+  link.list_at = now + api_hold_time_max;  // a reload of the engine may lose the request
+  keep_ticking(now);
+}
+
+void engine_api::request_list(const account_link& link, instant now) {
+  if (system_ == nullptr) return;
+  const broker::account_summary& account = link.session->account();
+  protocol::json_object_writer options;
+  options.add("subscriptions", true);
+  options.add("account", account.name);
+  options.add("limit", listed_subscriptions_max);
+  const std::string body = std::move(options).finish();
+  system_->link().reply("LMSG $SYS.REQ.SERVER." + link.engine_id + ".SUBSZ " +
+                            std::string(list_inbox) + std::to_string(account.id) + "." +
+                            std::to_string(link.session->link().id()) + " " +
+                            std::to_string(body.size()) + "\r\n" + body + "\r\n",
+                        now);
+}
+
+void engine_api::on_list(std::string_view subject, std::string_view payload, instant now) {
+  accounts::account_id id = 0;
+  std::from_chars(subject.data() + list_inbox.size(), subject.data() + subject.size(), id);
+  const auto found = links_.find(id);
+  if (found == links_.end() || found->second.at != stage::listing) return;
+  account_link& link = found->second;
+  if (subject.substr(subject.rfind('.') + 1) != std::to_string(link.session->link().id())) return;
+  link.unannounced.on_list(payload,
+                           std::bind_front(&engine_session::assume_interest, link.session));
+  link.list_at = link.unannounced.size() == 0
+                     ? never
+                     : now + api_tick + list_pause_per_byte * std::ssize(payload);
+  link.at = stage::pinging;
+  link.session->link().reply(protocol::ping_line, now);
+}
+
+bool engine_api::on_interest(const engine_session& session, std::string_view subject,
+                             std::string_view queue, bool wanted) {
+  return links_[session.account().id].unannounced.on_line(subject, queue, wanted);
+}
+
+bool engine_api::on_request(std::string_view subject, std::string_view reply,
+                            std::string_view headers, instant now) {
+  constexpr std::string_view prefix = "$JS.API.";
+  if (!subject.starts_with(prefix)) return true;
+  const std::string_view call = subject.substr(prefix.size());
+  const std::string name = api_account_in(headers);
+  // The engine would leave INFO of the system account to the other side of its link.
+  bool is_refused = name.empty() && call == "INFO";
+  bool had_link = false;
+  if (gate_.has_advisories && protocol::mentions_request_info(headers)) {
+    const auto id = port_.table().id_of(name);
+    is_refused = !id || links_[*id].session == nullptr;
+    had_link = id && !links_[*id].engine_id.empty();
+  }
+  if (reply.empty()) return !is_refused;
+  if (is_refused)
+    port_.post(std::string(reply), api_refusal(call, had_link));
+  else
+    track(call, name, reply, now);
+  return !is_refused;
+}
+
+void engine_api::track(std::string_view call, std::string_view account, std::string_view reply,
+                       instant now) {
+  if (call.starts_with("ACCOUNT.PURGE.")) account = call.substr(call.rfind('.') + 1);
+  const auto id = port_.table().id_of(account);
+  if (!id || requests_.size() >= api_requests_max) return;
+  const engine_session* const session = links_[*id].session;
+  const bool may_end = api_call_may_end_interest(call);
+  if (session == nullptr && call.starts_with("ACCOUNT.")) return;
+  if (!may_end && !api_call_may_add_interest(call) && session != nullptr && session->is_up())
+    return;
+  requests_.insert_or_assign(std::string(reply), request{*id, may_end, now + api_request_time_max});
+  keep_ticking(now);
+}
+
+std::string engine_api::shortened(std::string_view headers) const {
+  protocol::json_object_writer requester;
+  requester.add("acc", api_account_in(headers));
+  std::string block;
+  protocol::append_request_headers(block, headers, std::move(requester).finish());
+  return block;
+}
+
+bool engine_api::take(const broker::engine_link& from, const broker::engine_message& message,
+                      instant now) {
+  const std::string_view subject = message.subject;
+  std::string pieces;
+  if (subject.starts_with(list_inbox)) {
+    on_list(subject, from.payload(message, pieces), now);
+    return true;
+  }
+  const auto found = requests_.find(subject);
+  if (found == requests_.end()) return false;
+  const request answered = found->second;
+  requests_.erase(found);
+  const std::string_view payload = from.payload(message, pieces);
+  if (!message.is_plain || is_api_error(payload) ||
+      held_bytes_ + payload.size() > api_held_bytes_max)
+    return false;
+  held_bytes_ += payload.size();
+  account_link& link = links_[answered.account];
+  link.next_round.push_back({std::string(subject), std::string(payload), now + api_hold_time_max});
+  if (answered.may_end_interest && link.unannounced.size() > 0) link.needs_list = true;
+  begin_round(link, now);
+  return true;
+}
+
+void engine_api::release(std::vector<response>& held, instant by) {
+  auto next = held.begin();
+  for (; next != held.end() && next->expires <= by; ++next) {
+    held_bytes_ -= next->payload.size();
+    port_.post(std::move(next->subject), std::move(next->payload));
+  }
+  held.erase(held.begin(), next);
+}
+
+void engine_api::keep_ticking(instant now) {
+  if (system_ != nullptr && !is_armed()) timers_.arm(*this, now + api_tick);
+}
+
+void engine_api::on_timer(instant now) {
+  std::erase_if(requests_, [now](const auto& each) { return each.second.expires <= now; });
+  for (auto& [id, link] : links_) {
+    release(link.this_round, now);
+    release(link.next_round, now);
+    if (link.list_at != never) keep_ticking(now);
+    if (link.list_at > now) continue;
+    if (link.at == stage::listing) link.at = stage::idle;
+    link.needs_list = true;
+    begin_round(link, now);
+  }
+  if (!requests_.empty() || held_bytes_ > 0) keep_ticking(now);
+}
+
+}  // namespace wirebird::engine

@@ -1,0 +1,89 @@
+#pragma once
+
+#include "dataplane/base/timer_wheel.hh"
+#include "dataplane/broker/api/engine_port.hh"
+#include "dataplane/engine/unannounced_interest.hh"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace wirebird::engine {
+
+class engine_session;
+struct engine_gate;
+
+/// Keeps the links of a standalone storage engine consistent with each other. API requests travel
+/// over the link of the system account, but the interest of a new stream or consumer arrives on the
+/// link of its own account. So a response waits until that link has answered a PING. The responses
+/// of other accounts pass meanwhile. control/keeper/README.md lists what this assumes of the
+/// engine.
+///
+/// requires: one worker has all these links.
+class engine_api final : public broker::api_observer, private timer {
+ public:
+  engine_api(broker::engine_port& port, timer_wheel& timers, const engine_gate& gate) noexcept
+      : port_(port), timers_(timers), gate_(gate) {}
+  ~engine_api() override = default;
+
+  /// returns: whether this is the first link of its account from this engine.
+  [[nodiscard]] bool add(engine_session&, const std::string& engine_id, instant now);
+  void remove(const engine_session&);
+  void on_pong(engine_session&, instant now);
+  /// As unannounced_interest::on_line().
+  bool on_interest(const engine_session&, std::string_view subject, std::string_view queue,
+                   bool wanted);
+  /// A message has come over the system link. returns: whether this has taken it.
+  [[nodiscard]] bool take(const broker::engine_link&, const broker::engine_message&, instant now);
+
+  [[nodiscard]] bool on_request(std::string_view subject, std::string_view reply,
+                                std::string_view headers, instant now) override;
+  [[nodiscard]] std::string shortened(std::string_view headers) const override;
+
+ private:
+  struct request {
+    accounts::account_id account;
+    bool may_end_interest;
+    instant expires;
+  };
+  struct response {
+    std::string subject;
+    std::string payload;
+    instant expires;
+  };
+  /// A round of an account's link is an optional SUBSZ and then a PING.
+  enum class stage : std::uint8_t { opening, idle, listing, pinging };
+  struct account_link {
+    engine_session* session = nullptr;
+    std::string engine_id;
+    stage at = stage::opening;
+    bool needs_list = false;
+    instant list_at = never;
+    unannounced_interest unannounced;
+    std::vector<response> this_round;
+    std::vector<response> next_round;
+  };
+
+  void on_timer(instant now) override;
+  void track(std::string_view call, std::string_view account, std::string_view reply, instant now);
+  void keep_ticking(instant now);
+  void begin_round(account_link&, instant now);
+  void request_list(const account_link&, instant now);
+  void on_list(std::string_view subject, std::string_view payload, instant now);
+  /// Publishes the responses that expire by then.
+  void release(std::vector<response>&, instant by = never);
+
+  broker::engine_port& port_;
+  timer_wheel& timers_;
+  const engine_gate& gate_;
+  engine_session* system_ = nullptr;
+  std::map<accounts::account_id, account_link> links_;
+  std::map<std::string, request, std::less<>> requests_;  ///< by reply subject
+  std::size_t held_bytes_ = 0;
+};
+
+}  // namespace wirebird::engine

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+
+namespace wirebird::engine {
+
+/// What the main thread and all workers share about the storage engine's links. The texts are set
+/// before a worker has the listener.
+struct engine_gate {
+  std::string secret;  ///< the password in the engine's CONNECT
+  /// The password of an account that the engine did not know at its start.
+  std::string later_secret;
+  // What INFO says of this server.
+  std::string server_id;
+  std::string server_name;
+  std::string version;
+  /// Empty: the engine is standalone, and opens one leaf connection for each account, with the
+  /// account's name as the user. Otherwise it opens one route for all accounts.
+  std::string cluster;
+  std::string domain;  ///< of the engine's JetStream
+  /// The store's disk is full. nats-server would leave publishes unanswered, so workers then ignore
+  /// the interest of its streams, and publishers get `no responders`. The main thread writes it.
+  std::atomic<bool> is_full{false};
+  /// The engine has recovered its streams, but its links are not up yet. New clients wait for the
+  /// first snapshot after the main thread has cleared this.
+  std::atomic<bool> is_starting{false};
+  /// The first link of each account takes messages of any size. The main thread writes it.
+  std::atomic<bool> has_unlimited_links{false};
+  /// The engine has known security advisories, so accounts without a link must not reach its API.
+  /// The main thread writes it.
+  std::atomic<bool> has_advisories{false};
+  /// The store had streams when it was opened. The main thread writes it.
+  std::atomic<bool> has_stored_streams{false};
+  /// The server is in lame duck mode (leaving_statsz.hh). The main thread writes it.
+  std::atomic<bool> is_leaving{false};
+  /// How often the engine has applied a change. The main thread writes it.
+  std::atomic<std::uint32_t> reloads{0};
+  /// Links on which the engine's first interest has arrived. The workers write it.
+  std::atomic<std::size_t> links_up{0};
+  /// A leaf connection has come up, which a clustered engine cannot see. A worker sets it, and the
+  /// main thread clears it.
+  std::atomic<bool> has_new_leaf{false};
+};
+
+}  // namespace wirebird::engine

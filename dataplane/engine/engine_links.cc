@@ -1,0 +1,57 @@
+#include "dataplane/engine/engine_links.hh"
+
+#include "dataplane/engine/engine_api.hh"
+#include "dataplane/engine/engine_session.hh"
+#include "dataplane/engine/server_table.hh"
+
+#include <algorithm>
+#include <utility>
+
+namespace wirebird::engine {
+
+engine_links::engine_links(broker::engine_port& own, timer_wheel& wheel) noexcept
+    : port(own), timers(wheel) {}
+
+engine_links::~engine_links() = default;
+
+stream::acceptor& engine_links::admit_by(engine_gate& gate) noexcept {
+  gate_ = &gate;
+  port.hold_clients_while(gate.is_starting);
+  return *this;
+}
+
+stream::handler* engine_links::on_accepted(stream::connection& connection, instant now) {
+  if (api_ == nullptr) api_ = std::make_unique<engine_api>(port, timers, *gate_);
+  if (servers_ == nullptr) servers_ = std::make_unique<server_table>(*gate_);
+  auto made = std::make_unique<engine_session>(*this, connection, now);
+  stream::handler* const handler = made->greet(connection.local(), now);
+  if (handler != nullptr) sessions_.push_back(std::move(made));
+  return handler;
+}
+
+void engine_links::on_snapshot(instant now) {
+  const std::uint32_t reloads = gate_ == nullptr ? 0 : gate_->reloads.load();
+  if (std::exchange(reloads_, reloads) != reloads)
+    for (const auto& each : sessions_) each->follow_reload(now);
+}
+
+void engine_links::close_outdated(instant now) {
+  // The engine dials again, and sends its interest anew.
+  if (sessions_.front()->is_outdated())
+    for (const auto& each : sessions_)
+      if (each->is_outdated()) each->link().disconnect("Disk Space", now);
+}
+
+void engine_links::destroy(engine_session& gone) {
+  std::erase_if(sessions_, [&gone](const auto& each) { return each.get() == &gone; });
+}
+
+void engine_links::request_confirmation(instant now) {
+  for (const auto& each : sessions_) each->request_confirmation(now);
+}
+
+bool engine_links::awaits_confirmation() const noexcept {
+  return std::ranges::any_of(sessions_, &engine_session::awaits_confirmation);
+}
+
+}  // namespace wirebird::engine

@@ -1,0 +1,59 @@
+#pragma once
+
+#include "dataplane/base/timer_wheel.hh"
+#include "dataplane/stream/connection.hh"
+
+#include <memory>
+#include <vector>
+
+namespace wirebird::broker {
+class engine_port;
+}
+
+namespace wirebird::engine {
+
+class engine_api;
+class engine_session;
+class server_table;
+struct engine_gate;
+
+/// Accepts and keeps one worker's connections from the storage engine. They do not depend on
+/// wirebird-control. On the worker's thread.
+class engine_links final : public stream::acceptor {
+ public:
+  /// Both outlive this object.
+  engine_links(broker::engine_port&, timer_wheel&) noexcept;
+  ~engine_links();
+
+  /// At start. `gate` outlives the worker. returns: the acceptor for the engine's listener.
+  [[nodiscard]] stream::acceptor& admit_by(engine_gate& gate) noexcept;
+  /// Closes the links when the disk has filled up or has room again. Once per iteration.
+  void poll(instant now) {
+    if (!sessions_.empty()) close_outdated(now);
+  }
+  /// Follows what the main thread has changed in the gate. After broker::apply().
+  void on_snapshot(instant now);
+  /// Before the engine is stopped: asks it to confirm that it has read all messages so far.
+  void request_confirmation(instant now);
+  [[nodiscard]] bool awaits_confirmation() const noexcept;
+
+  // For the sessions.
+  [[nodiscard]] engine_gate& gate() noexcept { return *gate_; }
+  [[nodiscard]] engine_api& api() noexcept { return *api_; }
+  [[nodiscard]] server_table& servers() noexcept { return *servers_; }
+  void destroy(engine_session&);
+  broker::engine_port& port;
+  timer_wheel& timers;
+
+ private:
+  [[nodiscard]] stream::handler* on_accepted(stream::connection&, instant now) override;
+  void close_outdated(instant now);
+
+  engine_gate* gate_ = nullptr;
+  std::unique_ptr<engine_api> api_;
+  std::unique_ptr<server_table> servers_;
+  std::uint32_t reloads_ = 0;  ///< that the sessions have followed
+  std::vector<std::unique_ptr<engine_session>> sessions_;
+};
+
+}  // namespace wirebird::engine
