@@ -153,7 +153,8 @@ def test_a_message_that_the_importer_cannot_store_reaches_a_leaf_node_once():
     for body in '123':
         source.publish('t/a', body, 2)
         expect(watcher.take()[1:3], (body, 0))
-    source.publish('t/a', 'last', 1)
+    # A forwarded message waits behind the live copies that the leaf node still holds.
+    client.publish('t.a', 'last', headers={'Nmqtt-Pub': '1'})
     expect(watcher.take().body, 'last')
 
 

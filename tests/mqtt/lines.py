@@ -49,12 +49,12 @@ class Sites:
             'js_api_timeout: "60s"', 'domain: hub', name='hub', **how)
         self.line = Line(port, delay)
 
-    def edge(self, remote='', login='', jetstream=None):
+    def edge(self, remote='', login='', jetstream=None, name='edge'):
         """Starts a leaf node. Without `jetstream`, it uses the JetStream of the hub."""
         url = f'nats://{login}127.0.0.1:{self.line.port}'
         made = Broker(self.binary,
                       f'leafnodes {{ remotes: [{{url: "{url}", compression: off, {remote}}}] }}',
                       'js_api_timeout: "60s"\n' + ('' if jetstream else 'js_domain: hub'),
-                      jetstream, name='edge', **self.how)
+                      jetstream, name=name, **self.how)
         settle([made.client()], [self.hub.client(login.partition(':')[0] or None)])
         return made

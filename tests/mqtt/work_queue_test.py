@@ -130,7 +130,7 @@ def test_a_relayed_message_obeys_the_permissions_of_a_hub_that_sees_only_its_env
              '{user: u, password: u, permissions: {subscribe: {deny: t.secret}}}] } }')
     sites = Sites(newest(), users)
     sites.binary = WIREBIRD
-    edges = [sites.edge(login=each) for each in ('a:a@', 'u:u@')]
+    edges = [sites.edge(login=f'{each}:{each}@', name=each) for each in 'au']
     members = [each.device().subscribe('$share/g/' + name)
                for each, name in zip(edges, ('t/+', 't/#'))]
     clients = [each.client() for each in edges]
