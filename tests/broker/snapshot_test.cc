@@ -1,4 +1,5 @@
 // Changes by the operator while clients are connected: a new snapshot, and lame duck.
+#include "dataplane/lame_duck/lame_duck.hh"
 #include "tests/broker/world.hh"
 
 #include <gmock/gmock.h>
@@ -80,10 +81,17 @@ TEST(snapshot, lower_max_connections_closes_the_newest_clients) {
   EXPECT_FALSE(second.is_open());
 }
 
-TEST(lame_duck, closes_one_client_after_another_after_the_grace_period) {
-  world around;
+class lame_duck_mode : public testing::Test {
+ protected:
+  counted_ids ids;
+  world around{{.rules = {}, .ids = &ids}};
+  lame_duck::lame_duck mode{
+      around.broker_->for_lame_duck(), around.timers, around.tasks, around.choices, ids, nullptr};
+};
+
+TEST_F(lame_duck_mode, closes_one_client_after_another_after_the_grace_period) {
   for (int i = 0; i < 4; ++i) settled(around);
-  around.broker_->leave(10s, 20s, around.now);
+  mode.begin(10s, 20s, around.now);
   around.advance(9900ms);
   EXPECT_EQ(around.broker_->open_sessions(), 4U);
   around.advance(200ms);
@@ -96,10 +104,9 @@ TEST(lame_duck, closes_one_client_after_another_after_the_grace_period) {
   EXPECT_EQ(around.events.last_reason, "Server Shutdown");
 }
 
-TEST(lame_duck, closes_many_clients_in_time) {
-  world around;
+TEST_F(lame_duck_mode, closes_many_clients_in_time) {
   for (int i = 0; i < 500; ++i) settled(around);
-  around.broker_->leave(1s, 2s, around.now);
+  mode.begin(1s, 2s, around.now);
   around.advance(2s);
   EXPECT_GT(around.broker_->open_sessions(), 50U);
   around.advance(1100ms);
