@@ -51,12 +51,11 @@ leaves make_leaves(client_state& of, links& all) {
 
 }  // namespace
 
-broker::parts::parts(broker& owner, const options& rules_, const protocol::server_info& identity_,
-                     arena& memory_, timer_wheel& timers_, stream::scheduler& tasks_,
-                     random& choices_, const siphash_key& secret_, id_source& ids_,
-                     event_sink& events_, const crossing::peer_workers& place)
-    : client_state(rules_, identity_, memory_, timers_, tasks_, choices_, secret_, ids_, events_,
-                   place),
+broker::parts::parts(broker& owner, const options& settings, const protocol::server_info& info,
+                     arena& blocks, timer_wheel& wheel, stream::scheduler& scheduler,
+                     random& generator, const siphash_key& key, id_source& numbers, event_sink& log,
+                     const crossing::peer_workers& place)
+    : client_state(settings, info, blocks, wheel, scheduler, generator, key, numbers, log, place),
       all_links(make_links(*this, place.ending)),
       cluster(make_routes<route_session>(*this, all_links, protocol::link_kind::route)),
       gateways(make_routes<gateway_session>(*this, all_links, protocol::link_kind::gateway)),
