@@ -34,9 +34,9 @@ stream::acceptor& broker::mqtt_clients(module_maker make) noexcept {
 
 stream::handler* broker::accept_client(stream::connection& connection, bool is_mqtt, instant now) {
   const std::uint64_t id = state_->ids.next_client_id();
-  auto made = std::make_unique<client_session>(*state_, connection, id, now);
+  auto made = std::make_unique<client_session>(state_->for_clients, connection, id, now);
   if (is_mqtt) mqtt_host(now).adopt(*made);
-  if (!made->greet(is_mqtt ? std::string() : state_->info_line(*made), now)) {
+  if (!made->greet(is_mqtt ? std::string() : state_->clients.info_line(*made), now)) {
     state_->counts.connections_no_memory.add();
     return nullptr;
   }
@@ -60,7 +60,7 @@ stream::handler* broker::accept_client(stream::connection& connection, bool is_m
 
 stream::handler& broker::on_control(stream::connection& connection, instant now) {
   const std::uint64_t id = first_control_id + state_->controls++;
-  state_->control = std::make_unique<client_session>(*state_, connection, id, now);
+  state_->control = std::make_unique<client_session>(state_->for_clients, connection, id, now);
   state_->control->become_control();
   state_->by_id.insert(*state_->control);
   return *state_->control;
@@ -76,21 +76,21 @@ stream::handler* broker::on_internal(stream::connection& connection, std::string
   if (found == nullptr || found->defined == nullptr) return nullptr;
   const std::uint64_t id = first_control_id + state_->controls++;
   client_session& made = *state_->internals.emplace_back(
-      std::make_unique<client_session>(*state_, connection, id, now));
+      std::make_unique<client_session>(state_->for_clients, connection, id, now));
   made.become_internal(*found);
   state_->by_id.insert(made);
   return &made;
 }
 
 bool broker::receive(instant now) {
-  state_->stalls.note(now);
+  state_->flow.stalls.note(now);
   if (state_->recent != nullptr) {  // it has gateways
     state_->recent->set_time(now);
     state_->latency.subscribe_to_reports();
   }
-  if (state_->over_share != nullptr || state_->replies_lack_room)
-    state_->make_room_for_replies(now);
-  state_->weigh_output();
+  if (state_->flow.over_share != nullptr || state_->flow.replies_lack_room)
+    state_->flow.make_room_for_replies(now);
+  state_->flow.weigh_output();
   if (state_->mqtt != nullptr) state_->mqtt->now = now;
   const bool judged = state_->logins.poll(now);
   return state_->arrivals.receive(now) || judged;
@@ -157,11 +157,11 @@ void broker::apply(const options& rules, const protocol::server_info& identity, 
     state_->tasks.wake(state_->reviewing, stream::work_class::background);
   }
   state_->engine.on_snapshot(now);
-  if (changed.clients) state_->surplus.close(now);
+  if (changed.clients) state_->clients.surplus.close(now);
   state_->leaf_nodes.follow_snapshot(changed.clients, now);
   state_->cluster.follow_compression(now);
   if (!tells && !changed.payload) return;
-  ++state_->info_number;
+  ++state_->clients.info_number;
   state_->to_tell = state_->sessions.size();
   state_->tasks.wake(state_->telling, stream::work_class::background);
 }
@@ -175,7 +175,8 @@ void broker::review(const auth::user_mapping& successors) noexcept {
 }
 
 bool broker::is_reviewing() const noexcept {
-  return state_->to_review > 0 || !state_->reviews.empty() || state_->leaf_nodes.is_reviewing();
+  return state_->to_review > 0 || !state_->clients.reviews.empty() ||
+         state_->leaf_nodes.is_reviewing();
 }
 
 void broker::parts::review_next(instant now) {
@@ -185,7 +186,7 @@ void broker::parts::review_next(instant now) {
 }
 
 void broker::close_account_surplus(instant now) {
-  state_->surplus.close(now);
+  state_->clients.surplus.close(now);
   state_->leaf_nodes.close_surplus(now);
 }
 
@@ -203,7 +204,7 @@ void broker::finish_input(instant now) {
 }
 
 bool broker::is_finishing_input() const noexcept {
-  return state_->input_drains > 0;
+  return state_->flow.input_drains > 0;
 }
 
 void broker::shutdown(instant now) {
@@ -226,18 +227,18 @@ void broker::judge_logins_at(auth_client& service) noexcept {
 }
 
 void broker::kick(std::uint64_t client, instant now) {
-  publisher* found = state_->find_client(client);
+  publisher* found = find_client(state_->by_id, client);
   if (found == nullptr) found = state_->leaf_nodes.find(client);
   if (found != nullptr) found->close(close_reason::kicked, now);
 }
 
 void broker::ask_to_leave(std::uint64_t client, instant now) {
-  client_session* const found = state_->find_client(client);
+  client_session* const found = find_client(state_->by_id, client);
   if (found != nullptr) found->ask_to_leave(now);
 }
 
 void broker::keep_closed(closed_sink& sink) noexcept {
-  state_->closed = &sink;
+  state_->clients.closed = &sink;
 }
 
 void broker::report_links_to(protocol::link_kind kind, route_sink& sink) noexcept {

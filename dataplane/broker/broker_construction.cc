@@ -7,43 +7,63 @@
 #include "dataplane/broker/link/fixed_interest.hh"
 #include "dataplane/broker/route/gateway_session.hh"
 
+#include <algorithm>
+#include <string>
 #include <utility>
 
 namespace wirebird::broker {
 
 namespace {
 
-links make_links(client_state& of, crossing::ending_links* ending) {
+protocol::limits enforceable(protocol::limits limits, const arena& memory) noexcept {
+  limits.max_control_line = std::min(limits.max_control_line, control_line_bytes_max);
+  // A message that finds no room beside others would wait for ever.
+  const std::size_t message_bytes_max = memory.limit_bytes() / messages_per_arena_min;
+  if (limits.max_payload > message_bytes_max)
+    limits.max_payload = static_cast<std::uint32_t>(message_bytes_max);
+  return limits;
+}
+
+/// returns: eight characters that name this worker in the reply subjects of the whole cluster.
+std::string worker_name(const siphash_key& secret, std::string server_id, unsigned worker) {
+  constexpr std::size_t letters = 8;
+  return token_of(siphash(secret, as_bytes(server_id.append(" ").append(std::to_string(worker)))),
+                  letters);
+}
+
+links make_links(auto& of, crossing::ending_links* ending) {
   return {{of.memory, of.timers, of.tasks, of.heap, of.by_id, of.tenants, of.interest, of.linked,
-           of.mirror, of.routes, ending, std::make_unique<message_builder>(of.messages)},
-          std::make_unique<fixed_interest>(of)};
+           of.mirror, of.routes, ending, std::make_unique<message_builder>(of.flow.messages)},
+          std::make_unique<fixed_interest>(of.rules, of.tenants, of.linked)};
 }
 
 template <typename Session>
-routes make_routes(client_state& of, links& all, protocol::link_kind kind) {
+routes make_routes(auto& of, links& all, protocol::link_kind kind) {
   const auto make_session = [&](routes& host, stream::connection& peer, std::uint64_t dial,
                                 instant now) {
-    return std::make_unique<Session>(host, of, all, peer, of.ids.next_client_id(), dial, now);
+    return std::make_unique<Session>(host, of.for_links, all, peer, of.ids.next_client_id(), dial,
+                                     now);
   };
   return {{of.rules, of.by_id, of.peers, of.arrivals, of.names, of.is_shut_down, make_session},
           kind};
 }
 
-engine_host make_engine_host(client_state& of, links& all) {
+engine_host make_engine_host(auto& of, links& all) {
   const auto make_link = [&](stream::connection& peer,
                              auto&&... rest) -> std::unique_ptr<engine_link> {
     if (of.is_shut_down) return nullptr;
-    return std::make_unique<inner_link>(all, of, peer, of.ids.next_client_id(), rest...);
+    return std::make_unique<inner_link>(all, of.for_links, peer, of.ids.next_client_id(), rest...);
   };
   return engine_host({of.tenants, of.limits, of.by_id, of.peers, of.own, of.traces, make_link});
 }
 
-leaves make_leaves(client_state& of, links& all) {
+leaves make_leaves(auto& of, links& all) {
   const auto make_accepted = [&](leaves& host, stream::connection& peer, instant now) {
-    return std::make_unique<accepted_leaf>(host, of, all, peer, now);
+    return std::make_unique<accepted_leaf>(host, of.for_leaves, all, peer, now);
   };
   const auto make_dialled = [&](leaves& host, auto&&... rest) {
-    return std::make_unique<dialled_leaf>(host, of, all, std::forward<decltype(rest)>(rest)...);
+    return std::make_unique<dialled_leaf>(host, of.for_leaves, all,
+                                          std::forward<decltype(rest)>(rest)...);
   };
   return leaves({of.rules, of.identity, of.timers, of.tasks, of.heap, of.counts, of.by_id, of.peers,
                  of.arrivals, of.is_shut_down, make_accepted, make_dialled});
@@ -55,7 +75,29 @@ broker::parts::parts(broker& owner, const options& settings, const protocol::ser
                      arena& blocks, timer_wheel& wheel, stream::scheduler& scheduler,
                      random& generator, const siphash_key& key, id_source& numbers, event_sink& log,
                      const crossing::peer_workers& place)
-    : client_state(settings, info, blocks, wheel, scheduler, generator, key, numbers, log, place),
+    : rules(settings),
+      limits(enforceable(settings.limits, blocks)),
+      identity(&info),
+      memory(blocks),
+      timers(wheel),
+      tasks(scheduler),
+      events(log),
+      choices(generator),
+      secret(key),
+      ids(numbers),
+      subject_buffer(control_line_bytes_max),
+      flow({rules, limits, memory, timers, tasks, events, counts, tenants, heap}, place.self),
+      directory(place.interest, place.hash_key, place.self),
+      interest(place.others.empty() ? key : place.hash_key, counts),
+      linked(interest, place.self),
+      peers({memory, counts, by_id, flow.stopped, interest_changes}, rules, place, directory),
+      routes(interest_changes, flow.paced_routes, peers, place.routes),
+      latency({rules, tenants, interest, own, names, choices},
+              worker_name(key, info.server_id, place.self)),
+      bridge({rules, taps, counts, tenants, heap, timers, flow.messages, interest, linked, output,
+              fanouts, mapper, names, latency},
+             secret, worker_name(key, info.server_id, place.self)),
+      traces({rules, counts, tenants, heap, own, choices, message_builder(flow.messages)}, info),
       all_links(make_links(*this, place.ending)),
       cluster(make_routes<route_session>(*this, all_links, protocol::link_kind::route)),
       gateways(make_routes<gateway_session>(*this, all_links, protocol::link_kind::gateway)),
@@ -63,14 +105,44 @@ broker::parts::parts(broker& owner, const options& settings, const protocol::ser
       leaf_nodes(make_leaves(*this, all_links)),
       mqtt_clients(owner),
       lame_duck({by_id, heap, counts, interest, linked, routes, fanouts, peers, all_links, sessions,
-                 open, input_drains, [this](request_observer* next) { observe_requests(next); }}) {
-  destroy = [this](client_session& gone) { remove(gone); };
-  on_client_moving = [this](std::uint64_t client, instant now) {
+                 clients.open, flow.input_drains,
+                 std::bind_front(&parts::observe_requests, this)}) {
+  flow.elsewhere = &peers;
+  flow.progress = &peers.barriers();
+  interest.limit_exports(rules.route.exports);
+  if (rules.gateway.is_on())
+    interest.note_in(*(recent = std::make_unique<recent_interest>(place.interest)));
+  interest.use(tenants, place.self);
+  if (!peers.alone()) {
+    flow.flushes.publish_first(peers);
+    interest.follow(directory);
+    interest.listen(peers);
+    linked.listen(peers);
+  }
+  clients.destroy = [this](client_session& gone) { remove(gone); };
+  clients.on_client_moving = [this](std::uint64_t client, instant now) {
     if (lame_duck.listener != nullptr) lame_duck.listener->on_client_moving(client, now);
   };
 }
 
 broker::parts::~parts() = default;
+
+void broker::parts::apply(const options& next, const protocol::server_info& next_identity) {
+  rules = next;
+  taps.is_any = rules.trace || taps.requests != nullptr;
+  limits = enforceable(next.limits, memory);
+  flow.memory_use.set_message_bytes_max(limits.max_payload);
+  identity = &next_identity;
+  traces.set_identity(next_identity);
+  names.server = next_identity.server_name;
+  if (names.is_standalone) names.cluster = next_identity.cluster;  // otherwise routes set it
+  clients.apply(limits);
+}
+
+void broker::parts::observe_requests(request_observer* observer) noexcept {
+  taps = {rules.trace || observer != nullptr, observer};
+  if (observer != nullptr) tenants.inspect_all();
+}
 
 broker::broker(const options& rules, const protocol::server_info& identity, arena& memory,
                timer_wheel& timers, stream::scheduler& tasks, random& choices,
@@ -83,17 +155,17 @@ dialect_host& broker::mqtt_host(instant now) {
   parts& of = *state_;
   if (of.mqtt != nullptr) return *of.mqtt;
   of.mqtt = std::make_unique<dialect_host>(
-      worker_state{of.rules, of.limits, of.counts, of.timers, of.input_drains, now},
+      worker_state{of.rules, of.limits, of.counts, of.timers, of.flow.input_drains, now},
       dialect_host::collaborators{of.tasks,
                                   of.memory,
                                   of.events,
                                   of.heap,
-                                  of.stalls,
+                                  of.flow.stalls,
                                   of.tenants,
                                   of.interest,
                                   of.peers,
                                   of.output,
-                                  of.batch,
+                                  of.flow.batch,
                                   of.fanouts,
                                   of.mapper,
                                   of.names,
@@ -101,7 +173,7 @@ dialect_host& broker::mqtt_host(instant now) {
                                   of.secret,
                                   of.ids,
                                   of.is_shut_down,
-                                  message_builder(of.messages),
+                                  message_builder(of.flow.messages),
                                   {of.tenants, of.interest, of.mapper},
                                   std::bind_front(&broker::on_internal, this)});
   of.mqtt->module = of.mqtt_clients.make_module(*of.mqtt);

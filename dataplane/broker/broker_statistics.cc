@@ -11,19 +11,20 @@ const counters& broker::counts() const noexcept {
 }
 
 flushed_ages& broker::flushed() noexcept {
-  return state_->flushed;
+  return state_->flow.flushed;
 }
 
 std::size_t broker::sessions() const noexcept {
-  return state_->connected;
+  return state_->clients.connected;
 }
 
 std::size_t broker::open_sessions() const noexcept {
-  return state_->open;
+  return state_->clients.open;
 }
 
 std::size_t broker::connections() const noexcept {
-  return state_->connected + state_->all_links.connected + state_->leaf_nodes.unread_greetings();
+  return state_->clients.connected + state_->all_links.connected +
+         state_->leaf_nodes.unread_greetings();
 }
 
 std::size_t broker::places() const noexcept {
@@ -107,7 +108,7 @@ traffic_tables broker::traffic() noexcept {
 
 void broker::end_traffic_window() noexcept {
   state_->traffic.sampler().end_window();
-  state_->unranked.splice_back(state_->metered);
+  state_->unranked.splice_back(state_->flow.metered);
 }
 
 bool broker::rank_some_clients(std::size_t count) noexcept {

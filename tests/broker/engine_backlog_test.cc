@@ -8,7 +8,7 @@ namespace wirebird::broker {
 namespace {
 
 struct stalled_engine_link final : subscriber {
-  stalled_engine_link(flow_state& shared, wire& over)
+  stalled_engine_link(flow_control& shared, wire& over)
       : subscriber(shared, over, subscriber_kind::route, 1, {}) {
     terms_.link = link_class::inner;
     over.stalled = true;
@@ -42,7 +42,13 @@ class engine_backlog : public testing::Test, private remote_publishers {
   [[nodiscard]] std::size_t under_way_max() const noexcept override { return 0; }
 
   world around;
-  flow_state flow{around.options_.rules, around.memory, around.timers, around.tasks, around.events};
+  const options& rules = around.options_.rules;
+  counters counts;
+  local_accounts tenants{rules.account_table, rules.limits};
+  heap_rules heap{rules};
+  flow_control flow{{rules, rules.limits, around.memory, around.timers, around.tasks, around.events,
+                     counts, tenants, heap},
+                    0};
   wire line{around.memory, around.input_memory};
   stalled_engine_link link{flow, line};
 };

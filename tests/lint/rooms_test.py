@@ -135,14 +135,14 @@ class RoomsTest(unittest.TestCase):
 
     def test_a_layer_must_not_know_a_higher_one(self):
         files = {'dataplane/broker/client/client_session.hh': '',
-                 'dataplane/broker/broker_state.hh': '',
+                 'dataplane/broker/message_stages.hh': '',
                  'dataplane/broker/flow/publisher.hh': ''}
         self.assertEqual(self.judge(files | {
             'dataplane/broker/publish/fanout.cc':
                 '#include "dataplane/broker/flow/publisher.hh"\n'}), [])
         for path, target in (('publish/delivery.cc', 'client/client_session.hh'),
-                             ('flow/subscriber.cc', 'broker_state.hh'),
-                             ('publish/fanout.cc', 'broker_state.hh')):
+                             ('flow/subscriber.cc', 'message_stages.hh'),
+                             ('publish/fanout.cc', 'message_stages.hh')):
             self.assert_one(
                 files | {f'dataplane/broker/{path}': f'#include "dataplane/broker/{target}"\n'},
                 'in a higher layer')

@@ -4,6 +4,7 @@
 #include "dataplane/broker/bridge/latency.hh"
 #include "dataplane/broker/bridge/pull_inboxes.hh"
 #include "dataplane/broker/bridge/reply_mappings.hh"
+#include "dataplane/broker/flow/message_taps.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/publish/fanout.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"

@@ -13,13 +13,13 @@ constexpr std::size_t member_bytes = sizeof(client_session) + sizeof(protocol::c
 }  // namespace
 
 void client_session::admit(instant now) {
-  if (login_ == nullptr) static_cast<void>(join(state_.tenants.global(), now));
+  if (login_ == nullptr) static_cast<void>(join(flow_.tenants.global(), now));
 }
 
 bool client_session::join(account_state& next, instant now) {
   if (is_member_ && &next == &account()) return true;
-  const std::size_t charged = state_.tenants.charged_heap_bytes(next);
-  if (charged > 0 && !state_.heap.may_take(charged, member_bytes)) {
+  const std::size_t charged = flow_.tenants.charged_heap_bytes(next);
+  if (charged > 0 && !flow_.heap.may_take(charged, member_bytes)) {
     refuse_for_memory(now);
     return false;
   }
@@ -38,8 +38,8 @@ bool client_session::join(account_state& next, instant now) {
   apply_limits();
   apply_flow_rules(now);
   // The first INFO has told the server's limit.
-  if (next.limits.max_payload != state_.limits.max_payload)
-    info_known_ = static_cast<std::uint16_t>(state_.info_number - 1);
+  if (next.limits.max_payload != flow_.limits.max_payload)
+    info_known_ = static_cast<std::uint16_t>(with_.host.info_number - 1);
   return true;
 }
 
@@ -51,11 +51,11 @@ void client_session::leave_account() noexcept {
 }
 
 void client_session::release_connection_slots() {
-  if (!is_counted_out_) state_.ids.on_closed();
+  if (!is_counted_out_) with_.ids.on_closed();
   if (is_counted_in_account_) account().release();
   is_counted_out_ = true;
   is_counted_in_account_ = false;
-  if (listed_ != nullptr) state_.surplus.remove(*std::exchange(listed_, nullptr));
+  if (listed_ != nullptr) with_.host.surplus.remove(*std::exchange(listed_, nullptr));
 }
 
 void client_session::close_if_surplus(instant now) {
@@ -65,7 +65,7 @@ void client_session::close_if_surplus(instant now) {
 }
 
 void client_session::refuse_for_account(instant now) {
-  state_.counts.account_connections_exceeded.add();
+  flow_.counts.account_connections_exceeded.add();
   close_with("-ERR 'maximum account active connections exceeded'\r\n",
              "maximum account active connections exceeded",
              close_reason::maximum_account_connections_exceeded, now);
@@ -78,13 +78,13 @@ const protocol::limits& client_session::limits() const noexcept {
 
 void client_session::apply_limits() noexcept {
   const protocol::limits& own = limits();
-  const protocol::limits& at_first = state_.limits_before_connect;
+  const protocol::limits& at_first = with_.host.limits_before_connect;
   input_.set_limits(is_connected_ || own.max_payload < at_first.max_payload ? own : at_first);
 }
 
 bool client_session::has_too_many_subscriptions() const noexcept {
   if (terms_.is_control) return false;
-  const std::uint32_t of_server = state_.rules.max_subscriptions;
+  const std::uint32_t of_server = flow_.rules.max_subscriptions;
   if (of_server != 0 && subscriptions_.size() >= of_server) return true;
   const token_watch* const token = login_ == nullptr ? nullptr : login_->token();
   if (token != nullptr && subscriptions_.size() >= token->subscriptions_max()) return true;

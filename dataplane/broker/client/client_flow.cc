@@ -1,5 +1,4 @@
 // The rate limit and the slow-consumer policy of a client, which follow from its user and account.
-#include "dataplane/broker/client/advisory.hh"
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
 
@@ -13,11 +12,11 @@ void client_session::apply_flow_rules(instant now) {
   const auth::flow_rules& of_account =
       account().defined == nullptr ? none : account().defined->flow;
   auth::slow_consumer_rule usual;
-  if (state_.rules.no_fast_producer_stall)
+  if (flow_.rules.no_fast_producer_stall)
     usual = {.policy = protocol::slow_consumer_policy::drop_newest, .has_write_deadline = true};
   const auto rule = of_user.slow_consumer.value_or(of_account.slow_consumer.value_or(usual));
   if (has_policy() || rule.policy != policy())
-    overflow().set_policy(rule, state_.interest.hash(), now);
+    overflow().set_policy(rule, with_.interest.hash(), now);
   const bool is_limited = of_user.rate.is_set() || of_account.rate.is_set();
   if (is_limited && limiter_ == nullptr) limiter_ = std::make_unique<rate_limiter>(*this, traffic_);
   if (limiter_ != nullptr) limiter_->set_limits(of_user.rate, of_account.rate, now);
@@ -25,7 +24,8 @@ void client_session::apply_flow_rules(instant now) {
 }
 
 void client_session::on_dropped(instant now) {
-  if (drop_reports_ == nullptr) drop_reports_ = std::make_unique<drop_reports>(*this, state_);
+  if (drop_reports_ == nullptr)
+    drop_reports_ = std::make_unique<drop_reports>(*this, with_.advisories);
   drop_reports_->on_dropped(now);
 }
 
@@ -36,7 +36,7 @@ const auth::flow_rules* client_session::flow_rules_of_user() const noexcept {
 void client_session::report_stall(const publisher_stall& stall, instant now) {
   if (terms_.is_control) return;
   subscriber::report_stall(stall, now);
-  post_stall_advisory(state_, summary(), stall, now);
+  with_.advisories.post_stall(summary(), stall, now);
 }
 
 void client_session::end_flow_rules(instant now) {

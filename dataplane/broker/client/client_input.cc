@@ -11,7 +11,7 @@ namespace wirebird::broker {
 
 [[gnu::flatten]] void client_session::on_bytes(slice_queue& unread, instant now) {
   const session_traffic before = traffic_;
-  while (!unread.empty() && may_read() && state_.arrivals.admit(*this, unread.size(), now)) {
+  while (!unread.empty() && may_read() && with_.arrivals.admit(*this, unread.size(), now)) {
     const slice& piece = unread.front();
     std::string_view input = as_text(piece.bytes()).substr(0, admitted_bytes());
     if (caught_up_bytes_ > 0) input = input.substr(0, caught_up_bytes_);
@@ -26,7 +26,7 @@ namespace wirebird::broker {
     caught_up_bytes_ = is_behind_unsubscribe ? static_cast<std::uint32_t>(input.size()) : 0;
     consume_admitted(unread, offered - input.size());
   }
-  state_.peers.release();
+  with_.peers.release();
   count_input_since(before, now);
   on_read(unread.size(), now);
 }
@@ -36,8 +36,8 @@ void client_session::count_input_since(const session_traffic& before, instant no
     // A client changes its account only after a verdict, which comes between two reads.
     const std::uint64_t messages = traffic_.in_msgs - before.in_msgs;
     const std::uint64_t bytes = traffic_.in_bytes - before.in_bytes;
-    state_.counts.in_msgs.add(messages);
-    state_.counts.in_bytes.add(bytes);
+    flow_.counts.in_msgs.add(messages);
+    flow_.counts.in_bytes.add(bytes);
     account().traffic.in_msgs += messages;
     account().traffic.in_bytes += bytes;
   }
@@ -67,7 +67,7 @@ inline void client_input::parse(client_session& owner, const slice& piece, std::
 [[gnu::noinline]] bool client_input::take_event(client_session& owner, protocol::event found,
                                                 instant now) {
   const protocol::parser& parser = input_.parser();
-  if (owner.state_.rules.trace) [[unlikely]]
+  if (owner.flow_.rules.trace) [[unlikely]]
     trace_input(owner, parser, found);
   switch (found) {
     case protocol::event::need_more: return false;
@@ -117,14 +117,14 @@ void client_input::begin_message(client_session& owner, instant now) {
 
 namespace {
 
-bool has_token_logins(const client_state& server) noexcept {
-  return server.rules.login.verdict_timeout != duration::zero();
+bool has_token_logins(const options& rules) noexcept {
+  return rules.login.verdict_timeout != duration::zero();
 }
 
 }  // namespace
 
 void client_input::fail(client_session& owner, protocol::protocol_error error, instant now) {
-  counters& counts = owner.state_.counts;
+  counters& counts = owner.flow_.counts;
   close_reason reason = close_reason::protocol_violation;
   const std::string_view text = protocol::error_line(error);
   std::string log_text(text.empty() ? "malformed arguments" : text_of_error(text));
@@ -132,7 +132,7 @@ void client_input::fail(client_session& owner, protocol::protocol_error error, i
     case protocol::protocol_error::control_line_exceeded:
       counts.control_line_too_long.add();
       // Before a login by token, it is the token that makes the line long.
-      if (owner.is_before_login() && has_token_logins(owner.state_))
+      if (owner.is_before_login() && has_token_logins(owner.flow_.rules))
         return owner.refuse_login(now, "User JWT too large: CONNECT exceeds max_control_line");
       reason = close_reason::maximum_control_line_exceeded;
       break;

@@ -40,12 +40,12 @@ std::string_view name_of(const client_login* login) noexcept {
 }  // namespace
 
 void client_login::expect(instant now) {
-  pending_ = std::make_unique<pending_login>(*this, owner_, owner_.state_, now);
+  pending_ = std::make_unique<pending_login>(*this, owner_, owner_.with_.logins, now);
 }
 
 bool client_login::may_begin(char first, instant now) {
   if (first == 'C' || first == 'c') return true;  // CONNECT: no other operation begins so
-  if (owner_.state_.login_of(owner_).without_connect)
+  if (owner_.with_.host.login_of(owner_).without_connect)
     ask(false, now);
   else
     owner_.refuse_login(now);
@@ -67,7 +67,7 @@ void client_login::cancel() noexcept {
 }
 
 const login_rules& client_login::rules_of_login() const noexcept {
-  return owner_.state_.login_of(owner_);
+  return owner_.with_.host.login_of(owner_);
 }
 
 const stream::tls_facts* client_login::tls_of_login() const noexcept {
@@ -78,7 +78,7 @@ void client_login::complete(auth::login_question& asked) const {
   if (owner_.terms_.is_websocket) asked.kind = auth::websocket;
   if (owner_.terms_.is_mqtt)
     asked.kind = owner_.terms_.is_websocket ? auth::mqtt_websocket : auth::mqtt;
-  if (rules_of_login().challenges) asked.nonce = owner_.state_.logins.nonce_of(owner_.id());
+  if (rules_of_login().challenges) asked.nonce = owner_.with_.logins.nonce_of(owner_.id());
   asked.is_local = owner_.terms_.is_local;
   const protocol::connect_options* const said = owner_.connect_.get();
   if (said == nullptr) return;
@@ -98,7 +98,7 @@ void client_login::refuse_login(instant now) {
 
 void client_login::on_verdict(const auth::login_answer& answer, instant now) {
   account_state* const account =
-      answer.user == nullptr ? nullptr : owner_.state_.tenants.find(answer.user->account);
+      answer.user == nullptr ? nullptr : owner_.flow_.tenants.find(answer.user->account);
   const bool is_accepted = pending_->admits(answer, account);
   const bool moves = is_accepted && owner_.is_member_ && account != &owner_.account();
   // A reload has put its user into another account: no error, as in nats-server.
@@ -121,7 +121,7 @@ void client_login::on_verdict(const auth::login_answer& answer, instant now) {
 }
 
 bool client_login::may_publish(publication& next, instant now) {
-  permitting_rules* const cached = owner_.state_.interest.rules_of(next.key());
+  permitting_rules* const cached = owner_.with_.interest.rules_of(next.key());
   if (is_permitted_in(cached)) return true;
   const auth::permissions& may = *owner_.terms_.may;
   if (!auth::may_publish(may, next.item.subject)) {
@@ -129,7 +129,7 @@ bool client_login::may_publish(publication& next, instant now) {
     return replies_ != nullptr && replies_->use(next.item.subject, now);
   }
   if (cached == nullptr) return true;
-  if (publish_rules_id_ == 0) publish_rules_id_ = id_of_publish_rules(may, owner_.state_.secret);
+  if (publish_rules_id_ == 0) publish_rules_id_ = id_of_publish_rules(may, owner_.with_.secret);
   *cached = {publish_rules_id_, cached->front()};
   return true;
 }

@@ -22,7 +22,7 @@ constexpr std::string_view system_queue = "_sys_";
 void client_session::on_connect(std::string_view json, instant now) {
   last_input_ = now;
   keepalive_.estimate_round_trip(now - start_);
-  if (!state_.heap.may_take(subscriptions_.held_bytes(), json.size())) {
+  if (!flow_.heap.may_take(subscriptions_.held_bytes(), json.size())) {
     refuse_for_memory(now);
     return;
   }
@@ -30,19 +30,19 @@ void client_session::on_connect(std::string_view json, instant now) {
   protocol::connect_options& said = *connect_;
   if (!protocol::merge_connect(json, said)) {
     said.jwt.clear();  // it may be a new one, which monitoring must not show
-    state_.counts.bad_json.add();
+    flow_.counts.bad_json.add();
     close_with({}, "CONNECT cannot be read", close_reason::protocol_violation, now);
     return;
   }
-  if (state_.rules.trace) [[unlikely]]
+  if (flow_.rules.trace) [[unlikely]]
     trace_connect(*this, said);
   log_in(now);
 }
 
 void client_session::log_in(instant now) {
   if (terms_.is_websocket) add_cookies(*connect_, connection_->websocket()->cookies);
-  if (!state_.login_of(*this).required) {
-    if (is_member_ || terms_.is_control || join(state_.tenants.global(), now)) enter(now);
+  if (!with_.host.login_of(*this).required) {
+    if (is_member_ || terms_.is_control || join(flow_.tenants.global(), now)) enter(now);
     return;
   }
   if (login_ == nullptr) login_ = std::make_unique<client_login>(*this);
@@ -55,14 +55,14 @@ void client_session::enter(instant now) {
   is_connected_ = true;
   apply_limits();
   if (dialect_ != nullptr) {
-    state_.events.on_account_client(summary(), nullptr, now);
+    flow_.events.on_account_client(summary(), nullptr, now);
     return dialect_->on_login();
   }
-  keepalive_.measure_soon(state_, first_ping_max, state_.choices, now);
+  keepalive_.measure_soon(first_ping_max, with_.choices, now);
   verbose_ = said.verbose;
   pedantic_ = said.pedantic;
   terms_.echo = said.echo;
-  terms_.headers = state_.rules.headers && said.headers;
+  terms_.headers = flow_.rules.headers && said.headers;
   no_responders_ = said.no_responders && terms_.headers;
   if (said.new_account || !said.account.empty()) {
     refuse_login(now);
@@ -70,11 +70,11 @@ void client_session::enter(instant now) {
   }
   const bool speaks_ours = said.protocol == 0 || said.protocol == 1;
   if (speaks_ours && no_responders_ == said.no_responders) {
-    if (is_first) state_.events.on_account_client(summary(), nullptr, now);
+    if (is_first) flow_.events.on_account_client(summary(), nullptr, now);
     acknowledge(now);
     return;
   }
-  state_.counts.bad_connects.add();
+  flow_.counts.bad_connects.add();
   const auto error = speaks_ours ? protocol::protocol_error::no_responders_requires_headers
                                  : protocol::protocol_error::invalid_client_protocol;
   const std::string_view line = protocol::error_line(error);
@@ -95,17 +95,17 @@ void client_session::refuse_login(instant now, std::string_view reason) {
     text += " - User " + quoted(user);
   if (reason.empty() && is_before_login()) reason = login_->pending()->refusal();
   if (!reason.empty()) text.append(" - ").append(reason);
-  state_.counts.authorization_violations.add();
+  flow_.counts.authorization_violations.add();
   close_with("-ERR 'Authorization Violation'\r\n", text, close_reason_of_refusal(reason), now);
 }
 
 void client_session::on_info(std::string_view json, instant now) {
   if (protocol::server_info info; protocol::read_info(json, info)) {
-    if (info.has_handover && (is_asked_to_leave_ || state_.identity->ldm))
-      state_.on_client_moving(id(), now);
+    if (info.has_handover && (is_asked_to_leave_ || with_.identity->ldm))
+      with_.host.on_client_moving(id(), now);
     return;
   }
-  state_.counts.bad_json.add();
+  flow_.counts.bad_json.add();
   close_with({}, "INFO cannot be read", close_reason::protocol_violation, now);
 }
 
@@ -113,8 +113,8 @@ void client_session::refuse_operation(counter& count, std::string_view text,
                                       std::string_view log_text, instant now) {
   count.add();
   yield_if_late(1, upkeep_);
-  state_.events.on_refusal(identity(), log_text);
-  state_.traces.on_refusal(text);
+  flow_.events.on_refusal(identity(), log_text);
+  with_.traces.on_refusal(text);
   if (!terms_.is_mqtt) reply(std::string("-ERR '").append(text).append("'\r\n"), now);
 }
 
@@ -122,12 +122,12 @@ void client_session::refuse_operation(counter& count, std::string_view text,
                                                        std::string_view subject, instant now) {
   std::string text = "Permissions Violation for Publish ";
   text.append(how).append(quoted(subject));
-  refuse_operation(state_.counts.publishes_refused, text, now);
+  refuse_operation(flow_.counts.publishes_refused, text, now);
 }
 
 [[gnu::noinline]] void client_session::refuse_subject(std::string_view refused, instant now) {
   const std::string subject = quoted(refused);
-  refuse_operation(state_.counts.publishes_refused,
+  refuse_operation(flow_.counts.publishes_refused,
                    "Permissions Violation for Publish to " + subject,
                    "Publish Violation - " + user_text(login_.get()) + ", Subject " + subject, now);
 }
@@ -140,26 +140,26 @@ void client_session::on_subscribe(const protocol::subscribe_op& op, instant now)
     refuse_subscription(op, now);
     return;
   }
-  const std::uint32_t tokens_max = terms_.is_control ? 0 : state_.rules.max_sub_tokens;
+  const std::uint32_t tokens_max = terms_.is_control ? 0 : flow_.rules.max_sub_tokens;
   if (tokens_max != 0 && protocol::count_tokens(op.subject) > tokens_max) {
     refuse_operation(
-        state_.counts.subscriptions_refused,
+        flow_.counts.subscriptions_refused,
         "Permissions Violation for Subscription to " + quoted(op.subject) + ", too many tokens",
         now);
     return;
   }
   if (has_too_many_subscriptions()) {
-    refuse_operation(state_.counts.subscriptions_exceeded, "maximum subscriptions exceeded", now);
+    refuse_operation(flow_.counts.subscriptions_exceeded, "maximum subscriptions exceeded", now);
     return;
   }
   const std::uint64_t hash = subscriptions_.hash_of(op.sid);
   if (subscriptions_.find(op.sid, hash) == nullptr) {
     if (!protocol::is_valid_subscription(op.subject)) {
-      refuse_operation(state_.counts.invalid_subjects, "Invalid Subject", now);
+      refuse_operation(flow_.counts.invalid_subjects, "Invalid Subject", now);
       return;
     }
     if (!subscriptions_.has_room_for(*this, op)) {
-      refuse_operation(state_.counts.subscriptions_no_memory, "maximum subscriptions exceeded",
+      refuse_operation(flow_.counts.subscriptions_no_memory, "maximum subscriptions exceeded",
                        "maximum subscriptions exceeded: no memory for more", now);
       return;
     }
@@ -179,16 +179,16 @@ void client_session::refuse_subscription(const protocol::subscribe_op& op, insta
     log_text += ", Queue: " + quoted(op.queue);
   }
   log_text.append(", SID ").append(op.sid);
-  refuse_operation(state_.counts.subscriptions_refused, text, log_text, now);
+  refuse_operation(flow_.counts.subscriptions_refused, text, log_text, now);
 }
 
 void client_session::on_interest_changed() {
-  note_change(state_.peers.barriers().changes());
+  note_change(with_.peers.barriers().changes());
   // An MQTT client waits for the other workers at the end of each packet.
-  if (terms_.is_mqtt || !state_.peers.is_backed_up()) return;
-  state_.counts.clients_paused_queue_full.add();
+  if (terms_.is_mqtt || !with_.peers.is_backed_up()) return;
+  flow_.counts.clients_paused_queue_full.add();
   pause(pause_reason::lanes);
-  static_cast<void>(barrier_.passes(barrier_wait::lanes, *state_.progress));
+  static_cast<void>(barrier_.passes(barrier_wait::lanes, *flow_.progress));
 }
 
 void client_session::on_unsubscribe(const protocol::unsubscribe_op& op, instant now) {
@@ -203,11 +203,11 @@ void client_session::on_unsubscribe(const protocol::unsubscribe_op& op, instant 
   pending_unsubscribe_ = known;
   yield_if_late(table_work_of(known->subject->text()), upkeep_);
   // A client that drains must still get what other workers had sent by now.
-  if (caught_up_bytes_ > 0 || barrier_.passes(barrier_wait::unsubscribe, *state_.progress)) {
+  if (caught_up_bytes_ > 0 || barrier_.passes(barrier_wait::unsubscribe, *flow_.progress)) {
     finish_unsubscribe(now);
     return;
   }
-  state_.counts.pongs_delayed.add();
+  flow_.counts.pongs_delayed.add();
   pause(pause_reason::barrier);
 }
 
@@ -223,12 +223,12 @@ void client_session::finish_unsubscribe(instant now) {
 void client_session::on_ping(instant now) {
   keepalive_.on_ping(now);
   yield_if_late(1, upkeep_);
-  if (!state_.peers.alone()) state_.interest.refresh();  // for the input behind the PING
-  if (barrier_.passes(barrier_wait::pong, *state_.progress)) {
+  if (!with_.peers.alone()) with_.interest.refresh();  // for the input behind the PING
+  if (barrier_.passes(barrier_wait::pong, *flow_.progress)) {
     pong(now);
     return;
   }
-  state_.counts.pongs_delayed.add();
+  flow_.counts.pongs_delayed.add();
   pause(pause_reason::barrier);
 }
 
@@ -238,13 +238,13 @@ void client_session::pong(instant now) {
   if (has_ponged_ || !is_connected_) return tell_info(now);
   has_ponged_ = true;
   if (!is_open() || !takes_info()) return;
-  if (std::exchange(info_known_, state_.info_number) != state_.info_number)
-    state_.counts.infos_sent.add();
-  reply(state_.info_line(*this, info_purpose::connected), now);
+  if (std::exchange(info_known_, with_.host.info_number) != with_.host.info_number)
+    flow_.counts.infos_sent.add();
+  reply(with_.host.info_line(*this, info_purpose::connected), now);
 }
 
 void client_session::on_client_error(std::string_view text, instant now) {
-  state_.counts.client_errors.add();
+  flow_.counts.client_errors.add();
   close_with({}, "Client Error " + quoted(text), close_reason::parse_error, now);
 }
 

@@ -56,34 +56,35 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
 // The scanner, the match and the deliveries become one loop here.
 [[gnu::noinline, gnu::flatten]] bool client_session::take_batch(std::string_view& input,
                                                                 instant now) {
-  if (state_.rules.trace) return false;
+  if (flow_.rules.trace) return false;
   const std::string_view front = input.substr(0, arena::block_bytes_max);
   const protocol::batch_scanner scanner(front.data() + front.size(), input_.limits(),
-                                        verbose_ ? 0 : state_.fanouts.item_bytes_max());
+                                        verbose_ ? 0 : with_.fanouts.item_bytes_max());
   publication next = begin_publishing(now);
-  next.from.is_busy = state_.tasks.is_input_busy();
+  next.from.is_busy = flow_.tasks.is_input_busy();
   protocol::batch_item& item = next.item;
   const char* at = front.data();
-  client_state& state = state_;
+  subscriptions& interest = with_.interest;
+  fanout& fanouts = with_.fanouts;
   bool is_direct = publishes_directly();
   const bool is_unchecked = terms_.may == nullptr && !is_service();
   const account_id id = account().id;
   const auto scan = [&](const char* line, protocol::batch_item& out, std::uint64_t& hash,
                         std::string_view*) {
     if (!scanner.scan_client(line, out)) return false;
-    hash = state.interest.hash()(out.subject, id);
+    hash = interest.hash()(out.subject, id);
     return !out.has_headers() || (terms_.headers && !has_special_headers(out, account()));
   };
-  scan_window ahead(state.interest.cache());
+  scan_window ahead(interest.cache());
   while (ahead.next(at, scan, next)) {
-    match_result& plan = state.interest.plan_for(next.key());
+    match_result& plan = interest.plan_for(next.key());
     if (is_direct && plan.is_direct() && item.count == 1 && !item.is_large() &&
         (item.reply.empty() || !is_reserved_reply(item.reply)) &&
         (is_unchecked || admits_directly(item))) [[likely]] {
       at += item.stride;
       item.count = 1;  // repeated for the compiler, which has lost it in a call
       count_published(item, now);
-      if (state.fanouts.append<false>(next, plan, {}, now)) [[likely]]
+      if (fanouts.append<false>(next, plan, {}, now)) [[likely]]
         continue;
       on_fanout(next, now);
     } else {
@@ -96,18 +97,18 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
   }
   if (at == front.data()) return false;
   last_input_ = now;
-  state_.output.end();
+  with_.output.end();
   input.remove_prefix(static_cast<std::size_t>(at - front.data()));
   return true;
 }
 
 inline bool client_session::publishes_directly() const noexcept {
-  return !verbose_ && limiter_ == nullptr && !account().is_inspected && state_.routed.empty() &&
-         state_.fanouts.may_append();
+  return !verbose_ && limiter_ == nullptr && !account().is_inspected && with_.routed.empty() &&
+         with_.fanouts.may_append();
 }
 
 inline bool client_session::admits_directly(const protocol::batch_item& item) {
-  if (terms_.may != nullptr && !login_->is_permitted_in(state_.interest.rules_of_last()))
+  if (terms_.may != nullptr && !login_->is_permitted_in(with_.interest.rules_of_last()))
     return false;
   note_answer(item.subject, 1);
   return true;
@@ -118,7 +119,7 @@ inline bool client_session::admits_directly(const protocol::batch_item& item) {
   if (pedantic_ && !plan.is_literal()) return line;
   protocol::batch_item& item = next.item;
   match_ref current(plan);
-  for (std::uint32_t left = item.count;; current = state_.interest.match(next.key())) {
+  for (std::uint32_t left = item.count;; current = with_.interest.match(next.key())) {
     if (limiter_ != nullptr) item.count = limiter_->count_allowed(item);
     if (item.count == 0) return line;
     publish(next, *current, now);
@@ -132,19 +133,19 @@ inline bool client_session::admits_directly(const protocol::batch_item& item) {
 
 bool client_session::may_begin_message(const protocol::publish_op& op, instant now) {
   if (op.has_headers && !terms_.headers) {
-    state_.counts.headers_not_agreed.add();
+    flow_.counts.headers_not_agreed.add();
     close_with({}, "message headers not supported", close_reason::protocol_violation, now);
     return false;
   }
   if (pedantic_ && !protocol::is_literal(op.subject))
-    refuse_operation(state_.counts.invalid_publish_subjects, "Invalid Publish Subject", now);
+    refuse_operation(flow_.counts.invalid_publish_subjects, "Invalid Publish Subject", now);
   return true;
 }
 
 bool client_session::is_reserved(std::string_view subject) const noexcept {
   if (!subject.starts_with('_') && !subject.starts_with('$')) return false;
   return is_gateway_reply(subject) ||
-         (subject.starts_with(raft_prefix) && &account() != &state_.tenants.system());
+         (subject.starts_with(raft_prefix) && &account() != &flow_.tenants.system());
 }
 
 bool client_session::may_trace_to(std::string_view destination) const noexcept {
@@ -175,7 +176,7 @@ inline void client_session::publish(publication& next, match_result& plan, insta
 [[gnu::noinline]] void client_session::on_fanout(publication& next, instant now) {
   next.stored.reset();
   if (const wait_rule* const rule = pace()) follow_pace(next, *rule, now);
-  if (state_.fanouts.holds(*this)) pause(pause_reason::fanout);
+  if (with_.fanouts.holds(*this)) pause(pause_reason::fanout);
 }
 
 inline bool client_session::publish_as_named(publication& next, match_result& plan, instant now) {
@@ -186,11 +187,11 @@ inline bool client_session::publish_as_named(publication& next, match_result& pl
     return false;
   }
   acknowledge(now);
-  if (!state_.routed.empty() && state_.rerouted.publish_with_prefix(next, now)) {
+  if (!with_.routed.empty() && with_.rerouted.publish_with_prefix(next, now)) {
     // The response to another cluster has gone its own way.
   } else if (plan.crosses_accounts()) {
     publish_across(next, plan, now);
-  } else if (!state_.fanouts.publish(next, plan, {}, now)) {
+  } else if (!with_.fanouts.publish(next, plan, {}, now)) {
     note_if_unmatched(next, plan);
   }
   count_published(item, now);
@@ -201,47 +202,47 @@ void client_session::publish_checked(publication& next, const audience& those, i
   next.from = begin_publishing(now).from;
   next.received = now;
   note_answer(next.item.subject, 1);
-  const match_ref plan = next.match(state_.interest);
-  if (!state_.routed.empty() && state_.rerouted.publish_with_prefix(next, now)) {
+  const match_ref plan = next.match(with_.interest);
+  if (!with_.routed.empty() && with_.rerouted.publish_with_prefix(next, now)) {
     // The response to another cluster has gone its own way.
   } else if (plan->crosses_accounts()) {
     if (!those.queues)
       publish_across(next, *plan, now);
     else if (has_connection())
-      state_.bridge.publish_to(those, next, *plan, summary(), now);
-  } else if (!state_.fanouts.publish(next, *plan, those, now)) {
+      with_.bridge.publish_to(those, next, *plan, summary(), now);
+  } else if (!with_.fanouts.publish(next, *plan, those, now)) {
     note_if_unmatched(next, *plan);
   }
   on_fanout(next, now);
-  state_.output.end();
+  with_.output.end();
 }
 
 void client_session::publish_gathered(stored_handle whole, instant now) {
   publication next = begin_publishing(now);
   next.item = whole->item();
   next.stored = std::move(whole);
-  if (state_.rules.trace) trace_payload(*this, next, state_.rules.traced_bytes_max);
-  message_builder builder(state_.messages);
+  if (flow_.rules.trace) trace_payload(*this, next, flow_.rules.traced_bytes_max);
+  message_builder builder(flow_.messages);
   // nats-server closes a leaf connection for a message above `max_payload`.
-  const bool may_grow = state_.rules.leaf == nullptr || next.item.total_size < limits().max_payload;
+  const bool may_grow = flow_.rules.leaf == nullptr || next.item.total_size < limits().max_payload;
   if (next.item.has_headers() && !remove_server_claims(next, builder, may_grow)) {
-    state_.counts.deliveries_no_memory.add();
+    flow_.counts.deliveries_no_memory.add();
     count_published(next.item, now);
     return acknowledge(now);
   }
   const auto request =
-      next.item.has_headers() ? state_.traces.read_request(next, true) : std::nullopt;
+      next.item.has_headers() ? with_.traces.read_request(next, true) : std::nullopt;
   if (request && !may_trace_to(request->destination)) {
     refuse_reserved("to ", request->destination, now);
     count_published(next.item, now);
-  } else if (!request || state_.traces.begin(next, *request, identity(), now)) {
-    publish(next, *next.match(state_.interest), now);
-    state_.output.end();
+  } else if (!request || with_.traces.begin(next, *request, identity(), now)) {
+    publish(next, *next.match(with_.interest), now);
+    with_.output.end();
   } else {
     count_published(next.item, now);
     acknowledge(now);
   }
-  if (request) state_.traces.settle(now);
+  if (request) with_.traces.settle(now);
 }
 
 [[gnu::noinline]] void client_session::publish_across(publication& next, match_result& plan,
@@ -249,7 +250,7 @@ void client_session::publish_gathered(stored_handle whole, instant now) {
   if (!has_connection()) return;  // its +OK has closed it as a slow consumer
   const session_summary self = summary();
   const bool asks_for_user =
-      next.item.subject == user_info_subject && state_.tenants.table().system();
+      next.item.subject == user_info_subject && flow_.tenants.table().system();
   // The plan stays right for further messages if it has nothing but imports.
   const std::uint32_t count = plan.fan_out() == 0 ? next.item.count : 1;
   std::uint32_t done = 0;
@@ -257,9 +258,9 @@ void client_session::publish_gathered(stored_handle whole, instant now) {
     publication request = next.only(done);
     if (asks_for_user)
       answer_user_info(request, plan, now);
-    else if (!state_.bridge.publish(request, plan, self, now))
+    else if (!with_.bridge.publish(request, plan, self, now))
       note_if_unmatched(request, plan);
-  } while (++done < count && may_read() && !state_.fanouts.holds(*this));
+  } while (++done < count && may_read() && !with_.fanouts.holds(*this));
   next.item.count = done;
 }
 
@@ -267,27 +268,27 @@ void client_session::publish_gathered(stored_handle whole, instant now) {
                                                          instant now) {
   protocol::batch_item& item = next.item;
   std::string_view subject = item.subject;
-  if (request_observer* const observer = state_.taps.requests) [[unlikely]] {
+  if (request_observer* const observer = with_.taps.requests) [[unlikely]] {
     if (!item.reply.empty()) item.count = 1;
     observer->on_published({id(), subject, item.reply, now}, item.count);
   }
   if (const protocol::subject_mapping* const mapping = mapping_for(account(), subject)) {
     if (mapping->is_random()) item.count = 1;
-    subject = state_.mapper.apply(*mapping, subject);
+    subject = with_.mapper.apply(*mapping, subject);
   }
   if (subject == item.subject) {
     const bool is_tracked = account().tracks_latency && latency_tracker::is_tracked_reply(subject);
     if (publish_as_named(next, plan, now) && is_tracked)
-      state_.latency.on_published(account(), item.subject, summary(), now);
+      with_.latency.on_published(account(), item.subject, summary(), now);
     return;
   }
   if (next.from.trace != nullptr) next.from.trace->add_mapping(subject);
-  if (std::optional<publication> mapped = state_.mapped.rename(next, subject, item.reply)) {
-    publish_as_named(*mapped, *mapped->match(state_.interest), now);
+  if (std::optional<publication> mapped = with_.mapped.rename(next, subject, item.reply)) {
+    publish_as_named(*mapped, *mapped->match(with_.interest), now);
     item.count = mapped->item.count;
     return;
   }
-  if (!subject.empty()) state_.counts.import_messages_lost.add();
+  if (!subject.empty()) flow_.counts.import_messages_lost.add();
   item.count = 1;
   count_published(item, now);
   acknowledge(now);
@@ -309,7 +310,7 @@ inline bool client_session::permits(publication& next, instant now) {
 void client_session::count_published(const protocol::batch_item& item, instant now) noexcept {
   traffic_.in_msgs += item.count;
   traffic_.in_bytes += item.content_bytes();
-  if (state_.traffic.is_sample_due()) [[unlikely]]
+  if (with_.traffic.is_sample_due()) [[unlikely]]
     sample_published(item, now);
 }
 

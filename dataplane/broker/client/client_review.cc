@@ -20,7 +20,7 @@ void client_session::review(const auth::user_mapping* successors, instant now) {
   apply_flow_rules(now);
   if (!is_open()) return;  // its peer had ended, and only the rate limit kept it
   if (login_ != nullptr) login_->follow_imports();
-  if (successors == nullptr || !state_.login_of(*this).required) return;
+  if (successors == nullptr || !with_.host.login_of(*this).required) return;
   if (is_before_login()) return;  // logins.hh asks again if another configuration has judged it
   if (login_ != nullptr && login_->follow(*successors, now)) return;
   const bool has_done_nothing =
@@ -38,14 +38,14 @@ bool client_login::follow_token(instant now) {
   if (user_->token == nullptr) {
     token_.reset();  // a second CONNECT has made it a user of the configuration
   } else {
-    if (token_ == nullptr) token_ = std::make_unique<token_watch>(owner_.state_, owner_);
+    if (token_ == nullptr) token_ = std::make_unique<token_watch>(owner_);
     auto user = token_->follow(user_, owner_.account(), owner_.subscriptions_.size(), now);
     if (user == nullptr) return false;
     if (user != user_) set_user(std::move(user), false);
   }
   owner_.apply_limits();
   if (owner_.limits().max_payload != payload_before) {
-    owner_.info_known_ = static_cast<std::uint16_t>(owner_.state_.info_number - 1);
+    owner_.info_known_ = static_cast<std::uint16_t>(owner_.with_.host.info_number - 1);
     owner_.tell_info(now);
   }
   return owner_.is_open();
@@ -93,7 +93,7 @@ void client_login::set_user(std::shared_ptr<const auth::user> user, bool same_pe
   else if (replies_ != nullptr)
     replies_->change(*may->responses);
   else
-    replies_ = std::make_unique<reply_permits>(*may->responses, owner_.state_.secret);
+    replies_ = std::make_unique<reply_permits>(*may->responses, owner_.with_.secret);
   owner_.terms_.replies = replies_.get();
   begin_review();
 }
@@ -106,14 +106,14 @@ void client_login::begin_review() {
   streams_version_ = owner_.account().streams_version;
   if (owner_.subscriptions_.size() == 0) return;
   restart_review();
-  if (!list_hook<review_tag>::is_linked()) owner_.state_.reviews.push_back(*this);
-  owner_.state_.tasks.wake(review_, stream::work_class::background);
+  if (!list_hook<review_tag>::is_linked()) owner_.with_.host.reviews.push_back(*this);
+  owner_.flow_.tasks.wake(review_, stream::work_class::background);
   owner_.pause(pause_reason::review);
 }
 
 void client_login::review_step(instant now) {
-  stream::scheduler& tasks = owner_.state_.tasks;
-  if (owner_.state_.peers.is_backed_up())
+  stream::scheduler& tasks = owner_.flow_.tasks;
+  if (owner_.with_.peers.is_backed_up())
     return tasks.defer(review_, stream::work_class::background);
   if (!review_some(now)) return tasks.wake(review_, stream::work_class::background);
   list_hook<review_tag>::unlink();
@@ -134,8 +134,8 @@ bool client_login::review_some(instant now) {
         const std::string_view subject = plain_subject(one.subject->text());
         const auto verdict = may_subscribe(owner_.terms_.may, subject, queue);
         subscription& own = *all.find(one.sid(), all.hash_of(one.sid()));
-        owner_.state_.interest.set_filtered(own, verdict == auth::subscribe_verdict::filtered ||
-                                                     may_match_hidden_event(owner_, subject));
+        owner_.with_.interest.set_filtered(own, verdict == auth::subscribe_verdict::filtered ||
+                                                    may_match_hidden_event(owner_, subject));
         if (verdict == auth::subscribe_verdict::refused)
           refused.push_back(&own);
         else
@@ -155,8 +155,8 @@ void client_login::revoke(subscription& refused, instant now) {
   const std::string what =
       quoted(plain_subject(refused.subject->text())) + " (sid " + quoted(refused.sid()) + ")";
   owner_.retire(refused);
-  owner_.note_change(owner_.state_.peers.barriers().changes());
-  owner_.refuse_operation(owner_.state_.counts.subscriptions_revoked,
+  owner_.note_change(owner_.with_.peers.barriers().changes());
+  owner_.refuse_operation(owner_.flow_.counts.subscriptions_revoked,
                           "Permissions Violation for Subscription to " + what,
                           "Removed sub " + what + " for " + user_text(this) + " - not authorized",
                           now);
@@ -164,7 +164,7 @@ void client_login::revoke(subscription& refused, instant now) {
 
 void client_login::on_reviewed(instant now) {
   if (owner_.dialect_ != nullptr) owner_.dialect_->on_permissions_changed();
-  owner_.note_change(owner_.state_.peers.barriers().changes());
+  owner_.note_change(owner_.with_.peers.barriers().changes());
   owner_.resume(pause_reason::review, now);
 }
 

@@ -5,27 +5,27 @@
 
 namespace wirebird::broker {
 
-client_session::client_session(client_state& shared, stream::connection& connection,
+client_session::client_session(collaborators& with, stream::connection& connection,
                                std::uint64_t id, instant now) noexcept
-    : publisher(shared, connection, subscriber_kind::client, id, now),
-      state_(shared),
+    : publisher(with.flow, connection, subscriber_kind::client, id, now),
+      with_(with),
       start_(now),
-      subscriptions_(shared.for_subscriptions),
-      info_known_(shared.info_number),
-      input_(shared.limits_before_connect) {
+      subscriptions_(with.for_subscriptions),
+      info_known_(with.host.info_number),
+      input_(with.host.limits_before_connect) {
   terms_.is_websocket = connection.websocket() != nullptr;
-  terms_.account = &shared.tenants.global();
+  terms_.account = &flow_.tenants.global();
   terms_.is_local = connection.process().is_local;
 }
 
 bool client_session::greet(std::string_view info_line, instant now) {
   if (!terms_.is_mqtt && !output().append_copy(as_bytes(info_line))) return false;
-  ++state_.open;
-  ++state_.connected;
-  listed_ = &state_.surplus.enrol(id());
-  state_.counts.connections.add();
-  if (!terms_.is_mqtt) keepalive_.start(state_, now);
-  if (terms_.is_mqtt || state_.login_of(*this).required) {
+  ++with_.host.open;
+  ++with_.host.connected;
+  listed_ = &with_.host.surplus.enrol(id());
+  flow_.counts.connections.add();
+  if (!terms_.is_mqtt) keepalive_.start(now);
+  if (terms_.is_mqtt || with_.host.login_of(*this).required) {
     login_ = std::make_unique<client_login>(*this);
     login_->expect(now);
     if (terms_.is_websocket) connection_->websocket()->awaits_login = true;
@@ -45,7 +45,7 @@ void client_session::become_control() noexcept {
   static constexpr protocol::limits limits{.max_payload = protocol::route_limits.max_payload};
   input_.set_limits(limits);
   terms_.is_control = true;
-  terms_.account = &state_.tenants.system();
+  terms_.account = &flow_.tenants.system();
   terms_.headers = true;
   terms_.echo = false;
   verbose_ = false;
@@ -99,34 +99,34 @@ session_summary client_session::summary() const noexcept {
 }
 
 void client_session::tell_info(instant now) {
-  if (!is_open() || !takes_info() || info_known_ == state_.info_number) return;
-  info_known_ = state_.info_number;
-  state_.counts.infos_sent.add();
-  reply(state_.info_line(*this), now);
+  if (!is_open() || !takes_info() || info_known_ == with_.host.info_number) return;
+  info_known_ = with_.host.info_number;
+  flow_.counts.infos_sent.add();
+  reply(with_.host.info_line(*this), now);
 }
 
 void client_session::ask_to_leave(instant now) {
   if (!is_open() || !takes_info()) return;
-  state_.counts.infos_sent.add();
+  flow_.counts.infos_sent.add();
   is_asked_to_leave_ = true;
-  reply(state_.info_line(*this, info_purpose::leave), now);
+  reply(with_.host.info_line(*this, info_purpose::leave), now);
 }
 
 void client_session::refuse_for_memory(instant now) {
-  state_.counts.connections_no_memory.add();
+  flow_.counts.connections_no_memory.add();
   close_with("-ERR 'maximum connections exceeded'\r\n",
              "maximum connections exceeded: no memory for more",
              close_reason::maximum_connections_exceeded, now);
 }
 
 void client_session::refuse_for_server(instant now) {
-  state_.counts.connections_exceeded.add();
+  flow_.counts.connections_exceeded.add();
   close_with("-ERR 'maximum connections exceeded'\r\n", "maximum connections exceeded",
              close_reason::maximum_connections_exceeded, now);
 }
 
 void client_session::close_if_server_is_overfull(instant now) {
-  if (!is_open() || !state_.ids.close_one_above(state_.rules.max_connections)) return;
+  if (!is_open() || !with_.ids.close_one_above(flow_.rules.max_connections)) return;
   is_counted_out_ = true;
   refuse_for_server(now);
 }
@@ -146,27 +146,27 @@ void client_session::on_closing(close_reason reason, instant now) {
   end_flow_rules(now);
   if (!terms_.is_control) {
     rank_traffic();
-    if (state_.closed != nullptr) state_.closed->on_closed(summary(), reason, now);
-    --state_.open;
+    if (with_.host.closed != nullptr) with_.host.closed->on_closed(summary(), reason, now);
+    --with_.host.open;
     release_connection_slots();
     leave_account();
-    state_.events.on_client_closed(identity(), reason);
+    flow_.events.on_client_closed(identity(), reason);
     if (is_connected_ || is_refused_login(reason))
-      state_.events.on_account_client(summary(), &reason, now);
+      flow_.events.on_account_client(summary(), &reason, now);
   }
   if (terms_.is_websocket) tell_close_reason(*connection_->websocket(), reason);
   stop();
   if (login_ != nullptr) login_->cancel();
   schedule_clean_up();
   subscriptions_.remove_some();
-  if (!state_.peers.alone()) state_.peers.publish();
+  if (!with_.peers.alone()) with_.peers.publish();
 }
 
 void client_session::on_ended(stream::end_reason reason, instant now) {
   if (is_open()) on_closing(close_reason_of(reason), now);
   forget_connection();
-  if (!terms_.is_control) --state_.connected;
-  state_.fanouts.forget(*this);
+  if (!terms_.is_control) --with_.host.connected;
+  with_.fanouts.forget(*this);
   schedule_clean_up();
 }
 
@@ -176,7 +176,7 @@ void client_session::withdraw() {
   constexpr std::size_t uncounted_short_jobs_max = 2048;
   const bool is_short = connection_->pending().bytes <= short_job_bytes_max;
   if (!terms_.is_control &&
-      state_.input_drains <= (is_short ? uncounted_short_jobs_max : uncounted_clients_max))
+      flow_.input_drains <= (is_short ? uncounted_short_jobs_max : uncounted_clients_max))
     release_connection_slots();
   if (!is_withdrawn()) return;
   pending_unsubscribe_ = nullptr;
@@ -191,8 +191,8 @@ void client_session::upkeep(instant now) {
     release_replies();
   }
   subscriptions_.remove_some();
-  if (subscriptions_.size() > 0) return state_.tasks.defer(upkeep_, stream::work_class::transition);
-  if (!has_connection()) state_.destroy(*this);
+  if (subscriptions_.size() > 0) return flow_.tasks.defer(upkeep_, stream::work_class::transition);
+  if (!has_connection()) with_.host.destroy(*this);
 }
 
 void client_session::on_barrier_passed(barrier_wait passed, instant now) {

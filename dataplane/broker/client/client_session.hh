@@ -3,14 +3,16 @@
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/slice_queue.hh"
 #include "dataplane/broker/api/session_port.hh"
+#include "dataplane/broker/client/advisory.hh"
+#include "dataplane/broker/client/client_host.hh"
 #include "dataplane/broker/client/client_input.hh"
 #include "dataplane/broker/client/client_login.hh"
-#include "dataplane/broker/client/client_state.hh"
 #include "dataplane/broker/client/client_subscriptions.hh"
 #include "dataplane/broker/client/drop_reports.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/flow/rate_limiter.hh"
 #include "dataplane/broker/insight/client_meter.hh"
+#include "dataplane/broker/message_stages.hh"
 #include "dataplane/broker/publish/publication.hh"
 #include "dataplane/broker/summaries.hh"
 #include "protocol/connect_options.hh"
@@ -32,7 +34,23 @@ namespace wirebird::broker {
 /// CONNECT is served before it.
 class client_session final : public publisher {
  public:
-  client_session(client_state&, stream::connection&, std::uint64_t id, instant now) noexcept;
+  struct collaborators : message_stages {
+    flow_control& flow;
+    client_host& host;
+    class logins& logins;
+    const slow_consumer_advisories& advisories;
+    const protocol::server_info* const& identity;
+    const siphash_key& secret;
+    id_source& ids;
+    random& choices;
+    latency_tracker& latency;
+    routed_replies& routed;
+    own_messages& own;
+    client_subscriptions::collaborators for_subscriptions;
+    message_builder mapped;  ///< the messages that a client publishes, after a subject mapping
+  };
+
+  client_session(collaborators&, stream::connection&, std::uint64_t id, instant now) noexcept;
 
   /// Sends INFO and begins to count as open. returns: false when there is no memory; then the
   /// session must be destroyed at once.
@@ -110,7 +128,7 @@ class client_session final : public publisher {
   }
   /// The subscriptions of an MQTT client stay until its close, because its session stores them.
   [[nodiscard]] bool is_withdrawn() const noexcept { return is_peer_gone() && dialect_ == nullptr; }
-  void schedule_clean_up() noexcept { state_.tasks.wake(upkeep_, stream::work_class::transition); }
+  void schedule_clean_up() noexcept { flow_.tasks.wake(upkeep_, stream::work_class::transition); }
   /// Resumes input that has yielded. Removes the subscriptions of a closed or withdrawn client, and
   /// at last the session.
   void upkeep(instant);
@@ -215,7 +233,7 @@ class client_session final : public publisher {
     if (verbose_) reply(protocol::ok_line, now);
   }
 
-  client_state& state_;
+  collaborators& with_;
   instant start_;
   client_subscriptions subscriptions_;
   std::unique_ptr<protocol::connect_options> connect_;  ///< null before CONNECT

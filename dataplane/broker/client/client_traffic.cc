@@ -5,19 +5,19 @@ namespace wirebird::broker {
 
 [[gnu::noinline]] void client_session::sample_published(const protocol::batch_item& item,
                                                         instant now) noexcept {
-  state_.traffic.sample(item, account().id, id(), terms_.is_control ? nullptr : &meter_, now);
+  with_.traffic.sample(item, account().id, id(), terms_.is_control ? nullptr : &meter_, now);
 }
 
 [[gnu::noinline]] void client_session::note_if_unmatched(const publication& message,
                                                          const match_result& plan) noexcept {
   const bool is_probe = message.from.trace != nullptr && message.from.trace->is_trace_only();
   if (terms_.is_control || is_probe || plan.fan_out() != 0) return;
-  state_.traffic.on_unmatched(message.item, account().id, id(), last_input_);
+  with_.traffic.on_unmatched(message.item, account().id, id(), last_input_);
 }
 
 void client_session::rank_traffic() noexcept {
   if (!is_open() || terms_.is_control) return;
-  traffic_insight::tables& counted = state_.traffic.counted();
+  traffic_insight::tables& counted = with_.traffic.counted();
   const protocol::plane::traffic_record added = meter_.end_window(traffic_);
   if (!counted.clients.count(added)) return;
   const session_summary self = summary();

@@ -1,6 +1,5 @@
 #include "dataplane/broker/client/drop_reports.hh"
 
-#include "dataplane/broker/client/advisory.hh"
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/limits.hh"
 
@@ -12,14 +11,14 @@ namespace wirebird::broker {
 void drop_reports::on_dropped(instant now) {
   policy_ = owner_.policy();
   if (is_armed()) return;
-  state_.events.on_refusal(owner_.identity(),
-                           "Slow Consumer Detected: dropping messages by the policy " +
-                               std::string(policy_name(policy_)));
-  state_.timers.arm(*this, now);
+  owner_.flow().events.on_refusal(owner_.identity(),
+                                  "Slow Consumer Detected: dropping messages by the policy " +
+                                      std::string(policy_name(policy_)));
+  owner_.flow().timers.arm(*this, now);
 }
 
 void drop_reports::on_timer(instant now) {
-  if (report(now)) state_.timers.arm(*this, now + drop_report_interval);
+  if (report(now)) owner_.flow().timers.arm(*this, now + drop_report_interval);
 }
 
 bool drop_reports::report(instant now) {
@@ -28,14 +27,14 @@ bool drop_reports::report(instant now) {
   if (total.messages == before.messages) return false;
   session_summary about = owner_.summary();
   about.account = owner_.account().name;
-  post_slow_consumer_advisory(state_, about, "DROPPED", "io.wirebird.advisory.v1.messages_dropped",
-                              now, [&](protocol::json_object_writer& event) {
-                                event.add("policy", policy_name(policy_));
-                                event.add("dropped_msgs", total.messages - before.messages);
-                                event.add("dropped_bytes", total.bytes - before.bytes);
-                                event.add("total_dropped_msgs", total.messages);
-                                event.add("total_dropped_bytes", total.bytes);
-                              });
+  advisories_.post(about, "DROPPED", "io.wirebird.advisory.v1.messages_dropped", now,
+                   [&](protocol::json_object_writer& event) {
+                     event.add("policy", policy_name(policy_));
+                     event.add("dropped_msgs", total.messages - before.messages);
+                     event.add("dropped_bytes", total.bytes - before.bytes);
+                     event.add("total_dropped_msgs", total.messages);
+                     event.add("total_dropped_bytes", total.bytes);
+                   });
   return true;
 }
 

@@ -6,15 +6,15 @@
 namespace wirebird::broker {
 
 class client_session;
-struct client_state;
+struct slow_consumer_advisories;
 
 /// Announces what a slow-consumer policy drops for one client, in advisories of the system account:
 /// the first drop at once, and further ones summed once per drop_report_interval. The first of a
 /// series is also logged. Lives in its session.
 class drop_reports final : public timer {
  public:
-  drop_reports(client_session& owner, client_state& shared) noexcept
-      : owner_(owner), state_(shared) {}
+  drop_reports(client_session& owner, const slow_consumer_advisories& advisories) noexcept
+      : owner_(owner), advisories_(advisories) {}
 
   void on_dropped(instant now);
   /// Announces the drops since the last advisory. returns: whether there were any.
@@ -24,7 +24,7 @@ class drop_reports final : public timer {
   void on_timer(instant now) override;
 
   client_session& owner_;
-  client_state& state_;
+  const slow_consumer_advisories& advisories_;
   drop_totals reported_;
   /// Of the latest drop, since a reload may remove the policy before the advisory.
   protocol::slow_consumer_policy policy_{};

@@ -1,6 +1,6 @@
 #include "dataplane/broker/client/pending_login.hh"
 
-#include "dataplane/broker/client/client_state.hh"
+#include "dataplane/broker/client/logins.hh"
 #include "dataplane/broker/client/token_watch.hh"
 #include "dataplane/broker/flow/publisher.hh"
 
@@ -9,16 +9,15 @@
 
 namespace wirebird::broker {
 
-pending_login::pending_login(login_party& party, publisher& session, client_state& shared,
-                             instant now)
-    : party_(party), session_(session), state_(shared) {
-  state_.timers.arm(*this, now + party_.rules_of_login().timeout);
+pending_login::pending_login(login_party& party, publisher& session, logins& judge, instant now)
+    : party_(party), session_(session), logins_(judge) {
+  session_.flow().timers.arm(*this, now + party_.rules_of_login().timeout);
 }
 
 void pending_login::ask(instant now) {
   if (const duration limit = party_.rules_of_login().verdict_timeout; limit != duration::zero())
-    state_.timers.arm(*this, now + limit);
-  state_.logins.ask(*this);
+    session_.flow().timers.arm(*this, now + limit);
+  logins_.ask(*this);
 }
 
 auth::login_question pending_login::question() const {
@@ -42,7 +41,7 @@ bool pending_login::admits(const auth::login_answer& answer, const account_state
 void pending_login::refuse(duration delay, instant now) {
   is_refused_ = true;
   if (delay > duration::zero())
-    state_.timers.arm(*this, now + delay);
+    session_.flow().timers.arm(*this, now + delay);
   else
     party_.refuse_login(now);
 }
@@ -53,16 +52,16 @@ void pending_login::on_timer(instant now) {
   // The time begins after the TLS handshake, which has its own limit and may wait for a helper.
   if (const stream::tls_facts* const tls = party_.tls_of_login()) {
     const instant due = std::min(tls->ready_at, now) + timeout;
-    if (due > now) return state_.timers.arm(*this, due);
+    if (due > now) return session_.flow().timers.arm(*this, due);
   }
   // While the worker was stalled, a CONNECT that was sent in time stayed unread, and the thread
   // that checks logins may have been stalled too: its answer is late, or there is none.
-  if (state_.stalls.was_stalled_at(deadline()) && !std::exchange(was_held_up_, true)) {
-    state_.timers.arm(*this, now + timeout);
-    if (attempt_ != 0 && !list_hook<login_tag>::is_linked()) state_.logins.ask(*this);
+  if (session_.flow().stalls.was_stalled_at(deadline()) && !std::exchange(was_held_up_, true)) {
+    session_.flow().timers.arm(*this, now + timeout);
+    if (attempt_ != 0 && !list_hook<login_tag>::is_linked()) logins_.ask(*this);
     return;
   }
-  state_.counts.login_timeouts.add();
+  session_.flow().counts.login_timeouts.add();
   session_.close_with("-ERR 'Authentication Timeout'\r\n", "Authentication Timeout",
                       close_reason::authentication_timeout, now);
 }

@@ -11,10 +11,10 @@
 
 namespace wirebird::broker {
 
+class logins;
 class pending_login;
 class publisher;
 struct account_state;
-struct client_state;
 struct login_rules;
 struct login_tag;
 
@@ -41,7 +41,7 @@ class login_party {
 class pending_login final : private timer, public list_hook<login_tag> {
  public:
   /// Starts the login timeout.
-  pending_login(login_party&, publisher& session, client_state&, instant now);
+  pending_login(login_party&, publisher& session, logins&, instant now);
 
   /// Asks for the verdict, which may have a timeout of its own.
   void ask(instant now);
@@ -64,7 +64,7 @@ class pending_login final : private timer, public list_hook<login_tag> {
 
   login_party& party_;
   publisher& session_;
-  client_state& state_;
+  logins& logins_;
   std::uint32_t attempt_ = 0;  ///< 0 until the first question
   bool was_held_up_ = false;   ///< the timeout has restarted after a stall, which it does once
   bool is_refused_ = false;    ///< the timer ends the delay of a refusal

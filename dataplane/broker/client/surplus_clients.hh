@@ -9,14 +9,27 @@
 namespace wirebird::broker {
 
 class client_session;
-struct client_state;
+class connection_index;
+class id_source;
+class local_accounts;
+struct options;
 
 /// Closes the newest clients when the server or an account has more than its limit allows. Every
 /// worker finds the same oldest clients in the roster and closes those of its own that are newer.
 /// One worker.
 class surplus_clients final : public timer {
  public:
-  explicit surplus_clients(client_state& shared) noexcept : state_(shared) {}
+  struct collaborators {
+    const options& rules;
+    id_source& ids;
+    local_accounts& tenants;
+    timer_wheel& timers;
+    const connection_index& by_id;
+  };
+
+  /// `open`: the number of this worker's clients.
+  surplus_clients(const collaborators& with, const std::size_t& open) noexcept
+      : with_(with), open_(open) {}
 
   /// returns: the entry of a new client, which is in no account yet.
   [[nodiscard]] client_roster::entry& enrol(std::uint64_t id);
@@ -39,7 +52,8 @@ class surplus_clients final : public timer {
   [[nodiscard]] bool server_has_surplus() const noexcept;
   [[nodiscard]] bool an_account_has_surplus() const noexcept;
 
-  client_state& state_;
+  collaborators with_;
+  const std::size_t& open_;
   std::vector<client_roster::entry*> spare_;
 };
 

@@ -1,7 +1,6 @@
 #include "dataplane/broker/client/token_watch.hh"
 
 #include "dataplane/auth/callout_subject.hh"
-#include "dataplane/broker/broker_state.hh"
 #include "dataplane/broker/flow/publisher.hh"
 
 #include <algorithm>
@@ -97,7 +96,7 @@ void token_watch::follow_limits(const auth::token_login& token,
 void token_watch::end_at(instant when, const ending& why) noexcept {
   if (when == never || (is_armed() && deadline() <= when)) return;
   planned_ = &why;
-  state_.timers.arm(*this, when);
+  owner_.flow().timers.arm(*this, when);
 }
 
 void token_watch::on_timer(instant now) {
@@ -106,7 +105,7 @@ void token_watch::on_timer(instant now) {
 
 void token_watch::end(const ending& why, instant now) {
   if (!owner_.is_open()) return;
-  (state_.counts.*why.count).add();
+  (owner_.flow().counts.*why.count).add();
   owner_.close_with(why.error, why.log_text, why.reason, now);
 }
 

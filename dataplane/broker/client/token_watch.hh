@@ -17,14 +17,13 @@ namespace wirebird::broker {
 
 class publisher;
 struct account_state;
-struct broker_state;
 
 /// Applies a user token to a client or a leaf node: it knows the limits, and closes the connection
 /// when the token or its account expires or when an update of the account ends the login. Lives in
 /// the session, on its worker.
 class token_watch final : private timer {
  public:
-  token_watch(broker_state& shared, publisher& owner) noexcept : state_(shared), owner_(owner) {}
+  explicit token_watch(publisher& owner) noexcept : owner_(owner) {}
 
   /// The account may have changed since the login was judged. returns: why the worker refuses this
   /// accepted user, or an empty text. `account`: null if it is unknown.
@@ -61,7 +60,6 @@ class token_watch final : private timer {
   static const ending user_expired, account_expired, revoked, bearer_disallowed, signer_changed,
       too_many_subscriptions;
 
-  broker_state& state_;
   publisher& owner_;
   const ending* planned_ = nullptr;  ///< what the timer does
   protocol::limits limits_;

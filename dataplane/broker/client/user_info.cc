@@ -41,13 +41,13 @@ void add_permissions(protocol::json_text& out, const auth::permissions& may) {
   out.end_object();
 }
 
-std::string user_info_text(const client_state& server, const session_summary& client,
-                           const auth::permissions* may, const auth::token_login* token,
-                           const auth::account_logins* account, instant now) {
+std::string user_info_text(const options& rules, const protocol::server_info& identity,
+                           const session_summary& client, const auth::permissions* may,
+                           const auth::token_login* token, const auth::account_logins* account,
+                           instant now) {
   protocol::json_object_writer out;
-  const std::string time =
-      protocol::rfc3339_time(now.time_since_epoch() + server.rules.wall_clock_offset);
-  out.add_json("server", protocol::server_object(description_of(*server.identity), time));
+  const std::string time = protocol::rfc3339_time(now.time_since_epoch() + rules.wall_clock_offset);
+  out.add_json("server", protocol::server_object(description_of(identity), time));
   out.begin_object("data");
   out.add("user", client.user);
   out.add("account", client.account);
@@ -73,11 +73,12 @@ void client_session::answer_user_info(publication& next, match_result& targets, 
   const auth::user* const user = login_ == nullptr ? nullptr : login_->user();
   const accounts::account* const defined = account().defined.get();
   const std::string answer =
-      user_info_text(state_, summary(), terms_.may, user == nullptr ? nullptr : user->token.get(),
+      user_info_text(flow_.rules, *with_.identity, summary(), terms_.may,
+                     user == nullptr ? nullptr : user->token.get(),
                      defined == nullptr ? nullptr : defined->logins.get(), now);
   next.from.has_responder = true;
-  state_.fanouts.publish(next, targets, {}, now);
-  if (!reply.empty()) state_.own.publish(account(), reply, answer, now);
+  with_.fanouts.publish(next, targets, {}, now);
+  if (!reply.empty()) with_.own.publish(account(), reply, answer, now);
 }
 
 }  // namespace wirebird::broker

@@ -23,15 +23,15 @@ bool takes_backlog(const publisher& peer, instant since) noexcept {
 
 }  // namespace
 
-void keepalive::start(flow_state& shared, instant now) {
-  shared.timers.arm(*this, now + owner_.timeouts().ping_interval);
+void keepalive::start(instant now) {
+  owner_.flow().timers.arm(*this, now + owner_.timeouts().ping_interval);
 }
 
-void keepalive::measure_soon(flow_state& shared, duration most, random& choices, instant now) {
+void keepalive::measure_soon(duration most, random& choices, instant now) {
   const duration wait = std::min(owner_.timeouts().ping_interval, most);
   const auto spread = static_cast<std::uint64_t>(wait.count()) * first_ping_jitter_percent / 100;
   const auto later = static_cast<duration::rep>(choices.below(spread + 1));
-  shared.timers.arm(*this, now + wait + duration(later));
+  owner_.flow().timers.arm(*this, now + wait + duration(later));
 }
 
 void keepalive::estimate_round_trip(duration handshake) noexcept {
@@ -40,7 +40,7 @@ void keepalive::estimate_round_trip(duration handshake) noexcept {
 }
 
 void keepalive::on_timer(instant now) {
-  flow_state& shared = owner_.flow();
+  flow_control& shared = owner_.flow();
   const peer_timeouts timeouts = owner_.timeouts();
   const bool is_silent =
       now - std::max(owner_.last_input(), last_ping_in_) >= timeouts.ping_interval;

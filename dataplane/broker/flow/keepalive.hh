@@ -9,7 +9,6 @@
 namespace wirebird::broker {
 
 class publisher;
-struct flow_state;
 
 /// The PINGs that this server sends to one peer: they measure the round trip, and a peer that
 /// answers none of `ping_max` in a row is closed. Only input postpones a PING: the kernel of a
@@ -19,10 +18,10 @@ class keepalive final : public timer {
   explicit keepalive(publisher& owner) noexcept : owner_(owner) {}
 
   /// The connection exists: the first PING is due after `ping_interval`.
-  void start(flow_state&, instant now);
+  void start(instant now);
   /// The peer is ready: the first PING is due after `most` or `ping_interval`, whichever is sooner,
   /// and up to a fifth later, so that peers that connect together are spread.
-  void measure_soon(flow_state&, duration most, random& choices, instant now);
+  void measure_soon(duration most, random& choices, instant now);
   /// The time from INFO to CONNECT stands for the round trip until a PING has measured it.
   void estimate_round_trip(duration handshake) noexcept;
   void on_ping(instant now) noexcept { last_ping_in_ = now; }

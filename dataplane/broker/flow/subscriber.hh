@@ -5,7 +5,7 @@
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/close_reason.hh"
 #include "dataplane/broker/events.hh"
-#include "dataplane/broker/flow/flow_state.hh"
+#include "dataplane/broker/flow/flow_control.hh"
 #include "dataplane/broker/flow/paced_link.hh"
 #include "dataplane/broker/flow/publisher_ref.hh"
 #include "dataplane/broker/limits.hh"
@@ -60,7 +60,7 @@ class subscriber : public stream::handler,
                    public list_hook<metered_tag>,
                    public list_hook<waiting_tag> {
  public:
-  subscriber(flow_state&, stream::connection&, subscriber_kind, std::uint64_t id,
+  subscriber(flow_control&, stream::connection&, subscriber_kind, std::uint64_t id,
              instant now) noexcept;
 
   [[nodiscard]] std::uint64_t id() const noexcept { return id_; }
@@ -69,7 +69,7 @@ class subscriber : public stream::handler,
   [[nodiscard]] virtual client_identity identity() const noexcept = 0;
   /// Its end is not decided.
   [[nodiscard]] bool is_open() const noexcept { return phase_ == phase::open; }
-  [[nodiscard]] flow_state& flow() const noexcept { return flow_; }
+  [[nodiscard]] flow_control& flow() const noexcept { return flow_; }
   [[nodiscard]] const delivery_terms& terms() const noexcept { return terms_; }
   /// When the peer last sent an operation other than PING and PONG.
   [[nodiscard]] instant last_input() const noexcept { return last_input_; }
@@ -215,7 +215,7 @@ class subscriber : public stream::handler,
   /// wait_level() may have risen.
   virtual void on_backlog(instant /*now*/) {}
 
-  flow_state& flow_;
+  flow_control& flow_;
   stream::connection* connection_;
   paced_link* pacing_ = nullptr;
   delivery_terms terms_;

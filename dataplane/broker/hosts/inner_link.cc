@@ -34,7 +34,7 @@ bool includes_control(const match_result& plan) noexcept {
 
 stream::handler* inner_link::greet(std::string_view info_line, instant now) {
   if (!output().append_copy(as_bytes(info_line))) return nullptr;
-  state_.timers.arm(*this, now + engine_login_time_max);
+  flow_.timers.arm(*this, now + engine_login_time_max);
   on_output(now);
   return this;
 }
@@ -53,13 +53,13 @@ bool inner_link::admit(const account_summary* only, system_editor* system, api_o
   output_form_.filter = system == nullptr ? this : nullptr;
   output_form_.api = api;
   output_form_.system = system;
-  output_form_.system_account = state_.tenants.system().name;
-  account_state* const account = only == nullptr ? nullptr : &state_.tenants[only->id];
+  output_form_.system_account = flow_.tenants.system().name;
+  account_state* const account = only == nullptr ? nullptr : &flow_.tenants[only->id];
   return is_open() && register_link({.account = account}) && is_open();
 }
 
 void inner_link::publish(publication& message, std::string_view queues, instant now) {
-  if (message.from.account == &state_.tenants.system() ||
+  if (message.from.account == &flow_.tenants.system() ||
       has_fixed_prefix(message.item.subject, engine_message::trace_prefix) ||
       has_fixed_prefix(message.item.reply, engine_message::source_prefix))
     return publish_inspected(message, queues, now);
@@ -78,11 +78,11 @@ void inner_link::publish(publication& message, std::string_view queues, instant 
 bool inner_link::publish_event(const engine_message& original, std::string_view control_subject,
                                std::string_view event, instant now) {
   const publication& message = *original.content;
-  message_builder builder(state_.messages);
+  message_builder builder(flow_.messages);
   std::optional<publication> copy = builder.make(control_subject, event);
   if (!copy) return false;
   copy->from = message.from;
-  if (includes_control(*copy->match(state_.interest))) {
+  if (includes_control(*copy->match(with_.interest))) {
     control_source_ = *message.from.link;
     control_source_.text.front() = static_cast<char>(link_class::route);
     copy->from.link = &control_source_;
@@ -90,7 +90,7 @@ bool inner_link::publish_event(const engine_message& original, std::string_view 
     copy = builder.make(original.subject, event);
     if (!copy) return false;
     copy->from = message.from;
-    copy->hash_subject(state_.interest);
+    copy->hash_subject(with_.interest);
   }
   copy->received = message.received;
   link_session::publish(*copy, original.queues, now);
@@ -98,7 +98,7 @@ bool inner_link::publish_event(const engine_message& original, std::string_view 
 }
 
 void inner_link::on_interest_sent(instant now) {
-  if (is_open()) keepalive_.start(state_, now);
+  if (is_open()) keepalive_.start(now);
   reply(protocol::ping_line, now);
 }
 
@@ -108,17 +108,17 @@ void inner_link::on_pong(instant now) {
 }
 
 void inner_link::refuse(std::string_view error, instant now) {
-  state_.events.on_client_error(identity(), error);
+  flow_.events.on_client_error(identity(), error);
   close_for(error, error, now);
 }
 
 void inner_link::on_peer_error(std::string_view text, instant now) {
-  state_.events.on_client_error(identity(), "Error '" + std::string(text) + "'");
+  flow_.events.on_client_error(identity(), "Error '" + std::string(text) + "'");
   close_for({}, "Client Closed", now);
 }
 
 void inner_link::on_protocol_error(protocol::protocol_error error, instant now) {
-  state_.events.on_client_error(identity(), "malformed or unknown operation");
+  flow_.events.on_client_error(identity(), "malformed or unknown operation");
   close_for_error(error, now);
 }
 

@@ -12,8 +12,9 @@ class inner_link final : public link_session,
                          private link_filter,
                          private timer {
  public:
-  inner_link(links& all, broker_state& shared, stream::connection& peer, std::uint64_t number,
-             bool is_route, engine_handler& user, trace_collector& traces, instant now)
+  inner_link(links& all, const collaborators& shared, stream::connection& peer,
+             std::uint64_t number, bool is_route, engine_handler& user, trace_collector& traces,
+             instant now)
       : link_session(all, shared, peer, link_class::inner, number, now), user_(user) {
     if (!is_route) speak_as_leaf();
     output_form_.engine_trace = &traces;

@@ -23,7 +23,7 @@ std::string line_of(const protocol::leaf_info& info) {
 
 }  // namespace
 
-accepted_leaf::accepted_leaf(leaves& all, client_state& shared, links& shared_links,
+accepted_leaf::accepted_leaf(leaves& all, const collaborators& shared, links& shared_links,
                              stream::connection& connection, instant now)
     : leaf_session(all, shared, shared_links, connection, link_class::leaf, now) {
   input_.set_limits(leaf_limits_before_login);
@@ -45,11 +45,11 @@ protocol::leaf_info accepted_leaf::own_info() const {
   info.go = self.go;
   info.host = own.advertised_host.empty() ? to_string(dialled.address) : own.advertised_host;
   info.port = own.advertised_port == 0 ? dialled.port : own.advertised_port;
-  info.headers = state_.rules.headers;
+  info.headers = flow_.rules.headers;
   info.auth_required = true;  // as nats-server, whose leaf nodes then sign the nonce
   info.tls_required = own.tls_required && !terms_.is_websocket;
   info.tls_verify = own.tls_verify && !terms_.is_websocket;
-  info.max_payload = state_.limits.max_payload;
+  info.max_payload = flow_.limits.max_payload;
   info.jetstream = own.has_jetstream;
   info.client_id = id();
   info.cluster = own_cluster();
@@ -124,7 +124,7 @@ void accepted_leaf::on_connect(std::string_view json, instant now) {
     static_cast<void>(compression_.agree(protocol::compression_mode::off));
   said_ = std::make_unique<protocol::leaf_connect>();
   if (!protocol::read_connect(json, *said_)) {
-    state_.counts.bad_json.add();
+    flow_.counts.bad_json.add();
     return refuse("Protocol Violation: malformed CONNECT", now);
   }
   set_peer_name(said_->name);
@@ -143,7 +143,7 @@ void accepted_leaf::admit(account_state& account, instant now) {
   const std::unique_ptr<protocol::leaf_connect> said = std::move(said_);
   is_counted_ = account.admit_leaf();
   if (!is_counted_) {
-    state_.counts.account_connections_exceeded.add();
+    flow_.counts.account_connections_exceeded.add();
     return refuse("maximum account active connections exceeded", now,
                   to_string(close_reason::maximum_account_connections_exceeded));
   }
@@ -152,7 +152,7 @@ void accepted_leaf::admit(account_state& account, instant now) {
   if (said->is_hub) terms_.link = link_class::hub;
   protocol::leaf_info info = own_info();
   info.connect_info = true;
-  info.back_pressure = state_.rules.leaf_back_pressure;
+  info.back_pressure = flow_.rules.leaf_back_pressure;
   info.remote_account = account.name;
   if (const auth::permissions* const may =
           user_ != nullptr && user_->may ? &*user_->may : nullptr) {
@@ -162,7 +162,7 @@ void accepted_leaf::admit(account_state& account, instant now) {
     info.export_rules = as_subject_rules(applied.publish);
     if (may->responses) {
       info.export_rules.allow.clear();  // or the peer would hold back the replies
-      replies_ = std::make_unique<reply_permits>(*may->responses, state_.secret);
+      replies_ = std::make_unique<reply_permits>(*may->responses, server_.secret);
       replies_->charge_to(account.record);
       terms_.replies = replies_.get();
     }
@@ -179,18 +179,18 @@ void accepted_leaf::admit(account_state& account, instant now) {
         .is_isolated = rules().isolates || said->isolate,
         .offers = {info.back_pressure, said->back_pressure}},
        now);
-  state_.events.on_link_news(identity(),
-                             "Leafnode connection created for account " + quoted(account.name));
+  flow_.events.on_link_news(identity(),
+                            "Leafnode connection created for account " + quoted(account.name));
   if (said->name.empty()) return;
   // A hash, so that a peer cannot make it large. All workers get the same one.
   const std::string names = said->name + '\0' + said->cluster + '\0' + said->remote_account;
   duplicate_key_ = std::to_string(account.id) + " " + std::to_string(siphash({}, as_bytes(names)));
   leaves_.on_accepted_joined(*this, now);
   identify_peer(duplicate_key_, now);
-  if (!is_open() || state_.peers.alone()) return;
+  if (!is_open() || with_.peers.alone()) return;
   // An earlier connection on another worker must learn of this one before this one publishes.
-  note_change(state_.peers.barriers().next_change());
-  if (!barrier_.passes(barrier_wait::pong, *state_.progress)) pause(pause_reason::barrier);
+  note_change(with_.peers.barriers().next_change());
+  if (!barrier_.passes(barrier_wait::pong, *flow_.progress)) pause(pause_reason::barrier);
 }
 
 void accepted_leaf::close_as_duplicate(instant now) {
@@ -201,7 +201,7 @@ void accepted_leaf::close_as_duplicate(instant now) {
 void accepted_leaf::close_if_surplus(instant now) {
   if (!is_open() || !is_counted_ || !only_account()->take_leaf_surplus()) return;
   is_counted_ = false;
-  state_.counts.account_connections_exceeded.add();
+  flow_.counts.account_connections_exceeded.add();
   refuse("maximum account active connections exceeded", now,
          to_string(close_reason::maximum_account_connections_exceeded));
 }
@@ -211,7 +211,7 @@ void accepted_leaf::on_closed(std::string_view reason) {
   if (token_ != nullptr) token_->cancel();
   if (std::exchange(is_counted_, false)) only_account()->release_leaf();
   if (is_registered())
-    state_.events.on_link_news(identity(), "Leafnode connection closed: " + std::string(reason));
+    flow_.events.on_link_news(identity(), "Leafnode connection closed: " + std::string(reason));
   leaves_.on_accepted_closed(*this);
   leaf_session::on_closed(reason);
 }
@@ -232,8 +232,8 @@ void accepted_leaf::on_subscribe(const protocol::route_subscribe_op& op, instant
   if (wanted() < limit || has_interest(*only_account(), op.subject, op.queue))
     return leaf_session::on_subscribe(op, now);
   // An error would make the peer close the connection.
-  state_.counts.subscriptions_exceeded.add();
-  state_.events.on_refusal(identity(), "maximum subscriptions exceeded");
+  flow_.counts.subscriptions_exceeded.add();
+  flow_.events.on_refusal(identity(), "maximum subscriptions exceeded");
 }
 
 void accepted_leaf::publish(publication& message, std::string_view queues, instant now) {
@@ -241,8 +241,8 @@ void accepted_leaf::publish(publication& message, std::string_view queues, insta
   // messages of many clients and stays open.
   if (message.item.total_size - message.item.header_size > max_payload()) {
     message.item.count = 1;
-    state_.counts.publishes_refused.add();
-    return state_.events.on_refusal(identity(), "Maximum Payload Violation");
+    flow_.counts.publishes_refused.add();
+    return flow_.events.on_refusal(identity(), "Maximum Payload Violation");
   }
   if (!message.item.has_headers()) return leaf_session::publish(message, queues, now);
   std::string pieces;
@@ -250,13 +250,13 @@ void accepted_leaf::publish(publication& message, std::string_view queues, insta
   if (!protocol::mentions_request_info(block)) return leaf_session::publish(message, queues, now);
   // Services trust this header, so it describes what this server knows: the leaf node.
   std::string requester;
-  append_json(requester, {describe(), state_.names, state_.rules.wall_clock_offset});
+  append_json(requester, {describe(), server_.names, flow_.rules.wall_clock_offset});
   std::string headers;
   protocol::append_request_headers(headers, block, requester);
-  message_builder builder(state_.messages);
+  message_builder builder(flow_.messages);
   message.item.count = 1;
   std::optional<publication> copy = builder.with_headers(message, headers);
-  if (!copy) return state_.counts.deliveries_no_memory.add();
+  if (!copy) return flow_.counts.deliveries_no_memory.add();
   leaf_session::publish(*copy, queues, now);
 }
 

@@ -21,7 +21,7 @@ namespace wirebird::broker {
 /// offered.
 class accepted_leaf final : public leaf_session, private login_party {
  public:
-  accepted_leaf(leaves&, client_state&, links&, stream::connection&, instant now);
+  accepted_leaf(leaves&, const collaborators&, links&, stream::connection&, instant now);
   ~accepted_leaf() override;
 
   /// Sends INFO. returns: false when there is no memory for it.

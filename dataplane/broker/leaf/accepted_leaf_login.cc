@@ -8,7 +8,8 @@
 namespace wirebird::broker {
 
 void accepted_leaf::expect_login(instant now) {
-  pending_ = std::make_unique<pending_login>(static_cast<login_party&>(*this), *this, server_, now);
+  pending_ =
+      std::make_unique<pending_login>(static_cast<login_party&>(*this), *this, server_.logins, now);
 }
 
 const login_rules& accepted_leaf::rules_of_login() const noexcept {
@@ -34,7 +35,7 @@ void accepted_leaf::complete(auth::login_question& asked) const {
 }
 
 account_state* accepted_leaf::account_for(const auth::user* user) {
-  account_state* const account = state_.tenants.find(
+  account_state* const account = flow_.tenants.find(
       user == nullptr || user->account.empty() ? rules().account : user->account);
   return account != nullptr && account->defined != nullptr ? account : nullptr;
 }
@@ -54,7 +55,7 @@ void accepted_leaf::on_verdict(const auth::login_answer& answer, instant now) {
 }
 
 void accepted_leaf::refuse_login(instant now) {
-  state_.counts.authorization_violations.add();
+  flow_.counts.authorization_violations.add();
   const bool is_named = said_ != nullptr && !said_->user.empty() && !said_->pass.empty();
   const std::string why =
       pending_ == nullptr || pending_->refusal().empty() ? "" : ": " + pending_->refusal();
@@ -73,7 +74,7 @@ void accepted_leaf::follow(std::shared_ptr<const auth::user> user, instant now) 
 }
 
 void accepted_leaf::follow_token(instant now) {
-  if (token_ == nullptr) token_ = std::make_unique<token_watch>(state_, *this);
+  if (token_ == nullptr) token_ = std::make_unique<token_watch>(*this);
   if (auto user = token_->follow(user_, *only_account(), 0, now)) follow(std::move(user), now);
 }
 

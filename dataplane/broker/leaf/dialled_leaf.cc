@@ -33,7 +33,7 @@ std::string_view read_first_info(std::string_view json, protocol::leaf_info& inf
   return {};
 }
 
-dialled_leaf::dialled_leaf(leaves& all, client_state& shared, links& shared_links,
+dialled_leaf::dialled_leaf(leaves& all, const collaborators& shared, links& shared_links,
                            stream::connection& connection, std::uint64_t dial, std::string key,
                            leaf_remote configured, std::string secrets, instant now)
     : leaf_session(all, shared, shared_links, connection,
@@ -43,7 +43,7 @@ dialled_leaf::dialled_leaf(leaves& all, client_state& shared, links& shared_link
       remote_rules_(std::move(configured)),
       login_(std::move(secrets)) {
   compression_.configure(remote_rules_.compression, connection);
-  state_.timers.arm(*this, now + remote_rules_.first_info_timeout);
+  flow_.timers.arm(*this, now + remote_rules_.first_info_timeout);
 }
 
 void dialled_leaf::on_timer(instant now) {
@@ -88,7 +88,7 @@ void dialled_leaf::on_first_info(std::string_view json, instant now) {
     protocol::leaf_info own;
     own.server_id = self.server_id;
     own.compression = compression_.offer();
-    state_.timers.arm(*this, now + remote_rules_.first_info_timeout);
+    flow_.timers.arm(*this, now + remote_rules_.first_info_timeout);
     if (negotiate_compression(info->compression, "INFO " + protocol::to_json(own) + "\r\n", now))
       return;
   }
@@ -103,29 +103,29 @@ void dialled_leaf::on_first_info(std::string_view json, instant now) {
   said.is_hub = remote_rules_.is_hub;
   said.cluster = cluster_.empty() ? self.server_name : cluster_;
   std::ranges::replace(said.cluster, ' ', '_');
-  said.headers = state_.rules.headers;
+  said.headers = flow_.rules.headers;
   said.jetstream = rules().has_jetstream;
   said.deny_pub = remote_rules_.denied_imports;
   said.isolate = remote_rules_.asks_for_isolation;
   said.compress_mode = compression_name(compression_.mode());
   said.remote_account = remote_rules_.account;
   said.protocol = protocol::tracing_route_proto;
-  said.back_pressure = offers_back_pressure_ = state_.rules.leaf_back_pressure;
+  said.back_pressure = offers_back_pressure_ = flow_.rules.leaf_back_pressure;
   write("CONNECT " + protocol::to_json(said) + "\r\n");
   first_ = std::move(info);
-  if (first_->info_on_connect) return state_.timers.arm(*this, now + leaf_confirmation_time_max);
+  if (first_->info_on_connect) return flow_.timers.arm(*this, now + leaf_confirmation_time_max);
   finish_handshake({}, now);
 }
 
 void dialled_leaf::finish_handshake(const protocol::leaf_info& confirmation, instant now) {
   disarm();
-  account_state* const account = state_.tenants.find(remote_rules_.account);
+  account_state* const account = flow_.tenants.find(remote_rules_.account);
   if (account == nullptr || account->defined == nullptr)
     return close_for({}, "no local account " + quoted(remote_rules_.account), now);
   is_reported_ = leaves_.sink->on_route_opened(name());
   if (!is_reported_) return close_for({}, "Too Many Events", now);
   const std::unique_ptr<protocol::leaf_info> first = std::move(first_);
-  state_.ids.note_hub_max_payload(first->max_payload);
+  server_.ids.note_hub_max_payload(first->max_payload);
   permissions_.learn(confirmation.import_rules, confirmation.export_rules,
                      unlisted_mqtt_subjects(*first, rules()));
   permissions_.deny_incoming(remote_rules_.denied_imports);
@@ -135,8 +135,7 @@ void dialled_leaf::finish_handshake(const protocol::leaf_info& confirmation, ins
   is_in_domain_ = output_form_.replaces_requester && rules().extends(first->domain);
   if (is_in_domain_) {
     leaves_.accounts_in_domain().add(remote_rules_.account, output_form_.remote_account);
-    if (account == &state_.tenants.system())
-      output_form_.requesters = &leaves_.accounts_in_domain();
+    if (account == &flow_.tenants.system()) output_form_.requesters = &leaves_.accounts_in_domain();
   }
   join(*account,
        {.name = peer_name_,

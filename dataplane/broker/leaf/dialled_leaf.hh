@@ -23,7 +23,7 @@ namespace wirebird::broker {
 class dialled_leaf final : public leaf_session, private timer {
  public:
   /// `key`: of the remote. `login`: a CONNECT with only the secrets.
-  dialled_leaf(leaves&, client_state&, links&, stream::connection&, std::uint64_t dial,
+  dialled_leaf(leaves&, const collaborators&, links&, stream::connection&, std::uint64_t dial,
                std::string key, leaf_remote, std::string login, instant now);
 
   void on_info(std::string_view json, instant now) override;

@@ -1,6 +1,5 @@
 #include "dataplane/broker/leaf/leaf_session.hh"
 
-#include "dataplane/broker/client/advisory.hh"
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/leaf/leaves.hh"
@@ -25,13 +24,13 @@ std::string origin_named(std::string_view name) {
 
 }  // namespace
 
-leaf_session::leaf_session(leaves& all, client_state& shared, links& shared_links,
+leaf_session::leaf_session(leaves& all, const collaborators& shared, links& shared_links,
                            stream::connection& connection, link_class of, instant now)
     : link_session(shared_links, shared, connection, of, shared.ids.next_client_id(), now),
       leaves_(all),
       server_(shared),
       start_(now),
-      loops_(shared, *this) {
+      loops_(shared.interest, flow_.heap, flow_.timers, *this) {
   speak_as_leaf();
   terms_.is_websocket = connection.websocket() != nullptr;
   output_form_.filter = this;
@@ -82,8 +81,8 @@ void leaf_session::set_peer_name(std::string_view name) {
 /// if they have the same domain. The storage engine is never shared in that way.
 void leaf_session::set_border(const account_state& account, std::string_view peer_domain) {
   const leaf_rules& own = rules();
-  const bool is_system = &account == &state_.tenants.system();
-  const bool is_one_domain = own.extends(peer_domain) && state_.tenants.has_system();
+  const bool is_system = &account == &flow_.tenants.system();
+  const bool is_one_domain = own.extends(peer_domain) && flow_.tenants.has_system();
   if (is_system) {
     const bool extends = is_one_domain && own.accounts_without_domain.empty();
     return permissions_.set_border(extends ? jetstream_border::none : jetstream_border::cluster);
@@ -100,20 +99,20 @@ void leaf_session::set_border(const account_state& account, std::string_view pee
 void leaf_session::report_extension(const account_state& account, const peer_description& peer) {
   const leaf_rules& own = rules();
   if (!own.has_jetstream || own.domain != peer.domain || !own.accounts_without_domain.empty() ||
-      &account != &state_.tenants.system())
+      &account != &flow_.tenants.system())
     return;
   constexpr std::string_view text =
       "JetStream cannot be extended over a leaf connection: if both sides use it, give each its "
       "own jetstream { domain }";
   // The CONNECT of nats-server does not say whether the server has JetStream.
   if (peer.has_jetstream || !peer.domain.empty())
-    state_.events.on_client_error(identity(), text);
+    flow_.events.on_client_error(identity(), text);
   else
-    state_.events.on_link_news(identity(), text);
+    flow_.events.on_link_news(identity(), text);
 }
 
 void leaf_session::join(account_state& account, const peer_description& peer, instant now) {
-  terms_.headers = peer.has_headers && state_.rules.headers;
+  terms_.headers = peer.has_headers && flow_.rules.headers;
   terms_.traces = peer.traces;
   set_border(account, peer.domain);
   report_extension(account, peer);
@@ -127,8 +126,8 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
        .takes_text = terms_.replies == nullptr && permissions_.lets_all_ordinary_out(),
        .takes_standby = peer.takes_standby}));
   if (peer.offers.is_own || peer.offers.is_peers) {
-    edge_ = std::make_unique<edge_flow>(*this, peer.offers,
-                                        std::make_unique<leaf_mask>(state_.secret, id(), traffic_));
+    edge_ = std::make_unique<edge_flow>(
+        *this, peer.offers, std::make_unique<leaf_mask>(server_.secret, id(), traffic_));
     pacing_ = edge_.get();
     input_.parser().expect_flow();
   }
@@ -136,31 +135,31 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
   ++leaves_.joined;
   loops_.start(server_.identity->server_id, account, now);
   write("LS+ " + loops_.own_subject() + "\r\n");
-  keepalive_.measure_soon(state_, first_route_ping_max, state_.choices, now);
-  state_.events.on_account_client(describe(), nullptr, now);
+  keepalive_.measure_soon(first_route_ping_max, with_.choices, now);
+  flow_.events.on_account_client(describe(), nullptr, now);
 }
 
 void leaf_session::refuse(const std::string& text, instant now, std::string_view reason) {
   if (!is_open()) return;
-  state_.events.on_client_error(identity(), text);
+  flow_.events.on_client_error(identity(), text);
   close_for(text, reason.empty() ? text : reason, now);
 }
 
 void leaf_session::on_peer_error(std::string_view text, instant now) {
   const std::string reason = "Leafnode Error " + quoted(text.substr(0, leaf_name_bytes_max / 2));
-  if (is_registered()) state_.events.on_client_error(identity(), reason);
+  if (is_registered()) flow_.events.on_client_error(identity(), reason);
   close_for({}, reason, now);
 }
 
 void leaf_session::on_protocol_error(protocol::protocol_error error, instant now) {
   using protocol::protocol_error;
   const bool is_too_long = error == protocol_error::control_line_exceeded;
-  (is_too_long ? state_.counts.control_line_too_long : state_.counts.unknown_operations).add();
+  (is_too_long ? flow_.counts.control_line_too_long : flow_.counts.unknown_operations).add();
   const std::string_view line = protocol::error_line(error);
   constexpr std::size_t front = std::string_view("-ERR '").size();
-  state_.events.on_client_error(identity(), line.empty()
-                                                ? "malformed arguments"
-                                                : line.substr(front, line.size() - front - 3));
+  flow_.events.on_client_error(identity(), line.empty()
+                                               ? "malformed arguments"
+                                               : line.substr(front, line.size() - front - 3));
   close_for_error(error, now);
 }
 
@@ -169,12 +168,12 @@ void leaf_session::on_closed(std::string_view /*reason*/) {
   if (edge_ != nullptr) edge_->on_closed();
   if (account_state* const account = only_account()) {
     --account->leaf_nodes;
-    state_.leaf_subscriptions -= wanted();
+    with_.leaf_subscriptions -= wanted();
     --leaves_.joined;
     const close_reason why = why_closed();
-    state_.events.on_account_client(describe(), &why, closed_at());
+    flow_.events.on_account_client(describe(), &why, closed_at());
   } else {
-    state_.counts.leaf_connections_refused.add();
+    flow_.counts.leaf_connections_refused.add();
   }
 }
 
@@ -184,11 +183,11 @@ void leaf_session::on_finished() {
 
 void leaf_session::report_stall(const publisher_stall& stall, instant now) {
   subscriber::report_stall(stall, now);
-  post_stall_advisory(server_, describe(), stall, now);
+  server_.advisories.post_stall(describe(), stall, now);
 }
 
 void leaf_session::on_loop(instant now) {
-  state_.counts.leaf_loops.add();
+  flow_.counts.leaf_loops.add();
   refuse("Loop detected for leafnode account=" + quoted(only_account()->name) +
              ". Delaying attempt to reconnect for 30s",
          now, "Loop detected");
@@ -209,7 +208,7 @@ void leaf_session::on_unsubscribe(const protocol::route_unsubscribe_op& op, inst
 bool leaf_session::report_if_mqtt(std::string_view subject) {
   if (!subject.starts_with("$MQTT.")) return false;
   if (!rules().allows_mqtt_subjects && !std::exchange(has_reported_mqtt_, true))
-    state_.events.on_client_error(
+    flow_.events.on_client_error(
         identity(), "Permissions keep back " + quoted(subject.substr(0, leaf_name_bytes_max / 4)) +
                         ": it passes allow lists with leafnodes { allow_mqtt_subjects: true }");
   return true;
@@ -223,7 +222,7 @@ void leaf_session::on_subscribe(const protocol::route_subscribe_op& op, instant 
     case leaf_permissions::verdict::passes: return link_session::on_subscribe(op, now);
     case leaf_permissions::verdict::dropped: return;
     case leaf_permissions::verdict::violation:
-      state_.counts.subscriptions_refused.add();
+      flow_.counts.subscriptions_refused.add();
       return refuse("Permissions Violation for Subscription to " + quoted(op.subject), now,
                     "Permissions Violation");
   }
@@ -239,7 +238,7 @@ void leaf_session::publish(publication& message, std::string_view queues, instan
   if (verdict == leaf_permissions::verdict::passes ||
       (is_violation && replies != nullptr && replies->use(subject, now)))
     return link_session::publish(message, queues, now);
-  state_.counts.publishes_refused.add(message.item.count);
+  flow_.counts.publishes_refused.add(message.item.count);
   // The peer cannot know which replies are still permitted.
   if (is_violation && !report_if_mqtt(subject) && replies == nullptr)
     refuse("Permissions Violation for Publish to " + quoted(subject), now, "Permissions Violation");

@@ -1,7 +1,8 @@
 #pragma once
 
 #include "dataplane/auth/user_mapping.hh"
-#include "dataplane/broker/client/client_state.hh"
+#include "dataplane/broker/client/advisory.hh"
+#include "dataplane/broker/client/logins.hh"
 #include "dataplane/broker/leaf/leaf_permissions.hh"
 #include "dataplane/broker/leaf/loop_detector.hh"
 #include "dataplane/broker/leaf_rules.hh"
@@ -21,6 +22,15 @@ class leaves;
 /// one account here to one account of the peer. The worker's `leaves` owns it, on its thread.
 class leaf_session : public link_session, private loop_listener, private link_filter {
  public:
+  struct collaborators : link_session::collaborators {
+    class logins& logins;
+    const slow_consumer_advisories& advisories;
+    const protocol::server_info* const& identity;
+    const server_names& names;
+    const siphash_key& secret;
+    id_source& ids;
+  };
+
   [[nodiscard]] client_identity identity() const noexcept final;
 
   [[nodiscard]] session_summary describe() const noexcept override;
@@ -45,9 +55,9 @@ class leaf_session : public link_session, private loop_listener, private link_fi
     edge_flow::offers offers;
   };
 
-  leaf_session(leaves&, client_state&, links&, stream::connection&, link_class, instant now);
+  leaf_session(leaves&, const collaborators&, links&, stream::connection&, link_class, instant now);
 
-  [[nodiscard]] const leaf_rules& rules() const noexcept { return *state_.rules.leaf; }
+  [[nodiscard]] const leaf_rules& rules() const noexcept { return *flow_.rules.leaf; }
   /// returns: the name of this server's cluster; empty if it has none.
   [[nodiscard]] std::string_view own_cluster() const noexcept;
   void set_peer_name(std::string_view);
@@ -64,7 +74,7 @@ class leaf_session : public link_session, private loop_listener, private link_fi
   void publish(publication&, std::string_view queues, instant now) override;
 
   leaves& leaves_;
-  client_state& server_;
+  const collaborators& server_;
   leaf_permissions permissions_;
   std::string peer_name_;
 

@@ -1,8 +1,9 @@
 #include "dataplane/broker/leaf/loop_detector.hh"
 
 #include "dataplane/broker/bridge/reply_mappings.hh"
-#include "dataplane/broker/broker_state.hh"
+#include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/subjects/account.hh"
+#include "dataplane/broker/subjects/subscriptions.hh"
 
 #include <algorithm>
 #include <cstddef>
@@ -22,21 +23,21 @@ void loop_detector::start(std::string_view server_id, const account_state& accou
 
 bool loop_detector::is_known(std::string_view subject) const {
   std::string key;
-  return state_.interest.table().find_entry(table_subject(subject, account_->id, key)) != nullptr;
+  return interest_.table().find_entry(table_subject(subject, account_->id, key)) != nullptr;
 }
 
 bool loop_detector::on_subscribe(std::string_view subject, instant now) {
   if (!subject.starts_with(loop_detection_prefix)) return true;
   const bool is_new = now < new_until_;
   if (subject != own_subject_) {
-    if (!is_new || state_.heap.is_full() || !is_known(subject)) return true;
+    if (!is_new || heap_.is_full() || !is_known(subject)) return true;
     held_.emplace(subject);
-    state_.timers.arm(*this, new_until_);
+    timers_.arm(*this, new_until_);
   } else if (is_new) {
     listener_.on_loop(now);
   } else {
     closes_at_ = std::min(closes_at_, now + grace);
-    if (!is_armed()) state_.timers.arm(*this, closes_at_);
+    if (!is_armed()) timers_.arm(*this, closes_at_);
   }
   return false;
 }
@@ -51,7 +52,7 @@ void loop_detector::on_timer(instant now) {
   if (now >= closes_at_) return listener_.on_loop(now);
   // It is armed first, because the listener may close the connection and so call stop().
   const instant next = held_.size() > released_per_turn ? now : closes_at_;
-  if (next != never) state_.timers.arm(*this, next);
+  if (next != never) timers_.arm(*this, next);
   for (std::size_t i = 0; i < released_per_turn && !held_.empty(); ++i)
     listener_.on_loop_subject_released(held_.extract(held_.begin()).value(), now);
 }

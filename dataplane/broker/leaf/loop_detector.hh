@@ -11,8 +11,9 @@
 
 namespace wirebird::broker {
 
+class heap_rules;
+class subscriptions;
 struct account_state;
-struct broker_state;
 
 /// What a loop_detector tells its connection.
 class loop_listener {
@@ -37,8 +38,9 @@ class loop_detector final : private timer {
   /// How long a connection counts as new, and how long an older one waits.
   static constexpr duration grace = std::chrono::seconds(2);
 
-  loop_detector(broker_state& shared, loop_listener& listener) noexcept
-      : state_(shared), listener_(listener) {}
+  loop_detector(subscriptions& interest, heap_rules& heap, timer_wheel& timers,
+                loop_listener& listener) noexcept
+      : interest_(interest), heap_(heap), timers_(timers), listener_(listener) {}
   ~loop_detector() override = default;
 
   /// The connection has joined the account.
@@ -54,7 +56,9 @@ class loop_detector final : private timer {
   void on_timer(instant now) override;
   [[nodiscard]] bool is_known(std::string_view subject) const;
 
-  broker_state& state_;
+  subscriptions& interest_;
+  heap_rules& heap_;
+  timer_wheel& timers_;
   loop_listener& listener_;
   const account_state* account_ = nullptr;
   std::string own_subject_;

@@ -1,6 +1,8 @@
 #pragma once
 
-#include "dataplane/broker/broker_state.hh"
+#include "dataplane/broker/options.hh"
+#include "dataplane/broker/subjects/link_interest.hh"
+#include "dataplane/broker/tenants/local_accounts.hh"
 
 #include <cstdint>
 #include <map>
@@ -14,7 +16,8 @@ namespace wirebird::broker {
 /// interest that gets no messages, for each account that has had such a link. One worker.
 class fixed_interest {
  public:
-  explicit fixed_interest(broker_state& shared) noexcept : state_(shared) {}
+  fixed_interest(const options& rules, local_accounts& tenants, link_interest& linked) noexcept
+      : rules_(rules), tenants_(tenants), linked_(linked) {}
 
   /// Until this is called, the sources of mappings outside `$JS.` are left out: the storage engine
   /// would take them for subscribers, and push messages in vain.
@@ -29,7 +32,9 @@ class fixed_interest {
   /// `known`: what the table has of this account, sorted.
   void update(account_id, std::vector<std::string>& known);
 
-  broker_state& state_;
+  const options& rules_;
+  local_accounts& tenants_;
+  link_interest& linked_;
   link_peer* peer_ = nullptr;
   std::map<account_id, std::vector<std::string>> subjects_;
   std::uint64_t table_number_ = 0;  ///< of the last table that was followed

@@ -30,15 +30,16 @@ void link_input::parse(link_session& owner, const slice& piece, std::string_view
   if (!owner.is_registered()) return false;
   const std::string_view front = input.substr(0, arena::block_bytes_max);
   const protocol::batch_scanner scanner(front.data() + front.size(), batch_limits_,
-                                        owner.state_.fanouts.item_bytes_max());
+                                        owner.with_.fanouts.item_bytes_max());
   const bool is_leaf = input_.parser().is_leaf();
   publication next = owner.begin_publishing(now);
-  next.from.is_busy = owner.state_.tasks.is_input_busy();
+  next.from.is_busy = owner.flow_.tasks.is_input_busy();
   protocol::batch_item& item = next.item;
   protocol::link_arguments named;
   const char* at = front.data();
-  broker_state& state = owner.state_;
-  const bool is_direct = owner.terms().link == link_class::route && state.fanouts.may_append();
+  subscriptions& interest = owner.with_.interest;
+  fanout& fanouts = owner.with_.fanouts;
+  const bool is_direct = owner.terms().link == link_class::route && fanouts.may_append();
   protocol::link_arguments first;
   std::uint64_t tally = 0;
   // A request takes the general path if it has to be noted, which is about once a second.
@@ -52,26 +53,26 @@ void link_input::parse(link_session& owner, const slice& piece, std::string_view
       owner.set_origin(named.origin);
       first = named;
     }
-    hash = state.interest.hash()(out.subject, next.from.account->id);
+    hash = interest.hash()(out.subject, next.from.account->id);
     *groups = named.queues;
     return named.account.data() == first.account.data() && named.origin == first.origin &&
            !(out.has_headers() && asks_for_trace(out.headers(), *next.from.account));
   };
-  scan_window ahead(state.interest.cache());
+  scan_window ahead(interest.cache());
   std::string_view queues;
   while (ahead.next(at, scan, next, &queues)) {
     const bool is_ordinary =
         is_direct && item.count == 1 && !item.is_large() &&
         (item.reply.empty() || (!is_request_due && !may_be_reply_of_server(item.reply)));
-    match_result* const plan = is_ordinary ? &state.interest.plan_for(next.key()) : nullptr;
+    match_result* const plan = is_ordinary ? &interest.plan_for(next.key()) : nullptr;
     if (is_ordinary && plan->is_direct()) [[likely]] {
       at += item.stride;
       tally += outlet::tally_of(1, item.total_size);
-      state.traffic.on_link_message(item, next.from.account->id, now);
-      if (state.fanouts.append<true>(next, *plan, queues, now)) [[likely]]
+      owner.with_.traffic.on_link_message(item, next.from.account->id, now);
+      if (fanouts.append<true>(next, *plan, queues, now)) [[likely]]
         continue;
       next.stored.reset();
-      if (state.fanouts.holds(owner)) owner.pause(pause_reason::fanout);
+      if (fanouts.holds(owner)) owner.pause(pause_reason::fanout);
     } else {
       at = take_item(owner, next, queues, at, now);
       is_request_due = owner.output_form().is_request_due(now);
@@ -81,7 +82,7 @@ void link_input::parse(link_session& owner, const slice& piece, std::string_view
   if (at == front.data()) return false;
   owner.last_input_ = now;
   owner.count_input(*next.from.account, tally >> 32U, tally & UINT32_MAX);
-  state.output.end();
+  owner.with_.output.end();
   input.remove_prefix(static_cast<std::size_t>(at - front.data()));
   return true;
 }
@@ -152,9 +153,9 @@ bool link_input::gather(link_session& owner, const slice& piece, std::string_vie
   complete.stored = input_.finish(owner);
   complete.item = complete.stored->item();
   complete.from.account = account_;
-  complete.hash_subject(owner.state_.interest);
+  complete.hash_subject(owner.with_.interest);
   owner.publish_gathered(complete, queues_, now);
-  owner.state_.output.end();
+  owner.with_.output.end();
   return true;
 }
 

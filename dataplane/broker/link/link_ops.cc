@@ -38,8 +38,8 @@ bool has_early_message(const slice_queue& unread) noexcept {
 }
 
 /// In lame duck mode, any message of a leaf node may answer a request to one of its queue members.
-void show_answer(const subscriber& link, const protocol::batch_item& item, instant now) {
-  request_observer* const observer = link.flow().taps.requests;
+void show_answer(request_observer* observer, const subscriber& link,
+                 const protocol::batch_item& item, instant now) {
   if (observer != nullptr && link.terms().link == link_class::leaf)
     observer->on_published({link.id(), item.subject, {}, now}, item.count);
 }
@@ -49,14 +49,14 @@ void show_answer(const subscriber& link, const protocol::batch_item& item, insta
 void link_session::on_bytes(slice_queue& unread, instant now) {
   has_input_ = true;
   succession_.wait_for_predecessors(now);
-  while (!unread.empty() && may_read() && state_.arrivals.admit(*this, unread.size(), now)) {
+  while (!unread.empty() && may_read() && with_.arrivals.admit(*this, unread.size(), now)) {
     const slice& piece = unread.front();
     std::string_view input = as_text(piece.bytes()).substr(0, admitted_bytes());
     const std::size_t offered = input.size();
     input_.parse(*this, piece, input, now);
     consume_admitted(unread, offered - input.size());
   }
-  state_.peers.release();
+  with_.peers.release();
   // The pause keeps a link that is reset before its registration. Without messages that is useless,
   // and a dead duplicate could replace a working route.
   if (!is_registered() && is_open() && has_early_message(unread)) connection_->pause_reading();
@@ -77,12 +77,12 @@ void link_session::take_subscribe(const protocol::route_subscribe_op& op, instan
   if (protocol::is_valid_subscription(op.subject))
     on_subscribe(op, now);
   else
-    state_.counts.invalid_subjects.add();
+    flow_.counts.invalid_subjects.add();
 }
 
 void link_session::on_subscribe(const protocol::route_subscribe_op& op, instant now) {
   if (!accepts_interest(op.subject)) return;
-  if (state_.heap.is_full()) {
+  if (flow_.heap.is_full()) {
     close_for({}, "Out of Memory", now);
     return;
   }
@@ -132,18 +132,18 @@ void link_session::set_interest(account_state& account, std::string_view origin,
     return;
   if (wanted_.set(account, origin, told))
     charges_.on_change(account, told.subject, told.queue, is_wanted);
-  if (!is_wanted && told.queue.empty()) state_.bridge.pulls().on_unsubscribed(id(), told.subject);
+  if (!is_wanted && told.queue.empty()) with_.bridge.pulls().on_unsubscribed(id(), told.subject);
 }
 
 void link_session::wait_for_full_lanes() {
-  if (!is_open() || !state_.peers.is_backed_up()) return;
+  if (!is_open() || !with_.peers.is_backed_up()) return;
   pause(pause_reason::lanes);
-  static_cast<void>(barrier_.passes(barrier_wait::lanes, *state_.progress));
+  static_cast<void>(barrier_.passes(barrier_wait::lanes, *flow_.progress));
 }
 
 bool link_session::refuse_long(std::size_t line_bytes, instant now) {
   if (line_bytes <= control_line_bytes_max) return false;
-  state_.counts.control_line_too_long.add();
+  flow_.counts.control_line_too_long.add();
   close_for({}, "Maximum Control Line Exceeded", now);
   return true;
 }
@@ -156,7 +156,7 @@ bool link_session::may_begin_message(const protocol::route_message_op& op, insta
     return false;
   // Only the parser of the storage engine's link lets such a message through.
   if (op.total_size > links_.limits().max_payload) {
-    state_.counts.deliveries_no_memory.add();
+    flow_.counts.deliveries_no_memory.add();
     return false;
   }
   set_origin(op.origin);
@@ -168,25 +168,25 @@ bool link_session::may_begin_message(const protocol::route_message_op& op, insta
   last_input_ = now;
   const protocol::batch_item& item = message.item;
   if (is_reply_of_client(item.reply))
-    output_form_.on_request(state_.tenants, *message.from.account, now);
+    output_form_.on_request(flow_.tenants, *message.from.account, now);
   if (protocol::is_routed_reply(item.subject)) {
-    show_answer(*this, item, now);
-    state_.rerouted.publish_from_link(message, now);
+    show_answer(with_.taps.requests, *this, item, now);
+    with_.rerouted.publish_from_link(message, now);
   } else if (!is_account_edge(terms_.link)) {
     publish_in_account(message, queues, now);
   } else if (!output_form_.takes_bare_replies ||
-             !state_.rerouted.publish_with_prefix(message, now)) {
+             !with_.rerouted.publish_with_prefix(message, now)) {
     publish_at_edge(message, queues, now);
   } else {
-    show_answer(*this, item, now);
+    show_answer(with_.taps.requests, *this, item, now);
   }
   count_input(*message.from.account, item.count, item.content_bytes());
-  if (state_.fanouts.holds(*this)) pause(pause_reason::fanout);
+  if (with_.fanouts.holds(*this)) pause(pause_reason::fanout);
 }
 
 [[gnu::noinline]] void link_session::count_input(account_state& account, std::size_t messages,
                                                  std::size_t bytes) noexcept {
-  count_link_input(state_.counts, account, terms_.link, messages, bytes);
+  count_link_input(flow_.counts, account, terms_.link, messages, bytes);
   traffic_.in_msgs += messages;
   traffic_.in_bytes += bytes;
 }
@@ -194,18 +194,18 @@ bool link_session::may_begin_message(const protocol::route_message_op& op, insta
 void link_session::publish_at_edge(publication& message, std::string_view queues, instant now) {
   const account_state& account = *message.from.account;
   if (!account.is_inspected) return publish_with_imports(message, queues, now);
-  show_answer(*this, message.item, now);
+  show_answer(with_.taps.requests, *this, message.item, now);
   const protocol::subject_mapping* const mapping = mapping_for(account, message.item.subject);
   if (mapping == nullptr || (is_engine() && !is_mapped_for_engine(message)))
     return publish_with_imports(message, queues, now);
   message.item.count = 1;
-  const std::string_view subject = state_.mapper.apply(*mapping, message.item.subject);
+  const std::string_view subject = with_.mapper.apply(*mapping, message.item.subject);
   if (subject.empty()) return;
   if (subject == message.item.subject) return publish_with_imports(message, queues, now);
   if (message.from.trace != nullptr) message.from.trace->add_mapping(subject);
   std::optional<publication> mapped = links_.mapped().rename(message, subject, message.item.reply);
-  if (!mapped) return state_.counts.import_messages_lost.add();
-  mapped->hash_subject(state_.interest);
+  if (!mapped) return flow_.counts.import_messages_lost.add();
+  mapped->hash_subject(with_.interest);
   // The peer has not seen it under this subject, and could name no groups of that.
   if (terms_.link == link_class::inner) mapped->from.link = nullptr;
   publish_with_imports(*mapped, queues.empty() ? std::nullopt : std::optional(queues), now);
@@ -215,13 +215,13 @@ void link_session::publish_with_imports(publication& message,
                                         std::optional<std::string_view> queues, instant now) {
   const account_state& account = *message.from.account;
   if (!account.services.empty() || message.item.subject.starts_with('$')) {
-    if (const match_ref plan = state_.interest.match(message.key());
+    if (const match_ref plan = with_.interest.match(message.key());
         !plan->services().empty() && !(queues && passes_in(*queues) > 0)) {
       message.item.count = 1;
       session_summary requester = describe();
       requester.account = account.name;
       requester.account_id = account.id;
-      state_.bridge.import_from_link(message, *plan, requester, now);
+      with_.bridge.import_from_link(message, *plan, requester, now);
     }
   }
   publish_in_account(message, queues, now);
@@ -229,8 +229,8 @@ void link_session::publish_with_imports(publication& message,
 
 void link_session::publish_in_account(publication& message, std::optional<std::string_view> queues,
                                       instant now) {
-  state_.bridge.publish_from_link(message, state_.interest.match(message.key()), queues, now);
-  state_.traffic.on_link_message(message.item, message.from.account->id, now);
+  with_.bridge.publish_from_link(message, with_.interest.match(message.key()), queues, now);
+  with_.traffic.on_link_message(message.item, message.from.account->id, now);
 }
 
 session_summary link_session::describe() const noexcept {
@@ -248,16 +248,16 @@ session_summary link_session::describe() const noexcept {
 
 void link_session::publish_gathered(publication& message, std::string_view queues, instant now) {
   auto request =
-      message.item.has_headers() ? state_.traces.read_request(message, false) : std::nullopt;
+      message.item.has_headers() ? with_.traces.read_request(message, false) : std::nullopt;
   if (!request) return publish(message, queues, now);
   // A server without tracing passes the header on unchecked, also through its service imports.
   // The storage engine does so with the headers of stored messages.
   if (!terms().traces || is_engine()) request->destination = {};
   if (!request->destination.empty() && !may_trace_to(request->destination))
-    state_.counts.publishes_refused.add();
-  else if (state_.traces.begin(message, *request, identity(), now))
+    flow_.counts.publishes_refused.add();
+  else if (with_.traces.begin(message, *request, identity(), now))
     publish(message, queues, now);
-  state_.traces.settle(now);
+  with_.traces.settle(now);
 }
 
 void link_session::on_ping(instant now) {

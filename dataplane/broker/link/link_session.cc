@@ -31,23 +31,23 @@ void append_route_interest(std::string& lines, std::string_view account, const a
         lines, protocol::route_unsubscribe_op{account, told.subject, told.queue, told.origin});
 }
 
-link_session::link_session(links& all, broker_state& shared, stream::connection& connection,
+link_session::link_session(links& all, const collaborators& with, stream::connection& connection,
                            link_class of, std::uint64_t id, instant now)
-    : publisher(shared, connection, subscriber_kind::route, id, now),
-      state_(shared),
+    : publisher(with.flow, connection, subscriber_kind::route, id, now),
+      with_(with),
       input_(all.limits()),
       links_(all) {
   terms_.link = of;
   output_form_.takes_bare_replies = of == link_class::inner;
-  if (of == link_class::gateway) output_form_.requests = &shared.routes.requests_on_gateways();
+  if (of == link_class::gateway) output_form_.requests = &with.routes.requests_on_gateways();
   all.add(*this);
   ++all.connected;
-  shared.by_id.insert(*this);
+  with.by_id.insert(*this);
 }
 
 link_session::~link_session() {
   if (has_connection()) --links_.connected;
-  state_.by_id.erase(*this);
+  with_.by_id.erase(*this);
   links_.announcements().remove(*this);
 }
 
@@ -58,7 +58,7 @@ void link_session::speak_as_leaf() noexcept {
 
 void link_session::set_source(std::string_view origin) {
   source_.text.assign(1, static_cast<char>(terms_.link)).append(origin);
-  source_.origin = state_.linked.origin_of(origin, id());
+  source_.origin = with_.linked.origin_of(origin, id());
 }
 
 bool link_session::register_link(const link_role& role) {
@@ -78,10 +78,10 @@ bool link_session::register_link(const link_role& role) {
                   .output = &output_form_},
                  number_);
   if (number_)
-    state_.routes.on_registered({.peer = wanted_.own()->number,
-                                 .route = static_cast<std::uint16_t>(*number_),
-                                 .has_flow = role.has_flow,
-                                 .link = id()});
+    with_.routes.on_registered({.peer = wanted_.own()->number,
+                                .route = static_cast<std::uint16_t>(*number_),
+                                .has_flow = role.has_flow,
+                                .link = id()});
   if (is_withdrawn_) return true;
   if (!role.announces) {
     output_form_.connection = this;
@@ -102,7 +102,7 @@ bool link_session::register_link(const link_role& role) {
 }
 
 void link_session::identify_peer(std::string_view key, instant now) {
-  succession_.set_peer(state_.interest.hash()(key));
+  succession_.set_peer(with_.interest.hash()(key));
   if (is_withdrawn_ && is_open()) succession_.hold_successors();
   succession_.wait_for_predecessors(now);
 }
@@ -114,7 +114,7 @@ void link_session::lead_to_cluster(std::string_view name) {
 bool link_session::append(std::string_view lines) noexcept {
   if (!is_open() || is_peer_gone() || has_lost_line_ || lines.empty()) return false;
   // A peer that never reads gets no more of the memory than a client.
-  if (state_.memory_use.output_is_full()) state_.replies_lack_room = true;
+  if (flow_.memory_use.output_is_full()) flow_.replies_lack_room = true;
   if (output().append_copy(as_bytes(lines))) return true;
   has_lost_line_ = true;
   wake_upkeep();
@@ -122,11 +122,11 @@ bool link_session::append(std::string_view lines) noexcept {
 }
 
 void link_session::write(std::string_view lines) noexcept {
-  if (append(lines)) state_.flushes.add(*this);
+  if (append(lines)) flow_.flushes.add(*this);
 }
 
 void link_session::announce(account_id account, const announcement& told) {
-  const accounts::account_table& table = state_.tenants.table();
+  const accounts::account_table& table = flow_.tenants.table();
   if (account >= table.size()) {
     has_skipped_interest_ = true;
     return;
@@ -136,10 +136,10 @@ void link_session::announce(account_id account, const announcement& told) {
   std::string& line = links_.line();
   line.clear();
   append_interest_line(line, table.record(account).name, told);
-  if (number_) state_.routes.on_announced(*number_);
+  if (number_) with_.routes.on_announced(*number_);
   // Output must not wait while its memory is short.
-  if (!is_leaf_connection(terms_.link) || state_.memory_use.output_is_full()) return write(line);
-  if (append(line)) state_.flushes.add_interest(*this);
+  if (!is_leaf_connection(terms_.link) || flow_.memory_use.output_is_full()) return write(line);
+  if (append(line)) flow_.flushes.add_interest(*this);
 }
 
 void link_session::follow_accounts() {
@@ -147,7 +147,7 @@ void link_session::follow_accounts() {
   if (std::exchange(has_skipped_interest_, false)) walk_alone({});
   wanted_.follow_imports();
   std::erase_if(unknown_accounts_, [this](const auto& waiting) {
-    account_state* const account = state_.tenants.find(waiting.first);
+    account_state* const account = flow_.tenants.find(waiting.first);
     if (account == nullptr) return false;
     for (const auto& [key, members] : waiting.second) {
       const auto& [subject, queue, origin] = key;
@@ -160,7 +160,7 @@ void link_session::follow_accounts() {
 bool link_session::has_room_for_interest() const noexcept {
   const std::size_t pending = output().size();
   return pending <= interest_output_max &&
-         pending <= state_.rules.max_pending / interest_fraction_of_pending;
+         pending <= flow_.rules.max_pending / interest_fraction_of_pending;
 }
 
 void link_session::walk_alone(const subject_walk& from) {
@@ -171,7 +171,7 @@ void link_session::walk_alone(const subject_walk& from) {
 void link_session::end_first_list(instant now) {
   to_send_.reset();
   if (std::exchange(output_form_.connection, this) != nullptr) return;
-  if (number_) state_.routes.on_ready(*number_);
+  if (number_) with_.routes.on_ready(*number_);
   on_interest_sent(now);
   resume_after_first_list(now);
 }
@@ -189,8 +189,8 @@ void link_session::upkeep(instant now) {
   if (!is_open()) {
     input_.release(*this);
     release_replies();
-    if (state_.peers.is_backed_up())
-      return state_.tasks.defer(upkeep_, stream::work_class::background);
+    if (with_.peers.is_backed_up())
+      return flow_.tasks.defer(upkeep_, stream::work_class::background);
     if (!wanted_.forget_some(slots_per_step)) return wake_upkeep();
     if (number_) links_.remove_route(*std::exchange(number_, std::nullopt));
     if (has_connection()) return;
@@ -236,7 +236,7 @@ void link_session::withdraw() {
   links_.announcements().remove(*this);
   to_send_.reset();
   if (is_paused_for(pause_reason::first_list)) wake_upkeep();
-  if (number_) state_.routes.set_silent(*number_, true);
+  if (number_) with_.routes.set_silent(*number_, true);
 }
 
 void link_session::close_for_error(protocol::protocol_error error, instant now) {
@@ -275,11 +275,11 @@ void link_session::on_closing(close_reason reason, instant now) {
   stop();
   succession_.on_closed();
   if (number_)
-    state_.routes.on_closed(*number_, is_rejected_ || reason == close_reason::protocol_violation);
+    with_.routes.on_closed(*number_, is_rejected_ || reason == close_reason::protocol_violation);
   output_form_.connection = nullptr;
   links_.announcements().remove(*this);
   wanted_.uncount();
-  state_.bridge.pulls().on_closed(id());
+  with_.bridge.pulls().on_closed(id());
   wake_upkeep();
   on_closed(reason_.empty() ? to_string(reason) : reason_);
 }
@@ -287,13 +287,13 @@ void link_session::on_closing(close_reason reason, instant now) {
 void link_session::on_ended(stream::end_reason reason, instant now) {
   if (is_open() && !compression_.fault().empty()) {
     reason_ = "Compression Error: " + std::string(compression_.fault());
-    state_.counts.link_compression_errors.add();
-    state_.events.on_client_error(identity(), reason_);
+    flow_.counts.link_compression_errors.add();
+    flow_.events.on_client_error(identity(), reason_);
   }
   if (is_open()) on_closing(close_reason_of(reason), now);
   forget_connection();
   --links_.connected;
-  state_.fanouts.forget(*this);
+  with_.fanouts.forget(*this);
   wake_upkeep();
 }
 

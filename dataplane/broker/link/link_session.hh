@@ -1,7 +1,6 @@
 #pragma once
 
 #include "dataplane/base/slice_queue.hh"
-#include "dataplane/broker/broker_state.hh"
 #include "dataplane/broker/flow/memory/interest_charges.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/link/link_compression.hh"
@@ -9,6 +8,7 @@
 #include "dataplane/broker/link/link_succession.hh"
 #include "dataplane/broker/link/links.hh"
 #include "dataplane/broker/link/peer_interest.hh"
+#include "dataplane/broker/message_stages.hh"
 #include "dataplane/broker/publish/link_output.hh"
 #include "dataplane/broker/publish/publication.hh"
 #include "protocol/protocol_error.hh"
@@ -51,6 +51,16 @@ class link_session : public publisher,
                      public list_hook<any_link_tag>,
                      public list_hook<first_list_tag> {
  public:
+  struct collaborators : message_stages {
+    flow_control& flow;
+    connection_index& by_id;
+    link_interest& linked;
+    route_table& routes;
+    random& choices;
+    const std::unique_ptr<recent_interest>& recent;  ///< null without gateways
+    std::size_t& leaf_subscriptions;
+  };
+
   ~link_session() override;
 
   // stream::handler and subscriber.
@@ -122,7 +132,7 @@ class link_session : public publisher,
   void follow_compression(const protocol::compression_settings&, instant now);
 
  protected:
-  link_session(links&, broker_state&, stream::connection&, link_class, std::uint64_t id,
+  link_session(links&, const collaborators&, stream::connection&, link_class, std::uint64_t id,
                instant now);
 
   /// The link has the spelling of a leaf connection. Before any input.
@@ -197,7 +207,7 @@ class link_session : public publisher,
   [[nodiscard]] virtual session_summary describe() const noexcept;
   [[nodiscard]] links& all_links() const noexcept { return links_; }
 
-  broker_state& state_;
+  const collaborators& with_;
   link_input input_;
   link_output output_form_;
   link_compression compression_;
@@ -214,7 +224,7 @@ class link_session : public publisher,
   [[nodiscard]] bool append(std::string_view lines) noexcept;
   void on_closing(close_reason, instant now) final;
   void withdraw() final;
-  void wake_upkeep() noexcept { state_.tasks.wake(upkeep_, stream::work_class::background); }
+  void wake_upkeep() noexcept { flow_.tasks.wake(upkeep_, stream::work_class::background); }
   /// Resumes input that has yielded, sends this server's interest, or forgets that of a closed
   /// link.
   void upkeep(instant now);
@@ -240,7 +250,7 @@ class link_session : public publisher,
   [[nodiscard]] account_state* find_account(std::string_view name) {
     if (terms_.account != nullptr) return terms_.account;
     if (last_account_ == nullptr || !protocol::equal_texts(last_account_->name, name))
-      last_account_ = state_.tenants.find(name);
+      last_account_ = flow_.tenants.find(name);
     return last_account_;
   }
   /// A line of the peer is longer than what clients may get: closes the link. returns: whether it
@@ -267,11 +277,11 @@ class link_session : public publisher,
   std::optional<unsigned> number_;       ///< of a registered route
   std::string reason_;                   ///< why it was closed, if close_for() said so
   std::optional<subject_walk> to_send_;  ///< this server's interest; nothing when all is sent
-  peer_interest wanted_{state_};
+  peer_interest wanted_{{with_.interest, with_.linked, flow_.tenants, with_.leaf_subscriptions}};
   interest_view view_;
   link_source source_;
   publisher_ref sender_{.here = this, .link = &source_, .does_not_wait = true};
-  interest_charges charges_{state_, state_.peers.charged_copies()};
+  interest_charges charges_{flow_, with_.peers.charged_copies()};
   /// The peer's interest in accounts that a reload may still add here; it is not sent again then.
   std::map<std::string, waiting_interest, std::less<>> unknown_accounts_;
   account_state* last_account_ = nullptr;  ///< that the peer named

@@ -21,7 +21,7 @@ std::uint32_t active_of(std::uint32_t members) noexcept {
 
 void peer_interest::open(link_peer own, std::optional<unsigned> route) {
   route_ = route;
-  own_ = &state_.linked.add(std::move(own));
+  own_ = &with_.linked.add(std::move(own));
 }
 
 bool peer_interest::set(account_state& account, std::string_view origin, interest_change told) {
@@ -30,7 +30,7 @@ bool peer_interest::set(account_state& account, std::string_view origin, interes
   if (route_) {
     if (!set_behind_route(origin, told)) return false;
   } else {
-    const std::uint32_t before = state_.linked.set(*own_, told);
+    const std::uint32_t before = with_.linked.set(*own_, told);
     if (before != told.members && is_account_edge(own_->of))
       for (const stream_source& source : account.streams)
         change_import(account, source, subject, told.queue, told.weight() - active_of(before));
@@ -39,7 +39,7 @@ bool peer_interest::set(account_state& account, std::string_view origin, interes
   const std::size_t step = told.members > 0 ? 1 : std::size_t(-1);
   size_ += step;
   account.subscriptions += step;
-  if (is_leaf_connection(own_->of)) state_.leaf_subscriptions += step;
+  if (is_leaf_connection(own_->of)) with_.leaf_subscriptions += step;
   accounts_.try_emplace(account.id, account_part{0, account.streams_version}).first->second.size +=
       step;
   return true;
@@ -48,32 +48,32 @@ bool peer_interest::set(account_state& account, std::string_view origin, interes
 bool peer_interest::has(const account_state& account, std::string_view subject,
                         std::string_view queue) const {
   return own_ != nullptr &&
-         state_.linked.members(*own_, table_subject(subject, account.id, key_), queue) > 0;
+         with_.linked.members(*own_, table_subject(subject, account.id, key_), queue) > 0;
 }
 
 void peer_interest::add_hidden(std::string_view subject, std::string_view queue) {
   if (route_)
     static_cast<void>(set_behind_route({}, {subject, queue, 1}));
   else
-    state_.linked.set(*own_, {subject, queue, 1});
+    with_.linked.set(*own_, {subject, queue, 1});
 }
 
 bool peer_interest::set_behind_route(std::string_view origin, const interest_change& told) {
   if (origin.empty())
-    return state_.interest.set_route_interest(route_.value_or(0), told.subject, told.queue,
-                                              told.members);
+    return with_.interest.set_route_interest(route_.value_or(0), told.subject, told.queue,
+                                             told.members);
   auto found = origins_.find(origin);
   if (found == origins_.end()) {
-    link_peer& made = state_.linked.add({.link = own_->link,
-                                         .of = link_class::routed_leaf,
-                                         .route = route_.value_or(0),
-                                         .origin_name = std::string(origin),
-                                         .output = own_->output});
+    link_peer& made = with_.linked.add({.link = own_->link,
+                                        .of = link_class::routed_leaf,
+                                        .route = route_.value_or(0),
+                                        .origin_name = std::string(origin),
+                                        .output = own_->output});
     found = origins_.emplace(origin, &made).first;
   }
-  const std::uint32_t before = state_.linked.set(*found->second, told);
+  const std::uint32_t before = with_.linked.set(*found->second, told);
   if (found->second->entries.empty()) {
-    state_.linked.remove(*found->second);
+    with_.linked.remove(*found->second);
     origins_.erase(found);
   }
   return (before > 0) != (told.members > 0);
@@ -81,7 +81,7 @@ bool peer_interest::set_behind_route(std::string_view origin, const interest_cha
 
 std::string peer_interest::origin_with(const account_state& account, std::string_view subject) {
   const queue_group* const group =
-      state_.interest.table().find_group(table_subject(subject, account.id, key_), {});
+      with_.interest.table().find_group(table_subject(subject, account.id, key_), {});
   if (group == nullptr || own_ == nullptr) return {};
   for (const subscription* const entry : group->remotes.items())
     if (peer_of(*entry).link == own_->link) return peer_of(*entry).origin_name;
@@ -101,17 +101,17 @@ void peer_interest::change_import(account_state& importer, const stream_source& 
   const bool loses_origin = is_leaf_connection(own_->of) && source.exporter != importer.id;
   link_peer*& peer = imports_[&rule];
   if (peer == nullptr)
-    peer = &state_.linked.add(
-        {.link = own_->link,
-         .of = own_->of,
-         .is_import = true,
-         .origin_name = loses_origin ? std::string(no_origin) : own_->origin_name,
-         .output = own_->output,
-         .rule = source.rule,
-         .importer = &importer});
+    peer =
+        &with_.linked.add({.link = own_->link,
+                           .of = own_->of,
+                           .is_import = true,
+                           .origin_name = loses_origin ? std::string(no_origin) : own_->origin_name,
+                           .output = own_->output,
+                           .rule = source.rule,
+                           .importer = &importer});
   std::string buffer;
   const std::string_view key = table_subject(exported, source.exporter, buffer);
-  state_.linked.set(*peer, {key, queue, state_.linked.members(*peer, key, queue) + step});
+  with_.linked.set(*peer, {key, queue, with_.linked.members(*peer, key, queue) + step});
 }
 
 void peer_interest::add_imports(account_state& account) {
@@ -128,7 +128,7 @@ void peer_interest::follow_imports() {
   if (own_ == nullptr || !is_account_edge(own_->of)) return;
   bool has_changed = false;
   for (auto& [id, part] : accounts_) {
-    account_state& account = state_.tenants[id];
+    account_state& account = with_.tenants[id];
     if (std::exchange(part.streams_version, account.streams_version) == account.streams_version)
       continue;
     has_changed = true;
@@ -140,22 +140,22 @@ void peer_interest::follow_imports() {
     const auto is_it = [&](const stream_source& source) { return source.rule == peer.rule; };
     if (std::ranges::any_of(peer.importer->streams, is_it)) return false;
     std::uint32_t all = std::numeric_limits<std::uint32_t>::max();
-    state_.linked.forget_some(peer, all);
-    state_.linked.remove(peer);
+    with_.linked.forget_some(peer, all);
+    with_.linked.remove(peer);
     return true;
   });
 }
 
 void peer_interest::uncount() {
   for (const auto& [id, part] : std::exchange(accounts_, {}))
-    state_.tenants[id].subscriptions -= part.size;
+    with_.tenants[id].subscriptions -= part.size;
 }
 
 template <typename Peers>
 bool peer_interest::forget_some(Peers& peers, std::uint32_t& count) {
   for (; !peers.empty(); peers.erase(peers.begin())) {
-    if (!state_.linked.forget_some(*peers.begin()->second, count)) return false;
-    state_.linked.remove(*peers.begin()->second);
+    if (!with_.linked.forget_some(*peers.begin()->second, count)) return false;
+    with_.linked.remove(*peers.begin()->second);
   }
   return true;
 }
@@ -164,10 +164,10 @@ bool peer_interest::forget_some(std::uint32_t count) {
   if (own_ == nullptr) return true;
   const std::uint32_t slots = count;
   if (!forget_some(origins_, count) || !forget_some(imports_, count) ||
-      !state_.linked.forget_some(*own_, count) ||
-      (route_ && !state_.interest.forget_some(*route_, to_forget_, slots)))
+      !with_.linked.forget_some(*own_, count) ||
+      (route_ && !with_.interest.forget_some(*route_, to_forget_, slots)))
     return false;
-  state_.linked.remove(*std::exchange(own_, nullptr));
+  with_.linked.remove(*std::exchange(own_, nullptr));
   return true;
 }
 

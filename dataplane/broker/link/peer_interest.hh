@@ -1,7 +1,8 @@
 #pragma once
 
-#include "dataplane/broker/broker_state.hh"
-#include "dataplane/broker/subjects/link_peer.hh"
+#include "dataplane/broker/subjects/link_interest.hh"
+#include "dataplane/broker/subjects/subscriptions.hh"
+#include "dataplane/broker/tenants/local_accounts.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -18,12 +19,19 @@ namespace wirebird::broker {
 /// cluster of leaf nodes behind a route, and for each stream import. Lives in the link's session.
 class peer_interest {
  public:
-  explicit peer_interest(broker_state& shared) noexcept : state_(shared) {}
+  struct collaborators {
+    subscriptions& interest;
+    link_interest& linked;
+    local_accounts& tenants;
+    std::size_t& leaf_subscriptions;  ///< of the peers of this worker's open leaf connections
+  };
+
+  explicit peer_interest(const collaborators& with) noexcept : with_(with) {}
 
   /// `own`: describes the link. `route`: its number, if it is a route.
   void open(link_peer own, std::optional<unsigned> route);
   [[nodiscard]] bool is_open() const noexcept { return own_ != nullptr; }
-  void set_rank(std::uint32_t rank) { state_.linked.set_rank(*own_, rank); }
+  void set_rank(std::uint32_t rank) { with_.linked.set_rank(*own_, rank); }
 
   /// `origin`: on a route, the cluster of leaf nodes; empty for the peer's own clients. `told`:
   /// with the subject as peers know it. returns: whether the interest began or ended. requires:
@@ -64,7 +72,7 @@ class peer_interest {
   template <typename Peers>
   [[nodiscard]] bool forget_some(Peers&, std::uint32_t& count);
 
-  broker_state& state_;
+  collaborators with_;
   link_peer* own_ = nullptr;
   std::optional<unsigned> route_;
   std::map<std::string, link_peer*, std::less<>> origins_;

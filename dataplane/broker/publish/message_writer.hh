@@ -1,6 +1,8 @@
 #pragma once
 
+#include "dataplane/broker/flow/message_taps.hh"
 #include "dataplane/broker/flow/publisher.hh"
+#include "dataplane/broker/flow/routed_replies.hh"
 #include "dataplane/broker/flow/traffic_counts.hh"
 #include "dataplane/broker/publish/publication.hh"
 

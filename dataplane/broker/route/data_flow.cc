@@ -52,7 +52,7 @@ void data_flow::run(instant now) {
 }
 
 void data_flow::before_messages(const publisher_ref& from) {
-  const flow_state& flow = with_.session.flow();
+  const flow_control& flow = with_.session.flow();
   if (fenced_changes_ != with_.table.interest_version(with_.route)) send_fence(flow.batch.now);
   connection_flow::before_messages(from);
 }

@@ -24,17 +24,17 @@ constexpr std::size_t cluster_name_bytes_max = 256;
 }  // namespace
 
 bool gateway_session::greet(std::string_view lines, instant now) {
-  const options& rules = state_.rules;
+  const options& rules = flow_.rules;
   if (is_outbound()) {
     greeting_ = lines;
     // A peer without INFO is as silent as one that answers no PING.
     const duration interval = std::min(rules.ping_interval, route_greeting_time_max);
     const duration silence = interval * (std::int64_t{std::min(rules.ping_max, 1'000'000U)} + 1);
-    state_.timers.arm(greeting_timer_, now + std::min(silence, route_greeting_time_max));
+    flow_.timers.arm(greeting_timer_, now + std::min(silence, route_greeting_time_max));
     return true;
   }
   if (!output().append_copy(as_bytes(lines))) return false;
-  state_.timers.arm(greeting_timer_, now + rules.gateway.login_timeout);
+  flow_.timers.arm(greeting_timer_, now + rules.gateway.login_timeout);
   on_output(now);
   return true;
 }
@@ -82,14 +82,14 @@ void gateway_session::on_info(std::string_view json, instant now) {
 
 void gateway_session::register_peer(const route_peer& peer, instant now) {
   const std::size_t end_of_info = greeting_.rfind('}');
-  offers_.is_own = state_.rules.gateway_back_pressure && end_of_info != std::string::npos;
+  offers_.is_own = flow_.rules.gateway_back_pressure && end_of_info != std::string::npos;
   if (offers_.is_own) greeting_.insert(end_of_info, R"(,"wirebird_back_pressure":true)");
   write(std::exchange(greeting_, {}));
   static_cast<void>(register_link(
       {.announces = !is_outbound(), .takes_interest = is_outbound(), .takes_text = true}));
   if (is_outbound()) {
-    output_form_.reply_prefix = state_.rules.gateway.reply_prefix;
-    state_.recent->note_all();
+    output_form_.reply_prefix = flow_.rules.gateway.reply_prefix;
+    with_.recent->note_all();
     set_rank(last_rank);
     lead_to(reply_target(peer.terms));
     if (!cluster_.empty()) lead_to_cluster(cluster_);
@@ -99,7 +99,7 @@ void gateway_session::register_peer(const route_peer& peer, instant now) {
     pacing_ = edge_.get();
     input_.parser().expect_flow();
   }
-  keepalive_.measure_soon(state_, first_route_ping_max, state_.choices, now);
+  keepalive_.measure_soon(first_route_ping_max, with_.choices, now);
   admit(peer, now);
 }
 
@@ -119,7 +119,7 @@ void gateway_session::append_interest_line(std::string& lines, std::string_view 
                                            const announcement& told) const {
   if (!announced_accounts_.contains(account)) {
     announced_accounts_.emplace(account);
-    lines += protocol::interest_only_lines(state_.rules.gateway.name, account);
+    lines += protocol::interest_only_lines(flow_.rules.gateway.name, account);
   }
   append_route_interest(lines, account, told);
 }

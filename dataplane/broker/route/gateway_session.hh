@@ -20,7 +20,7 @@ namespace wirebird::broker {
 /// send nothing else.
 class gateway_session final : public route_session {
  public:
-  gateway_session(routes& all, broker_state& shared, links& with, stream::connection& over,
+  gateway_session(routes& all, const collaborators& shared, links& with, stream::connection& over,
                   std::uint64_t number, std::uint64_t dial, instant now)
       : route_session(all, shared, with, over, number, dial, now, link_class::gateway) {}
 

@@ -79,8 +79,8 @@ void route_session::on_info(std::string_view json, instant now) {
   if (const std::optional<unsigned> number = route_number())
     if (protocol::route_info info; protocol::read_info(json, info) && info.ldm &&
                                    info.server_id == peer_id_ &&
-                                   !state_.routes.state_of(*number).is_lame_duck)
-      state_.routes.set_lame_duck(*number);
+                                   !with_.routes.state_of(*number).is_lame_duck)
+      with_.routes.set_lame_duck(*number);
   // Later INFOs are about other servers, or repeat this.
   if (protocol::route_info info; !has_sent_info_ && protocol::read_info(json, info)) {
     if (compression_.is_undecided() &&
@@ -89,7 +89,7 @@ void route_session::on_info(std::string_view json, instant now) {
       return;
     }
     if (info.lnocu) input_.parser().expect_unsubscribe_origins();
-    if (state_.rules.route.connections_max > 0) peer_offer_ = info.flow;
+    if (flow_.rules.route.connections_max > 0) peer_offer_ = info.flow;
     if (!peer_offer_.empty()) input_.parser().expect_flow();
     terms_.counts_passes = peer_offer_.counts_passes;
     output_form_.takes_origins = info.lnoc;
@@ -120,16 +120,16 @@ void route_session::tell_info(std::string_view json, instant now) {
 }
 
 bool route_session::accepts_interest(std::string_view subject) const {
-  return !is_data_ && may_cross(state_.rules.route.exports, subject);
+  return !is_data_ && may_cross(flow_.rules.route.exports, subject);
 }
 
 bool route_session::may_trace_to(std::string_view destination) const {
-  return may_cross(state_.rules.route.imports, destination);
+  return may_cross(flow_.rules.route.imports, destination);
 }
 
 void route_session::append_interest_line(std::string& lines, std::string_view account,
                                          const announcement& told) const {
-  if (!may_cross(state_.rules.route.imports, told.subject)) return;
+  if (!may_cross(flow_.rules.route.imports, told.subject)) return;
   announcement line = told;
   if (told.members == 0 && !keeps_origins_apart()) line.origin = {};
   append_route_interest(lines, account, line);
@@ -137,21 +137,21 @@ void route_session::append_interest_line(std::string& lines, std::string_view ac
 
 void route_session::on_peer_error(std::string_view text, instant now) {
   const std::string kind = terms_.link == link_class::gateway ? "Gateway" : "Route";
-  state_.events.on_client_error(identity(), kind + " Error '" + std::string(text) + "'");
+  flow_.events.on_client_error(identity(), kind + " Error '" + std::string(text) + "'");
   close_for({}, "Client Closed", now);
 }
 
 void route_session::on_protocol_error(protocol::protocol_error error, instant now) {
   const std::string_view line = protocol::error_line(error);
-  state_.counts.unknown_operations.add();
+  flow_.counts.unknown_operations.add();
   const bool is_stranger = !has_sent_connect_ && !has_sent_info_;
   if (!is_stranger)
-    state_.events.on_client_error(
+    flow_.events.on_client_error(
         identity(), line.empty() ? "malformed arguments" : "unknown protocol operation");
   else if (routes_.take_stranger(now))
-    state_.events.on_client_error(identity(),
-                                  "not a server of the cluster: unknown protocol operation; for a "
-                                  "minute, others like it are only counted");
+    flow_.events.on_client_error(identity(),
+                                 "not a server of the cluster: unknown protocol operation; for a "
+                                 "minute, others like it are only counted");
   close_for_error(error, now);
 }
 

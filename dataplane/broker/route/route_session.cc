@@ -26,16 +26,16 @@ route_session* find_route(const connection_index& all, std::uint64_t id) noexcep
   return static_cast<route_session*>(found);
 }
 
-route_session::route_session(routes& all, broker_state& shared, links& all_links,
+route_session::route_session(routes& all, const collaborators& shared, links& all_links,
                              stream::connection& connection, std::uint64_t id, std::uint64_t dial,
                              instant now, link_class of)
     : link_session(all_links, shared, connection, of, id, now),
       routes_(all),
       dial_(dial),
       start_(now) {
-  const std::chrono::seconds longest = shared.rules.route.user_timeout;
+  const std::chrono::seconds longest = flow_.rules.route.user_timeout;
   if (longest != duration::zero() && of == link_class::route) connection.set_user_timeout(longest);
-  if (of == link_class::route) compression_.configure(shared.rules.route.compression, connection);
+  if (of == link_class::route) compression_.configure(flow_.rules.route.compression, connection);
 }
 
 std::string route_session::own_info_line() const {
@@ -45,10 +45,10 @@ std::string route_session::own_info_line() const {
   std::string own = line.substr(0, end);
   if (!compression_.offer().empty())
     own.append(R"(,"compression":")").append(compression_.offer()).append("\"");
-  if (const unsigned most = state_.rules.route.connections_max; most > 0) {
-    const auto workers = static_cast<unsigned>(state_.peers.workers());
+  if (const unsigned most = flow_.rules.route.connections_max; most > 0) {
+    const auto workers = static_cast<unsigned>(with_.peers.workers());
     own.append(R"(,"wirebird_flow":)")
-        .append(to_json(protocol::flow_offer{id(), state_.worker, workers, most, true}));
+        .append(to_json(protocol::flow_offer{id(), flow_.worker, workers, most, true}));
   }
   return own.append(line, end);
 }
@@ -58,7 +58,7 @@ void route_session::finish_greeting(instant now) {
   if (compression_.is_undecided())
     static_cast<void>(compression_.agree(protocol::compression_mode::not_supported));
   if (dial_ != 0) write(own_info_line());
-  keepalive_.measure_soon(state_, first_route_ping_max, state_.choices, now);
+  keepalive_.measure_soon(first_route_ping_max, with_.choices, now);
 }
 
 bool route_session::greet(std::string_view lines, instant now) {
@@ -67,7 +67,7 @@ bool route_session::greet(std::string_view lines, instant now) {
   is_greeting_delayed_ = compression_.is_undecided();
   is_greeting_withheld_ = expects_connect() && routes_.sink->withholds_greetings(now);
   if (is_greeting_withheld_) {
-    state_.timers.arm(greeting_timer_, now + withheld_greeting_time_max);
+    flow_.timers.arm(greeting_timer_, now + withheld_greeting_time_max);
     return true;
   }
   std::string text(lines.substr(0, lines.size() - routes_.info_line().size()));
@@ -77,19 +77,17 @@ bool route_session::greet(std::string_view lines, instant now) {
   else if (!output().append_copy(as_bytes(text)))
     return false;
   else if (!is_greeting_delayed_)
-    keepalive_.measure_soon(state_, first_route_ping_max, state_.choices, now);
-  state_.timers.arm(greeting_timer_, now + (expects_connect() ? state_.rules.route.login_timeout
-                                                              : route_greeting_time_max));
+    keepalive_.measure_soon(first_route_ping_max, with_.choices, now);
+  flow_.timers.arm(greeting_timer_, now + (expects_connect() ? flow_.rules.route.login_timeout
+                                                             : route_greeting_time_max));
   on_output(now);
   return true;
 }
 
 void route_session::send_withheld_greeting(instant now) {
   if (!std::exchange(is_greeting_withheld_, false)) return;
-  if (!has_sent_connect_)
-    state_.timers.arm(greeting_timer_, now + state_.rules.route.login_timeout);
-  if (!is_greeting_delayed_)
-    keepalive_.measure_soon(state_, first_route_ping_max, state_.choices, now);
+  if (!has_sent_connect_) flow_.timers.arm(greeting_timer_, now + flow_.rules.route.login_timeout);
+  if (!is_greeting_delayed_) keepalive_.measure_soon(first_route_ping_max, with_.choices, now);
   write(own_info_line());
 }
 
@@ -121,27 +119,27 @@ void route_session::register_peer(const route_peer& peer, instant now) {
   if (!register_link({.has_flow = !peer_offer_.empty()}))
     return close_for({}, "Maximum Connections Exceeded", now);
   if (const std::optional<unsigned> number = route_number(); number && !peer_offer_.empty()) {
-    output_form_.requests = &state_.routes.requests_on(*number);
+    output_form_.requests = &with_.routes.requests_on(*number);
     extension_ = std::make_unique<route_flow>(
-        connection_flow::collaborators{*this, routes_, state_.routes, state_.worker, *number},
-        state_.peers);
+        connection_flow::collaborators{*this, routes_, with_.routes, flow_.worker, *number},
+        with_.peers);
     pacing_ = extension_.get();
   }
-  if (const gateway_rules& own = state_.rules.gateway; own.is_on() && !peer.terms.empty())
+  if (const gateway_rules& own = flow_.rules.gateway; own.is_on() && !peer.terms.empty())
     lead_to(reply_target(protocol::cluster_hash_of(own.reply_prefix), peer.terms));
   admit(peer, now);
 }
 
 void route_session::register_data_connection(const route_peer& peer, instant now) {
-  const std::optional<unsigned> number = state_.routes.find(peer.data_of);
+  const std::optional<unsigned> number = with_.routes.find(peer.data_of);
   if (!number || peer_offer_.empty() || !register_link({.announces = false, .is_data = true}))
     return close_for({}, {}, now);
   is_data_ = true;
-  output_form_.requests = &state_.routes.requests_on(*number);
+  output_form_.requests = &with_.routes.requests_on(*number);
   keepalive_.disarm();  // a PONG could wait behind a fence, so heartbeats replace the PINGs
   extension_ = std::make_unique<data_flow>(
-      connection_flow::collaborators{*this, routes_, state_.routes, state_.worker, *number},
-      state_.fanouts, interest_of_peer().own()->number, peer_offer_);
+      connection_flow::collaborators{*this, routes_, with_.routes, flow_.worker, *number},
+      with_.fanouts, interest_of_peer().own()->number, peer_offer_);
   pacing_ = extension_.get();
   extension_->start(now);
   admit(peer, now);
@@ -154,7 +152,7 @@ void route_session::on_interest_sent(instant now) {
 void route_session::admit(const route_peer& peer, instant now) {
   peer_id_ = peer.id;
   peer_name_ = peer.name;
-  terms_.headers = peer.has_headers && state_.rules.headers;
+  terms_.headers = peer.has_headers && flow_.rules.headers;
   terms_.echo = peer.takes_back_messages;
   // An outbound gateway connection brings no messages.
   if (terms_.link == link_class::route || dial_ == 0) identify_peer("server " + peer_id_, now);
@@ -178,7 +176,7 @@ void route_session::on_greeting_timeout(instant now) {
     close_for("Authentication Timeout", "Authentication Timeout", now);
   } else if (!has_sent_info_) {
     if (now < start_ + route_greeting_time_max)
-      state_.timers.arm(greeting_timer_, start_ + route_greeting_time_max);
+      flow_.timers.arm(greeting_timer_, start_ + route_greeting_time_max);
     else
       close_for({}, "Stale Connection", now);
   }

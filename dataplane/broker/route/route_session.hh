@@ -29,7 +29,7 @@ class routes;
 /// is withheld until the peer has logged in, has sent its own INFO, or has been silent for a while.
 class route_session : public link_session {
  public:
-  route_session(routes&, broker_state&, links&, stream::connection&, std::uint64_t id,
+  route_session(routes&, const collaborators&, links&, stream::connection&, std::uint64_t id,
                 std::uint64_t dial, instant now, link_class = link_class::route);
 
   [[nodiscard]] client_identity identity() const noexcept override;
@@ -87,7 +87,7 @@ class route_session : public link_session {
   virtual void on_greeting_timeout(instant now);
   /// The peer must log in before anything else.
   [[nodiscard]] bool expects_connect() const noexcept {
-    return dial_ == 0 && !has_sent_connect_ && state_.rules.route.login_required;
+    return dial_ == 0 && !has_sent_connect_ && flow_.rules.route.login_required;
   }
   void register_data_connection(const route_peer&, instant now);
   /// Sends the greeting of a data connection. returns: false if another server has answered.

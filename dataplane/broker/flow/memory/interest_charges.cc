@@ -1,6 +1,6 @@
 #include "dataplane/broker/flow/memory/interest_charges.hh"
 
-#include "dataplane/broker/flow/flow_state.hh"
+#include "dataplane/broker/flow/flow_control.hh"
 
 #include <string>
 #include <utility>

@@ -10,14 +10,14 @@
 
 namespace wirebird::broker {
 
-struct flow_state;
+struct flow_control;
 
 /// Charges the interest of one link's peer to the accounts that it is in. Interest beyond an
 /// account's share of the heap is ignored, because closing the link would cost all accounts their
 /// messages. Lives in the link's session.
 class interest_charges {
  public:
-  interest_charges(flow_state& shared, interest_copies copies) noexcept
+  interest_charges(flow_control& shared, interest_copies copies) noexcept
       : flow_(shared), copies_(copies) {}
 
   /// Whether the account may hold this interest, too. Counts a refusal, and logs the first.
@@ -35,7 +35,7 @@ class interest_charges {
     bool is_reported = false;
   };
 
-  flow_state& flow_;
+  flow_control& flow_;
   interest_copies copies_;
   std::unordered_map<account_id, share> by_account_;
 };

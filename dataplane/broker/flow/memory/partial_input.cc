@@ -16,7 +16,7 @@ constexpr std::size_t edge_fraction = 8;
 }  // namespace
 
 std::span<char> partial_input::lend_line(publisher& owner, std::uint32_t bytes, instant now) {
-  flow_state& shared = owner.flow();
+  flow_control& shared = owner.flow();
   line_payer_ = owner.terms().account;
   buffer* const block = shared.memory_use.lines_are_full(line_payer_)
                             ? nullptr
@@ -39,7 +39,7 @@ void partial_input::begin(publisher& owner, const protocol::publish_op& op) {
 
 partial_input::room partial_input::make_room(publisher& owner, const slice& piece,
                                              std::string_view& input, instant now) {
-  flow_state& shared = owner.flow();
+  flow_control& shared = owner.flow();
   stored_message& message = *message_;
   // Most of a large payload stays where the transport has put it; only its last byte never does. A
   // piece is charged with its whole block, so it must fill more than half of it. A payload that is

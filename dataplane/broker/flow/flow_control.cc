@@ -1,0 +1,42 @@
+#include "dataplane/broker/flow/flow_control.hh"
+
+#include "dataplane/broker/flow/overflow_policy.hh"
+#include "dataplane/broker/flow/publisher.hh"
+
+#include <algorithm>
+#include <utility>
+
+namespace wirebird::broker {
+
+flow_control::flow_control(const flow_collaborators& with, unsigned worker_number)
+    : flow_collaborators(with), worker(worker_number) {
+  weigh_output();
+}
+
+flow_control::~flow_control() = default;
+
+void flow_control::weigh_output() noexcept {
+  memory_use.set_divided(tenants.has_several());
+  marks = marks_for(rules.max_pending, memory_use.free_output_bytes());
+}
+
+void flow_control::make_room_for_replies(instant now) {
+  if (over_share != nullptr) [[unlikely]] {
+    const account_state& greedy = *std::exchange(over_share, nullptr);
+    if (memory_use.output_bytes_of(greedy) > memory_use.free_output_bytes())
+      static_cast<void>(eviction.make_room(now, &greedy));
+  }
+  if (!replies_lack_room) return;
+  replies_lack_room = false;
+  if (memory_use.output_is_full()) static_cast<void>(eviction.make_room(now));
+}
+
+std::uint64_t flow_control::under_way_max(bool has_paced_link) const noexcept {
+  const std::uint64_t local = std::uint64_t{limits.max_payload} * resumed_per_turn;
+  const std::uint64_t share = memory_use.shares().output;
+  const std::uint64_t on_routes =
+      route_in_flight_bytes_max * std::max<std::size_t>(paced_routes, has_paced_link ? 1 : 0);
+  return std::min(local + elsewhere->under_way_max() + on_routes, share / under_way_fraction);
+}
+
+}  // namespace wirebird::broker
