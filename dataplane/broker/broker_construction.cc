@@ -17,10 +17,7 @@ namespace {
 
 protocol::limits enforceable(protocol::limits limits, const arena& memory) noexcept {
   limits.max_control_line = std::min(limits.max_control_line, control_line_bytes_max);
-  // A message that finds no room beside others would wait for ever.
-  const std::size_t message_bytes_max = memory.limit_bytes() / messages_per_arena_min;
-  if (limits.max_payload > message_bytes_max)
-    limits.max_payload = static_cast<std::uint32_t>(message_bytes_max);
+  limits.max_payload = storable_payload(limits.max_payload, memory.limit_bytes());
   return limits;
 }
 
@@ -154,27 +151,11 @@ broker::broker(const options& rules, const protocol::server_info& identity, aren
 dialect_host& broker::mqtt_host(instant now) {
   parts& of = *state_;
   if (of.mqtt != nullptr) return *of.mqtt;
+  const import_targets imports{of.tenants, of.interest, of.mapper};
   of.mqtt = std::make_unique<dialect_host>(
       worker_state{of.rules, of.limits, of.counts, of.timers, of.flow.input_drains, now},
-      dialect_host::collaborators{of.tasks,
-                                  of.memory,
-                                  of.events,
-                                  of.heap,
-                                  of.flow.stalls,
-                                  of.tenants,
-                                  of.interest,
-                                  of.peers,
-                                  of.output,
-                                  of.flow.batch,
-                                  of.fanouts,
-                                  of.mapper,
-                                  of.names,
-                                  of.identity,
-                                  of.secret,
-                                  of.ids,
-                                  of.is_shut_down,
-                                  message_builder(of.flow.messages),
-                                  {of.tenants, of.interest, of.mapper},
+      dialect_host::collaborators{of.stages, of.flow, of.names, of.identity, of.secret, of.ids,
+                                  of.is_shut_down, message_builder(of.flow.messages), imports,
                                   std::bind_front(&broker::on_internal, this)});
   of.mqtt->module = of.mqtt_clients.make_module(*of.mqtt);
   return *of.mqtt;

@@ -109,5 +109,9 @@ inline constexpr std::uint32_t control_line_bytes_max = 31 * 1024;
 /// The arena holds at least so many messages of max_payload; a larger max_payload acts as, and INFO
 /// says, what fits.
 inline constexpr std::uint32_t messages_per_arena_min = 4;
+constexpr std::uint32_t storable_payload(std::uint32_t bytes, std::size_t arena_bytes) noexcept {
+  const std::size_t most = arena_bytes / messages_per_arena_min;
+  return bytes > most ? static_cast<std::uint32_t>(most) : bytes;
+}
 
 }  // namespace wirebird::broker

@@ -178,7 +178,7 @@ class client_dialect {
   virtual ~client_dialect() = default;
 };
 
-/// A protocol on one worker. The broker makes it for its first client, and ends it after the last.
+/// A protocol on one worker. The broker makes it for its first client, and keeps it to its own end.
 class dialect_module {
  public:
   [[nodiscard]] virtual std::unique_ptr<client_dialect> accept(std::unique_ptr<session_port>) = 0;

@@ -84,7 +84,7 @@ class worker_services : public worker_state {
   /// returns: a text that no other call on any server returns, and that peers cannot predict.
   [[nodiscard]] virtual std::string unique_text() = 0;
 
-  virtual void log(std::string_view line) = 0;
+  virtual void log(std::string_view line) = 0;  ///< as a notice
   /// returns: a peer's text as a log line has to show it: escaped, and in double quotes.
   [[nodiscard]] virtual std::string quote(std::string_view) const = 0;
 

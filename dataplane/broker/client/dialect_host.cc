@@ -21,7 +21,7 @@ class hosted_account final : public account_port {
     paid.set(own_.record, bytes);
   }
   std::size_t charged_bytes() const noexcept override {
-    return host_.with.tenants.charged_heap_bytes(own_);
+    return host_.with.flow.tenants.charged_heap_bytes(own_);
   }
 
   bool has_subscribers(std::string_view to) const override { return match(to)->fan_out() != 0; }
@@ -85,7 +85,7 @@ class hosted_account final : public account_port {
 
 void dialect_host::soon(continuation next) {
   soon_.push_back(std::move(next));
-  with.tasks.wake(*this);
+  with.flow.tasks.wake(*this);
 }
 
 void dialect_host::after(duration delay, continuation next) {
@@ -114,8 +114,8 @@ void dialect_host::on_timer(instant time) {
 
 void dialect_host::step(instant) {
   for (unsigned steps = 1; !soon_.empty(); ++steps) {
-    if (steps % stream::policy::untimed_steps == 0 && !with.tasks.has_time())
-      return with.tasks.wake(*this);
+    if (steps % stream::policy::untimed_steps == 0 && !with.flow.tasks.has_time())
+      return with.flow.tasks.wake(*this);
     std::exchange(soon_.front(), {})();
     soon_.pop_front();
   }
@@ -123,7 +123,7 @@ void dialect_host::step(instant) {
 
 account_port& dialect_host::account(account_id id) {
   std::unique_ptr<account_port>& known = accounts_[id];
-  if (known == nullptr) known = std::make_unique<hosted_account>(*this, with.tenants[id]);
+  if (known == nullptr) known = std::make_unique<hosted_account>(*this, with.flow.tenants[id]);
   return *known;
 }
 

@@ -11,19 +11,8 @@ namespace wirebird::broker {
 /// Implements the interfaces in api/ for the dialect module of one worker, and owns that module.
 class dialect_host final : public worker_services, private timer, private stream::task {
  public:
-  struct collaborators {
-    stream::scheduler& tasks;
-    arena& memory;
-    event_sink& events;
-    const heap_rules& heap;
-    const stall_detector& stalls;
-    local_accounts& tenants;
-    subscriptions& interest;
-    worker_links& peers;
-    batch_output& output;
-    const open_batch& batch;
-    const fanout& fanouts;
-    subject_mapper& mapper;
+  struct collaborators : message_stages {
+    flow_control& flow;
     const server_names& names;
     const protocol::server_info* const& identity;
     const siphash_key& secret;
@@ -41,23 +30,25 @@ class dialect_host final : public worker_services, private timer, private stream
   void soon(continuation) override;
   void after(duration, continuation) override;
   void after_other_workers(continuation) override;
-  bool was_stalled_at(instant at) const noexcept override { return with.stalls.was_stalled_at(at); }
+  bool was_stalled_at(instant at) const noexcept override {
+    return with.flow.stalls.was_stalled_at(at);
+  }
   bool may_take(std::size_t held, std::size_t more) const noexcept override {
-    return with.heap.may_take(held, more);
+    return with.flow.heap.may_take(held, more);
   }
   account_port& account(account_id) override;
   server_facts server() const noexcept override;
   bool has_links() const noexcept override;
   std::int64_t hub_max_payload() const noexcept override { return with.ids.hub_max_payload(); }
   std::string unique_text() override;
-  void log(std::string_view line) override { with.events.on_notice(line); }
+  void log(std::string_view line) override { with.flow.events.on_notice(line); }
   std::string quote(std::string_view) const override;
 
   /// Gives a new client to the module.
   void adopt(client_session&);
   [[nodiscard]] std::unique_ptr<local_client> make_client(account_state&, local_client::listener&);
   void check_outside_fanout() const noexcept {
-    check(with.batch.dialect_calls == 0, "a dialect has published within a fan-out");
+    check(with.flow.batch.dialect_calls == 0, "a dialect has published within a fan-out");
   }
   /// returns: nothing without memory, which is counted. The result is valid until the next call.
   [[nodiscard]] std::optional<publication> publication_of(const internal_message&);

@@ -167,7 +167,7 @@ class dialect_port final : public session_port {
   bool is_peer_gone() const noexcept override { return owner_.is_peer_gone(); }
 
   void log_error(std::string_view text) override {
-    host_.with.events.on_client_error(owner_.identity(), text);
+    host_.with.flow.events.on_client_error(owner_.identity(), text);
   }
   void trace_input(std::string_view text) override { owner_.trace("<<-", text); }
   void refuse_publish(std::string_view subject) override { owner_.refuse_subject(subject, now()); }
@@ -181,7 +181,7 @@ class dialect_port final : public session_port {
     return [&host = host_, client = owner_.identity(), name = credentials().name,
             user = user_text(owner_.login_.get())](std::string_view subject) {
       host.counts.publishes_refused.add();
-      host.with.events.on_refusal(
+      host.with.flow.events.on_refusal(
           {client.id, client.remote, name, {}, {}, client.link, client.is_websocket, nullptr, true},
           "Publish Violation - " + user + ", Subject " + quoted(subject));
     };
@@ -222,7 +222,7 @@ class dialect_port final : public session_port {
   if (mapping_for(owner_.account(), first.subject) != nullptr) return 0;
   const std::size_t payload_size = first.payload.size();
   publication next = owner_.begin_publishing(now());
-  next.from.is_busy = host_.with.tasks.is_input_busy();
+  next.from.is_busy = host_.with.flow.tasks.is_input_busy();
   protocol::batch_item& item = next.item;
   item.subject = first.subject;
   item.header_size = static_cast<std::uint32_t>(first.headers.size());

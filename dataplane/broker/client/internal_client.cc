@@ -27,7 +27,7 @@ void compact_buffer(std::string& bytes, std::size_t& done) {
 class internal_client final : public local_client, private stream::connection {
  public:
   internal_client(dialect_host& host, account_state& in, listener& receiver) noexcept
-      : connection(host.with.memory), host_(host), account_(in), listener_(receiver) {}
+      : connection(host.with.flow.memory), host_(host), account_(in), listener_(receiver) {}
 
   bool connect() override {
     if (is_closed_ || host_.with.is_shut_down || account_.defined == nullptr) return false;
@@ -134,7 +134,7 @@ class internal_client final : public local_client, private stream::connection {
                               content.substr(0, line.header_size), line.reply});
         const std::size_t unread = input.size() - content.size() - 2;  // behind the CRLF
         if (++messages % stream::policy::untimed_steps == 0 && unread <= unread_bytes_max &&
-            !host_.with.tasks.has_time()) {
+            !host_.with.flow.tasks.has_time()) {
           read_bytes_ -= unread;
           break;
         }
@@ -149,9 +149,9 @@ class internal_client final : public local_client, private stream::connection {
     const std::size_t began = sent_bytes_;
     while (!is_paused_ && !is_closed_ && (unsent_bytes() > 0 || !offered_.empty())) {
       if (offered_.empty()) {
-        if (sent_bytes_ > began && !host_.with.tasks.has_time()) return schedule();
+        if (sent_bytes_ > began && !host_.with.flow.tasks.has_time()) return schedule();
         const auto size = static_cast<std::uint32_t>(std::min(unsent_bytes(), offer_bytes_max));
-        buffer* const block = host_.with.memory.take(size);
+        buffer* const block = host_.with.flow.memory.take(size);
         if (block == nullptr) return host_.after(memory_budget::retry_time, [this] { schedule(); });
         std::memcpy(block->bytes, unsent_.data() + sent_bytes_, size);
         offered_.push_back(slice(*block, block->bytes, size));

@@ -11,25 +11,15 @@
 
 namespace wirebird::broker {
 
-namespace {
-
-protocol::limits limits_for(const arena& memory) noexcept {
-  protocol::limits limits = protocol::route_limits;
-  const std::size_t message_bytes_max = memory.limit_bytes() / messages_per_arena_min;
-  if (limits.max_payload > message_bytes_max)
-    limits.max_payload = static_cast<std::uint32_t>(message_bytes_max);
-  return limits;
-}
-
-}  // namespace
-
 links::links(collaborators with, std::unique_ptr<fixed_interest> fixed)
     : with_(std::move(with)),
       own_ending_(with_.ending == nullptr ? std::make_unique<crossing::ending_links>() : nullptr),
       ending_(with_.ending == nullptr ? *own_ending_ : *with_.ending),
-      limits_(limits_for(with_.memory)),
+      limits_(protocol::route_limits),
       announcer_(with_.interest, with_.linked, with_.mirror, with_.heap, with_.tasks),
-      fixed_(std::move(fixed)) {}
+      fixed_(std::move(fixed)) {
+  limits_.max_payload = storable_payload(limits_.max_payload, with_.memory.limit_bytes());
+}
 
 links::~links() = default;
 

@@ -17,10 +17,6 @@ namespace wirebird::broker {
   return account.has_mappings ? account.defined->mappings.find(subject) : nullptr;
 }
 
-[[nodiscard]] inline bool has_mappings(const account_state& account) noexcept {
-  return account.has_mappings;
-}
-
 /// Applies the subject mappings of accounts to messages from clients, links and imports.
 class subject_mapper {
  public:
