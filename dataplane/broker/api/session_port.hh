@@ -86,7 +86,7 @@ class session_port : public message_source {
   /// The fast path, which applies the permissions. `input` begins with a packet of `packet_size`
   /// bytes that ends with the payload of `first`. This publishes that small message, and those of
   /// the next packets if they differ only in their payload. returns: their number; 0 if the account
-  /// maps the subject. requires: as publish(), no protocol trace, and at most 28 bytes of headers.
+  /// maps the subject. requires: as publish(), no protocol trace, and the headers of QoS 0.
   [[nodiscard]] virtual std::size_t publish_batch(const internal_message& first,
                                                   std::string_view input,
                                                   std::size_t packet_size) = 0;
