@@ -4,6 +4,7 @@
 #include "protocol/rfc3339.hh"
 #include "protocol/server_description.hh"
 
+#include <chrono>
 #include <string>
 #include <utility>
 
@@ -37,7 +38,8 @@ void slow_consumer_advisories::post_stall(const session_summary& about,
                                           const publisher_stall& stall, instant now) const {
   post(about, "STALLING", "io.wirebird.advisory.v1.publishers_stalled", now,
        [&](protocol::json_object_writer& event) {
-         event.add("stalled_ms", static_cast<std::uint64_t>(stall.length / 1ms));
+         event.add("stalled_ms",
+                   static_cast<std::uint64_t>(stall.length / std::chrono::milliseconds(1)));
          event.add("pending_bytes", about.pending_bytes);
          event.add("limit_reached", stall.is_at_limit);
        });

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/base/intrusive_list.hh"
-#include "dataplane/broker/client/logins.hh"
+#include "dataplane/broker/client/client_login.hh"
 #include "dataplane/broker/client/surplus_clients.hh"
 #include "dataplane/broker/summaries.hh"
 #include "protocol/limits.hh"
@@ -14,9 +14,7 @@
 
 namespace wirebird::broker {
 
-class client_login;
 class client_session;
-struct review_tag;
 
 enum class info_purpose : std::uint8_t {
   state,      ///< the greeting, or a change of the server

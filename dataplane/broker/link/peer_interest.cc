@@ -1,5 +1,6 @@
 #include "dataplane/broker/link/peer_interest.hh"
 
+#include "dataplane/broker/options.hh"
 #include "dataplane/broker/subjects/account.hh"
 #include "protocol/mapping/subject_transform.hh"
 #include "protocol/subject.hh"
