@@ -32,6 +32,7 @@ connection::~connection() {
 }
 
 void connection::close_socket() noexcept {
+  leave_batch();
   rings_.reset();
   if (descriptor_ >= 0) ::close(std::exchange(descriptor_, -1));
   deadline_.disarm();
@@ -89,11 +90,13 @@ void connection::resume_reading() noexcept {
 }
 
 void connection::flush(instant now) {
+  if (phase_ == phase::open && join_batch()) return;
   if (phase_ == phase::open || phase_ == phase::closing) send(now);
 }
 
 void connection::close(instant now) {
   if (phase_ != phase::open) return;
+  leave_batch();
   phase_ = phase::closing;
   reason_ = peer_ended_ ? stream::end_reason::peer_closed : stream::end_reason::closed_by_us;
   shared_.timers.arm(deadline_, now + close_time_max);
@@ -125,6 +128,7 @@ void connection::on_deadline(instant now) {
 }
 
 void connection::end(stream::end_reason reason) {
+  leave_batch();
   phase_ = phase::ended;
   reason_ = reason;
   output().clear();
@@ -150,6 +154,10 @@ void connection::wait_for_memory(instant now) {
 }
 
 void connection::step(instant now) {
+  if (!shared_.batch.empty()) {
+    shared_.batch.submit();
+    dequeue();  // this step does what the result of its own send asks for
+  }
   if (shared_.tasks.reassign(*this, class_at(now))) return;
   if (send_due_) send(now);
   if (phase_ == phase::open) turn_while_open(now);

@@ -48,8 +48,8 @@ class connection final : public stream::connection,
   [[nodiscard]] endpoint local() const noexcept override { return local_; }
   [[nodiscard]] stream::local_peer process() const noexcept override { return process_; }
   void set_user_timeout(std::chrono::seconds) noexcept override;
-  /// What the kernel has taken is no longer in output().
-  [[nodiscard]] std::size_t sent_bytes() const noexcept override { return 0; }
+  /// What the kernel has taken is no longer in output(). Batched bytes are as good as sent.
+  [[nodiscard]] std::size_t sent_bytes() const noexcept override { return batched_bytes_; }
   [[nodiscard]] stream::path_facts facts() const noexcept override;
 
   // For the transport.
@@ -69,6 +69,12 @@ class connection final : public stream::connection,
   [[nodiscard]] std::uint32_t slot() const noexcept { return slot_; }
   [[nodiscard]] int descriptor() const noexcept { return descriptor_; }
   void mark_due() noexcept { shared_.tasks.wake(*this); }
+
+  // For the send_batch, of which the connection is a member.
+
+  void describe_batched_send(send_request&) noexcept;
+  /// `result`: as in send_request.
+  void on_batched_send(ssize_t result, instant now);
 
  private:
   enum class phase : std::uint8_t { open, closing, ended, lingering };
@@ -90,6 +96,11 @@ class connection final : public stream::connection,
   [[nodiscard]] bool is_peer_gone() const noexcept { return ready_.is_hung_up() || failure_; }
   /// Reads one quantum. returns: how many new bytes wait to be offered.
   [[nodiscard]] std::size_t receive(instant now);
+  /// The same into `room` and further blocks. requires: bytes_max > room.size().
+  [[nodiscard]] std::size_t receive_long(mutable_bytes room, std::size_t bytes_max, instant now);
+  [[nodiscard]] bool may_read_long(instant now) const noexcept;
+  /// `error`: errno, or 0 at the end of the stream.
+  void on_nothing_received(int error, instant now);
   /// Like recv(), from the rings if there are any.
   [[nodiscard]] ssize_t read_some(mutable_bytes into, int flags) noexcept;
   /// Grants the request, or ends the connection with an error.
@@ -97,9 +108,15 @@ class connection final : public stream::connection,
   void offer(std::size_t new_bytes, instant now);
   /// Takes from the kernel what the handler has taken, and the rest unless the handler has paused.
   void take_peeked();
+  /// returns: whether the output has joined the send_batch.
+  [[nodiscard]] bool join_batch() noexcept;
+  /// Submits the batch if the connection is a member.
+  void leave_batch() noexcept;
   void send(instant now);
+  void on_sent(std::size_t bytes) noexcept;
   /// returns: bytes that the kernel took; 0 stops the sending for now.
   [[nodiscard]] std::size_t send_some(instant now);
+  /// returns: as send_request::result.
   [[nodiscard]] ssize_t write_to_socket(instant now) noexcept;
   void on_send_error(int error, instant now);
   void drop_output() noexcept;
@@ -124,7 +141,8 @@ class connection final : public stream::connection,
   endpoint local_;
   int descriptor_;
   std::uint32_t slot_;
-  std::size_t discarded_ = 0;  ///< bytes since close()
+  std::size_t discarded_ = 0;        ///< bytes since close()
+  std::uint16_t batched_bytes_ = 0;  ///< the front of output() that waits in the send_batch
   precedence precedence_;
   phase phase_ = phase::open;
   stream::end_reason reason_{};

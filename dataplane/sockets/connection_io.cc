@@ -7,12 +7,35 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstdint>
+#include <span>
 #include <utility>
 
 #include <sys/ioctl.h>
 #include <sys/socket.h>
 
 namespace wirebird::sockets {
+
+namespace {
+
+static_assert(batched_bytes_max <= UINT16_MAX);
+
+/// Names the first `bytes` of the output, or as many as fit. returns: the number of pieces.
+template <std::size_t Count>
+std::size_t gather_pieces(stream::send_queue& output, std::size_t bytes,
+                          std::array<iovec, Count>& pieces) noexcept {
+  std::array<byte_view, Count> runs;
+  const std::size_t found = output.gather(output.begin_position(), runs);
+  std::size_t count = 0;
+  for (; count < found && bytes > 0; ++count) {
+    const std::size_t size = std::min(runs[count].size(), bytes);
+    pieces[count] = {const_cast<std::uint8_t*>(runs[count].data()), size};
+    bytes -= size;
+  }
+  return count;
+}
+
+}  // namespace
 
 ssize_t connection::read_some(mutable_bytes into, int flags) noexcept {
   if (rings_) return rings_->read(into);
@@ -34,6 +57,9 @@ std::size_t connection::receive(instant now) {
   // Bytes that stayed in a ring could change before the handler sees them again.
   const bool peeks = saves_memory && !rings_ && !may_ask_for_rings;
   if (saves_memory) bytes_max = std::min(bytes_max, peeks ? peek_bytes_max : short_read_bytes_max);
+  if (const std::size_t long_max = std::min(bytes_max, unread_bytes_max - unread_.size());
+      long_max > room.size() && may_read_long(now))
+    return receive_long(room, long_max, now);
   const std::size_t most = std::min(room.size(), bytes_max);
   const ssize_t count = read_some(room.first(most), peeks ? MSG_PEEK : 0);
   if (count > 0) {
@@ -54,15 +80,59 @@ std::size_t connection::receive(instant now) {
     }
     return size;
   }
-  const int error = count == 0 ? 0 : errno;
-  if (error == EINTR) return 0;
+  on_nothing_received(count == 0 ? 0 : errno, now);
+  return 0;
+}
+
+// The quantum counts only the handler's time. Beside quiet clients, the kernel's copy of one block
+// already takes a large part of the slice.
+bool connection::may_read_long(instant now) const noexcept {
+  return !shared_.tasks.has_quiet_clients() && !rings_ &&
+         class_at(now) == stream::work_class::input && shared_.has_room_for_long_read();
+}
+
+std::size_t connection::receive_long(mutable_bytes room, std::size_t bytes_max, instant now) {
+  std::array<slice, read_blocks_max> blocks;  // the first piece lies in the shared block
+  std::array<iovec, read_blocks_max> pieces{{{room.data(), room.size()}}};
+  std::size_t piece_count = 1;
+  std::size_t most = room.size();
+  for (; piece_count < pieces.size() && most < bytes_max; ++piece_count) {
+    buffer* const fresh = shared_.memory.take(arena::block_bytes_max);
+    if (fresh == nullptr) break;
+    blocks[piece_count] = slice(*fresh, fresh->bytes, fresh->capacity);
+    pieces[piece_count] = {fresh->bytes, std::min<std::size_t>(fresh->capacity, bytes_max - most)};
+    most += pieces[piece_count].iov_len;
+  }
+  msghdr message{};
+  message.msg_iov = pieces.data();
+  message.msg_iovlen = piece_count;
+  const ssize_t count = recvmsg(descriptor_, &message, MSG_DONTWAIT);
+  if (count <= 0) {
+    on_nothing_received(count == 0 ? 0 : errno, now);
+    return 0;
+  }
+  const auto size = static_cast<std::size_t>(count);
+  if (size < most) ready_.on_short_read();
+  list_hook<aside_tag>::unlink();
+  shared_.counts.receives.add();
+  shared_.counts.received_bytes.add(size);
+  for (std::size_t i = 0, left = size; left > 0; ++i) {
+    if (i > 0) shared_.block.continue_in(std::move(blocks[i]));
+    const std::size_t part = std::min(left, pieces[i].iov_len);
+    unread_.add(shared_.block.take(static_cast<std::uint32_t>(part)));
+    left -= part;
+  }
+  return size;
+}
+
+void connection::on_nothing_received(int error, instant now) {
+  if (error == EINTR) return;
   ready_.on_read_failed();
-  if (failure_ || error == EAGAIN) return 0;
+  if (failure_ || error == EAGAIN) return;
   if (error != 0)
     failure_ = to_end_reason(error);
   else if (!std::exchange(peer_ended_, true))
     user().on_end_of_stream(now);
-  return 0;
 }
 
 stream::pending_input connection::pending() const noexcept {
@@ -105,7 +175,40 @@ void connection::take_peeked() {
   }
 }
 
+bool connection::join_batch() noexcept {
+  const stream::send_queue& out = output();
+  if (rings_ || failure_ || !ready_.is_writable() || out.empty() ||
+      out.size() > batched_bytes_max || out.pieces() > batched_pieces_max)
+    return false;
+  if (batched_bytes_ == 0 && !shared_.batch.admit(*this)) return false;
+  batched_bytes_ = static_cast<std::uint16_t>(out.size());
+  send_due_ = false;
+  mark_due();
+  return true;
+}
+
+void connection::leave_batch() noexcept {
+  if (batched_bytes_ != 0) shared_.batch.submit();
+}
+
+void connection::describe_batched_send(send_request& request) noexcept {
+  request.descriptor = descriptor_;
+  request.piece_count = gather_pieces(output(), batched_bytes_, request.pieces);
+}
+
+void connection::on_batched_send(ssize_t result, instant now) {
+  const std::size_t wanted = std::exchange(batched_bytes_, 0);
+  shared_.pace.on_activity(now);
+  if (result < 0) return on_send_error(static_cast<int>(-result), now);
+  const auto sent = static_cast<std::size_t>(result);
+  output().acknowledge(output().begin_position() + sent);
+  on_sent(sent);
+  // A stream socket that takes only a part is full, and epoll reports when it has room again.
+  if (sent < wanted) on_send_error(EAGAIN, now);
+}
+
 void connection::send(instant now) {
+  if (!rings_ && ready_.is_writable() && !output().empty()) shared_.batch.submit();
   send_due_ = false;
   if (failure_ && !output().empty()) drop_output();
   std::size_t sent = 0;
@@ -118,23 +221,20 @@ void connection::send(instant now) {
     if (count == 0) break;
     sent += count;
   }
-  if (sent == 0) return;
-  shared_.counts.sent_bytes.add(sent);
+  if (sent > 0) on_sent(sent);
+}
+
+void connection::on_sent(std::size_t bytes) noexcept {
+  shared_.counts.sent_bytes.add(bytes);
   meter_.on_output();
   progress_due_ = true;
   mark_due();
 }
 
 ssize_t connection::write_to_socket(instant now) noexcept {
-  std::array<byte_view, send_runs_max> runs;
   std::array<iovec, send_runs_max> pieces;
-  const std::size_t count = output().gather(output().begin_position(), runs);
-  for (std::size_t i = 0; i < count; ++i)
-    pieces[i] = {const_cast<std::uint8_t*>(runs[i].data()), runs[i].size()};
-  msghdr message{};
-  message.msg_iov = pieces.data();
-  message.msg_iovlen = count;
-  const ssize_t sent = sendmsg(descriptor_, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
+  const std::size_t count = gather_pieces(output(), output().size(), pieces);
+  const ssize_t sent = send_pieces(descriptor_, std::span(pieces).first(count));
   if (sent > 0) shared_.counts.sends.add();
   shared_.pace.on_activity(now);
   return sent;
@@ -143,7 +243,7 @@ ssize_t connection::write_to_socket(instant now) noexcept {
 std::size_t connection::send_some(instant now) {
   const ssize_t sent = rings_ ? rings_->write(output(), now) : write_to_socket(now);
   if (sent <= 0) {
-    on_send_error(errno, now);
+    on_send_error(rings_ ? errno : static_cast<int>(-sent), now);
     return 0;
   }
   output().acknowledge(output().begin_position() + static_cast<std::uint64_t>(sent));

@@ -19,6 +19,7 @@ struct counters {
   counter sent_bytes;            ///< bytes sent
   counter receives;              ///< system calls that received bytes
   counter sends;                 ///< system calls that sent bytes
+  counter batched_sends;         ///< sends that shared a system call through io_uring
   counter sends_blocked;         ///< times that the kernel's send buffer was full
   counter reads_without_memory;  ///< times that a connection was not read: no memory
   counter unread_compacted;      ///< unread remainders moved to smaller blocks
@@ -55,6 +56,7 @@ struct counters {
     visit("sent_bytes", sent_bytes);
     visit("receives", receives);
     visit("sends", sends);
+    visit("batched_sends", batched_sends);
     visit("sends_blocked", sends_blocked);
     visit("reads_without_memory", reads_without_memory);
     visit("unread_compacted", unread_compacted);

@@ -28,6 +28,8 @@ inline constexpr std::size_t accept_attempts_max = 8;
 /// fills it in one call.
 inline constexpr std::uint32_t read_room_min = 16 * 1024;
 static_assert(read_room_min <= arena::block_bytes_max / 2);
+/// Blocks that a busy connection fills in one system call. Eight were no faster.
+inline constexpr std::size_t read_blocks_max = 4;
 /// The kernel is not read any further for a handler that leaves this much unread. Its own receive
 /// buffer fills next, then the peer's window closes.
 inline constexpr std::size_t unread_bytes_max = 256 * 1024;
@@ -44,6 +46,13 @@ inline constexpr std::size_t short_read_bytes_max = 4 * 1024;
 inline constexpr std::size_t send_runs_max = 64;
 /// Bytes written for one connection in one go; the rest waits for its next turn.
 inline constexpr std::size_t send_bytes_per_turn = 256 * 1024;
+
+/// Sends that share one system call. A larger batch would save less than 3 % more of the calls.
+inline constexpr std::size_t batched_sends_max = 32;
+/// Output joins such a batch up to this size, above which the copy costs more than the call...
+inline constexpr std::size_t batched_bytes_max = 8 * 1024;
+/// ...and up to so many pieces: 5 KiB for the requests of a batch.
+inline constexpr std::size_t batched_pieces_max = 8;
 
 /// The kernel takes no more for a connection while it holds so much that it has not sent, and asks
 /// for more when half of that has left. What a peer does not read stays in our queue, where it is

@@ -4,6 +4,7 @@
 #include "dataplane/base/buffer.hh"
 
 #include <cstdint>
+#include <utility>
 
 namespace wirebird::sockets {
 
@@ -19,6 +20,11 @@ class read_block {
   [[nodiscard]] mutable_bytes room() noexcept;
   /// The first `size` bytes of the room as a slice. requires: room() just before, size within it.
   [[nodiscard]] slice take(std::uint32_t size) noexcept;
+  /// Replaces the block by a whole one into which a long read has gone on.
+  void continue_in(slice whole) noexcept {
+    block_ = std::move(whole);
+    used_ = 0;
+  }
   /// Gives the block up unless a slice of it is kept: a transport that rests holds no
   /// memory, and slices that are kept share blocks. Another block costs a few nanoseconds.
   void release() noexcept;

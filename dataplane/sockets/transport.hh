@@ -49,8 +49,8 @@ struct listen_result {
 /// be called from elsewhere.
 ///
 /// poll() wakes connections and listeners, whose steps call handlers and acceptors. Costs one
-/// system call per poll, read and flush; nothing grows with the number of idle connections. A
-/// transport that ends closes its sockets without a word to their handlers.
+/// system call per poll and read, and one per flush or send_batch; nothing grows with the number of
+/// idle connections. A transport that ends closes its sockets without a word to their handlers.
 class transport {
  public:
   /// All references must outlive the transport. See error().
@@ -92,6 +92,10 @@ class transport {
   /// Lets clients of a Unix socket listener ask for rings. The budget outlives the transport.
   void offer_rings(ring_budget& memory) noexcept { host_.ring_memory = &memory; }
   [[nodiscard]] poll_pace& pace() noexcept { return host_.pace; }
+  /// Small sends share system calls once this ring has been opened and enabled.
+  [[nodiscard]] send_ring& ring_for_sends() noexcept { return host_.batch.ring(); }
+  /// Passes the flushed output that still waits in the batch to the kernel.
+  void submit_sends() noexcept { host_.batch.submit(); }
   /// For a worker that polls a NIC, before it starts: see quiet_watcher.
   void start_watcher() { watcher_.emplace(poller_); }
   /// Closes all listeners; connections stay. Not from within a handler's call.

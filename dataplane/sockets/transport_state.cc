@@ -33,7 +33,8 @@ transport_state::transport_state(transport& owner_, arena& memory_, timer_wheel&
       tasks(tasks_),
       rests(timers_, counts),
       block(memory_),
-      starved(timers_, block, counts) {}
+      starved(timers_, block, counts),
+      batch(tasks_, counts) {}
 
 transport_state::~transport_state() = default;
 

@@ -10,6 +10,7 @@
 #include "dataplane/sockets/read_block.hh"
 #include "dataplane/sockets/rings/ring_budget.hh"
 #include "dataplane/sockets/rings/ring_poller.hh"
+#include "dataplane/sockets/send_batch.hh"
 #include "dataplane/stream/scheduler.hh"
 
 #include <cstddef>
@@ -53,6 +54,11 @@ struct transport_state {
   [[nodiscard]] bool has_much_unread() const noexcept {
     return unread_bytes > memory.limit_bytes() / unread_fraction_max;
   }
+  /// Long reads stop at half of that amount, so they do not raise what handlers can leave.
+  [[nodiscard]] bool has_room_for_long_read() const noexcept {
+    return unread_bytes + read_blocks_max * arena::block_bytes_max <=
+           memory.limit_bytes() / unread_fraction_max / 2;
+  }
 
   transport& owner;
   arena& memory;
@@ -66,6 +72,7 @@ struct transport_state {
   accept_rests rests;
   read_block block;
   starved_list starved;
+  send_batch batch;
 };
 
 }  // namespace wirebird::sockets

@@ -89,6 +89,7 @@ bool iterate(worker& self, instant now) {
   self.engine.poll(now);
   tasks.run([&] {
     self.broker.commit();
+    if (self.sockets) self.sockets->submit_sends();
     if (!self.port) return;
     if (received_bytes >= early_ack_bytes_min && !tasks.has(stream::work_class::input))
       self.port->tcp.flush(now);
@@ -96,6 +97,7 @@ bool iterate(worker& self, instant now) {
   });
   self.broker.commit();
   self.listeners.flush();
+  if (self.sockets) self.sockets->submit_sends();
   if (self.port) {
     self.port->tcp.flush(now);
     // Frames that wait because the link is full or down are not work.

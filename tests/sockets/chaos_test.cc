@@ -23,6 +23,12 @@ class chaos {
     world_.greeter = [this](recorder& fresh) { return greet(fresh); };
   }
 
+  /// From now on sessions also write to all others, in batches. returns: as world::enable_ring().
+  [[nodiscard]] bool use_ring() { return broadcasts_ = world_.enable_ring(); }
+  [[nodiscard]] std::uint64_t batched() const {
+    return world_.transport.counts().batched_sends.value();
+  }
+
   void run(int rounds) {
     for (int i = 0; i < rounds && !testing::Test::HasFatalFailure(); ++i) {
       act_outside();
@@ -71,12 +77,21 @@ class chaos {
         break;
       case 11: session.wire().flush(world_.now()); break;
       case 12: act_inside(); break;
+      case 13:
+      case 14:
+        if (broadcasts_) broadcast(session);
+        break;
       default: break;
     }
   }
   void act_inside() {
     if (world_.handlers.empty()) return;
     act(*world_.handlers[dice_.below(world_.handlers.size())]);
+  }
+  void broadcast(recorder& from) {
+    for (const auto& each : world_.handlers)
+      if (each->ends == 0) say(*each, dice_.below(batched_bytes_max));
+    act(from);
   }
   void say(recorder& session, std::size_t size) {
     const std::string_view text = text_of(size);
@@ -151,6 +166,7 @@ class chaos {
   std::string text_ = pattern(1'000'000);
   std::map<std::uint16_t, pair> pairs_;
   bool calm_ = false;
+  bool broadcasts_ = false;
   world world_;
 };
 
@@ -161,6 +177,18 @@ TEST(chaos, every_session_ends_once_and_no_byte_is_out_of_place) {
     chaos(seed).run(400);
   }
   EXPECT_EQ(open_descriptors(), descriptors);
+}
+
+TEST(chaos, the_same_holds_with_batched_sends) {
+  std::uint64_t batched = 0;
+  for (std::uint64_t seed = 1; seed <= 20 && !HasFatalFailure(); ++seed) {
+    SCOPED_TRACE("seed " + std::to_string(seed));
+    chaos scene(seed);
+    if (!scene.use_ring()) GTEST_SKIP() << "important: the kernel refuses io_uring";
+    scene.run(400);
+    batched += scene.batched();
+  }
+  EXPECT_GT(batched, 0U);
 }
 
 }  // namespace

@@ -160,6 +160,11 @@ stream::handler* world::on_accepted(stream::connection& wire, instant) {
   return handlers.back().get();
 }
 
+bool world::enable_ring() {
+  transport.ring_for_sends().open();
+  return transport.ring_for_sends().enable();
+}
+
 void world::step(duration idle) {
   if (idle > duration::zero()) transport.wait(idle);
   tasks.begin(now_);

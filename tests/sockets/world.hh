@@ -96,6 +96,8 @@ class world final : public stream::acceptor {
   /// The transport's time: stands still but for skip() and run_until(). The kernel's goes on.
   [[nodiscard]] instant now() const { return now_; }
   void skip(duration by) { now_ += by; }
+  /// Lets small sends share system calls. returns: false if the kernel refuses io_uring.
+  [[nodiscard]] bool enable_ring();
   /// One iteration of a worker.
   void step(duration idle = duration::zero());
   /// Steps, 10 µs each, until `done` holds. returns: false when that took longer than ten seconds.
