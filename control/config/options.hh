@@ -27,6 +27,7 @@ namespace wirebird::config {
 enum class idle_strategy : std::uint8_t {
   spin,      ///< polls on: lowest latency, a whole core
   adaptive,  ///< polls when a message is likely, else sleeps until one comes: for shared cores
+  sleep,     ///< polls only when that is cheaper than a wake-up: least CPU time
 };
 
 /// Limits for clients, with nats-server's defaults. Zero and negative numbers are resolved: a field
@@ -210,6 +211,7 @@ struct options : protocol::plane::server_block {
   std::vector<ip_address> virtual_addresses;      ///< of load balancers: served, never announced
   bool trust_receive_checksums = false;           ///< take TCP's and IP's for good without looking
   bool no_huge = false;                           ///< do without huge pages
+  bool no_io_uring = false;                       ///< each send is a system call of its own
   std::uint64_t memory_limit = 0;                 ///< bytes to use; 0: by what is free at the start
   std::uint64_t prefault = 0;                     ///< bytes of each worker's arena, and of its heap
   std::optional<unsigned> workers;  ///< worker threads; absent: as many as suit the machine

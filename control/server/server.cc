@@ -9,6 +9,7 @@
 #include "control/server/nic_check.hh"
 #include "control/server/placement/machine.hh"
 #include "control/server/placement/open_files.hh"
+#include "control/server/process/io_uring_probe.hh"
 #include "control/server/server_class.hh"
 #include "control/server/topology.hh"
 #include "control/server/workers/prefault.hh"
@@ -30,9 +31,14 @@ std::string most_privileged_nic(const config::options& options) {
   return most;
 }
 
+/// Call it after the privileges are gone: a kernel may reserve io_uring for administrators.
+void open_send_rings(const worker_pool& workers) {
+  for (worker::worker* const each : workers.all()) each->sockets->ring_for_sends().open();
+}
+
 }  // namespace
 
-int server::run() {
+int server::run(bool tries_io_uring) {
   if (options_.prefault > 0) prefault::prepare_process();
   const std::string nic = most_privileged_nic(options_);
   if (const std::string why_not = privileges_.prepare(options_.user, nic); !why_not.empty())
@@ -91,6 +97,7 @@ int server::run() {
   log_access();
   static_cast<void>(auth_service_.judge_by(options_, first.identity));
   tls_service_.open(workers_.all(), first);
+  if (tries_io_uring) open_send_rings(workers_);
   workers_.start(options_.prefault, budget_.memory);
   if (placed.pinned) workers_.pin(placed.workers);
   accounts_.start();
@@ -214,9 +221,10 @@ std::function<std::string()> server::ports_file_writer() {
 }
 
 int run_server(config::options options, std::function<config::command()> read_again) {
+  const bool tries_io_uring = !options.no_io_uring && may_try_io_uring();
   server made(std::move(options), std::move(read_again));
   try {
-    return made.run();
+    return made.run(tries_io_uring);
   } catch (const std::system_error& lack) {  // of threads
     return made.fail(std::string("cannot start a thread: ") + lack.code().message());
   }

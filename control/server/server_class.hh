@@ -42,7 +42,7 @@ class server {
         snapshots_(first_snapshot(options_, keys_)),
         ports_file_(std::make_shared<ports_file>(options_.ports_file_dir)) {}
 
-  int run();
+  int run(bool tries_io_uring);
   int fail(const std::string& why);
 
  private:

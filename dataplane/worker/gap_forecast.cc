@@ -18,7 +18,7 @@ void gap_forecast::learn() noexcept {
   std::uint32_t still_waiting = counted_;
   for (std::size_t i = 0; i < slices; ++i) {
     const std::uint32_t here = counts_[i];
-    polled_[i] = here > 0 && here * wake_up_worth >= still_waiting * slice;
+    polled_[i] = here > 0 && here * worth_ >= still_waiting * slice;
     still_waiting -= std::min(here, still_waiting);
   }
 }

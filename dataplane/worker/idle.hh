@@ -6,9 +6,16 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdint>
 #include <utility>
 
 namespace wirebird::worker {
+
+enum class idle_policy : std::uint8_t {
+  spin,      ///< never sleeps
+  adaptive,  ///< spends CPU time on being awake when a message is likely
+  sleep,     ///< polls only when that takes less CPU time than a wake-up, and never wakes early
+};
 
 /// Decides whether a worker without work may sleep, and for how long. On the worker's thread; one
 /// decision per iteration without work.
@@ -22,7 +29,10 @@ class idle {
   /// but must not make it poll all the time.
   static constexpr duration lead_max = std::chrono::microseconds(200);
 
-  explicit idle(bool may_sleep) noexcept : may_sleep_(may_sleep) {}
+  explicit idle(idle_policy policy) noexcept
+      : policy_(policy),
+        forecast_(policy == idle_policy::sleep ? gap_forecast::wake_up_cost
+                                               : gap_forecast::wake_up_worth) {}
 
   /// The iteration that began at `now` received messages.
   void on_messages(instant now) noexcept {
@@ -35,17 +45,19 @@ class idle {
 
   /// returns: how long to sleep now; zero: poll again at once.
   [[nodiscard]] duration rest(instant now, instant next_deadline) noexcept {
-    if (!may_sleep_) return duration::zero();
+    if (!may_sleep()) return duration::zero();
     learn_lateness(now);
     if (contention_.is_contended(now)) return sleep(now, next_deadline);
     const duration quiet = std::max(now - last_message_, duration::zero());
     const duration until_likely = forecast_.sleep(quiet);
+    if (policy_ == idle_policy::sleep)
+      return sleep(now, until_likely == duration::zero() ? now : next_deadline);
     return sleep(now, until_likely == duration::max()
                           ? next_deadline
                           : std::min(next_deadline, now + until_likely - lead_));
   }
 
-  [[nodiscard]] bool may_sleep() const noexcept { return may_sleep_; }
+  [[nodiscard]] bool may_sleep() const noexcept { return policy_ != idle_policy::spin; }
   /// The same as rest() where polling takes the CPU from another worker. requires: may_sleep().
   [[nodiscard]] duration sleep(instant now, instant end) noexcept {
     const duration time = std::min(sleep_time_max, end - now);
@@ -69,7 +81,7 @@ class idle {
     lead_ += missing > duration::zero() ? missing / 4 : missing / 16;
   }
 
-  bool may_sleep_;
+  idle_policy policy_;
   gap_forecast forecast_;
   instant last_message_{};
   instant wake_at_ = never;    ///< end of the last sleep

@@ -33,8 +33,8 @@ std::uint64_t accepted_by(const worker& self) noexcept {
 
 }  // namespace
 
-worker_thread::worker_thread(worker& self, bool may_sleep) noexcept
-    : self_(self), idle_(may_sleep), waker_(self) {
+worker_thread::worker_thread(worker& self, idle_policy policy) noexcept
+    : self_(self), idle_(policy), waker_(self) {
   if (self.mesh != nullptr) self.mesh->doorbell_of(self.number).belongs_to(waker_);
 }
 
@@ -86,6 +86,7 @@ void worker_thread::run() {
   pthread_setname_np(pthread_self(), ("worker " + std::to_string(self_.number)).c_str());
   prctl(PR_SET_TIMERSLACK, 1);  // without this, the kernel ends sleeps 50 us late
   if (idle_.may_sleep()) request_short_time_slice();
+  if (self_.sockets) self_.sockets->ring_for_sends().enable();
   frames_at_start_ = available_frames();
   while (!stopping_.load(std::memory_order_acquire)) {
     iterate_once();

@@ -37,7 +37,7 @@ class waker final : public crossing::wakeable {
 /// before start() and after stop().
 class worker_thread {
  public:
-  worker_thread(worker&, bool may_sleep) noexcept;
+  worker_thread(worker&, idle_policy) noexcept;
   ~worker_thread();
   worker_thread(const worker_thread&) = delete;
   worker_thread& operator=(const worker_thread&) = delete;

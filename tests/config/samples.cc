@@ -140,6 +140,7 @@ const std::map<std::string_view, std::string> samples{
     {"dataplane.nic", "\"tap:a\""},
     {"dataplane.ip", "\"10.0.0.1/24\""},
     {"dataplane.no_huge", "true"},
+    {"dataplane.no_io_uring", "true"},
     {"dataplane.memory_limit", "1GB"},
     {"dataplane.prefault", "64MB"},
     {"dataplane.gateway", "10.0.0.2"},

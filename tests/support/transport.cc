@@ -330,6 +330,8 @@ broker_setting setting_for(transport where, std::uint16_t port) {
   if (workers.empty()) workers = where == transport::virtio_2_queues ? "2" : "1";
   if (where != transport::oracle)
     setting.arguments.insert(setting.arguments.end(), {"--workers", workers, "--cores", "any"});
+  if (where != transport::oracle && !variable("WIREBIRD_NO_IO_URING").empty())
+    setting.arguments.emplace_back("--no-io-uring");
   return setting;
 }
 

@@ -93,6 +93,8 @@ if nats_dep.found() and (system_binary or system_oracle.found())
       several_workers_environment.set('WIREBIRD_WORKERS', workers)
       is_on_ipv6 = workers == '4' or get_option('b_sanitize') != 'none'
       several_workers_environment.set('WIREBIRD_IPV6', is_on_ipv6 ? 'yes' : '')
+      # Two workers send without io_uring; one and four use it.
+      several_workers_environment.set('WIREBIRD_NO_IO_URING', workers == '2' ? 'yes' : '')
       # An AF_XDP port has one queue, so the second worker sends and receives by the first one's.
       has_spare_queue = workers == '2' and get_option('b_sanitize') == 'none'
       foreach transport : ['kernel', 'tap'] + (has_spare_queue ? ['af_xdp'] : [])

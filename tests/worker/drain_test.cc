@@ -136,7 +136,7 @@ leftovers left_after(late_caller& queue) {
       net::link_options{.address = {testing::ip("10.0.0.1"), 24}, .gateway = {}}, tcp::options{},
       queue, self.memory, self.port_timers, self.choices, self.secret, self.tasks);
   EXPECT_TRUE(path.tcp.listen({ip_address{}, port}, self.broker));
-  worker_thread thread(self, false);
+  worker_thread thread(self, idle_policy::spin);
   thread.start();
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(20);
   while (!queue.is_open.load() && std::chrono::steady_clock::now() < deadline)

@@ -11,7 +11,7 @@ using std::chrono::milliseconds;
 constexpr instant start{std::chrono::seconds(100)};
 
 TEST(idle, polls_on_for_a_while_after_a_message) {
-  idle policy(true);
+  idle policy(idle_policy::adaptive);
   policy.on_messages(start);
   EXPECT_EQ(policy.rest(start, never), duration::zero());
   EXPECT_EQ(policy.rest(start + microseconds(40), never), duration::zero());
@@ -19,7 +19,7 @@ TEST(idle, polls_on_for_a_while_after_a_message) {
 }
 
 TEST(idle, sleeps_no_longer_than_to_the_next_deadline) {
-  idle policy(true);
+  idle policy(idle_policy::adaptive);
   policy.on_messages(start);
   const instant quiet = start + milliseconds(1);
   EXPECT_EQ(policy.rest(quiet, quiet + microseconds(300)), microseconds(300));
@@ -28,7 +28,7 @@ TEST(idle, sleeps_no_longer_than_to_the_next_deadline) {
 }
 
 TEST(idle, without_any_deadline_it_looks_again_within_the_bound) {
-  idle policy(true);
+  idle policy(idle_policy::adaptive);
   policy.on_messages(start);
   EXPECT_EQ(policy.rest(start + milliseconds(1), never), idle::sleep_time_max);
 }
@@ -36,7 +36,7 @@ TEST(idle, without_any_deadline_it_looks_again_within_the_bound) {
 TEST(idle, wakes_before_the_next_message_is_due_by_as_much_as_the_kernel_is_late) {
   for (const duration late :
        {duration(microseconds(0)), duration(microseconds(60)), duration(microseconds(280))}) {
-    idle policy(true);
+    idle policy(idle_policy::adaptive);
     instant now = start;
     duration sleep{};
     for (int i = 0; i < 100; ++i) {
@@ -51,7 +51,7 @@ TEST(idle, wakes_before_the_next_message_is_due_by_as_much_as_the_kernel_is_late
 }
 
 TEST(idle, is_awake_in_time_for_most_messages_where_the_kernel_is_late_by_turns) {
-  idle policy(true);
+  idle policy(idle_policy::adaptive);
   instant now = start;
   int in_time = 0;
   constexpr int messages = 400;
@@ -67,7 +67,7 @@ TEST(idle, is_awake_in_time_for_most_messages_where_the_kernel_is_late_by_turns)
 }
 
 TEST(idle, sleeps_where_polling_takes_the_processor_from_another_worker) {
-  idle policy(true);
+  idle policy(idle_policy::adaptive);
   policy.on_messages(start);
   ASSERT_EQ(policy.rest(start, never), duration::zero());
   EXPECT_EQ(policy.sleep(start, never), idle::sleep_time_max);
@@ -75,7 +75,7 @@ TEST(idle, sleeps_where_polling_takes_the_processor_from_another_worker) {
 }
 
 TEST(idle, work_after_an_early_wake_is_not_taken_for_a_late_one) {
-  idle policy(true);
+  idle policy(idle_policy::adaptive);
   instant now = start;
   duration first{};
   duration sleep{};
@@ -106,7 +106,7 @@ bool polls_after_a_message(idle& policy, instant now) {
 }
 
 TEST(idle, stops_polling_while_another_task_competes_for_the_cpu) {
-  idle policy(true);
+  idle policy(idle_policy::adaptive);
   instant now = preempt(policy, preempt(policy, start));
   EXPECT_TRUE(polls_after_a_message(policy, now));
   now = preempt(policy, now);
@@ -115,7 +115,7 @@ TEST(idle, stops_polling_while_another_task_competes_for_the_cpu) {
 }
 
 TEST(idle, rare_pauses_of_the_machine_are_not_contention) {
-  idle policy(true);
+  idle policy(idle_policy::adaptive);
   instant now = start;
   for (int i = 0; i < 5; ++i) {
     now = preempt(policy, now + cpu_contention::window);
@@ -139,8 +139,41 @@ TEST(cpu_contention, lasts_longer_while_the_other_task_stays_and_is_forgotten_af
   EXPECT_EQ(detect(), cpu_contention::backoff_min);
 }
 
+/// returns: the share of the time in which a worker polls between messages at a steady pace.
+double polled_share(idle_policy chosen, duration gap) {
+  constexpr int messages = 1000;
+  idle policy(chosen);
+  duration polled{};
+  for (instant arrival = start; arrival < start + 2 * messages * gap; arrival += gap) {
+    policy.on_messages(arrival);
+    policy.on_busy(arrival);
+    for (instant now = arrival; now < arrival + gap;) {
+      const duration sleep = policy.rest(now, never);
+      if (sleep == duration::zero() && now >= start + messages * gap) polled += microseconds(1);
+      now += std::max<duration>(sleep, microseconds(1));
+    }
+  }
+  return static_cast<double>(polled.count()) / static_cast<double>((messages * gap).count());
+}
+
+TEST(idle, the_sleep_policy_polls_only_through_gaps_that_cost_less_than_a_wake_up) {
+  EXPECT_EQ(polled_share(idle_policy::sleep, microseconds(10)), 1);
+  for (const int gap : {25, 100, 1000}) {
+    EXPECT_EQ(polled_share(idle_policy::sleep, microseconds(gap)), 0) << gap;
+    EXPECT_GT(polled_share(idle_policy::adaptive, microseconds(gap)), 0) << gap;
+  }
+}
+
+TEST(idle, the_sleep_policy_wakes_for_deadlines_but_not_for_expected_messages) {
+  idle policy(idle_policy::sleep);
+  instant now = start;
+  for (int i = 0; i < 100; ++i) policy.on_messages(now += milliseconds(1));
+  EXPECT_EQ(policy.rest(now, never), idle::sleep_time_max);
+  EXPECT_EQ(policy.rest(now, now + microseconds(300)), microseconds(300));
+}
+
 TEST(idle, spinning_never_sleeps) {
-  idle policy(false);
+  idle policy(idle_policy::spin);
   policy.on_messages(start);
   EXPECT_EQ(policy.rest(start + std::chrono::hours(1), never), duration::zero());
 }

@@ -20,7 +20,7 @@ namespace {
 
 struct setting {
   unsigned workers;
-  bool may_sleep;
+  idle_policy idle;
 };
 
 class several_workers : public ::testing::TestWithParam<setting> {
@@ -41,7 +41,7 @@ class several_workers : public ::testing::TestWithParam<setting> {
           number == 0 ? opened.descriptor : fcntl(opened.descriptor, F_DUPFD_CLOEXEC, 0);
       EXPECT_EQ(sockets.adopt_listener(descriptor, made.broker), 0);
       EXPECT_EQ(sockets.share(spread_, number, made.broker), 0);
-      threads_.push_back(std::make_unique<worker_thread>(made, GetParam().may_sleep));
+      threads_.push_back(std::make_unique<worker_thread>(made, GetParam().idle));
     }
     for (const auto& each : threads_) each->start();
   }
@@ -194,10 +194,12 @@ TEST_P(several_workers, end_together_and_leave_nothing) {
 }
 
 INSTANTIATE_TEST_SUITE_P(all, several_workers,
-                         ::testing::Values(setting{2, true}, setting{2, false}, setting{4, true}),
+                         ::testing::Values(setting{2, idle_policy::adaptive},
+                                           setting{2, idle_policy::spin},
+                                           setting{4, idle_policy::adaptive}),
                          [](const ::testing::TestParamInfo<setting>& of) {
                            return std::to_string(of.param.workers) +
-                                  (of.param.may_sleep ? "_adaptive" : "_spin");
+                                  (of.param.idle == idle_policy::spin ? "_spin" : "_adaptive");
                          });
 
 }  // namespace

@@ -24,7 +24,7 @@ class worker_on_loopback : public ::testing::TestWithParam<bool> {
       : worker_(
             std::make_unique<worker>(worker_options{std::size_t{64} << 20, {1, 2}, 3, read_clock()},
                                      rules_, identity_, ids_, events_)),
-        thread_(*worker_, GetParam()) {
+        thread_(*worker_, GetParam() ? idle_policy::adaptive : idle_policy::spin) {
     auto& sockets = worker_->sockets.emplace(sockets::options{}, worker_->memory, worker_->timers,
                                              worker_->tasks);
     const auto listening =

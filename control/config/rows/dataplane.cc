@@ -148,8 +148,11 @@ void read_idle(reading& to, const entry& one) {
     to.into.idle = idle_strategy::spin;
   else if (*text == "adaptive")
     to.into.idle = idle_strategy::adaptive;
+  else if (*text == "sleep")
+    to.into.idle = idle_strategy::sleep;
   else
-    to.error(one.content.where, "idle strategy " + quoted(*text) + " is neither spin nor adaptive");
+    to.error(one.content.where,
+             "idle strategy " + quoted(*text) + " is neither spin nor adaptive nor sleep");
 }
 
 void read_dscp(reading& to, const entry& one, std::uint8_t& field) {
@@ -178,6 +181,7 @@ std::optional<value> cores(const options& of) {
 }
 
 std::optional<value> idle(const options& of) {
+  if (of.idle == idle_strategy::sleep) return as_value(std::string("sleep"));
   return as_value(std::string(of.idle == idle_strategy::spin ? "spin" : "adaptive"));
 }
 
@@ -243,6 +247,9 @@ constexpr auto dataplane_rows = rows_for<options>({
      with_flag("trust-rx-checksum")},
     {"no_huge", as_boolean<&options::no_huge>,
      "Do without huge pages (default: used when there are enough)", with_flag("no-huge")},
+    {"no_io_uring", as_boolean<&options::no_io_uring>,
+     "Do without io_uring (default: batches small sends where the kernel permits it)",
+     with_flag("no-io-uring"), omit_default},
     {"memory_limit",
      read_by<read_number<number_rule{}, std::uint64_t>, &options::memory_limit>(
          "size; 0: what is free", flag_kind::size),
@@ -262,9 +269,9 @@ constexpr auto dataplane_rows = rows_for<options>({
      compared_as<canonical_cores>, with_flag("cores", "list")},
     {"", command(flag_kind::boolean), "Show which CPUs the workers get and why",
      with_flag("topology")},
-    {"idle", custom<read_idle, idle>("spin or adaptive"),
-     "spin: poll always; adaptive: sleep when quiet (default: adaptive; spin with pci:, "
-     "vmbus:)",
+    {"idle", custom<read_idle, idle>("spin, adaptive or sleep"),
+     "spin: poll always; adaptive: sleep when quiet; sleep: use the least CPU time (default: "
+     "adaptive; spin with pci:, vmbus:)",
      with_flag("idle", "strategy")},
     {"client_dscp", as_dscp<&options::client_dscp>,
      "DSCP of packets to NATS, WebSocket and MQTT clients", with_flag("client_dscp", "number")},

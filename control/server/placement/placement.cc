@@ -233,6 +233,8 @@ std::string in_short(const placement& made, config::idle_strategy idle) {
     text += (i == 0 ? " on CPU " : ", ") + to_string(made.workers[i].number);
   if (!made.pinned) text += " on any CPU";
   const std::string each = made.workers.size() == 1 ? "it" : "each";
+  if (idle == config::idle_strategy::sleep)
+    return text + "; " + each + " sleeps between messages (--idle sleep)";
   return text + (idle == config::idle_strategy::spin
                      ? "; " + each + " takes a whole CPU all the time (--idle spin)"
                      : "; " + each + " sleeps while no message is likely (--idle adaptive)");

@@ -33,18 +33,24 @@ worker::worker_options options_of(std::size_t arena_bytes, crossing::mesh* mesh,
           mesh,        number,       proxies_of(options), node};
 }
 
+worker::idle_policy policy_of(config::idle_strategy asked) {
+  if (asked == config::idle_strategy::spin) return worker::idle_policy::spin;
+  return asked == config::idle_strategy::sleep ? worker::idle_policy::sleep
+                                               : worker::idle_policy::adaptive;
+}
+
 }  // namespace
 
 worker_pool::member::member(worker_pool& all, const worker::worker_options& own,
-                            const worker::snapshot& first, bool may_sleep)
+                            const worker::snapshot& first, worker::idle_policy idle)
     : events(all.log_, all.errors_, all.feed_),
       self(own, first.rules, first.identity, all.ids_, events),
-      thread(self, may_sleep) {}
+      thread(self, idle) {}
 
 std::string worker_pool::make(const placement& placed, const worker::snapshot& first,
                               const config::options& options, std::size_t arena_bytes) {
   const std::size_t count = placed.workers.size();
-  const bool may_sleep = options.idle == config::idle_strategy::adaptive;
+  const worker::idle_policy idle = policy_of(options.idle);
   if (count > worker::workers_max)
     return std::to_string(count) + " workers asked for, at most " +
            std::to_string(worker::workers_max) + " are supported";
@@ -53,7 +59,7 @@ std::string worker_pool::make(const placement& placed, const worker::snapshot& f
     const int node = placed.pinned ? static_cast<int>(placed.workers[number].node) : -1;
     const on_node here(node);
     workers_.push_back(std::make_unique<member>(
-        *this, options_of(arena_bytes, mesh_.get(), number, options, node), first, may_sleep));
+        *this, options_of(arena_bytes, mesh_.get(), number, options, node), first, idle));
   }
   return "";
 }

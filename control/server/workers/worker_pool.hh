@@ -78,7 +78,8 @@ class worker_pool {
  private:
   /// One worker and the main thread's objects for it.
   struct member {
-    member(worker_pool&, const worker::worker_options&, const worker::snapshot&, bool may_sleep);
+    member(worker_pool&, const worker::worker_options&, const worker::snapshot&,
+           worker::idle_policy);
 
     event_log events;
     worker::worker self;
