@@ -134,19 +134,19 @@ inline const char* arrived_messages::take_message(publication& message, const ch
   if (!plan.is_direct() || !with_.fanouts.may_append() || may_be_reply_of_server(item.reply) ||
       !with_.fanouts.append_arrived(message, plan, group, done, now)) [[unlikely]] {
     message.hash = head.hash;
-    finish_message(message, plan, group, done, head.asks, now);
+    finish_message(message, plan, group, done.plain, done.member, head.asks, now);
   }
   return at;
 }
 
 [[gnu::noinline]] void arrived_messages::finish_message(publication& message, match_result& plan,
-                                                        std::string_view group,
-                                                        fanout::progress done, bool asks,
+                                                        std::string_view group, std::size_t done,
+                                                        drawn_member drawn, bool asks,
                                                         instant now) {
   const std::uint64_t question = asks ? pending_requests::to_one : 0;
   with_.bridge.on_remote_message(message, now);
-  if (group.empty()) return finish(message, &*match_ref(plan), done.plain, question, now);
-  serve_group(message, {clients_of_worker(with_.lanes.self()), group}, question, now, done.member);
+  if (group.empty()) return finish(message, &*match_ref(plan), done, question, now);
+  serve_group(message, {clients_of_worker(with_.lanes.self()), group}, question, now, drawn);
   finish(message, nullptr, 0, 0, now);
 }
 

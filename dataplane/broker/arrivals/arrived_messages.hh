@@ -47,9 +47,10 @@ class arrived_messages {
   [[nodiscard]] const char* take_message(publication&, const char* at, instant now);
   [[nodiscard]] const char* take_link_text(publication&, const char* at, instant now);
   [[nodiscard]] const char* take_item(publication&, const lane_batch&, const char* at, instant now);
-  /// Delivers a lane_message that outlets have not taken for all its receivers.
-  void finish_message(publication&, match_result& plan, std::string_view group, fanout::progress,
-                      bool asks, instant now);
+  /// Delivers a lane_message that outlets have not taken for all its receivers; see
+  /// fanout::progress.
+  void finish_message(publication&, match_result& plan, std::string_view group, std::size_t done,
+                      drawn_member, bool asks, instant now);
   /// Reads the messages back for a link that is closed, lags or takes no headers.
   void deliver_singly(publication&, const lane_link_text&, std::string_view text, instant now);
   /// Delivers the item to `links_` and to the plain subscriptions of `plan`, which may be null.
