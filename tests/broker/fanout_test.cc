@@ -2,6 +2,7 @@
 #include "dataplane/broker/limits.hh"
 #include "tests/broker/world.hh"
 
+#include <array>
 #include <map>
 #include <string>
 
@@ -46,6 +47,44 @@ TEST_F(wide, unfinished_fanout_pauses_its_publisher_and_continues) {
     EXPECT_EQ(each.take(), "MSG wide 1 1\r\n1\r\nMSG wide 1 1\r\n2\r\nMSG wide 1 490\r\n" +
                                std::string(490, 'x') + "\r\n");
   EXPECT_EQ(around.counts().fanouts_split.value(), 2U);
+}
+
+// With so many cached plans, the reader scans 32 items ahead and prefetches their plans. The
+// batches end at every place of that window, and the output crosses the ends of many blocks.
+TEST(prefetching, batches_of_every_length_deliver_exactly_their_messages) {
+  constexpr std::size_t cached_subjects = 400;
+  world around;
+  std::array readers{around.connect_quiet(), around.connect_quiet()};
+  client writer = around.connect_quiet();
+  const auto subject_of = [](std::size_t number) {
+    return "to." + std::to_string(number % 2) + "." + std::to_string(number);
+  };
+  const auto with_sid = [&](std::size_t number) {
+    return subject_of(number) + " " + std::to_string(number);
+  };
+  for (std::size_t i = 0; i < cached_subjects; ++i)
+    readers[i % 2].send("SUB " + with_sid(i) + "\r\n");
+  std::size_t sent = 0;
+  for (std::size_t length = 1; length <= 100; ++length) {
+    std::string batch;
+    std::array<std::string, 2> expected;
+    for (std::size_t i = 0; i < length; ++i, ++sent) {
+      // A subject without subscribers is new each time, so it has no cached plan.
+      const std::size_t number = sent % 7 == 0 ? cached_subjects + sent : sent % cached_subjects;
+      const std::string payload(sent % 300, static_cast<char>('a' + sent % 26));
+      const std::string body = std::to_string(payload.size()) + "\r\n" + payload + "\r\n";
+      // Repeated messages end the window early.
+      for (std::size_t copies = sent % 97 == 0 ? 3 : 1; copies > 0; --copies) {
+        batch.append("PUB ").append(subject_of(number)).append(" ").append(body);
+        if (number < cached_subjects)
+          expected[number % 2].append("MSG ").append(with_sid(number)).append(" ").append(body);
+      }
+    }
+    writer.send(batch);
+    for (std::size_t i = 0; i < readers.size(); ++i)
+      ASSERT_EQ(readers[i].take(), expected[i]) << "a batch of " << length;
+  }
+  EXPECT_GT(around.counts().match_cache_hits.value(), sent / 2);
 }
 
 TEST_F(wide, other_publishers_do_not_wait) {

@@ -32,7 +32,8 @@ std::string_view take_text(const char*& at, std::size_t bytes) noexcept {
     const auto kind = static_cast<lane_entry>(*at);
     if (kind == lane_entry::message) [[likely]] {
       const auto& head = *reinterpret_cast<const lane_message*>(at);
-      plans.prefetch(head.hash);
+      if (const match_result* const plan = plans.prefetch_slots(head.hash)) [[likely]]
+        plan->prefetch();
       at +=
           sizeof head + head.subject_bytes + head.reply_bytes + head.group_bytes + head.body_bytes;
     } else if (kind == lane_entry::text) {

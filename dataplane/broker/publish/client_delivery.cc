@@ -56,7 +56,7 @@ protocol::message_op line_for(const subscription& by, const protocol::batch_item
   bool is_taken = false;
   subscription* const* const end = targets.data() + targets.size();
   for (subscription* const* next = targets.data(); next != end;) {
-    subscription* const* const checked = append(next, end, message.item);
+    subscription* const* const checked = append<false>(next, end, message.item);
     if (checked == end) return true;
     if (deliver(**checked, message) || checked != next) is_taken = true;
     next = checked + 1;

@@ -37,7 +37,9 @@ class client_delivery {
 
   /// Writes a message through the outlets of the subscribers, up to the first one that needs a
   /// checked delivery. returns: the position of that one, or `end`. requires: suits_outlets(), and
-  /// at least one subscriber.
+  /// at least one subscriber. `Prefetches` suits a narrow fan-out. A wide one would evict the
+  /// prefetched memory before it writes to the same subscriber again.
+  template <bool Prefetches = true>
   [[nodiscard]] subscription* const* append(subscription* const* next, subscription* const* end,
                                             const protocol::batch_item& item) {
     const bool has_headers = item.has_headers();
@@ -54,6 +56,7 @@ class client_delivery {
       if (!out.has_room(bytes, has_headers)) [[unlikely]]
         if (!open(target, has_headers, bytes)) break;
       char* const front = out.take(bytes, tally);
+      if constexpr (Prefetches) prefetch_behind(out.at);
       ++by.delivered;
       char* body = write_names(front, item, has_headers, sid);
       if (!item.reply.empty()) {
@@ -72,6 +75,16 @@ class client_delivery {
   }
 
  private:
+  /// Requests the memory of a later message. The gathered output exceeds the processor's cache, and
+  /// dozens of outlets take turns, which the hardware does not predict. A prefetch neither faults
+  /// nor changes memory, so it may reach beyond the block.
+  [[gnu::always_inline]] static void prefetch_behind(const char* written) noexcept {
+    constexpr std::size_t line_bytes = 64;
+    constexpr std::size_t distance = 4 * line_bytes;
+    __builtin_prefetch(written + distance, 1);
+    __builtin_prefetch(written + distance + line_bytes, 1);
+    __builtin_prefetch(written + distance + 2 * line_bytes, 1);
+  }
   [[nodiscard]] static bool needs_checks(const subscription& by) noexcept {
     // The compiler reads the two adjacent flags with one load.
     return std::bit_cast<std::uint16_t>(std::array{by.filtered, by.retired}) != 0 || by.max != 0;

@@ -16,6 +16,7 @@ namespace wirebird::broker {
 ///
 /// A lookup is a chain of dependent loads. With thousands of subjects most of them miss the
 /// processor's cache, and one message after another they would take most of the fan-out's time.
+/// Each link of the chain is therefore prefetched for all items before the next one is followed.
 class scan_window {
  public:
   /// Leaves the entries uninitialised, which a lone message could not afford.
@@ -45,6 +46,7 @@ class scan_window {
     protocol::batch_item item;
     std::uint64_t hash = 0;
     std::string_view queues;
+    const match_result* likely_plan = nullptr;  ///< only for prefetching
   };
   static constexpr std::size_t entries_max = 32;
   union storage {
@@ -63,11 +65,18 @@ class scan_window {
     scanned_item* const first = storage_.entries.data();
     scanned_item* end = first;
     while (scan(line, end->item, end->hash, &end->queues)) {
+      plans_.prefetch_cell(end->hash);
       const protocol::batch_item& item = end->item;
       if (++end == first + entries_max || item.count > 1) break;
       line += item.stride;
     }
-    for (const scanned_item& each : std::span(first, end)) plans_.prefetch(each.hash);
+    for (scanned_item& each : std::span(first, end)) {
+      each.likely_plan = plans_.prefetch_slots(each.hash);
+      __builtin_prefetch(each.likely_plan);
+    }
+    for (const scanned_item& each : std::span(first, end))
+      if (each.likely_plan != nullptr) [[likely]]
+        each.likely_plan->prefetch();
     next_ = first;
     end_ = end;
   }

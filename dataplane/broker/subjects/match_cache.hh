@@ -67,13 +67,18 @@ class match_cache {
   [[nodiscard]] bool needs_prefetch() const noexcept {
     return slots_.size() - free_slots_.size() > resident_slots_max;
   }
-  /// Loads what find() and a delivery will read. In a tight loop the cache misses overlap.
-  /// GCC deletes the call of a function that only prefetches, unless it is inlined first.
-  [[gnu::always_inline]] void prefetch(std::uint64_t hash) const noexcept {
+  // The stages of loading what find() and a delivery will read; match_result::prefetch() is the
+  // last. GCC deletes the call of a function that only prefetches, unless it is inlined first.
+  [[gnu::always_inline]] void prefetch_cell(std::uint64_t hash) const noexcept {
+    __builtin_prefetch(&index_[hash % cells]);
+  }
+  /// Has no branch, so the cache misses overlap in a tight loop. returns: the likely result, or
+  /// null.
+  [[nodiscard, gnu::always_inline]] const match_result* prefetch_slots(
+      std::uint64_t hash) const noexcept {
     const cell& found = index_[hash % cells];
     __builtin_prefetch(&slots_[found.slots[1]]);
-    if (const match_ref& result = slots_[found.slots[0]].result) [[likely]]
-      result->prefetch();
+    return slots_[found.slots[0]].result.operator->();
   }
   /// returns: null if the subject is not cached.
   [[nodiscard]] permitting_rules* rules_of(const match_key& subject) noexcept {

@@ -72,7 +72,10 @@ class match_result {
   [[nodiscard]] group_members group(std::size_t index) const noexcept {
     const std::size_t begin = index == 0 ? plain_ : group_ends_[index - 1].end;
     const group_end& at = group_ends_[index];
-    return {std::span(targets_).subspan(begin, at.end - begin), at.remotes, at.weight, at.routes,
+    return {{targets_.data() + begin, at.end - begin},
+            at.remotes,
+            at.weight,
+            at.routes,
             at.route_weight};
   }
   /// returns: the group of this name; without members if there is none. requires: nothing was
