@@ -138,6 +138,8 @@ void publisher::on_barrier(barrier_wait passed, instant now) {
     resume(pause_reason::lanes, now);
     return;
   }
+  // The last messages of a link's predecessor may have reached the lanes meanwhile.
+  if (terms().link != link_class::none && passed == barrier_wait::pong) set_admitted_bytes(0);
   on_barrier_passed(passed, now);
   resume(pause_reason::barrier, now);
 }

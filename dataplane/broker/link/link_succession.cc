@@ -22,7 +22,10 @@ void link_succession::wait_for_predecessors(instant now) {
 void link_succession::on_timer(instant now) {
   owner_.keepalive_.forget_pings();
   wait_for_predecessors(now);
-  if (!is_armed()) owner_.resume(pause_reason::predecessor, now);
+  if (is_armed()) return;
+  // The last messages of a predecessor on another worker may still be on the lanes.
+  owner_.set_admitted_bytes(0);
+  owner_.resume(pause_reason::predecessor, now);
 }
 
 void link_succession::hold_successors() noexcept {
