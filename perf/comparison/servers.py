@@ -74,11 +74,6 @@ class Processes(list):
     def pid(self) -> int:
         return self[0].pid
 
-    def cpu_ticks(self) -> list[int]:
-        """The user and system time of each node so far."""
-        lines = (pathlib.Path(f'/proc/{each.pid}/stat').read_text() for each in self)
-        return [sum(map(int, line.rpartition(')')[2].split()[11:13])) for line in lines]
-
     def terminate(self) -> None:
         for each in self:
             each.terminate()
@@ -165,6 +160,7 @@ def wirebirds(name, program, flags, xdp_options):
                    workers=4),
             Cluster(name, program, *flags),
             Cluster(name, program, *flags, '--workers', '4', workers=4),
+            Cluster(name, program, *flags, '--workers', '16', workers=16),
             Server(f'{name}, 2 workers', program, with_two, SOCKETS[:1], workers=2),
             Server(f'{name}, own stack', program, on_memory, ('dataplane only', 'virtio-user'),
                    own_stack=True, control_socket=socket),

@@ -2,7 +2,7 @@
 
 import statistics
 
-from comparison import memory_nic, residence, servers, workloads
+from comparison import memory_nic, residence, servers, threads, workloads
 
 # Where only our own stack runs, it is held against the kernel's.
 BASELINE_PATH = {'TAP': 'veth, offloads on', 'dataplane only': 'loopback',
@@ -61,6 +61,12 @@ def cpu_cell(reports, _keys, _baseline):
             + (f', busy {short(busy)}' if busy else ''))
 
 
+def busiest_thread_cell(reports, _keys, _baseline):
+    middle, spread = median_and_spread(reports, threads.KEY)
+    share, _ = median_and_spread(reports, threads.SHARE)
+    return f'{short(middle)} ±{spread:.0%} ({share * 100:.0f} %)' if middle else '–'
+
+
 def table(results, path, title, cell):
     """results: {(path, server, workload): [report, ...]}; one path's table as lines."""
     names = list(dict.fromkeys(server for at, server, _ in results if at == path))
@@ -88,3 +94,6 @@ def tables(results):
                 ratio_cell)
         yield from table(results, path,
                          'Server CPU time per delivered message in ns (and its CPU use)', cpu_cell)
+        yield from table(results, path,
+                         'CPU time of the busiest thread per delivered message in ns (and its '
+                         'share of all threads)', busiest_thread_cell)

@@ -46,7 +46,7 @@ def rate_of(name, *words, **more):
 
 # Workers and nodes.
 LAYOUTS = {'1 worker': (0, 1), '4 workers': (4, 1), '3 nodes': (0, 3),
-           '3 nodes of 4 workers': (4, 3)}
+           '3 nodes of 4 workers': (4, 3), '3 nodes of 16 workers': (16, 3)}
 MIXED = {'ticks': 'ticks', 'jobs': 'jobs', 'replies': 'replies',
          'ticks with churn': 'ticks --churn 10k'}
 IDLE = 'quiet client alone'

@@ -2,7 +2,7 @@
 
 import unittest
 
-from comparison import placement, regressions, workloads
+from comparison import placement, regressions, threads, workloads
 
 
 def report(key, run):
@@ -17,6 +17,22 @@ def passes(key, before, after):
                for name, runs in (('before', before), ('wirebird', after)) if runs}
     assert list(regressions.table(results))
     return regressions.has_passed(results)
+
+
+class BusiestThreadTest(unittest.TestCase):
+    def test_it_may_be_in_another_process_than_the_watched_one(self):
+        before = {(1, 1): 500, (2, 2): 500}
+        after = {(1, 1): 600, (2, 2): 600, (2, 3): 300}
+        figures = threads.add_figures({threads.TOTAL: 10.0}, 1, before, after)
+        self.assertEqual((figures[threads.TOTAL], figures[threads.KEY]), (50, 30))
+
+    def test_the_median_of_the_ratios_of_the_rounds_is_judged(self):
+        workload = workloads.Workload('row', (), ())
+        results = {('loopback', name, workload): [report(threads.KEY, each) for each in runs]
+                   for name, runs in (('before', [100, 200, 400]), ('wirebird', [200, 140, 200]))}
+        self.assertTrue(threads.is_within(results, 0.7))
+        self.assertFalse(threads.is_within(results, 0.6))
+        self.assertFalse(threads.is_within({}, 1))
 
 
 class RegressionsTest(unittest.TestCase):
