@@ -21,7 +21,7 @@ counter_help = custom_target('counter_help', output: 'counter_help.cc',
     '../../dataplane/port/counters.hh', '../../dataplane/proxy/counters.hh',
     '../../dataplane/relay/counters.hh', '../../dataplane/sockets/counters.hh',
     '../../dataplane/steering/counters.hh', '../../dataplane/tcp/counters.hh',
-    '../../dataplane/tls/counters.hh'),
+    '../../dataplane/tls/counters.hh', '../../dataplane/worker/counters.hh'),
   command: [find_program('monitor/counter_help.py'), '@OUTPUT@', '@INPUT@'])
 # Everything that serves HTTP, including the child process with the catalogue and the gateway.
 monitor_lib = static_library('monitor',

@@ -35,6 +35,7 @@ class lame_duck_port;
 class subject_sketch;
 class worker_services;
 struct leaf_remote;
+struct link_census;
 
 /// The tables of the traffic insight (insight/).
 struct traffic_tables {
@@ -165,6 +166,7 @@ class broker final : public stream::acceptor {
   [[nodiscard]] std::size_t open_sessions() const noexcept;
   /// Clients and links whose connection has not ended.
   [[nodiscard]] std::size_t connections() const noexcept;
+  [[nodiscard]] const link_census& connected_links() const noexcept;
   /// One past the highest place of a session. When a session goes, the last one takes its place, so
   /// a walk that counts down may meet a session twice but misses none.
   [[nodiscard]] std::size_t places() const noexcept;

@@ -23,8 +23,12 @@ std::size_t broker::open_sessions() const noexcept {
 }
 
 std::size_t broker::connections() const noexcept {
-  return state_->clients.connected + state_->all_links.connected +
+  return state_->clients.connected + connected_links().total() +
          state_->leaf_nodes.unread_greetings();
+}
+
+const link_census& broker::connected_links() const noexcept {
+  return state_->all_links.connected;
 }
 
 std::size_t broker::places() const noexcept {

@@ -40,23 +40,38 @@ flow_table::flow_table(const flow_director& director, worker_loads& loads, optio
   }
 }
 
-void flow_table::add_listener(std::uint16_t port, bool avoids_busy_workers) {
-  listeners_[port].avoids_busy_workers = avoids_busy_workers;
+void flow_table::add_listener(std::uint16_t port, connection_role role) {
+  listeners_[port].role = role;
+}
+
+unsigned flow_table::first_choice(listener& at, const direction& way, unsigned step) noexcept {
+  const unsigned count = options_.workers.count;
+  if (options_.takes_turns) return at.turn.fetch_add(1, std::memory_order_relaxed) % count;
+  if (step == 0) return way.worker;
+  // All connections of an RSS entry go to the same worker, so that the entry can follow them.
+  const std::size_t entries = options_.votes != nullptr ? options_.votes->table().size() : buckets;
+  return static_cast<unsigned>((way.worker + way.hash % entries / count + step) % count);
 }
 
 unsigned flow_table::choose(listener& at, const direction& way, instant now) noexcept {
   worker_loads::candidates workers = options_.workers;
-  unsigned preferred = options_.takes_turns
-                           ? at.turn.fetch_add(1, std::memory_order_relaxed) % workers.count
-                           : way.worker;
-  if (!at.avoids_busy_workers) return preferred;
-  if (options_.votes != nullptr) {
-    // An RSS entry that carries a busy connection will not follow the new one.
-    const std::optional<unsigned> holder = options_.votes->busy_worker_of(way.hash);
-    preferred = holder.value_or(preferred);
-    if (holder) workers.percent_min = copying_percent_min;
-    workers.spreads_bursts = !holder;
-  }
+  // The peer dials until the hash has reached each worker, and then no frame has to be copied.
+  const bool follows_hash =
+      at.role == connection_role::route && !options_.takes_turns && loads_.routes_use_all_workers();
+  if (at.role == connection_role::monitoring || follows_hash) return first_choice(at, way, 0);
+  // An RSS entry that carries a busy connection will not follow the new one.
+  const std::optional<unsigned> holder =
+      options_.votes != nullptr ? options_.votes->busy_worker_of(way.hash) : std::nullopt;
+  if (holder) workers.percent_min = copying_percent_min;
+  workers.spreads_bursts = options_.votes != nullptr && !holder;
+  if (const auto worker = loads_.place_accepted_link(
+          at.role, workers.first + holder.value_or(way.worker), workers, now))
+    return *worker - workers.first;
+  unsigned preferred = holder ? *holder : first_choice(at, way, 0);
+  for (unsigned step = 1;
+       step <= workers.count && loads_.is_kept_for_links(workers.first + preferred, workers, now);
+       ++step)
+    preferred = first_choice(at, way, step);
   return loads_.choose(workers.first + preferred, workers, now) - workers.first;
 }
 

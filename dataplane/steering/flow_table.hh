@@ -42,7 +42,7 @@ class flow_table final : public flow_observer {
   flow_table(const flow_director&, worker_loads&, options);
 
   /// Before the workers start. A SYN to a port without a listener changes no bucket.
-  void add_listener(std::uint16_t port, bool avoids_busy_workers);
+  void add_listener(std::uint16_t port, connection_role);
 
   /// requires: way.has_hash. returns: the worker that gets the frame.
   [[nodiscard]] unsigned owner_of(const direction& way) noexcept {
@@ -71,7 +71,7 @@ class flow_table final : public flow_observer {
 
   struct listener {
     std::atomic<unsigned> turn{0};
-    bool avoids_busy_workers = false;
+    connection_role role = connection_role::client;
   };
 
   [[nodiscard]] std::atomic<bucket>& bucket_of(std::uint32_t hash) noexcept {
@@ -82,6 +82,9 @@ class flow_table final : public flow_observer {
   bucket update(std::uint32_t hash, Change change) noexcept;
   [[nodiscard]] unsigned place(const direction&) noexcept;
   [[nodiscard]] unsigned choose(listener&, const direction&, instant now) noexcept;
+  /// returns: the worker that a client gets unless that is busy. `step` counts the workers that
+  /// have been passed over for this connection.
+  [[nodiscard]] unsigned first_choice(listener&, const direction&, unsigned step) noexcept;
 
   const flow_director& director_;
   worker_loads& loads_;

@@ -62,7 +62,7 @@ class rss_votes {
     if (last.lead < winning_lead) return std::nullopt;
     return last.worker;
   }
-  /// Main thread: the queue of each entry.
+  /// Main thread: the queue of each entry. Any thread may ask for the size.
   [[nodiscard]] std::span<const std::uint16_t> table() const noexcept { return table_; }
 
  private:

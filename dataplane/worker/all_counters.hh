@@ -51,6 +51,7 @@ void for_each_counter(const worker& self, Visitor&& visit) {
   value_visitor stages(visit);
   self.proxies.show_counters(stages);
   self.listeners.show_counters(stages);
+  self.reporter.counts().for_each(in_module("worker"));
 }
 
 }  // namespace wirebird::worker

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/counter_visitor.hh"
+#include "dataplane/base/worker_loads.hh"
 #include "dataplane/stream/filter_stage.hh"
 #include "protocol/route/link_kind.hh"
 
@@ -30,6 +31,16 @@ inline constexpr std::size_t listener_kinds = 9;
 [[nodiscard]] constexpr listener_kind listener_of(protocol::link_kind kind) noexcept {
   constexpr std::array all{listener_kind::route, listener_kind::leaf, listener_kind::gateway};
   return all[index_of(kind)];
+}
+
+[[nodiscard]] constexpr connection_role role_of(listener_kind kind) noexcept {
+  switch (kind) {
+    case listener_kind::monitoring: return connection_role::monitoring;
+    case listener_kind::route: return connection_role::route;
+    case listener_kind::leaf: return connection_role::leaf;
+    case listener_kind::gateway: return connection_role::gateway;
+    default: return connection_role::client;
+  }
 }
 
 /// A worker's listeners by kind: the acceptor that gets the connections, and the filter stages in

@@ -1,5 +1,6 @@
 #include "dataplane/worker/poll_loop.hh"
 
+#include "dataplane/broker/link_census.hh"
 #include "dataplane/worker/limits.hh"
 
 #include <algorithm>
@@ -105,6 +106,21 @@ bool iterate(worker& self, instant now) {
       busy = busy || self.port->tcp.owes_segments() || self.port->link.has_queued();
   }
   return busy || tasks.has_run() || self.broker.has_work();
+}
+
+void measure_iteration(worker& self, instant begin, instant end) {
+  broker::broker& broker = self.broker;
+  self.load.on_busy(begin, end, broker.flushed());
+  if (!self.reporter.is_active()) return;
+  const broker::link_census& links = broker.connected_links();
+  // The engine may have a connection for each account, but they cannot be spread.
+  const bool has_engine = links.engine > 0;
+  self.reporter.report_links({links.routes_and_gateways + (has_engine ? 1 : 0), links.leaves});
+  if (!self.reporter.is_due(end)) [[likely]]
+    return;
+  if (const auto warning = self.reporter.report(
+          {broker.counts(), self.load.busy(), broker.sessions(), has_engine}, end))
+    self.rests.events.on_notice(*warning);
 }
 
 instant next_deadline(const worker& self) noexcept {

@@ -11,6 +11,9 @@ namespace wirebird::worker {
 /// next_deadline().
 bool iterate(worker&, instant now);
 
+/// Adds an iteration that had work to the worker's statistics, and reports its load and its links.
+void measure_iteration(worker&, instant begin, instant end);
+
 /// The earliest time at which an iteration without new input has work.
 [[nodiscard]] instant next_deadline(const worker&) noexcept;
 

@@ -114,10 +114,7 @@ bool worker_thread::work(instant now) {
   if (busy || !self_.broker.flushed().empty()) {
     // The end of this iteration is the start of the next: one clock reading for both.
     ended_at_ = read_clock();
-    self_.load.on_busy(now, *ended_at_, self_.broker.flushed());
-    if (self_.reporter.is_due(*ended_at_)) [[unlikely]]
-      self_.reporter.report(self_.broker.counts(), self_.load.busy(), self_.broker.sessions(),
-                            *ended_at_);
+    measure_iteration(self_, now, *ended_at_);
   }
   return busy;
 }

@@ -37,6 +37,14 @@ TEST(nodez, names_a_saturated_worker_only_beside_an_idle_one) {
     EXPECT_EQ(even.find("imbalance"), std::string::npos) << even;
 }
 
+TEST(nodez, counts_the_saturations_by_routes_of_each_worker) {
+  snapshot from;
+  from.counter_names = {"worker.route_saturations"};
+  from.counters = {{0}, {7}};
+  const std::string text = render(plan_nodez(query("")), from).body;
+  EXPECT_NE(text.find("\"route_saturations\": [0,7]"), std::string::npos) << text;
+}
+
 TEST(router, counts_are_restored_from_the_saved_state) {
   router before("");
   for (int i = 0; i < 3; ++i) static_cast<void>(answer(before, "/varz"));

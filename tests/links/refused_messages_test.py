@@ -13,7 +13,7 @@ def lost(server):
 
 
 def members(server, count=2):
-    """Workers take connections in turn, so some members are not on the worker of the route."""
+    """Workers take clients in turn, so some members are not on the worker of the route."""
     return [server.client('denied').subscribe('jobs.* q') for _ in range(count)]
 
 

@@ -21,7 +21,7 @@ class placing : public ::testing::Test {
   static constexpr unsigned first = 4;
   static constexpr unsigned count = 16;
 
-  placing() { table.add_listener(client_port, true); }
+  placing() { table.add_listener(client_port, connection_role::client); }
 
   static endpoint peer(std::uint16_t port) { return {testing::ip("10.0.0.2"), port}; }
   unsigned home(std::uint16_t from) const { return director.of(segment(from)).worker; }
@@ -82,7 +82,7 @@ TEST_F(placing, a_syn_a_flow_and_a_cookie_each_hold_their_bucket) {
 
 TEST_F(placing, dialled_connections_stay_at_home_when_every_bucket_has_moved) {
   flow_table turns(director, loads, {{first, count}, true, 61000, [this] { return now; }});
-  turns.add_listener(client_port, true);
+  turns.add_listener(client_port, connection_role::client);
   for (direction way = syn(1); way.hash != syn(1).hash + 100; ++way.hash)
     ASSERT_EQ(turns.owner_of(way), (way.hash - syn(1).hash) % count);
   direction any = syn(1);
@@ -96,7 +96,7 @@ TEST_F(placing, dialled_connections_stay_at_home_when_every_bucket_has_moved) {
 
 TEST_F(placing, workers_that_race_for_a_bucket_agree_on_its_owner) {
   flow_table turns(director, loads, {{first, count}, true, 61000, [this] { return now; }});
-  turns.add_listener(client_port, true);
+  turns.add_listener(client_port, connection_role::client);
   std::array<std::vector<unsigned>, 2> seen;
   const auto receive = [&](unsigned worker) {
     direction way = syn(1);
@@ -118,9 +118,65 @@ TEST_F(placing, a_syn_to_a_closed_port_reserves_no_bucket) {
   EXPECT_TRUE(moves_after(1s));
 }
 
+/// Opens connections in new buckets whose home is worker 3 of the port.
+class placing_links : public placing {
+ protected:
+  static constexpr std::uint16_t route_port = 6222;
+
+  unsigned open(flow_table& flows, std::uint16_t port, std::uint32_t entry = 3) {
+    flows.add_listener(route_port, connection_role::route);
+    flows.add_listener(client_port, connection_role::client);
+    direction way = syn(1, port);
+    way.worker = 3;
+    way.hash = entry + 128 * ++opened;
+    return flows.owner_of(way);
+  }
+
+  std::uint32_t opened = 0;
+  flow_table copying{
+      director, loads, {{first, count, flow_table::copying_percent_min}, false, 61000, [this] {
+                          return now;
+                        }}};
+};
+
+TEST_F(placing_links, with_a_fixed_rss_table_only_a_second_route_leaves_its_home) {
+  EXPECT_EQ(open(copying, route_port), 3U);
+  loads.publish_links(first + 3, {.trunks = 1});
+  EXPECT_NE(open(copying, route_port), 3U);
+  EXPECT_EQ(open(copying, client_port), 3U);
+  loads.set_connections_per_route(64);
+  EXPECT_EQ(open(copying, route_port), 3U) << "the peer's attempts reach each worker anyway";
+}
+
+TEST_F(placing_links, the_clients_of_an_rss_entry_avoid_a_link_together) {
+  rss_votes votes(std::array<std::uint16_t, 128>{}, count);
+  flow_table flows(director, loads, {{first, count}, false, 61000, [this] { return now; }, &votes});
+  for (unsigned worker = 0; worker < count; ++worker)
+    loads.publish(first + worker, {false, 0, 100}, now);
+  loads.publish_links(first + 3, {.trunks = 1});
+  std::set<unsigned> used;
+  for (std::uint32_t entry = 3; entry < 128; entry += count) {
+    const unsigned worker = open(flows, client_port, entry);
+    EXPECT_EQ(open(flows, client_port, entry), worker);
+    used.insert(worker);
+  }
+  EXPECT_EQ(used.size(), 8U);
+  EXPECT_FALSE(used.contains(3));
+}
+
+TEST_F(placing_links, workers_that_take_turns_pass_over_a_link) {
+  flow_table turns(director, loads, {{first, count}, true, 61000, [this] { return now; }});
+  const unsigned linked = open(turns, route_port);
+  loads.publish_links(first + linked, {.trunks = 1});
+  std::set<unsigned> used;
+  for (unsigned i = 1; i < count; ++i) used.insert(open(turns, client_port));
+  EXPECT_EQ(used.size(), count - 1);
+  EXPECT_FALSE(used.contains(linked));
+}
+
 class placing_with_writable_rss : public placing {
  protected:
-  placing_with_writable_rss() { flows.add_listener(client_port, true); }
+  placing_with_writable_rss() { flows.add_listener(client_port, connection_role::client); }
 
   /// Opens a connection in a new bucket of RSS entry 0, whose home is worker 0.
   unsigned open() {

@@ -48,6 +48,15 @@ void add_imbalance(json_text& out, const snapshot& from) {
   out.end_object();
 }
 
+/// A count since the start for each worker. A reader looks for a rise.
+void add_route_saturations(json_text& out, const snapshot& from) {
+  std::string counts;
+  for (std::size_t worker = 0; worker < from.counters.size(); ++worker)
+    counts.append(worker == 0 ? "" : ",")
+        .append(std::to_string(from.counter("worker.route_saturations", worker)));
+  out.add_json("route_saturations", "[" + counts + "]");
+}
+
 /// A NIC counts its drops for all rings together, so this names the fullest ring.
 void add_ring_overflow(json_text& out, const snapshot& from) {
   std::uint64_t dropped = 0;
@@ -98,6 +107,7 @@ page render_nodez(const snapshot& from) {
   out.add("configured_routes", from.cluster.urls);
   add_latency_buckets(out, from);
   add_imbalance(out, from);
+  add_route_saturations(out, from);
   add_discovery(out, from);
   add_stalling_subscribers(out, from);
   add_ring_overflow(out, from);

@@ -43,11 +43,24 @@ function of_node(node, tier) {
   ].filter(Boolean);
 }
 
-function of_workers(node) {
-  const imbalance = node.status?.imbalance;
-  if (!imbalance || is_down(node)) return [];
+function of_routes(node, workers) {
+  if (workers.length === 0) return [];
+  return [finding('warn', `Routes have saturated worker${workers.length > 1 ? 's' : ''}`,
+    ` ${workers.join(', ')} on `, node_link(node), ' in the last minute.',
+    ' If no application needs the order between publishers, raise connections_per_peer',
+    ' on the Wirebird servers at both ends.')];
+}
+
+function of_workers(node, tier) {
+  if (is_down(node)) return [];
+  const {imbalance, route_saturations = []} = node.status || {};
+  const by_routes = [...route_saturations.keys()].filter(worker =>
+    has_risen(node, `routes ${worker}`, route_saturations[worker], tier.now));
+  if (!imbalance || by_routes.includes(imbalance.saturated_worker))
+    return of_routes(node, by_routes);
   const idle = imbalance.idle_workers;
-  return [finding('warn', `Worker ${imbalance.saturated_worker} on `, node_link(node),
+  return [...of_routes(node, by_routes), finding('warn',
+    `Worker ${imbalance.saturated_worker} on `, node_link(node),
     ` is saturated while ${plural(idle, 'worker')} ${idle === 1 ? 'is' : 'are'} idle.`,
     ' A connection stays on one worker: reconnect busy clients, or give them more connections.',
     ' If the server has several NICs, use the address of a NIC with idle workers.')];
@@ -105,8 +118,8 @@ function of_losses(node, tier) {
 
 export function findings(tier) {
   const all = [...tier.nodes.flatMap(node => of_node(node, tier)), ...storage_findings(tier),
-    ...tier.nodes.flatMap(of_workers), ...of_publishers(tier), ...of_subjects(tier),
-    ...tier.nodes.flatMap(node => of_losses(node, tier))];
+    ...tier.nodes.flatMap(node => of_workers(node, tier)), ...of_publishers(tier),
+    ...of_subjects(tier), ...tier.nodes.flatMap(node => of_losses(node, tier))];
   if (all.length === 0) all.push(finding('good', 'Nothing needs attention.'));
   const first = tone => all.filter(one => (one.tone === 'bad') === tone);
   return [...first(true), ...first(false)].map(finding_item);

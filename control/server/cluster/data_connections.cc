@@ -29,7 +29,7 @@ data_connections::data_connections(const protocol::flow_offer& own,
   by_worker_[own.worker] = 1;
 }
 
-std::optional<data_connections::dial> data_connections::next_dial(std::uint64_t number) {
+std::optional<std::string> data_connections::next_dial(std::uint64_t number) {
   namespace plane = protocol::plane;
   is_dialling_ = is_incomplete() && attempts_left_ > 0;
   if (!is_dialling_) return std::nullopt;
@@ -44,8 +44,15 @@ std::optional<data_connections::dial> data_connections::next_dial(std::uint64_t 
   command.connect = json;
   command.remote = peer_id_;
   --attempts_left_;
-  const auto worker = std::ranges::min_element(by_worker_) - by_worker_.begin();
-  return dial{static_cast<std::size_t>(worker), plane::encode(command)};
+  return plane::encode(command);
+}
+
+std::uint64_t data_connections::open_workers() const noexcept {
+  const unsigned fewest = std::ranges::min(by_worker_);
+  std::uint64_t workers = 0;
+  for (std::size_t worker = 0; worker < by_worker_.size(); ++worker)
+    if (by_worker_[worker] == fewest) workers |= std::uint64_t{1} << worker;
+  return workers;
 }
 
 bool data_connections::renew() noexcept {
@@ -56,8 +63,7 @@ bool data_connections::renew() noexcept {
 }
 
 bool data_connections::admit(std::size_t worker, const std::string& server_id) {
-  if (server_id != peer_id_ || missing_ == 0 || by_worker_[worker] > std::ranges::min(by_worker_))
-    return false;
+  if (!expects(server_id) || by_worker_[worker] > std::ranges::min(by_worker_)) return false;
   ++by_worker_[worker];
   --missing_;
   return true;

@@ -13,11 +13,6 @@ namespace wirebird::agent {
 /// worker has each. The server that dialled the route dials them too, one at a time.
 class data_connections {
  public:
-  struct dial {
-    std::size_t worker = 0;
-    std::string command;  ///< an encoded plane::dial_route
-  };
-
   /// `own` describes this end of the route. `route_command` is the plane::dial_route that opened
   /// the route, with its credentials, or empty if the peer has dialled.
   data_connections(const protocol::flow_offer& own, const protocol::route_info& peer,
@@ -26,8 +21,15 @@ class data_connections {
   /// The worker gets no connection, because it serves another NIC than the route.
   void exclude(std::size_t worker) noexcept { by_worker_[worker] = ~0U; }
 
-  /// returns: nothing if the peer dials, no connection is missing, or too many attempts failed.
-  [[nodiscard]] std::optional<dial> next_dial(std::uint64_t number);
+  /// returns: an encoded plane::dial_route; nothing if the peer dials, no connection is missing, or
+  /// too many attempts failed.
+  [[nodiscard]] std::optional<std::string> next_dial(std::uint64_t number);
+  /// returns: the workers that may get the next connection, a bit each.
+  [[nodiscard]] std::uint64_t open_workers() const noexcept;
+  /// Whether a connection of this server is welcome on one of open_workers().
+  [[nodiscard]] bool expects(const std::string& server_id) const noexcept {
+    return server_id == peer_id_ && missing_ > 0;
+  }
   /// Grants a few more attempts. returns: false unless next_dial() has given up.
   [[nodiscard]] bool renew() noexcept;
   [[nodiscard]] bool was_renewed() const noexcept { return was_renewed_; }

@@ -78,6 +78,11 @@ void route_registry::open(std::vector<worker::worker*> workers, std::span<const 
   late_orders_.resize(workers_.size());
 }
 
+void route_registry::set_connections_per_route(unsigned most) noexcept {
+  connections_per_route_ = most;
+  if (loads_ != nullptr) loads_->set_connections_per_route(most);
+}
+
 void route_registry::serve(protocol::link_kind kind, const link_policy& policy) {
   policies_[index_of(kind)] = &policy;
   for (worker::worker* const each : workers_)
@@ -179,6 +184,7 @@ void route_registry::obey(const plane::dial_route& order) {
   if (!give(worker, command)) return;
   if (order.kind != protocol::link_kind::route) command.clear();
   dials_[order.dial] = {order.configured_route, std::string(order.remote), std::move(command)};
+  dials_[order.dial].kind = order.kind;
   if (terms.worker) dials_[order.dial].shared_worker = worker;
 }
 
@@ -316,6 +322,9 @@ struct route_registry::event_visitor {
   }
   void operator()(const plane::dial_failed& event) const {
     const auto failed = self.dials_.extract(event.dial);
+    if (failed && self.loads_ != nullptr)
+      self.loads_->withdraw_link(role_of(worker::listener_of(failed.mapped().kind)),
+                                 static_cast<unsigned>(worker));
     if (failed && failed.mapped().data_of != 0)
       self.dial_data_connection(failed.mapped().data_of);
     else

@@ -6,6 +6,7 @@
 #include "control/server/log/log.hh"
 #include "control/server/network/nic_group.hh"
 #include "control/server/workers/waiting_messages.hh"
+#include "dataplane/worker/clock.hh"
 #include "dataplane/worker/worker.hh"
 #include "protocol/plane/messages.hh"
 #include "protocol/plane/repeat_limit.hh"
@@ -48,7 +49,9 @@ class route_registry {
     bool is_confirmed = false;               ///< see plane::route_confirmed
   };
 
-  explicit route_registry(log& sink) : log_(sink) {}
+  /// `clock` has to be that of the workers' load reports.
+  explicit route_registry(log& sink, std::function<instant()> clock = worker::read_clock)
+      : log_(sink), clock_(std::move(clock)) {}
 
   /// Before the workers run; they, the NICs and the loads outlive this.
   void open(std::vector<worker::worker*>, std::span<const nic_group> = {}, worker_loads* = nullptr);
@@ -66,7 +69,7 @@ class route_registry {
   /// The login has changed: closes the links that peers have dialled.
   void close_accepted(protocol::link_kind);
   /// Applies to the routes that are registered from now on.
-  void set_connections_per_route(unsigned most) noexcept { connections_per_route_ = most; }
+  void set_connections_per_route(unsigned most) noexcept;
 
   // Orders of wirebird-control.
   void obey(const protocol::plane::follow_routes&);
@@ -102,6 +105,7 @@ class route_registry {
     std::string command{};
     std::uint64_t data_of = 0;
     std::optional<std::size_t> shared_worker{};  ///< if dial_terms::worker was set
+    protocol::link_kind kind = protocol::link_kind::route;
   };
   struct event_visitor;
 
@@ -144,6 +148,7 @@ class route_registry {
   void plan_data_connections(link& route) const;
   /// returns: null unless the route exists and may have data connections.
   [[nodiscard]] data_connections* plan_of(std::uint64_t route);
+  [[nodiscard]] worker_loads::candidates candidates_of(const data_connections&) const noexcept;
   void dial_data_connection(std::uint64_t route);
   /// Withdraws a connection from control if its CONNECT names a route.
   void notice_data_connection(std::uint64_t id, link& accepted);
@@ -153,6 +158,7 @@ class route_registry {
   void on_data_connection_closed(const link&);
 
   log& log_;
+  std::function<instant()> clock_;
   std::vector<worker::worker*> workers_;
   std::span<const nic_group> nics_;
   worker_loads* loads_ = nullptr;

@@ -6,6 +6,7 @@
 #include "protocol/route/connect.hh"
 
 #include <algorithm>
+#include <bit>
 
 namespace wirebird::agent {
 
@@ -45,7 +46,11 @@ std::size_t route_registry::dialling_worker(const protocol::plane::dial_route& o
     if (terms.worker) return shared_worker(order.kind, *peer, chosen);
   }
   if (terms.worker || loads_ == nullptr) return chosen;
-  return loads_->choose(static_cast<unsigned>(chosen), among, worker::read_clock());
+  const auto preferred = static_cast<unsigned>(chosen);
+  const instant now = clock_();
+  const std::optional<unsigned> placed =
+      loads_->place_link(role_of(worker::listener_of(order.kind)), preferred, among, now);
+  return placed ? *placed : loads_->choose(preferred, among, now);
 }
 
 bool route_registry::can_serve(const nic_group& nic, const link& route) const {
@@ -84,12 +89,21 @@ data_connections* route_registry::plan_of(std::uint64_t route) {
   return plan ? &*plan : nullptr;
 }
 
+worker_loads::candidates route_registry::candidates_of(
+    const data_connections& plan) const noexcept {
+  return {.count = static_cast<unsigned>(workers_.size()), .excluded = ~plan.open_workers()};
+}
+
 void route_registry::dial_data_connection(std::uint64_t route) {
   data_connections* const plan = plan_of(route);
   if (plan == nullptr || is_leaving_) return;
   const std::uint64_t number = ++last_data_dial_;
-  if (std::optional<data_connections::dial> next = plan->next_dial(number)) {
-    if (give(next->worker, std::move(next->command))) dials_[number] = {.data_of = route};
+  if (std::optional<std::string> command = plan->next_dial(number)) {
+    auto worker = static_cast<unsigned>(std::countr_zero(plan->open_workers()));
+    if (loads_ != nullptr)
+      worker = loads_->place_link(connection_role::route, worker, candidates_of(*plan), clock_())
+                   .value_or(worker);
+    if (give(worker, std::move(*command))) dials_[number] = {.data_of = route};
   } else if (plan->is_incomplete() && !plan->was_renewed()) {
     note(route, routes_.at(route),
          "Not all data connections could be opened, so some workers share the route");
@@ -113,6 +127,9 @@ void route_registry::admit_data_connection(std::uint64_t id, link& one) {
       plan != nullptr && (routes_.at(one.data_of).dial == 0) == (one.dial == 0);
   if (!has_same_direction || !protocol::read_info(one.info, peer) ||
       !plan->admit(one.worker, peer.server_id)) {
+    // The listener chooses by the links of all peers, and may never reach what this route lacks.
+    if (has_same_direction && one.dial == 0 && loads_ != nullptr && plan->expects(peer.server_id))
+      loads_->expect_data_connection(candidates_of(*plan), clock_());
     give(one.worker, protocol::plane::encode(protocol::plane::close_route{.route = id}));
     return;
   }

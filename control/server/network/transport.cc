@@ -45,11 +45,6 @@ int duplicate(int descriptor, int& copy) {
   return copy < 0 ? errno : 0;
 }
 
-/// The data connections of a route have to reach every worker, and monitoring adds no load.
-bool avoids_busy_workers(worker::listener_kind kind) noexcept {
-  return kind != worker::listener_kind::route && kind != worker::listener_kind::monitoring;
-}
-
 port_reading read_counters(std::span<worker::worker* const> workers) {
   port_reading seen;
   for (const worker::worker* const one : workers) {
@@ -173,8 +168,8 @@ int transport::share_listener(worker::listener_kind kind, int descriptor) {
                                                                     : sockets::precedence::first;
   auto& balancer = balancers_[static_cast<std::size_t>(kind)];
   if (workers_.size() > 1)
-    balancer = std::make_unique<sockets::accept_balancer>(
-        workers_.size(), avoids_busy_workers(kind) ? loads_.get() : nullptr);
+    balancer =
+        std::make_unique<sockets::accept_balancer>(workers_.size(), loads_.get(), role_of(kind));
   int error = balancer != nullptr ? balancer->error() : 0;
   for (std::size_t i = 0; i < workers_.size() && error == 0; ++i) {
     int own = descriptor;
@@ -202,7 +197,7 @@ sockets::listen_result transport::bind_port(worker::listener_kind kind, const en
   }
   for (const nic_group& nic : nics_)
     if (nic.port->flows && nic.has(at.address))
-      nic.port->flows->add_listener(number, avoids_busy_workers(kind));
+      nic.port->flows->add_listener(number, role_of(kind));
   return {number, 0};
 }
 

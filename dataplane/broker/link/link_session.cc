@@ -41,12 +41,12 @@ link_session::link_session(links& all, const collaborators& with, stream::connec
   output_form_.takes_bare_replies = of == link_class::inner;
   if (of == link_class::gateway) output_form_.requests = &with.routes.requests_on_gateways();
   all.add(*this);
-  ++all.connected;
+  ++all.connected.of(of);
   with.by_id.insert(*this);
 }
 
 link_session::~link_session() {
-  if (has_connection()) --links_.connected;
+  if (has_connection()) --links_.connected.of(terms_.link);
   with_.by_id.erase(*this);
   links_.announcements().remove(*this);
 }
@@ -292,7 +292,7 @@ void link_session::on_ended(stream::end_reason reason, instant now) {
   }
   if (is_open()) on_closing(close_reason_of(reason), now);
   forget_connection();
-  --links_.connected;
+  --links_.connected.of(terms_.link);
   with_.fanouts.forget(*this);
   wake_upkeep();
 }

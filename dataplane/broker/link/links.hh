@@ -3,6 +3,7 @@
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/link/announcer.hh"
+#include "dataplane/broker/link_census.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
 #include "dataplane/crossing/ending_links.hh"
 #include "protocol/limits.hh"
@@ -83,7 +84,7 @@ class links final {
   /// For one line of interest.
   [[nodiscard]] std::string& line() noexcept { return line_; }
 
-  std::size_t connected = 0;  ///< links whose connection has not ended
+  link_census connected;  ///< links whose connection has not ended
 
  private:
   /// Tells `sink` that a peer wants a subject, or has members of a group there.

@@ -7,7 +7,8 @@
 
 namespace wirebird::sockets {
 
-accept_balancer::accept_balancer(std::size_t workers, worker_loads* loads) : loads_(loads) {
+accept_balancer::accept_balancer(std::size_t workers, worker_loads* loads, connection_role role)
+    : loads_(loads), role_(role) {
   for (std::size_t i = 0; i < workers && error_ == 0; ++i) {
     int both[2] = {-1, -1};
     if (pipe2(both, O_NONBLOCK | O_CLOEXEC) != 0) error_ = errno;
@@ -24,9 +25,16 @@ accept_balancer::~accept_balancer() {
 }
 
 std::size_t accept_balancer::next(instant now) noexcept {
-  const auto workers = static_cast<unsigned>(pipes_.size());
-  const auto turn = static_cast<unsigned>(next_.fetch_add(1, std::memory_order_relaxed) % workers);
-  return loads_ != nullptr ? loads_->choose(turn, {.count = workers}, now) : turn;
+  const worker_loads::candidates all{.count = static_cast<unsigned>(pipes_.size())};
+  const auto take_turn = [&] {
+    return static_cast<unsigned>(next_.fetch_add(1, std::memory_order_relaxed) % all.count);
+  };
+  if (loads_ == nullptr || role_ == connection_role::monitoring) return take_turn();
+  if (const auto worker = loads_->place_accepted_link(role_, 0, all, now)) return *worker;
+  unsigned turn = take_turn();
+  for (unsigned i = 0; i < all.count && loads_->is_kept_for_links(turn, all, now); ++i)
+    turn = take_turn();
+  return loads_->choose(turn, all, now);
 }
 
 // pipe(7): writes of up to PIPE_BUF bytes are whole or not at all, whatever else writes.

@@ -15,8 +15,10 @@ namespace wirebird::sockets {
 /// Made on the main thread; outlives the transports. What is still in a pipe at the end is closed.
 class accept_balancer {
  public:
-  /// With `loads`, which outlives it, a busy worker passes its turn to an idle one.
-  explicit accept_balancer(std::size_t workers, worker_loads* loads = nullptr);
+  /// With `loads`, which outlives it, a link goes to the worker with the fewest links, and a worker
+  /// that is busy or kept for links passes its turn for a client.
+  explicit accept_balancer(std::size_t workers, worker_loads* loads = nullptr,
+                           connection_role = connection_role::client);
   ~accept_balancer();
   accept_balancer(const accept_balancer&) = delete;
   accept_balancer& operator=(const accept_balancer&) = delete;
@@ -39,6 +41,7 @@ class accept_balancer {
   };
   std::vector<ends> pipes_;
   worker_loads* loads_;
+  connection_role role_;
   std::atomic<std::size_t> next_{0};
   int error_ = 0;
 };

@@ -289,18 +289,22 @@ def test_monitor_allow_keeps_other_sites_from_reading_endpoints():
 
 
 def test_a_saturated_worker_beside_idle_ones_is_a_finding():
-    """router_test.cc shows that a server reports the imbalance in this form."""
+    """router_test.cc shows that a server reports the imbalance and the routes in this form."""
     page = visit(nodes.Node(nodes.BINARY, 'n1', workers=1))
     page.wait_for_text('#state', '1 node')
     page.value('''void (window.fetch = (real => async (target, options) => {
         const response = await real(target, options);
         if (!response.ok || !String(target).includes('tierz')) return response;
         const tier = await response.json();
-        for (const {status = {}} of tier.nodes ?? [])
+        for (const {status = {}} of tier.nodes ?? []) {
           status.imbalance = {saturated_worker: 3, idle_workers: 2};
+          status.route_saturations = [9, Date.now(), 0, 0];
+        }
         return Response.json(tier);
       })(window.fetch))''')
     page.wait_for_text('#findings', 'Worker 3 on n1 is saturated while 2 workers are idle')
+    page.wait_for_text('#findings', 'Routes have saturated worker 1 on n1')
+    page.wait_for_text('#findings', 'raise connections_per_peer')
 
 
 if __name__ == '__main__':
