@@ -15,7 +15,7 @@ foreach name, sources : {
   'registry': simulator_registry_sources,
   'nodes': files('nodes/configuration.cc', 'nodes/cost_model.cc', 'nodes/host.cc',
     'nodes/link_control.cc', 'nodes/node.cc', 'clients/client.cc', 'simulation.cc',
-    'nodes/http_relay.cc'),
+    'nodes/http_relay.cc', 'nodes/shared_lines.cc'),
   'network': files('network/ethernet.cc', 'network/nic.cc', 'network/timeline.cc',
     '../../dataplane/port/offload/coalescer.cc', '../../dataplane/port/offload/headers.cc',
     '../../dataplane/port/host/frame_sorter.cc'),
@@ -62,11 +62,13 @@ if cpp.has_header('valgrind/callgrind.h')
 endif
 
 link_load_lib = static_library('simulator_link_load', 'scenarios/link_load.cc',
-  'scenarios/distant_load.cc',
+  'scenarios/distant_load.cc', 'scenarios/tier_load.cc',
   cpp_args: simulator_args, link_with: mixed_traffic_lib, dependencies: simulator_deps)
-foreach name : ['simulated_link', 'simulated_distance']
+foreach name : ['simulated_link', 'simulated_distance', 'simulated_tier']
   executable(name, 'scenarios' / name + '.cc', cpp_args: simulator_args,
     link_with: [link_load_lib, simulator_libs], dependencies: simulator_deps)
 endforeach
 test('simulated_full_link', executable('link_test', 'scenarios/link_test.cc', cpp_args: test_args,
+  link_with: link_load_lib, dependencies: simulator_dep), suite: simulator_suites, timeout: 300)
+test('simulated_tier', executable('tier_test', 'scenarios/tier_test.cc', cpp_args: test_args,
   link_with: link_load_lib, dependencies: simulator_dep), suite: simulator_suites, timeout: 300)

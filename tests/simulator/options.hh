@@ -63,6 +63,14 @@ struct node_options {
   bool has_engine = false;                          ///< it accepts the links of a storage_engine
   std::uint32_t receive_buffer_bytes = 512 * 1024;  ///< of each connection, as in transport_port.cc
   bool limits_rings = true;  ///< false: without the send limit and the receive credit
+  /// Links are placed as on a NIC with a fixed RSS table. Otherwise the workers dial in turn, and
+  /// the hash alone places accepted connections.
+  bool places_by_load = false;
+  /// The time in which a cache line moves between two cores (nodes/shared_lines.hh); 0: no time.
+  duration line_transfer{};
+  /// A message on a link costs twice as much as that of a client, which makes bounds pessimistic.
+  /// In instructions, reading either takes about the same.
+  bool doubles_link_costs = true;
 };
 
 /// `subject` of the exporter appears in the importer's account behind `prefix`.

@@ -2,8 +2,16 @@
 
 #include "dataplane/worker/worker.hh"
 #include "tests/simulator/network/nic.hh"
+#include "tests/simulator/nodes/shared_lines.hh"
 
 namespace wirebird::simulator {
+
+namespace {
+
+constexpr double message_ns = 50;
+constexpr double written_byte_ns = 0.05;
+
+}  // namespace
 
 cost_model::cost_model(const cost_factors& factors)
     : factors_(factors),
@@ -29,12 +37,9 @@ void cost_model::charge_for(const worker::worker& self, const nic_queue& queue,
   charge("received_segment", 300, tcp.segments_in);
   charge("received_byte", 0.15, tcp.received_bytes);
   charge("sent_packet", 400, queue.sent_packets);
-  charge("read_message", 50, of.in_msgs, of.route_in_msgs, of.leaf_in_msgs, of.gateway_in_msgs,
-         of.worker_messages_received);
-  charge("written_message", 50, of.out_msgs, of.route_out_msgs, of.leaf_out_msgs,
-         of.gateway_out_msgs, of.worker_messages_sent);
-  charge("written_byte", 0.05, of.out_bytes, of.route_out_bytes, of.leaf_out_bytes,
-         of.gateway_out_bytes);
+  charge("read_message", message_ns, of.in_msgs, of.worker_messages_received);
+  charge("written_message", message_ns, of.out_msgs, of.worker_messages_sent);
+  charge("written_byte", written_byte_ns, of.out_bytes);
   charge("table_byte", 1, table_bytes_);
   charge("cache_miss", 300, of.match_cache_misses);
   charge("subscription_change", 400, of.subscriptions_added, of.subscriptions_removed);
@@ -45,6 +50,29 @@ void cost_model::charge_for(const worker::worker& self, const nic_queue& queue,
          tcp.ended_peer_closed, tcp.ended_peer_reset);
 }
 
+void cost_model::charge_again_for_links(const broker::counters& of) {
+  for (const counter* const each : {&of.route_in_msgs, &of.leaf_in_msgs, &of.gateway_in_msgs})
+    terms_.push_back(scaled("read_message", message_ns, *each));
+  for (const counter* const each : {&of.route_out_msgs, &of.leaf_out_msgs, &of.gateway_out_msgs})
+    terms_.push_back(scaled("written_message", message_ns, *each));
+  for (const counter* const each : {&of.route_out_bytes, &of.leaf_out_bytes, &of.gateway_out_bytes})
+    terms_.push_back(scaled("written_byte", written_byte_ns, *each));
+}
+
+void cost_model::charge_for_lines(shared_lines& lines, unsigned worker,
+                                  const counter& steered_frames, duration transfer) {
+  // A core has at least ten buffers for cache misses that do not depend on each other.
+  constexpr double concurrent_transfers = 10;
+  constexpr double lines_per_frame = 24;
+  const auto ns = static_cast<double>(transfer.count());
+  lines_ = &lines;
+  worker_ = worker;
+  terms_.push_back(scaled("awaited_line", ns, lines.of(worker).awaited));
+  terms_.push_back(scaled("streamed_line", ns / concurrent_transfers, lines.of(worker).streamed));
+  terms_.push_back(
+      scaled("steered_frame", ns + lines_per_frame * ns / concurrent_transfers, steered_frames));
+}
+
 void cost_model::skip_other_workers() {
   seen_memory_ = 0;
   for (const auto* const each : account_memory_)
@@ -52,6 +80,7 @@ void cost_model::skip_other_workers() {
 }
 
 duration cost_model::work() {
+  if (lines_ != nullptr) lines_->observe(worker_);
   // The accounts pay for each worker's copy of a subject.
   const std::size_t before = seen_memory_;
   skip_other_workers();

@@ -9,6 +9,9 @@
 namespace wirebird::accounts {
 class account_table;
 }
+namespace wirebird::broker {
+struct counters;
+}
 namespace wirebird::worker {
 struct worker;
 }
@@ -17,6 +20,7 @@ namespace wirebird::simulator {
 
 class cost_factors;
 class nic_queue;
+class shared_lines;
 
 /// Converts the counters of one worker into the time that its work has taken.
 class cost_model {
@@ -31,6 +35,12 @@ class cost_model {
 
   /// Without this call, only iterations and readings of the clock take time.
   void charge_for(const worker::worker&, const nic_queue&, const accounts::account_table&);
+  /// Charges for the messages of links a second time; charge_for() includes them once.
+  void charge_again_for_links(const broker::counters&);
+  /// Adds the cache lines that the worker takes from other cores. `steered_frames`: those that
+  /// another worker has received for it.
+  void charge_for_lines(shared_lines&, unsigned worker, const counter& steered_frames,
+                        duration transfer);
   /// No counter tells the size of a subscription, so the change of the accounts' memory stands in
   /// for one. This call leaves out the change since the last work().
   void skip_other_workers();
@@ -55,6 +65,8 @@ class cost_model {
   std::size_t seen_memory_ = 0;
   std::size_t workers_ = 1;
   counter table_bytes_;
+  shared_lines* lines_ = nullptr;
+  unsigned worker_ = 0;
 };
 
 /// Brackets each iteration of a node's worker, so that perf/ can measure its real cost.

@@ -1,5 +1,6 @@
 #include "tests/simulator/nodes/host.hh"
 
+#include "dataplane/tcp/limits.hh"
 #include "dataplane/worker/poll_loop.hh"
 
 namespace wirebird::simulator {
@@ -70,6 +71,16 @@ core::core(timeline& time, host& owner, unsigned number)
         return device.director.worker_of(remote, local) == number;
       });
   if (owner.is_server) costs_.charge_for(self, queue, *owner.first_snapshot_.rules.account_table);
+  if (owner.is_server && owner.options.doubles_link_costs)
+    costs_.charge_again_for_links(self.broker.counts());
+  if (owner.lines)
+    costs_.charge_for_lines(*owner.lines, number, steering->counts().received,
+                            owner.options.line_transfer);
+  if (owner.loads) {
+    self.reporter.report_to(*owner.loads, number);
+    steering->place_by(*owner.flows, nullptr);
+    self.port->tcp.report_flows_to(*owner.flows);
+  }
   actor::wake();
 }
 
@@ -117,8 +128,7 @@ bool core::iterate(instant now) {
   commands.obey(self, now);
   if (self.routes) self.routes->obey(self.broker, &*dialer, self.tls, now);
   const bool is_busy = worker::iterate(self, now);
-  if (is_busy || !self.broker.flushed().empty())
-    self.load.on_busy(now, local_time(), self.broker.flushed());
+  if (is_busy || !self.broker.flushed().empty()) measure_iteration(self, now, local_time());
   if (observer != nullptr) observer->after_iteration(costs_);
   return is_busy;
 }
@@ -177,6 +187,13 @@ host::host(timeline& time, ethernet& network, const node_options& given,
     else
       lanes_.emplace(options.workers, options.lane_bytes, options.detached_lane_bytes);
     frame_lanes_.emplace(options.workers, queues_of(options));
+    if (options.line_transfer > duration::zero()) lines.emplace(*lanes_);
+    if (options.places_by_load)
+      flows.emplace(device.director, loads.emplace(options.workers),
+                    steering::flow_table::options{
+                        .workers = {0, options.workers, steering::flow_table::copying_percent_min},
+                        .dialling_port_first = tcp::limits::ephemeral_port_first,
+                        .clock = [&time] { return time.now(); }});
   }
   for (unsigned number = 0; number < options.workers; ++number)
     cores.emplace_back(time, *this, number);

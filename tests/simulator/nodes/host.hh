@@ -5,6 +5,7 @@
 #include "dataplane/worker/worker.hh"
 #include "tests/simulator/network/nic.hh"
 #include "tests/simulator/nodes/cost_model.hh"
+#include "tests/simulator/nodes/shared_lines.hh"
 
 namespace wirebird::simulator {
 
@@ -24,6 +25,8 @@ class core final : public actor,
 
   /// Charges for a system call that the simulation leaves out.
   void spend(duration time) { costs_.system_call_ns.add(static_cast<std::uint64_t>(time.count())); }
+
+  [[nodiscard]] const cost_model& costs() const { return costs_; }
 
   worker::worker self;
   worker::orders commands;
@@ -65,6 +68,10 @@ class host final : private broker::id_source, private broker::event_sink {
   const node_options options;
   const bool is_server;
   nic device;
+  // Only with several workers, and if the options ask for them.
+  std::optional<worker_loads> loads;
+  std::optional<steering::flow_table> flows;
+  std::optional<shared_lines> lines;
   /// Why the broker has closed each client, by the client's host number and port; empty: open.
   std::map<std::pair<std::uint8_t, std::uint16_t>, std::string_view> close_reasons;
 

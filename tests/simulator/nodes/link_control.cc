@@ -1,5 +1,6 @@
 #include "tests/simulator/nodes/link_control.hh"
 
+#include "dataplane/broker/leaf_rules.hh"
 #include "protocol/route/info.hh"
 #include "tests/simulator/nodes/host.hh"
 
@@ -55,7 +56,8 @@ link_control::link_control(simulation& world, node& self)
   constexpr std::array kinds{link_kind::route, link_kind::leaf, link_kind::gateway};
   std::vector<worker::worker*> workers;
   for (core& each : self.machine().cores) workers.push_back(&each.self);
-  registry_.open(workers);
+  std::optional<worker_loads>& loads = self.machine().loads;
+  registry_.open(workers, {}, loads ? &*loads : nullptr);
   registry_.set_connections_per_route(self.rules().route.connections_max);
   registry_.obey(plane::follow_routes{.knows_kinds = true});
   for (const link_kind kind : kinds) {

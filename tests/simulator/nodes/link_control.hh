@@ -59,7 +59,7 @@ class link_control final : public actor, private agent::link_policy {
   simulation& world_;
   node& node_;
   agent::log log_;
-  agent::route_registry registry_{log_};
+  agent::route_registry registry_{log_, [this] { return time_.now(); }};
   std::vector<std::unique_ptr<event_relay>> relays_;
   std::deque<wanted_link> wanted_;
   std::vector<wanted_link*> dials_{nullptr};  ///< by the number of the dial

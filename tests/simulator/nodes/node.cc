@@ -60,6 +60,10 @@ node::node(simulation& world, node_options given, std::size_t number)
     open_listener(each.self, listener_kind::gateway, first_link_port + 2);
     if (rules().mqtt != nullptr) open_listener(each.self, listener_kind::mqtt, mqtt_port);
   }
+  if (std::optional<steering::flow_table>& flows = machine().flows)
+    for (const listener_kind kind :
+         {listener_kind::route, listener_kind::leaf, listener_kind::gateway})
+      flows->add_listener(worker_at(0).listeners.port(kind), role_of(kind));
   parts_->control.emplace(world, *this);
   if (!options.has_engine) return;
   engine::engine_gate& gate = parts_->gate;

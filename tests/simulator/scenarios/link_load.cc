@@ -1,41 +1,17 @@
 #include "tests/simulator/scenarios/link_load.hh"
 
 #include "perf/load/mixed/traffic.hh"
+#include "tests/simulator/clients/counting_client.hh"
 #include "tests/simulator/simulation.hh"
 
 #include <algorithm>
 #include <bit>
-#include <charconv>
 
 namespace wirebird::simulator {
 
 namespace {
 
 using load::mixed_traffic;
-
-/// Counts its messages, which the checker does not follow.
-class counting_client final : public client {
- public:
-  counting_client(simulation& world, node& server, const client_options& given)
-      : client(world, server, given, client_port) {
-    send("CONNECT {\"verbose\":false,\"headers\":true}\r\n");
-  }
-  void drop_callbacks() override { on_message = nullptr; }
-
-  std::function<void(std::size_t bytes)> on_message;
-
- private:
-  std::size_t parse(std::string_view unparsed) override {
-    const std::size_t line = unparsed.find('\n') + 1;
-    if (line == 0 || (unparsed[0] != 'M' && unparsed[0] != 'H')) return line;
-    std::size_t payload = 0;
-    std::from_chars(&unparsed[unparsed.rfind(' ', line - 1) + 1], &unparsed[line - 1], payload);
-    const std::size_t bytes = line + payload + 2;
-    if (unparsed.size() < bytes) return 0;
-    if (on_message) on_message(bytes);
-    return bytes;
-  }
-};
 
 std::string publish_of(const std::string& subject, std::size_t bytes) {
   return "PUB " + subject + " " + std::to_string(bytes) + "\r\n" + std::string(bytes, 'x') + "\r\n";
@@ -108,9 +84,9 @@ class link_run {
       each->send(load_.kind == ticks ? ticks_.subscriptions(number)
                                      : "SUB " + subject_of(number) + " 1\r\n");
       ++number;
-      each->on_message = [this](std::size_t bytes) {
+      each->on_message = [this](std::string_view message) {
         ++deliveries_;
-        delivered_bytes_ += bytes;
+        delivered_bytes_ += message.size();
       };
     }
     sim_.run(5ms);
@@ -129,7 +105,7 @@ class link_run {
     sim_.script.after(pause + sim_.time.any_time_below(1ms), [this, &quiet] {
       ++awaited_;
       quiet.send(publish_of("quiet." + std::to_string(quiet.number), load_.quiet_bytes));
-      quiet.on_message = [this, &quiet, began = sim_.now()](std::size_t) {
+      quiet.on_message = [this, &quiet, began = sim_.now()](std::string_view) {
         --awaited_;
         if (sim_.now() >= measures_from_) round_trips_.push_back(sim_.now() - began);
         if (!is_over_) plan_round_trip(quiet);
