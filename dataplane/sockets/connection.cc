@@ -90,6 +90,7 @@ void connection::resume_reading() noexcept {
 }
 
 void connection::flush(instant now) {
+  if (shared_.engine_cpu.is_watched(local_)) shared_.engine_cpu.on_output(now);
   if (phase_ == phase::open && join_batch()) return;
   if (phase_ == phase::open || phase_ == phase::closing) send(now);
 }

@@ -7,7 +7,7 @@ sockets_lib = static_library('sockets',
   'unread_input.cc', 'listening/accept_balancer.cc', 'listening/accept_rests.cc',
   'listening/descriptor_message.cc', 'listening/listener.cc',
   'connection_local.cc', 'rings/ring_channel.cc', 'rings/ring_poller.cc', 'kernel_route.cc',
-  'quiet_watcher.cc', 'send_batch.cc', 'send_ring.cc',
+  'quiet_watcher.cc', 'send_batch.cc', 'send_ring.cc', 'peer_cpu.cc',
   include_directories: root_include, cpp_args: packet_path_args,
   dependencies: [stream_dep, dependency('liburing', version: '>=2.3')],
   link_with: [kernel_facts_lib, netlink_lib], override_options: as_one_unit)

@@ -100,6 +100,8 @@ void transport::dispatch(const epoll_event& event, instant now) {
   place& at = places_[slot];
   if (at.generation != generation || !at.occupant) return;
   connection& ready = *at.occupant;
+  if (host_.engine_cpu.is_watched(ready.local()) && (event.events & EPOLLIN) != 0)
+    host_.engine_cpu.on_input(ready.descriptor(), now);
   if (!ready.process().is_local) return ready.on_ready(event.events);
   // Otherwise each wake-up that the client reads would wake this worker in turn.
   if (ready.process().uses_shared_memory && (event.events & EPOLLOUT) != 0)

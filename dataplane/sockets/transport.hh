@@ -98,6 +98,7 @@ class transport {
   void submit_sends() noexcept { host_.batch.submit(); }
   /// For a worker that polls a NIC, before it starts: see quiet_watcher.
   void start_watcher() { watcher_.emplace(poller_); }
+  [[nodiscard]] peer_cpu& engine_cpu() noexcept { return host_.engine_cpu; }
   /// Closes all listeners; connections stay. Not from within a handler's call.
   void stop_listening() noexcept;
   /// Closes the listeners whose connections go to `user`; those that other workers accept for it

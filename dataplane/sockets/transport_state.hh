@@ -6,6 +6,7 @@
 #include "dataplane/sockets/counters.hh"
 #include "dataplane/sockets/limits.hh"
 #include "dataplane/sockets/listening/accept_rests.hh"
+#include "dataplane/sockets/peer_cpu.hh"
 #include "dataplane/sockets/poll_pace.hh"
 #include "dataplane/sockets/read_block.hh"
 #include "dataplane/sockets/rings/ring_budget.hh"
@@ -67,6 +68,7 @@ struct transport_state {
   counters counts;
   std::size_t unread_bytes = 0;  ///< memory of what all handlers have left
   poll_pace pace;
+  peer_cpu engine_cpu;
   ring_poller rings;
   ring_budget* ring_memory = nullptr;  ///< null: clients get no shared memory
   accept_rests rests;

@@ -28,6 +28,7 @@ void orders::obey(worker& self, instant now) {
     }
     if (next.announces && self.port) self.port->link.announce(now);
     if (next.engine_listener >= 0 && self.number == 0) {
+      self.sockets->engine_cpu().watch(next.engine_listener);
       // After a failure the engine logs that it cannot connect.
       static_cast<void>(self.sockets->adopt_listener(next.engine_listener,
                                                      self.listeners.of(listener_kind::engine)));

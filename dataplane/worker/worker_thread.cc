@@ -31,6 +31,13 @@ std::uint64_t accepted_by(const worker& self) noexcept {
   return clients + counts.accepted.value() + counts.accepted_for_workers.value();
 }
 
+/// Whether another worker or the storage engine waits for this worker's CPU. Polling would then
+/// delay the very message that it polls for.
+bool is_cpu_needed(worker& self, instant now) noexcept {
+  return (self.mesh != nullptr && self.mesh->shares_cpu(self.number)) ||
+         (self.sockets && self.sockets->engine_cpu().needs_this_cpu(now));
+}
+
 }  // namespace
 
 worker_thread::worker_thread(worker& self, idle_policy policy) noexcept
@@ -154,9 +161,7 @@ void worker_thread::rest(instant now, bool busy) {
   if (!idle_.may_sleep()) return;
   const instant deadline = next_deadline(self_);
   duration time = idle_.rest(now, deadline);
-  // What it polls for may come from the worker that waits for this CPU.
-  if (time == duration::zero() && self_.mesh != nullptr && self_.mesh->shares_cpu(self_.number))
-    time = idle_.sleep(now, deadline);
+  if (time == duration::zero() && is_cpu_needed(self_, now)) time = idle_.sleep(now, deadline);
   if (time == duration::zero()) return;
   ended_at_.reset();
   if (usage_.is_asked_for())
