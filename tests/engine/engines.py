@@ -128,6 +128,15 @@ def add_stream(session, name, **config):
     return call(session, 'STREAM.CREATE.' + name, name=name, **config)
 
 
+def wait_for_direct_gets(servers, name):
+    """For a stream with a replica on each server. A follower answers only once it is current."""
+    for node in servers:
+        server.wait_for('all replicas to answer direct gets', lambda node=node: len({
+            route['remote_id'] for route in node.routes() for each in
+            route.get('subscriptions_list', []) if f'DIRECT.GET.{name}' in each
+        }) == len(servers) - 1)
+
+
 def store_message(session, subject, body='x'):
     """Returns its sequence number."""
     answer = session.request(subject, body)

@@ -120,6 +120,28 @@ def test_a_pull_through_imports_ends_in_a_cluster_with_a_gateway():
     wait_for_pulls(0)
 
 
+def test_direct_gets_are_shared_with_the_replica_on_the_own_node():
+    node, _ = nodes = engines.cluster(2, engine=newest(), workers=2)
+    clients, value, count = [node.client() for _ in range(2)], 20_000 * 'x', 100
+    engines.insist(clients[0], 'STREAM.CREATE.S', name='S', num_replicas=2, storage='memory',
+                   allow_direct=True)
+    store_when_heard(clients[0], 'S', value)
+    engines.wait_for_direct_gets(nodes, 'S')
+    for each in nodes:
+        wait_for('the message on each replica', lambda: each.json_of('/jsz')['messages'] == 1)
+
+    def values_from_the_route():
+        return sum(route['in_bytes'] for route in node.routes()) // len(value)
+
+    for client in clients:  # only one of their workers has the link to the engine
+        before = values_from_the_route()
+        for _ in range(count):
+            assert client.request('$JS.API.DIRECT.GET.S.S').body == value
+        # Half are expected, and the bounds are seven standard deviations away.
+        wait_for('answers of the other node', lambda: values_from_the_route() - before > 15)
+        assert values_from_the_route() - before < count - 15
+
+
 @on_both
 def test_a_fast_batch_crosses_imports(binary):
     node = start(binary)

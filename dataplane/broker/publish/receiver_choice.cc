@@ -52,6 +52,18 @@ bool is_routed(const subscription* one) noexcept {
   return !one->retired && peer_of(*one).of == link_class::routed_leaf;
 }
 
+/// The storage engine is a member of this server, so it has the same chance as the engines behind
+/// routes. returns: its entry among `at_links` if it is drawn against members of `other_weight`.
+std::span<subscription* const> draw_engine(std::span<subscription* const> at_links,
+                                           std::uint64_t other_weight, random& choices) noexcept {
+  const auto engine = std::ranges::find_if(at_links, [](const subscription* one) {
+    return !one->retired && peer_of(*one).of == link_class::inner;
+  });
+  if (engine == at_links.end()) return {};
+  const std::uint64_t weight = (*engine)->weight;
+  return {engine, choices.below(other_weight + weight) < weight ? 1U : 0U};
+}
+
 /// Whether this server announces the group to its routes, so that they choose it again.
 bool has_own_members(const match_result& plan, std::size_t group_index) noexcept {
   const auto is_own = [](const subscription* one) {
@@ -125,6 +137,11 @@ inline bool receiver_choice::offer_to(subscription* member, selection& at, publi
                                                     destinations& to, std::size_t group_index,
                                                     member_scope scope) {
   const match_result& plan = *at.plan;
+  if (scope == member_scope::cluster && plan.group(group_index).route_weight > 0) {
+    const auto engine =
+        draw_engine(plan.link_members(group_index), plan.group(group_index).weight, with_.choices);
+    if (!engine.empty() && offer_to(link_member(message, engine), at, message, to)) return true;
+  }
   const drawn_member first = at.drawn.entry != nullptr ? std::exchange(at.drawn, {})
                                                        : draw(message, plan, group_index, scope);
   if (offer_to(first.entry, at, message, to)) [[likely]]

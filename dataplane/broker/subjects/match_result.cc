@@ -89,10 +89,15 @@ void match_result::add_service(const service_target& service) {
 void match_result::set_literal(bool may_be_reserved) noexcept {
   is_literal_ = true;
   const auto takes_text = [](const subscription* one) { return peer_of(*one).takes_text; };
+  // Only the sliced fan-out draws between the storage engine and the other members.
+  const auto is_engine = [](const subscription* one) {
+    return peer_of(*one).of == link_class::inner;
+  };
   const auto is_direct_group = [&] {
     return first_group_name().size() <= UINT8_MAX &&
-           (group_ends_.front().weight > 0 ||
-            (!has_servers_ && std::ranges::all_of(link_members(0), takes_text)));
+           (group_ends_.front().weight > 0
+                ? std::ranges::none_of(link_members(0), is_engine)
+                : !has_servers_ && std::ranges::all_of(link_members(0), takes_text));
   };
   is_direct_ = !may_be_reserved && !crosses_accounts_ && fan_out() > 0 &&
                steps() + links_.size() <= narrow_steps && std::ranges::all_of(links_, takes_text) &&
