@@ -1,9 +1,10 @@
 // The clients of perf/jetstream, on libnats: jetstream_load URL MODE COUNT. Prints one JSON object.
+// They use the stream BENCH, which has the subject `bench` and allows direct gets.
 //
-//   create    adds the file stream BENCH
 //   publish   COUNT asynchronous publishes; 0: until it is killed
 //   pull      fetches and acknowledges COUNT messages
 //   sync      COUNT publishes, each after the previous one's acknowledgement
+//   get       COUNT direct gets of the last message, one at a time, as of a key in a bucket
 //   core      COUNT round trips of a core message to its own subscription, 1 ms apart
 #include <algorithm>
 #include <array>
@@ -48,16 +49,6 @@ jsCtx* context_of(natsConnection* connection) {
   return context;
 }
 
-void create(jsCtx* context) {
-  const char* subject = stream_subject;
-  jsStreamConfig config;
-  jsStreamConfig_Init(&config);
-  config.Name = "BENCH";
-  config.Subjects = &subject;
-  config.SubjectsLen = 1;
-  require(js_AddStream(nullptr, context, &config, nullptr, nullptr), "adding the stream");
-}
-
 void publish(jsCtx* context, long count) {
   for (long sent = 0; count == 0 || sent < count; ++sent)
     require(js_PublishAsync(context, stream_subject, payload.data(), payload_bytes, nullptr),
@@ -95,6 +86,17 @@ void print_latency(long count, std::chrono::microseconds pause, const auto& roun
               times.at(times.size() * 99 / 100));
 }
 
+void measure_gets(natsConnection* connection, long count) {
+  print_latency(count, {}, [connection] {
+    natsMsg* message = nullptr;
+    require(natsConnection_Request(&message, connection, "$JS.API.DIRECT.GET.BENCH.bench", nullptr,
+                                   0, timeout_ms),
+            "getting");
+    require(natsMsg_GetDataLength(message) == payload_bytes ? NATS_OK : NATS_NOT_FOUND, "getting");
+    natsMsg_Destroy(message);
+  });
+}
+
 void measure_core(natsConnection* connection, long count) {
   natsSubscription* own = nullptr;
   require(natsConnection_SubscribeSync(&own, connection, "core"), "subscribing");
@@ -116,7 +118,8 @@ int main(int argc, char** argv) {
   natsOptions* options = nullptr;
   require(natsOptions_Create(&options), "options");
   require(natsOptions_SetURL(options, argv[1]), "the URL");
-  require(natsOptions_SetSendAsap(options, mode == "sync" || mode == "core"), "options");
+  const bool is_one_at_a_time = mode == "sync" || mode == "get" || mode == "core";
+  require(natsOptions_SetSendAsap(options, is_one_at_a_time), "options");
   natsConnection* connection = nullptr;
   require(natsConnection_Connect(&connection, options), "connecting");
   jsCtx* const context = context_of(connection);
@@ -127,10 +130,11 @@ int main(int argc, char** argv) {
                          nullptr),
               "publishing");
     });
+  } else if (mode == "get") {
+    measure_gets(connection, count);
   } else if (mode == "core") {
     measure_core(connection, count);
   } else {
-    if (mode == "create") create(context);
     if (mode == "publish") publish(context, count);
     if (mode == "pull") pull(context, count);
     std::printf(R"({"seconds": %f})", std::chrono::duration<double>(steady::now() - begin).count());
