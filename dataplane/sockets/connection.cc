@@ -159,6 +159,7 @@ void connection::step(instant now) {
     shared_.batch.submit();
     dequeue();  // this step does what the result of its own send asks for
   }
+  leave_batch();
   if (shared_.tasks.reassign(*this, class_at(now))) return;
   if (send_due_) send(now);
   if (phase_ == phase::open) turn_while_open(now);

@@ -73,7 +73,8 @@ class connection final : public stream::connection,
   // For the send_batch, of which the connection is a member.
 
   void describe_batched_send(send_request&) noexcept;
-  /// `result`: as in send_request.
+  /// `result`: as in send_request. Leaves output() as it is, because another connection may cause
+  /// this call while the handler is writing to reserved room there.
   void on_batched_send(ssize_t result, instant now);
 
  private:
@@ -110,7 +111,7 @@ class connection final : public stream::connection,
   void take_peeked();
   /// returns: whether the output has joined the send_batch.
   [[nodiscard]] bool join_batch() noexcept;
-  /// Submits the batch if the connection is a member.
+  /// Submits the batch if the connection is a member, and releases the output that it has sent.
   void leave_batch() noexcept;
   void send(instant now);
   void on_sent(std::size_t bytes) noexcept;
@@ -142,13 +143,14 @@ class connection final : public stream::connection,
   int descriptor_;
   std::uint32_t slot_;
   std::size_t discarded_ = 0;        ///< bytes since close()
-  std::uint16_t batched_bytes_ = 0;  ///< the front of output() that waits in the send_batch
+  std::uint16_t batched_bytes_ = 0;  ///< the front of output() that a batch sends or has sent
   precedence precedence_;
   phase phase_ = phase::open;
   stream::end_reason reason_{};
   std::optional<stream::end_reason>
       failure_;  ///< the socket failed; what was received still counts
   bool connecting_ = false;
+  bool in_batch_ = false;
   bool paused_ = false;
   bool has_spoken_ = false;    ///< bytes of the peer have come
   bool offer_due_ = false;     ///< resume_reading() asked for the unread rest to be offered

@@ -176,11 +176,13 @@ void connection::take_peeked() {
 }
 
 bool connection::join_batch() noexcept {
+  if (!in_batch_) leave_batch();
   const stream::send_queue& out = output();
   if (rings_ || failure_ || !ready_.is_writable() || out.empty() ||
       out.size() > batched_bytes_max || out.pieces() > batched_pieces_max)
     return false;
-  if (batched_bytes_ == 0 && !shared_.batch.admit(*this)) return false;
+  if (!in_batch_ && !shared_.batch.admit(*this)) return false;
+  in_batch_ = true;
   batched_bytes_ = static_cast<std::uint16_t>(out.size());
   send_due_ = false;
   mark_due();
@@ -188,7 +190,10 @@ bool connection::join_batch() noexcept {
 }
 
 void connection::leave_batch() noexcept {
-  if (batched_bytes_ != 0) shared_.batch.submit();
+  if (in_batch_) shared_.batch.submit();
+  if (batched_bytes_ == 0) return;
+  output().acknowledge(output().begin_position() + batched_bytes_);
+  batched_bytes_ = 0;
 }
 
 void connection::describe_batched_send(send_request& request) noexcept {
@@ -197,18 +202,26 @@ void connection::describe_batched_send(send_request& request) noexcept {
 }
 
 void connection::on_batched_send(ssize_t result, instant now) {
-  const std::size_t wanted = std::exchange(batched_bytes_, 0);
+  const std::size_t wanted = batched_bytes_;
+  in_batch_ = false;
+  batched_bytes_ = 0;
   shared_.pace.on_activity(now);
-  if (result < 0) return on_send_error(static_cast<int>(-result), now);
-  const auto sent = static_cast<std::size_t>(result);
-  output().acknowledge(output().begin_position() + sent);
-  on_sent(sent);
+  if (result < 0) {
+    on_send_error(static_cast<int>(-result), now);
+    if (!failure_) return;
+    send_due_ = true;  // send() drops the output
+    mark_due();
+    return;
+  }
+  batched_bytes_ = static_cast<std::uint16_t>(result);
+  on_sent(batched_bytes_);
   // A stream socket that takes only a part is full, and epoll reports when it has room again.
-  if (sent < wanted) on_send_error(EAGAIN, now);
+  if (batched_bytes_ < wanted) on_send_error(EAGAIN, now);
 }
 
 void connection::send(instant now) {
   if (!rings_ && ready_.is_writable() && !output().empty()) shared_.batch.submit();
+  leave_batch();
   send_due_ = false;
   if (failure_ && !output().empty()) drop_output();
   std::size_t sent = 0;
@@ -244,6 +257,7 @@ std::size_t connection::send_some(instant now) {
   const ssize_t sent = rings_ ? rings_->write(output(), now) : write_to_socket(now);
   if (sent <= 0) {
     on_send_error(rings_ ? errno : static_cast<int>(-sent), now);
+    if (failure_) drop_output();
     return 0;
   }
   output().acknowledge(output().begin_position() + static_cast<std::uint64_t>(sent));
@@ -277,7 +291,6 @@ void connection::on_send_error(int error, instant now) {
   // behind that ends the connection.
   failure_ = to_end_reason(error);
   ready_.on_send_failed();
-  drop_output();
 }
 
 void connection::drop_output() noexcept {

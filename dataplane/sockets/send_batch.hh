@@ -19,8 +19,8 @@ class connection;
 /// its worker's thread. Without an enabled ring it admits nothing.
 ///
 /// - The first send of an iteration is not admitted, so a lone message never waits.
-/// - A member's bytes stay in its send queue until the kernel has taken them. Only bytes that were
-///   flushed are sent, because the broker publishes its lanes before each flush.
+/// - A member's bytes stay in its send queue until its own next step, flush or end. Only bytes that
+///   were flushed are sent, because the broker publishes its lanes before each flush.
 /// - A member wakes its task, and each step of a connection begins with submit(). So does every
 ///   other send, and the end of a member. The batch therefore waits for no read and no large send.
 /// - The scheduler is charged when a member joins, so a slice holds as many sends as it would

@@ -80,9 +80,24 @@ TEST_F(batching, only_flushed_bytes_are_sent) {
   say_to_all("one");
   session(0).say(" two");
   ASSERT_TRUE(session(0).wire().output().append_copy(as_bytes(" three")));
-  w.transport.submit_sends();
+  w.step();
   EXPECT_EQ(session(0).wire().output().size(), 6U);
   EXPECT_TRUE(arrives(0, "one two"));
+}
+
+/// The broker evicts a subscriber while it writes to the outlets of others.
+TEST_F(batching, reserved_room_outlasts_a_submission_by_another_member) {
+  say_to_all("hello");
+  stream::send_queue& out = session(0).wire().output();
+  const mutable_bytes room = out.reserve(1);
+  ASSERT_FALSE(room.empty());
+  session(1).wire().abort(w.now());
+  ASSERT_EQ(batched(), 3U);
+  ASSERT_EQ(out.open_bytes(), room.size());
+  room[0] = '!';
+  out.commit(1);
+  session(0).wire().flush(w.now());
+  EXPECT_TRUE(arrives(0, "hello!"));
 }
 
 TEST_F(batching, output_in_several_pieces_arrives_in_order) {
