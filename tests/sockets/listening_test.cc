@@ -258,9 +258,14 @@ TEST(listening, idle_transport_has_no_work) {
   w.step();
   w.step();
   EXPECT_FALSE(w.tasks.has_work());
-  const auto before = steady_clock::now();
-  w.transport.wait(std::chrono::milliseconds(3));
-  EXPECT_GE(steady_clock::now() - before, std::chrono::milliseconds(3));
+  // The kernel interrupts a wait once for each io_uring instance that an earlier test has closed.
+  bool has_slept = false;
+  for (int attempt = 0; attempt < 100 && !has_slept; ++attempt) {
+    const auto before = steady_clock::now();
+    w.transport.wait(std::chrono::milliseconds(3));
+    has_slept = steady_clock::now() - before >= std::chrono::milliseconds(3);
+  }
+  EXPECT_TRUE(has_slept);
 }
 
 }  // namespace
