@@ -156,6 +156,8 @@ void route_session::admit(const route_peer& peer, instant now) {
   terms_.echo = peer.takes_back_messages;
   // An outbound gateway connection brings no messages.
   if (terms_.link == link_class::route || dial_ == 0) identify_peer("server " + peer_id_, now);
+  // A predecessor that has ended meanwhile may have left messages on the lanes.
+  set_admitted_bytes(0);
   resume(pause_reason::verdict, now);
 }
 
