@@ -196,11 +196,13 @@ worker_loads::link_choice worker_loads::best_for_link(connection_role role, unsi
     const unsigned trunks = trunk_tally.open + trunk_tally.opening_at(now);
     const unsigned leaves = leaf_tally.open + leaf_tally.opening_at(now);
     const unsigned busy = now < one.links_busy_until.load(unordered) ? busy_links_weight : 0;
+    const bool is_busy = now < one.busy_until.load(unordered);
+    const bool costs_copies = among.percent_min > 0 && worker != preferred;
     // A link that is opening may never open, so an open one weighs more in a tie.
     const std::tuple rank(
         is_leaf ? std::array{busy, trunks + leaves, trunks}
                 : std::array{trunks + busy, unsigned{trunk_tally.open}, std::min(leaves, 1U)},
-        now<one.busy_until.load(unordered), among.percent_min> 0 && worker != preferred,
+        is_busy, costs_copies,
         worker == 0,  // it gets the storage engine's link, which a reload can add at any time
         one.connections.load(unordered) + leaves);
     if (lowest && rank >= *lowest) continue;
