@@ -50,7 +50,8 @@ def check_handover(stopping, requester, leaving, staying):
 
 def test_members_are_handed_over_across_routes_and_imports():
     for neighbour, requester, login in (WIREBIRD, 'b', 'a'), (newest(), 'a', 'c'):
-        stopping, other = cluster([WIREBIRD, neighbour], CONFIG, workers=4)
+        # With four workers, no member would share a worker with the route.
+        stopping, other = cluster([WIREBIRD, neighbour], CONFIG, workers=3)
         other.client().subscribe('>')
         leaving, staying = [member(stopping, login) for _ in range(8)], member(other, subject='*')
         synchronize(stopping, other)

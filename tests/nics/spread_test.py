@@ -75,9 +75,11 @@ def test_an_outgoing_route_avoids_the_busy_worker():
             wait_for('the end of the route', lambda: not server.routes())
             return workers
 
-        with flooding(server.client()):
+        # Without load, a route gets worker 1, because worker 0 loses a tie.
+        clients = {worker_of(server, each): each for each in (server.client(), server.client())}
+        with flooding(clients[1]):
             retry('two routes in a row on the idle worker', most=30, pause=0.1,
-                  attempt=lambda: worker_of_new_route() + worker_of_new_route() == [1, 1])
+                  attempt=lambda: worker_of_new_route() + worker_of_new_route() == [0, 0])
 
 
 def test_the_rss_table_follows_a_diverted_connection():
