@@ -5,7 +5,6 @@
 #include "dataplane/broker/client/quoted.hh"
 
 #include <string>
-#include <utility>
 
 namespace wirebird::broker {
 

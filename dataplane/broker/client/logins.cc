@@ -4,7 +4,6 @@
 #include "dataplane/broker/limits.hh"
 
 #include <array>
-#include <cstring>
 #include <string_view>
 
 namespace wirebird::broker {

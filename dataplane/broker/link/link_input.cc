@@ -7,8 +7,6 @@
 #include "dataplane/broker/publish/special_headers.hh"
 #include "protocol/batch_scanner.hh"
 
-#include <utility>
-
 namespace wirebird::broker {
 
 void link_input::parse(link_session& owner, const slice& piece, std::string_view& input,

@@ -3,7 +3,6 @@
 #include "protocol/json_writer.hh"
 #include "protocol/rfc3339.hh"
 
-#include <chrono>
 #include <cstdint>
 
 namespace wirebird::broker {
