@@ -38,4 +38,10 @@ std::string_view carried_subject(std::string_view subject) noexcept {
   return found && found->kind == live_envelope ? found->subject : subject;
 }
 
+bool asks_for_envelopes(std::string_view subject, std::string_view queue) noexcept {
+  if (queue.empty() || !subject.starts_with(reply_root)) return false;
+  return subject.starts_with(group_filter_prefix) ||
+         (subject.ends_with('>') && subject.substr(0, subject.size() - 1).ends_with(live_envelope));
+}
+
 }  // namespace wirebird::protocol::mqtt

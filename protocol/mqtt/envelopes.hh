@@ -33,4 +33,9 @@ struct envelope {
 /// announces, or else the argument.
 [[nodiscard]] std::string_view carried_subject(std::string_view subject) noexcept;
 
+/// Whether a shared subscription asks for live envelopes with this interest. Such interest passes
+/// only between servers that check carried_subject(). Any other server would let an envelope
+/// through a link that denies its message.
+[[nodiscard]] bool asks_for_envelopes(std::string_view subject, std::string_view queue) noexcept;
+
 }  // namespace wirebird::protocol::mqtt

@@ -125,17 +125,31 @@ def test_a_relayed_message_obeys_the_permissions_of_a_leaf_connection():
         expect_only_near(clients[side], denied, members[side], members[1 - side])
 
 
-def test_a_relayed_message_obeys_the_permissions_of_a_hub_that_sees_only_its_envelope():
-    users = ('accounts { A { jetstream: true, users: [{user: a, password: a}, '
-             '{user: u, password: u, permissions: {subscribe: {deny: t.secret}}}] } }')
-    sites = Sites(newest(), users)
+def test_no_message_is_relayed_through_a_server_that_checks_only_its_envelope():
+    sites = Sites(newest())
     sites.binary = WIREBIRD
-    edges = [sites.edge(login=f'{each}:{each}@', name=each) for each in 'au']
+    edges = [sites.edge(name=each) for each in 'ab']
     members = [each.device().subscribe('$share/g/' + name)
                for each, name in zip(edges, ('t/+', 't/#'))]
+    spy = sites.hub.client().subscribe('$MQTT.JSA.*.GL.>')
     clients = [each.client() for each in edges]
     settle(clients, clients)
-    expect_only_near(clients[0], 't.secret', *members)
+    for client, member in zip(clients, members):
+        client.publish('t.a', 'local')
+        expect(member.take().body, 'local')
+    settle(clients, [sites.hub.client()])
+    expect(spy.flush().messages, [])
+
+
+def test_a_client_gets_no_envelope_with_a_message_that_it_is_denied():
+    server = Broker(mqtt=OPTIONS, workers=1, more=accounts('permissions: {subscribe: {deny: t.a}}'))
+    members = [server.device(user='a').subscribe('$share/g/' + each) for each in ('t/+', 't/#')]
+    spies = [server.client('u').subscribe(each) for each in ('*.*.*.GL.>', '$MQTT.JSA.*.GL.>')]
+    client = server.client('a')
+    for name in 'ab':
+        client.publish('t.' + name, name)
+        expect([each.take().body for each in members], [name, name])
+    expect([each.take().body for each in spies], ['b', 'b'])
 
 
 def test_a_relayed_message_obeys_the_permissions_of_a_route():

@@ -6,6 +6,7 @@
 #include "dataplane/stream/websocket_link.hh"
 #include "protocol/credentials/nkey.hh"
 #include "protocol/subject.hh"
+#include "protocol/subject_sets.hh"
 
 #include <utility>
 
@@ -141,7 +142,12 @@ auth::subscribe_verdict may_subscribe(const auth::permissions* may, std::string_
   if (!protocol::is_valid_subscription(subject))
     return may->subscribe.allow.empty() ? auth::subscribe_verdict::allowed
                                         : auth::subscribe_verdict::refused;
-  return auth::may_subscribe(*may, subject, queue);
+  const auth::subscribe_verdict verdict = auth::may_subscribe(*may, subject, queue);
+  // An envelope of MQTT may carry a message with any subject.
+  const bool may_get_denied = verdict == auth::subscribe_verdict::allowed &&
+                              !may->subscribe.deny.empty() &&
+                              protocol::overlap("$MQTT.JSA.*.GL.>", subject);
+  return may_get_denied ? auth::subscribe_verdict::filtered : verdict;
 }
 
 std::string_view claimed_name(const client_login* login,

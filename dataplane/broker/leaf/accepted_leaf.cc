@@ -153,6 +153,7 @@ void accepted_leaf::admit(account_state& account, instant now) {
   protocol::leaf_info info = own_info();
   info.connect_info = true;
   info.back_pressure = flow_.rules.leaf_back_pressure;
+  info.checks_envelopes = true;
   info.remote_account = account.name;
   if (const auth::permissions* const may =
           user_ != nullptr && user_->may ? &*user_->may : nullptr) {
@@ -177,6 +178,7 @@ void accepted_leaf::admit(account_state& account, instant now) {
         .has_headers = said->headers,
         .traces = said->protocol >= protocol::tracing_route_proto,
         .is_isolated = rules().isolates || said->isolate,
+        .checks_envelopes = said->checks_envelopes,
         .offers = {info.back_pressure, said->back_pressure}},
        now);
   flow_.events.on_link_news(identity(),

@@ -110,6 +110,7 @@ void dialled_leaf::on_first_info(std::string_view json, instant now) {
   said.compress_mode = compression_name(compression_.mode());
   said.remote_account = remote_rules_.account;
   said.protocol = protocol::tracing_route_proto;
+  said.checks_envelopes = true;
   said.back_pressure = offers_back_pressure_ = flow_.rules.leaf_back_pressure;
   write("CONNECT " + protocol::to_json(said) + "\r\n");
   first_ = std::move(info);
@@ -146,6 +147,7 @@ void dialled_leaf::finish_handshake(const protocol::leaf_info& confirmation, ins
         .has_headers = first->headers,
         .traces = first->proto >= protocol::tracing_route_proto,
         .is_isolated = remote_rules_.is_isolated,
+        .checks_envelopes = confirmation.checks_envelopes,
         .offers = {offers_back_pressure_, confirmation.back_pressure}},
        now);
   tell_urls(confirmation.connect_info ? confirmation : *first, now);

@@ -124,7 +124,8 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
        .account = &account,
        .is_isolated = peer.is_isolated,
        .takes_text = terms_.replies == nullptr && permissions_.lets_all_ordinary_out(),
-       .takes_standby = peer.takes_standby}));
+       .takes_standby = peer.takes_standby,
+       .checks_envelopes = peer.checks_envelopes}));
   if (peer.offers.is_own || peer.offers.is_peers) {
     edge_ = std::make_unique<edge_flow>(
         *this, peer.offers, std::make_unique<leaf_mask>(server_.secret, id(), traffic_));

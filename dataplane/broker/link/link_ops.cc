@@ -4,6 +4,7 @@
 #include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/subjects/account.hh"
+#include "protocol/mqtt/envelopes.hh"
 #include "protocol/route/gateway.hh"
 #include "protocol/subject.hh"
 #include "protocol/writer.hh"
@@ -82,6 +83,7 @@ void link_session::take_subscribe(const protocol::route_subscribe_op& op, instan
 
 void link_session::on_subscribe(const protocol::route_subscribe_op& op, instant now) {
   if (!accepts_interest(op.subject)) return;
+  if (!checks_envelopes_ && protocol::mqtt::asks_for_envelopes(op.subject, op.queue)) return;
   if (flow_.heap.is_full()) {
     close_for({}, "Out of Memory", now);
     return;

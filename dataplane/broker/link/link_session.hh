@@ -37,8 +37,9 @@ struct link_role {
   bool is_isolated = false;          ///< the peer learns no interest of leaf nodes
   bool has_flow = false;             ///< both ends have offered FLOW
   bool is_data = false;              ///< it only carries messages for a route
-  bool takes_text = false;     ///< see link_peer; no permission may depend on an ordinary subject
-  bool takes_standby = false;  ///< see announcement::has_standby; FLOW implies it
+  bool takes_text = false;       ///< see link_peer; no permission may depend on an ordinary subject
+  bool takes_standby = false;    ///< see announcement::has_standby; FLOW implies it
+  bool checks_envelopes = true;  ///< see protocol::mqtt::asks_for_envelopes()
 };
 
 /// One connection to another server, with all that routes, leaf nodes and gateways have in common:
@@ -288,6 +289,7 @@ class link_session : public publisher,
   instant closed_at_{};
   close_reason why_closed_{};
   bool is_registered_ = false;
+  bool checks_envelopes_ = true;
   bool is_withdrawn_ = false;  ///< see close_after_messages()
   bool is_rejected_ = false;   ///< this server has closed it for a cause
   bool has_input_ = false;

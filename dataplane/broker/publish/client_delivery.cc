@@ -8,6 +8,7 @@
 #include "dataplane/broker/publish/hidden_events.hh"
 #include "dataplane/broker/subjects/shadow.hh"
 #include "dataplane/broker/trace/message_trace.hh"
+#include "protocol/mqtt/envelopes.hh"
 #include "protocol/route/ack_reply.hh"
 #include "protocol/route/gateway.hh"
 #include "protocol/writer.hh"
@@ -33,8 +34,11 @@ bool is_denied(const subscription& by, std::string_view subject) noexcept {
   if (!by.filtered) return false;
   if (is_hidden_event(*by.owner, subject)) return true;
   const auth::permissions* const rules = by.owner->terms().may;
-  return rules != nullptr &&
-         !auth::may_deliver(*rules, subject, by.group == nullptr ? "" : by.group->text());
+  if (rules == nullptr) return false;
+  const std::string_view queue = by.group == nullptr ? "" : by.group->text();
+  return !auth::may_deliver(*rules, subject, queue) ||
+         (subject.starts_with('$') &&
+          !auth::may_deliver(*rules, protocol::mqtt::carried_subject(subject), queue));
 }
 
 protocol::message_op line_for(const subscription& by, const protocol::batch_item& shown) noexcept {
