@@ -11,6 +11,7 @@ namespace wirebird::protocol {
 
 bool merge_connect(std::string_view json, connect_options& options) {
   std::int64_t protocol = options.protocol;
+  std::string account;
   const std::array members = {
       json_member{"verbose", &options.verbose},
       json_member{"pedantic", &options.pedantic},
@@ -29,12 +30,13 @@ bool merge_connect(std::string_view json, connect_options& options) {
       json_member{"echo", &options.echo},
       json_member{"headers", &options.headers},
       json_member{"no_responders", &options.no_responders},
-      json_member{"account", &options.account},
+      json_member{"account", &account},
       json_member{"new_account", &options.new_account},
       json_member{"import", {}},
       json_member{"export", {}},
   };
   if (!read_json_object(json, members)) return false;
+  options.names_account = options.names_account || !account.empty();
   // A number beyond int is a wrong protocol like any other one, not a wrong type.
   options.protocol = static_cast<int>(std::clamp<std::int64_t>(
       protocol, std::numeric_limits<int>::min(), std::numeric_limits<int>::max()));

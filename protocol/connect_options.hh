@@ -14,10 +14,10 @@ struct connect_options {
   bool no_responders = false;
   bool tls_required = false;
   bool new_account = false;
+  bool names_account = false;  ///< no client may choose its account, so the name is not kept
   int protocol = 0;
   std::string auth_token, user, pass, nkey, sig, jwt, proxy_sig;
   std::string name, lang, version;
-  std::string account;
 };
 
 /// Merges the object in `json` into `options`: fields that are present win, keys in any letter

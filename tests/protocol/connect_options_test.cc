@@ -23,9 +23,9 @@ TEST(connect, absent_fields_keep_their_defaults) {
     const connect_options options = merged(json);
     EXPECT_TRUE(options.verbose && options.pedantic && options.echo) << json;
     EXPECT_FALSE(options.headers || options.no_responders || options.tls_required) << json;
-    EXPECT_FALSE(options.new_account) << json;
+    EXPECT_FALSE(options.new_account || options.names_account) << json;
     EXPECT_EQ(options.protocol, 0) << json;
-    EXPECT_EQ(options.name + options.user + options.pass + options.account, "") << json;
+    EXPECT_EQ(options.name + options.user + options.pass, "") << json;
   }
 }
 
@@ -39,7 +39,9 @@ TEST(connect, every_field_is_read) {
   EXPECT_TRUE(all.tls_required && all.headers && all.no_responders && all.new_account);
   EXPECT_EQ(all.protocol, 1);
   EXPECT_EQ(all.auth_token + all.user + all.pass + all.nkey + all.sig + all.jwt, "tupnsj");
-  EXPECT_EQ(all.name + all.lang + all.version + all.account, "NLVA");
+  EXPECT_EQ(all.name + all.lang + all.version, "NLV");
+  EXPECT_TRUE(all.names_account);
+  EXPECT_FALSE(merged(R"({"account":""})").names_account);
 }
 
 TEST(connect, fields_are_merged_into_earlier_ones) {

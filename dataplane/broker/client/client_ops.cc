@@ -64,7 +64,7 @@ void client_session::enter(instant now) {
   terms_.echo = said.echo;
   terms_.headers = flow_.rules.headers && said.headers;
   no_responders_ = said.no_responders && terms_.headers;
-  if (said.new_account || !said.account.empty()) {
+  if (said.new_account || said.names_account) {
     refuse_login(now);
     return;
   }

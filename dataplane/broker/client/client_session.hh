@@ -258,6 +258,6 @@ class client_session final : public publisher {
   std::unique_ptr<client_dialect> dialect_;  ///< null: it speaks the NATS protocol
 };
 
-static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1544);
+static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1448);
 
 }  // namespace wirebird::broker

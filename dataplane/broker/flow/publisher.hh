@@ -201,15 +201,15 @@ class publisher : public subscriber,
   void close_at_end_of_stream(instant now);
 
   bool is_peer_gone_ = false;
-  std::uint8_t untimed_work_ = 0;  ///< see yield_if_late()
-  std::uint16_t paused_ = 0;       ///< pause_reason bits
-  bool peer_ended_ = false;        ///< closes when everything before is read
-  bool left_unread_ = false;       ///< see on_read()
-  std::uint32_t admitted_bytes_ = 0;
+  std::uint8_t untimed_work_ = 0;                 ///< see yield_if_late()
+  std::uint16_t paused_ = 0;                      ///< pause_reason bits
+  bool peer_ended_ = false;                       ///< closes when everything before is read
+  bool left_unread_ = false;                      ///< see on_read()
   std::unique_ptr<std::string> pending_replies_;  ///< replies that wait for memory
   std::unique_ptr<paced_publisher> paced_;        ///< null: no subscriber ever lagged
   std::unique_ptr<open_requests> requests_;       ///< null: it never got a request
   std::unique_ptr<input_drain> drain_;
+  std::uint32_t admitted_bytes_ = 0;  ///< last, so that a derived class can use the padding
 };
 
 }  // namespace wirebird::broker
