@@ -174,9 +174,11 @@ TEST(pointer_lists, objects_always_know_their_position) {
       list.add(one);
       in.insert(&one);
     }
-    ASSERT_EQ(std::set<item*>(list.items().begin(), list.items().end()), in);
+    const auto listed = list.items();
     ASSERT_EQ(list.size(), in.size());
-    for (const item* each : in) ASSERT_EQ(list.items()[each->position], each);
+    ASSERT_EQ(listed.size(), in.size());
+    for (const item* each : in)
+      ASSERT_TRUE(each->position < listed.size() && listed[each->position] == each);
   }
 }
 

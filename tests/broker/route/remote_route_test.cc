@@ -1,5 +1,4 @@
 // A publisher on one worker, and the route that its worker chooses on another.
-#include "dataplane/broker/limits.hh"
 #include "tests/broker/peers/two_workers.hh"
 #include "tests/broker/route/route_peers.hh"
 
@@ -134,7 +133,10 @@ TEST_F(remote_route, is_one_of_hundreds_on_both_workers) {
 }
 
 TEST_F(remote_route, gives_its_number_to_a_later_one_without_its_interest) {
-  for (std::size_t i = 0; i < routes_max + 2; ++i) {
+  // Only the last number stays free, so each route needs that of its predecessor.
+  crossing::route_numbers& numbers = *lanes.peers_of(0).routes;
+  for (std::size_t i = 1; i < crossing::route_numbers::count; ++i) ASSERT_TRUE(numbers.take(1));
+  for (std::size_t i = 0; i < 4; ++i) {
     const std::string own = std::to_string(i) + " 0\r\n\r\n";
     client peer = join("RS+ $G " + std::to_string(i) + "\r\n");
     writer.send("PUB " + std::to_string(i - 1) + " 0\r\n\r\nPUB " + own);
