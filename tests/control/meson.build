@@ -1,13 +1,16 @@
 test('control', executable('control_test', 'cluster/cluster_test.cc', 'cluster/dial_plan_test.cc',
-  'cluster/link_table_test.cc',
-  'cluster/nats_server.cc', 'cluster/network.cc', 'cluster/resolver_test.cc',
-  'cluster/simulation.cc', 'cluster/simulation_test.cc', 'cluster/wirebird_server.cc',
+  'cluster/link_table_test.cc', 'cluster/resolver_test.cc',
   'broker_client_test.cc', 'commands/render_test.cc', 'discovery/types_test.cc',
   'go_text_test.cc', 'latency_test.cc', 'link_test.cc', 'memory_view_test.cc', 'networks_test.cc',
   'own_log_test.cc', 'refresher_test.cc', 'remote_clients_test.cc',
   'router_test.cc', 'sandbox_test.cc', 'shortage_test.cc', 'monitor_logins_test.cc',
   cpp_args: test_args, dependencies: [commands_dep, control_dep, gtest_dep],
   override_options: in_test_groups), timeout: 300)
+test('cluster_simulation', executable('cluster_simulation_test', 'cluster/nats_server.cc',
+  'cluster/network.cc', 'cluster/simulation.cc', 'cluster/simulation_test.cc',
+  'cluster/wirebird_server.cc',
+  cpp_args: test_args, dependencies: [control_dep, gtest_dep],
+  override_options: in_test_groups), suite: 'simulator', timeout: 300)
 
 # The real processes: pages beside the server whose pages they are, and control under attack.
 pages_environment = environment(python_path)

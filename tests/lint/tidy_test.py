@@ -25,13 +25,13 @@ def function_of(lines, head='int f(int a)'):
 
 
 class TidyTest(unittest.TestCase):
-    def judge(self, files):
+    def judge(self, files, only=None):
         with tempfile.TemporaryDirectory() as folder:
             root = pathlib.Path(folder)
             for path, text in files.items():
                 (root / path).parent.mkdir(parents=True, exist_ok=True)
                 (root / path).write_text(text)
-            return tidy.judge_tree(root)[0]
+            return tidy.judge_tree(root, only)[0]
 
     def judge_source(self, text):
         return self.judge({'dataplane/tcp/x.cc': text, **BUILD})
@@ -47,6 +47,10 @@ class TidyTest(unittest.TestCase):
     def test_columns(self):
         self.assert_clean('//' + 'x' * 98 + '\n')
         self.assert_one('\n//' + 'x' * 99 + '\n', 'x.cc:2: 101 columns')
+
+    def test_only_the_named_files_are_read_line_by_line(self):
+        complaint, = self.judge({'docs/a.md': 'Nothing\n', 'docs/b.md': 'Nothing\n'}, ['docs/b.md'])
+        self.assertIn('docs/b.md', complaint)
 
     def test_a_friend_must_lie_in_the_same_folder(self):
         definition = 'class parser final : public base {};\n'

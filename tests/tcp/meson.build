@@ -26,7 +26,7 @@ tcp_aged_test = executable('tcp_aged_test', 'simulation/aged_pair.cc', 'simulati
   include_directories: root_include, cpp_args: test_args,
   dependencies: [tcp_dep, sim_dep, gtest_dep],
   override_options: in_test_groups)
-test('tcp_aged_test', tcp_aged_test, protocol: 'gtest', timeout: 180)
+test('tcp_aged_test', tcp_aged_test, protocol: 'gtest', suite: 'simulator', timeout: 180)
 tcp_wan_sim_test = executable('tcp_wan_sim_test', path_trials, 'simulation/wan_test.cc',
   include_directories: root_include, cpp_args: test_args,
   dependencies: [tcp_dep, sim_dep, gtest_dep],

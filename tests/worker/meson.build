@@ -12,4 +12,4 @@ test('whole_workers', executable('whole_workers_test',
   'last_input_test.cc',
   cpp_args: test_args, dependencies: [worker_dep, steering_dep, sim_dep, gtest_dep],
   override_options: in_test_groups),
-  timeout: 300)
+  suite: 'simulator', timeout: 300)
