@@ -61,4 +61,8 @@ released() {
     "$seeds" "${names[@]:1}"
 }
 
-build_clone() (cd "$1" && build_all build/release -Dbuildtype=release)
+# Unit tests do not meet today's programs, so only the system tests are built.
+build_clone() {
+  (cd "$1" && configure build/release -Dbuildtype=release) &&
+    build_listed "$1/build/release" tools/lib/test_programs "$1/build/release" system
+}
