@@ -3,7 +3,8 @@ foreach lint : ['format', 'rooms', 'tidy']
   test(lint, find_program('../../tools' / lint), suite: 'lint')
 endforeach
 foreach linter : ['flake8', 'mypy', 'shellcheck', 'eslint']
-  test(linter, find_program('../../tools/lint'), args: linter, suite: 'lint', timeout: 120)
+  test(linter, find_program('../../tools/lint'), args: linter, suite: 'lint', timeout: 120,
+    workdir: meson.project_source_root())  # tools/check adds relative paths
 endforeach
 foreach slow : ['lint', 'scripts']
   test(slow + '_judges', find_program('python3'), args: files(slow + '_test.py'), suite: 'lint',
