@@ -1,6 +1,7 @@
 #include "dataplane/broker/publish/message_builder.hh"
 
 #include "dataplane/broker/limits.hh"
+#include "dataplane/broker/options.hh"
 #include "protocol/put_text.hh"
 
 #include <algorithm>
