@@ -61,8 +61,12 @@ released() {
     "$seeds" "${names[@]:1}"
 }
 
-# Unit tests do not meet today's programs, so only the system tests are built.
+# The release gets today's version number, because that difference would hide all later ones in a
+# conversation. Unit tests do not meet today's programs, so only the system tests are built.
 build_clone() {
+  local version
+  version=$(grep -m 1 '^  version: ' meson.build) || return
+  grep -qxF "$version" "$1/meson.build" || sed -i "0,/^  version: .*/s//$version/" "$1/meson.build"
   (cd "$1" && configure build/release -Dbuildtype=release) &&
     build_listed "$1/build/release" tools/lib/test_programs "$1/build/release" system
 }
