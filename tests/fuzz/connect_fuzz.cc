@@ -15,7 +15,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
                     once.echo == twice.echo && once.headers == twice.headers &&
                     once.no_responders == twice.no_responders && once.protocol == twice.protocol &&
                     once.name == twice.name && once.user == twice.user && once.pass == twice.pass &&
-                    once.auth_token == twice.auth_token && once.account == twice.account;
+                    once.auth_token == twice.auth_token &&
+                    once.names_account == twice.names_account;
   if (!same) std::abort();
   return 0;
 }
