@@ -298,7 +298,7 @@ def test_a_saturated_worker_beside_idle_ones_is_a_finding():
         const tier = await response.json();
         for (const {status = {}} of tier.nodes ?? []) {
           status.imbalance = {saturated_worker: 3, idle_workers: 2};
-          status.route_saturations = [9, Date.now(), 0, 0];
+          status.route_saturations = [0, Date.now(), 9, 0];
         }
         return Response.json(tier);
       })(window.fetch))''')
