@@ -1,4 +1,4 @@
-"""Thousands of Linux hosts in the server's own network. Needs root.
+"""Linux hosts in the server's own network, up to thousands of them. Needs root.
 
 WIREBIRD_HOSTS sets their number, up to 16,000."""
 
@@ -9,7 +9,7 @@ import socket
 import struct
 from pathlib import Path
 
-from tests.harness import PATIENCE, WIREBIRD, Connection, Server, cleanup, main, wait_for
+from tests.harness import PATIENCE, WIREBIRD, Connection, Server, cleanup, expect, main, wait_for
 from tests.nics.bench import IPV4, prepare_wire, shell
 
 HOSTS = int(os.environ.get('WIREBIRD_HOSTS', 1500))
@@ -57,6 +57,26 @@ def test_a_message_reaches_all_hosts_after_a_scan_without_a_new_resolution():
         publisher.publish('news', 'hello')
         for each in clients:
             each.read_through(b'hello')
+
+
+def test_the_previous_mac_address_of_a_tap_device_is_not_learnt():
+    """The server changes that address, and its queues may deliver ARP requests in any order."""
+    prepare_wire(1500, 'multi_queue')
+    shell('ip link set wire address 02:00:00:00:01:01')
+    Path('/proc/sys/net/ipv4/conf/wire/arp_ignore').write_text('0')
+    early = cleanup.enter_context(socket.socket(type=socket.SOCK_DGRAM))
+    early.setblocking(False)
+
+    def is_ready_after_an_arp_request():
+        shell('ip neigh flush dev wire')
+        early.sendto(b'', (IPV4, 9))
+        return server.is_ready()
+
+    with Server(WIREBIRD, '--nic', 'tap:wire', '--ip', IPV4 + '/24', '--no-huge', '--cores', 'any',
+                host=IPV4, port=4222, workers=1, wait=None) as server:
+        wait_for('the server', is_ready_after_an_arp_request)
+        wait_for('the counters', lambda: server.samples('net_neighbours_learnt_total')[0])
+        expect(server.samples('net_neighbours_moved_total'), [0])
 
 
 if __name__ == '__main__':

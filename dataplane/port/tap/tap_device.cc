@@ -6,6 +6,7 @@
 #include "dataplane/port/device/local_mac.hh"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <cstring>
 
@@ -20,6 +21,8 @@ namespace wirebird::port {
 namespace {
 
 constexpr const char* tun_path = "/dev/net/tun";
+/// The default of 1000 drops the packets of all clients when thousands send at once.
+constexpr int queue_packets = 8192;
 
 std::string why_not_open(int error) {
   const std::string path = tun_path;
@@ -48,6 +51,13 @@ unsigned tap_queues(const std::string& name) {
 
 std::string served_by_another(const std::string& name) {
   return "TAP device " + name + " is in use by another process";
+}
+
+/// A short read consumes a whole packet.
+void discard_queued_packets(const owned_descriptor& queue) {
+  std::array<char, 64> head{};
+  for (int count = 0; count < queue_packets; ++count)
+    if (read(queue.get(), head.data(), head.size()) < 0) return;
 }
 
 }  // namespace
@@ -86,7 +96,12 @@ std::string tap_device::start(pools frames, const rss_key&, eal_log&) {
   while (descriptors_.size() < frames.size())
     if (std::string fault = open_descriptor(); !fault.empty()) return fault;
   const tap_macs macs = macs_for(spec_.name);
+  const auto before = facts_of_interface(spec_.name);
   if (!set_up_interface(macs.kernels)) return why_not_attach(spec_.name, false, errno);
+  // Queues are read in any order, so a waiting ARP request with the kernel's previous address
+  // could replace the new address in the workers' neighbour tables.
+  if (before && before->mac != macs.kernels)
+    for (const owned_descriptor& each : descriptors_) discard_queued_packets(each);
   memories_.resize(frames.size());
   for (std::size_t i = 0; i < frames.size(); ++i)
     queues_.push_back(std::make_unique<tap_queue>(descriptors_[i].get(), *frames[i], memories_[i],
@@ -111,9 +126,8 @@ bool tap_device::set_up_interface(const mac_address& mac) const {
   const int header_bytes = sizeof(virtio_header);
   const unsigned long offloads = spec_.offloads ? TUN_F_CSUM | TUN_F_TSO4 | TUN_F_TSO6 : 0;
   const interface_setter interface(spec_.name);
-  // The default of 1000 drops the packets of all clients when thousands send at once. In a user
-  // namespace the kernel refuses the change, and the device works without it.
-  static_cast<void>(interface.lengthen_queue(8192));
+  // In a user namespace the kernel refuses the change, and the device works without it.
+  static_cast<void>(interface.lengthen_queue(queue_packets));
   return ioctl(descriptors_.front().get(), TUNSETVNETHDRSZ, &header_bytes) == 0 &&
          ioctl(descriptors_.front().get(), TUNSETOFFLOAD, offloads) == 0 &&
          interface.set_mac(mac) && (!spec_.mtu || interface.set_mtu(*spec_.mtu)) &&
