@@ -4,6 +4,8 @@ once to each subscription and to one member of each queue group, also after link
 
 Multiples of 4 as seeds mix the newest nats-server with Wirebird, other even ones 2.9.10. That
 is never a hub here: as one, it loses and duplicates messages also in a topology without Wirebird.
+In a cluster of spokes, both releases pass messages for queue groups between a route and the hub,
+so plain subscriptions may get those messages again. Only such topologies tolerate that.
 WIREBIRD_SEEDS=7 replays a seed, and WIREBIRD_SEEDS=1-500 searches a range."""
 
 import collections
@@ -39,6 +41,7 @@ class Topology:
         self.random = random.Random(seed)
         self.binaries = [BINARY] if seed % 2 else [BINARY, BINARY, OLDEST if seed % 4 else newest()]
         self.cables, self.nodes, self.description = [], [], []
+        self.has_nats_server_in_spoke_cluster = False
         regions = self.random.choice((1, 2, 2, 3))
         sizes = [self.random.choice((1, 2, 2, 3)) if i < regions else self.random.choice((1, 1, 2))
                  for i in range(regions + self.random.randint(2, 3))]
@@ -80,6 +83,8 @@ class Topology:
                 self.hubs[number][member] = None
             elif binary == OLDEST:
                 binary = BINARY
+            if binary != BINARY and parent is not None and routes:
+                self.has_nats_server_in_spoke_cluster = True
             no_pool = '' if binary == OLDEST else ', pool_size: -1'
             cluster = {'cluster': None} if not routes else {
                 'cluster': f'c{number}', 'route_port': routes[member].listens,
@@ -115,6 +120,12 @@ class Conversation:
     def receiver(self, sid):
         return self.subscriptions[sid][2] or sid
 
+    def may_repeat(self, body, receiver):
+        subject = body.split()[-2]
+        return (self.topology.has_nats_server_in_spoke_cluster and receiver in self.subscriptions
+                and any(queue and matches(pattern, subject)
+                        for _, pattern, queue in self.subscriptions.values()))
+
     def play_round(self):
         """Every client publishes on every subject. Returns the deliveries that are missing."""
         name, wanted = next(self.numbers), collections.Counter()
@@ -128,7 +139,8 @@ class Conversation:
         got = collections.Counter(
             (one.body, self.receiver(one.sid)) for each in self.sessions for one in drain(each)
             if one.body.startswith(f'{name} '))
-        assert not got - wanted, f'delivered too often: {sorted(got - wanted)[:10]}'
+        surplus = [each for each in got - wanted if not (wanted[each] and self.may_repeat(*each))]
+        assert not surplus, f'delivered too often: {sorted(surplus)[:10]}'
         return sorted(wanted - got)
 
     def check(self):

@@ -15,6 +15,8 @@ from tests.harness.runner import started
 from tests.topology.scenario import Scenario
 from tests.topology.sites import ACCOUNTS, Site, remote
 
+FOREIGN = ' from another account'
+
 
 class Run:
     """Plays a scenario. `binaries` yields the program of each server."""
@@ -30,11 +32,13 @@ class Run:
                 remotes=remotes, gateways=self.sites[:] if has_gateways else None,
                 permissions=plan.permissions, workers=plan.workers, is_cluster=plan.parent is None))
         self.clients, self.names, self.groups = [], [], collections.defaultdict(list)
+        self.inbox_accounts = {}
         for place in scenario.places:
             client = self.sites[place.site].servers[place.server].client(
                 place.user, no_responders=False)
             self.names.append(f'{place.user}@s{place.site}n{place.server}')
             self.clients.append(client.subscribe(f'inbox.{self.names[-1]}', 'inbox'))
+            self.inbox_accounts[f'inbox.{self.names[-1]}'] = place.account
             self.groups[place.account, scenario.top_of(place.site, place.account)].append(client)
 
     def settle(self, accounts):
@@ -59,13 +63,17 @@ class Run:
         self.settle(upwards + downwards[1:])
         seen = collections.Counter()
         for client, name, messages in zip(self.clients, self.names, list(map(drain, self.clients))):
+            account = self.inbox_accounts[f'inbox.{name}']
             for each in messages:
                 _, pattern, queue = subscriptions[int(each.sid)]
                 if queue:
                     seen[f'{each.body}: group {queue}'] += each.body in definite
                 else:
                     seen[f'{each.body}: {pattern} of {name} as {each.subject}'] += 1
-                    client.publish(each.reply, f'{each.body}: answer of {name}')
+                    # A stream import keeps the reply subject, which belongs to the exporter.
+                    is_foreign = self.inbox_accounts.get(each.reply) not in (None, account)
+                    client.publish(each.reply,
+                                   f'{each.body}: answer of {name}{FOREIGN * is_foreign}')
         self.settle(downwards)
         seen.update(each.body for client in self.clients for each in drain(client))
         for sid, each in enumerate(subscriptions):
@@ -74,10 +82,14 @@ class Run:
 
 
 def results_of(scenario, binaries):
+    """Answers that have crossed accounts are left out only if a nats-server takes part."""
     with cleanup:
         run = Run(scenario, iter(binaries))
         run.settle(ACCOUNTS)
         results = [run.play_round(each) for each in scenario.rounds]
+    for seen in results if newest() in binaries else []:
+        for key in [each for each in seen if each.endswith(FOREIGN)]:
+            del seen[key]
     started.clear()  # a difference needs no logs, which list every refused message
     return results
 
