@@ -127,9 +127,10 @@ inline constexpr std::size_t crowded_fraction = 4;
 /// With less than 1/4 of the frames left, what stays unread is copied out of its frames; with less
 /// than 1/8, all text is.
 inline constexpr std::size_t frames_low_fraction = 4;
-/// A handler that has read this many consecutive offers completely is expected to free its frames
-/// at once. Its text stays in frames until 1/16 are left, so it has a reserve that connections
-/// which have already stalled cannot take.
+/// A handler that has read this many offers completely is expected to free its frames at once. Its
+/// text stays in frames until 1/16 are left, so it has a reserve that connections which have
+/// already stalled cannot take. An incomplete read cancels this many of up to 255 complete ones.
+/// A short pause must not cost the reserve, which a connection hardly regains while it loses input.
 inline constexpr std::uint8_t reads_to_keep_up = 32;
 /// The same for the text of large segments, once this part of the memory for output is in use.
 inline constexpr std::size_t large_text_fraction = 32;

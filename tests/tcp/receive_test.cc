@@ -218,6 +218,29 @@ TEST_P(full_windows, cause_no_loss_in_the_burst_of_a_session_that_keeps_up) {
   said.clear();
 }
 
+TEST_P(full_windows, cause_no_loss_after_one_incomplete_read_of_a_session_that_keeps_up) {
+  user = recorder{};
+  user.takes_at_most = 3;
+  establish();
+  std::uint32_t seq = 1;
+  while (seq <= 2U * limits::reads_to_keep_up) send({.seq = seq++, .ack = 1, .text = "p"});
+  send({.seq = seq, .ack = 1, .text = "rest"});
+  seq += 4;
+  for (std::uint16_t from = 2000; from < 2000 + pool_frames; ++from) {
+    send_from(from, {.flags = "S"});
+    send_from(from, {.seq = 1, .ack = 1});
+    send_from(from, {.seq = 1, .ack = 1, .text = "text"});
+  }
+  ASSERT_GT(stack_->counts().receive_dropped.value(), 0U);
+  user.takes_at_most = 1000;
+  user.received.clear();
+  for (std::uint32_t i = 0; i < 100; ++i)
+    input(to_datagram({.seq = seq + i, .ack = 1, .text = "b"}, peer_.port));
+  iterate();
+  EXPECT_EQ(user.received, "t" + std::string(100, 'b'));
+  said.clear();
+}
+
 TEST_P(full_windows, leave_frames_for_acks_when_every_other_session_keeps_a_rest) {
   user = recorder{};
   user.takes_at_most = 3;

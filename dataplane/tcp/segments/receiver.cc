@@ -62,7 +62,7 @@ std::uint8_t receiver::sack_blocks(std::span<sack_block> out) noexcept {
 }
 
 receiver::taken receiver::keep_frame(sequence seq, slice bytes) {
-  const bool keeps_up = complete_reads_ == limits::reads_to_keep_up;
+  const bool keeps_up = complete_reads_ >= limits::reads_to_keep_up;
   // With much input, a copy may find no memory, and the handler reads in this iteration anyway.
   const bool waits = paused_ || (buffer_.unread_slices() >= limits::unread_slices_max &&
                                  !(keeps_up && env_.has_much_input()));
@@ -184,8 +184,8 @@ receiver::offered receiver::offer(stream::handler& user, instant now) {
   offering_ = false;
   left_bytes_ = paused_ ? 0 : buffer_.unread_bytes() - withheld;
   if (buffer_.unread_bytes() > withheld)
-    complete_reads_ = 0;
-  else if (complete_reads_ < limits::reads_to_keep_up)
+    complete_reads_ -= std::min(complete_reads_, limits::reads_to_keep_up);
+  else if (complete_reads_ < UINT8_MAX)
     ++complete_reads_;
   discard();
   settle();

@@ -152,7 +152,7 @@ class receiver {
   unsigned unacked_segments_ = 0;  ///< received in order, and no ACK has left since
   unsigned quick_acks_;            ///< segments that are still acknowledged without delay
   unsigned duplicates_owed_ = 0;
-  std::uint8_t complete_reads_ = 0;  ///< consecutive offers of which the handler left nothing
+  std::uint8_t complete_reads_ = 0;  ///< see limits::reads_to_keep_up
   std::uint8_t full_windows_ = 0;    ///< recent renewals at which the window was used up
   bool ack_owed_ = false;
   bool paused_ = false;
