@@ -83,13 +83,8 @@ bool dialer::succeeds(std::size_t position, auto step) {
 std::unique_ptr<connection> dialer::poll(bool may_look_up) {
   for (;;) {
     for (auto each = attempts_.begin(); each != attempts_.end();) {
-      connection& link = *each->link;
-      const bool is_alive = succeeds(each->position, [&] {
-        for (int i = 0; i < handshake_steps_per_poll && !link.is_established(); ++i)
-          if (link.poll() == connection::event::idle) break;
-        if (wants_probe(*each) && clock::now() >= each->start + probe_delay) probe_port(*each);
-      });
-      if (is_alive && link.is_established()) return std::move(each->link);
+      const bool is_alive = succeeds(each->position, [&] { advance(*each); });
+      if (is_alive && each->link->is_established()) return std::move(each->link);
       each = is_alive ? each + 1 : attempts_.erase(each);
     }
     finish_lookups();
@@ -105,33 +100,28 @@ std::unique_ptr<connection> dialer::poll(bool may_look_up) {
   }
 }
 
-bool dialer::wants_probe(const attempt& one) const {
-  const connection& link = *one.link;
-  return settings_.probes_silent_ports && !repeats_ && !settings_.tls_first && !one.is_probed &&
-         !link.server().is_local() && link.has_opened() && !link.has_info();
+void dialer::advance(attempt& one) const {
+  connection& link = *one.link;
+  try {
+    for (int i = 0; i < handshake_steps_per_poll && !link.is_established(); ++i)
+      if (link.poll() == connection::event::idle) break;
+  } catch (const failure& why) {
+    if (why.kind != cause::ended || link.has_info() || !one.check ||
+        !one.check->accepts_tls_first())
+      throw;
+    std::string text = why.what();
+    text.append("; this may not be its client port, or it may need ");
+    throw failure(why.kind, text.append(settings_.option_prefix).append("tlsfirst"), why.detail);
+  }
+  if (!wants_probe(one) || clock::now() < one.start + probe_delay) return;
+  if (!one.check) one.check = std::make_unique<protocol_check>(link.server());
+  one.check->poll();
 }
 
-// The attempt's own connection must stay silent, because a slow server may still ask for TLS.
-void dialer::probe_port(attempt& one) {
-  const server_url& to = one.link->server();
-  std::optional<std::string> line;
-  try {
-    if (!one.probe) one.probe = std::make_unique<port_probe>(to, "PING\r\n\r\n");
-    line = one.probe->poll();
-  } catch (const failure&) {
-    line = "";
-  }
-  if (!line) return;
-  one.probe.reset();
-  one.is_probed = true;
-  // A server that waits a while for a TLS handshake closes the probe or sends a binary alert.
-  if (line->empty() || line->front() < ' ' || line->starts_with("INFO") ||
-      line->starts_with("-ERR"))
-    return;
-  const char* const what =
-      line->starts_with("HTTP/") ? " speaks HTTP, not NATS" : " does not speak NATS";
-  throw failure(cause::protocol, to.text() + what + "; name the client port, which is usually 4222",
-                line->substr(0, 200));
+bool dialer::wants_probe(const attempt& one) const {
+  const connection& link = *one.link;
+  return settings_.probes_silent_ports && !repeats_ && !settings_.tls_first &&
+         !link.server().is_local() && link.has_opened() && !link.has_info();
 }
 
 void dialer::begin_round() {
@@ -222,8 +212,8 @@ void dialer::prepare_wait(wait_set& events) {
   for (const attempt& each : attempts_) {
     each.link->prepare_wait(events);
     if (!wants_probe(each)) continue;
-    if (each.probe)
-      each.probe->prepare_wait(events);
+    if (each.check)
+      each.check->prepare_wait(events);
     else
       events.add(each.start + probe_delay);
   }

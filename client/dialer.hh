@@ -1,6 +1,6 @@
 #pragma once
 
-#include "client/port_probe.hh"
+#include "client/protocol_check.hh"
 #include "client/server_pool.hh"
 #include "client/waiting.hh"
 
@@ -43,17 +43,16 @@ class dialer {
     std::size_t position = 0;
     clock::time_point start;
     clock::duration head_start{};
-    std::unique_ptr<port_probe> probe{};
-    bool is_probed = false;
+    std::unique_ptr<protocol_check> check{};
   };
   struct pending_name {
     candidate name;
     std::unique_ptr<name_lookup> lookup;
   };
 
+  /// Continues the handshake, and checks the protocol of a silent port. Throws a failure.
+  void advance(attempt&) const;
   [[nodiscard]] bool wants_probe(const attempt&) const;
-  /// Throws a failure if the silent port of the attempt turns out to speak another protocol.
-  static void probe_port(attempt&);
   void begin_round();
   void start(candidate);
   void start_lookup(const candidate&);

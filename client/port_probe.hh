@@ -3,6 +3,7 @@
 #include "client/channel/socket_channel.hh"
 #include "client/waiting.hh"
 
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -13,21 +14,27 @@ namespace wirebird::client {
 class port_probe {
  public:
   /// Starts to connect. `request`: a few bytes to send first, which outlive this object. Throws a
-  /// failure. requires: the URL has its `address`.
-  explicit port_probe(const server_url& to, std::string_view request = {})
-      : socket_(to), request_(request) {}
+  /// failure. requires: the URL has its `address`. With `uses_tls`, any certificate is accepted.
+  explicit port_probe(const server_url& to, std::string_view request = {}, bool uses_tls = false)
+      : to_(to),
+        channel_(std::make_unique<socket_channel>(to)),
+        request_(request),
+        uses_tls_(uses_tls) {}
 
   /// Does not wait. returns: the line, or what has arrived when the peer closes the connection;
-  /// nothing before that. Throws a failure if the port cannot be reached.
+  /// nothing before that. Throws a failure if the port cannot be reached or TLS fails.
   [[nodiscard]] std::optional<std::string> poll();
-  void prepare_wait(wait_set& events) { events.add(socket_.prepare_wait(false)); }
+  void prepare_wait(wait_set& events) { events.add(channel_->prepare_wait(false)); }
   [[nodiscard]] bool has_connected() const noexcept { return has_connected_; }
 
  private:
-  socket_channel socket_;
+  server_url to_;
+  std::unique_ptr<channel> channel_;
   std::string_view request_;
   std::string input_;
+  bool uses_tls_;
   bool has_connected_ = false;
+  bool is_open_ = false;
 };
 
 }  // namespace wirebird::client

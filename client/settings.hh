@@ -52,7 +52,7 @@ struct connect_settings {
   bool overlaps_subscriptions = false;
   /// The client does not leave a lame duck for a server that refuses one of its queue groups.
   bool needs_all_subscriptions = false;
-  /// If a port sends no INFO at the first login, a second connection asks it what it speaks.
+  /// If a port sends no INFO at the first login, further connections ask it what it speaks.
   bool probes_silent_ports = false;
 
   client_profile profile{};

@@ -1,6 +1,5 @@
 #include "client/channel/tls_channel.hh"
 
-#include "client/failure.hh"
 #include "dataplane/tls/crypto/certificates.hh"
 #include "dataplane/tls/crypto/chain_rules.hh"
 #include "protocol/credentials/secret_file.hh"
@@ -143,6 +142,8 @@ class openssl_channel final : public channel {
     ERR_clear_error();
   }
 
+  void accept_any_certificate() { SSL_set_verify(tls_.get(), SSL_VERIFY_NONE, nullptr); }
+
   bool open() override {
     ERR_clear_error();
     const ssize_t result = outcome(SSL_connect(tls_.get()), 1);
@@ -157,6 +158,8 @@ class openssl_channel final : public channel {
         verdict == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
         verdict == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT)
       why.append("; ").append(option_prefix_).append("tlsca names the authority to trust");
+    if (BIO_number_read(SSL_get_rbio(tls_.get())) == 0)
+      throw ignored_handshake(cause::tls, error_start_ + why);
     throw failure(cause::tls, error_start_ + why);
   }
   void on_open_timeout() override {
@@ -230,6 +233,14 @@ std::unique_ptr<channel> start_tls(std::unique_ptr<channel> below, const server_
                                    const connect_settings& settings) {
   if (settings.start_tls) return settings.start_tls(std::move(below), to);
   return std::make_unique<openssl_channel>(std::move(below), to, settings);
+}
+
+std::unique_ptr<channel> start_unverified_tls(std::unique_ptr<channel> below,
+                                              const server_url& to) {
+  const connect_settings defaults;
+  auto made = std::make_unique<openssl_channel>(std::move(below), to, defaults);
+  made->accept_any_certificate();
+  return made;
 }
 
 }  // namespace wirebird::client

@@ -1,10 +1,14 @@
 #!/usr/bin/env python3
 """How the commands connect: TLS, logins, contexts, several servers and reconnects."""
 
+import contextlib
 import json
 import select
 import socket
+import socketserver
+import ssl
 import tarfile
+import threading
 
 from tests import harness as server
 from tests.control.commands.invoking import (FAILED, NO_RESPONDERS, TIMEOUT, USAGE, file_with,
@@ -77,6 +81,60 @@ def test_a_wrong_port_is_pointed_out():
     with socket.create_server(('127.0.0.1', 0)) as silent:
         place = f'127.0.0.1:{silent.getsockname()[1]}'
         assert 'may not be its client port' in pub('-s', place, code=TIMEOUT)
+
+
+@contextlib.contextmanager
+def port_that_answers(answer):
+    """A server that waits for its client, sends `answer` and closes the connection."""
+    class Handler(socketserver.BaseRequestHandler):
+        def handle(self):
+            with contextlib.suppress(ConnectionError):
+                self.request.recv(4096)
+                self.request.sendall(answer)
+
+    with socketserver.ThreadingTCPServer(('127.0.0.1', 0), Handler) as listener:
+        threading.Thread(target=listener.serve_forever).start()
+        try:
+            yield f'127.0.0.1:{listener.server_address[1]}'
+        finally:
+            listener.shutdown()
+
+
+def test_a_port_that_waits_for_its_client_is_pointed_out():
+    for answer in b'', b'+PONG\r\n':
+        with port_that_answers(answer) as place:
+            assert f'{place} does not speak NATS' in pub('-s', place, code=FAILED)
+    for binary in nodes.BINARY, nodes.OLDEST:
+        port = server.free_port()
+        options = f'listen: "127.0.0.1:{port}", handshake_timeout: 60\n{lab.block()}'
+        single(f'websocket {{ {options} }}', binary)
+        assert 'speaks HTTPS, not NATS' in pub('-s', f'127.0.0.1:{port}', code=FAILED)
+
+
+def test_a_slow_tls_first_server_is_not_taken_for_another_protocol():
+    certificate, key = lab.pair('bob')
+    for binary in nodes.BINARY, server.programs.newest():
+        node = single(lab.block('handshake_first: "2s", verify: true'), binary)
+        pub('-s', url_of(node), *ca(), '--tlscert', certificate, '--tlskey', key)
+        node = single(lab.block('handshake_first: "2s"') + 'max_connections: 1', binary)
+        pub('-s', url_of(node), *ca())
+
+
+def test_a_port_that_ends_without_its_tls_handshake_suggests_the_option():
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*lab.pair('bob'))
+    with socket.create_server(('127.0.0.1', 0)) as listener:
+        listener.settimeout(server.PATIENCE)
+        url = f'u:sesame@127.0.0.1:{listener.getsockname()[1]}'
+        child = start('pub', 'a', 'b', '-s', url)
+        with listener.accept()[0]:
+            listener.accept()[0].close()
+            with context.wrap_socket(listener.accept()[0], server_side=True) as probe:
+                probe.settimeout(server.PATIENCE)
+                probe.sendall(b'INFO {}\r\n')
+                # The certificate was not verified, so the login must not arrive here.
+                assert probe.makefile('rb').read() == b'PING\r\n\r\n'
+        assert 'may need --tlsfirst' in finish(child, FAILED)[1]
 
 
 def test_the_handshake_can_come_first_or_be_optional():
