@@ -57,6 +57,12 @@ std::string nearest_name::hint(std::string_view prefix) const {
   return std::string("; hint: did you mean \"").append(prefix).append(best_).append("\"?");
 }
 
+std::string spelling_hint(std::string_view word, std::string_view names) {
+  nearest_name nearest(word);
+  nearest.consider(names);
+  return nearest.best() == word ? "" : nearest.hint();
+}
+
 std::string_view option_name_in(std::string_view argument) noexcept {
   argument.remove_prefix(std::min(argument.find_first_not_of('-'), argument.size()));
   return argument.substr(0, argument.find('='));

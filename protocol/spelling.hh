@@ -25,6 +25,10 @@ class nearest_name {
   std::size_t bound_;  ///< a better name has a smaller edit distance than this
 };
 
+/// returns: nearest_name::hint() for `names`, which spaces separate; an empty text if `word` is one
+/// of them.
+[[nodiscard]] std::string spelling_hint(std::string_view word, std::string_view names);
+
 /// returns: the `name` of `--name` or `--name=value`.
 [[nodiscard]] std::string_view option_name_in(std::string_view argument) noexcept;
 

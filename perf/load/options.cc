@@ -323,9 +323,12 @@ class command_line {
 run_mode mode_named(std::string_view name) {
   const auto* const known = std::ranges::find(modes, name, &decltype(modes)::value_type::first);
   if (known != modes.end()) return known->second;
+  protocol::nearest_name nearest(name);
+  for (const auto& each : modes) nearest.consider(each.first);
   refuse("mode", name,
          "ticks, jobs, replies, quiet, verify, throughput, fanout, request, latency, idle or "
-         "jitter; see --help");
+         "jitter; see --help" +
+             nearest.hint());
 }
 
 void check_together(const options& result) {

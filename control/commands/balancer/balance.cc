@@ -6,6 +6,7 @@
 #include "control/commands/connect/options.hh"
 #include "control/commands/registry_options.hh"
 #include "dataplane/base/owned_descriptor.hh"
+#include "protocol/spelling.hh"
 
 #include <algorithm>
 #include <cerrno>
@@ -184,9 +185,13 @@ int balance(const std::vector<std::string>& arguments) {
   if (!options.template_file.empty()) text = content_of(options.template_file);
   const int formats = !program.empty() + !options.template_file.empty() + options.as_json;
   if (words[0] != "render" || formats != 1)
-    throw failure("say render and one of haproxy, nginx, --template FILE and --json", exit_usage);
+    throw failure("say render and one of haproxy, nginx, --template FILE and --json" +
+                      protocol::spelling_hint(words[0], "render"),
+                  exit_usage);
   if (text.empty() && !options.as_json)
-    throw failure("no template for " + program + options.template_file, exit_usage);
+    throw failure("no template for " + program + options.template_file +
+                      protocol::spelling_hint(program, "haproxy nginx"),
+                  exit_usage);
   if (options.watches && (options.output.empty() || !options.nodes.empty()))
     throw failure("--watch needs --output FILE, and does not go with --node", exit_usage);
   if (!options.command.empty() && !options.watches)

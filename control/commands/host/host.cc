@@ -4,6 +4,7 @@
 #include "control/commands/host/checks.hh"
 #include "control/commands/host/journal.hh"
 #include "control/commands/host/users.hh"
+#include "protocol/spelling.hh"
 
 #include <algorithm>
 #include <array>
@@ -310,8 +311,10 @@ int manage_host(const std::vector<std::string>& arguments) {
   const std::vector<std::string> words = line.parse(arguments, 1, SIZE_MAX);
   const std::string& action = words.front();
   given.nics.assign(words.begin() + 1, words.end());
-  if (action != "check" && action != "setup" && action != "undo")
-    throw wrong_value("usage: wirebird host check|setup|undo [NIC...]", action);
+  if (action != "check" && action != "setup" && action != "undo") {
+    const failure wrong = wrong_value("usage: wirebird host check|setup|undo [NIC...]", action);
+    throw failure(wrong.what() + protocol::spelling_hint(action, "check setup undo"), exit_usage);
+  }
   if (action == "undo" && !given.nics.empty())
     throw failure("undo reverts all changes and takes no NIC", exit_usage);
   if (action != "check" && given.as_json) throw failure("--json is for check", exit_usage);

@@ -24,6 +24,11 @@ def test_a_misspelt_command_gets_a_suggestion():
                f'wirebird: unrecognized command: "{words[-1]}"\nDid you mean "{meant}"?\n')
     for word in 'nonsense', '':
         expect(run(word, code=FAILED), f'wirebird: unrecognized command: "{word}"\n')
+    for words, meant in ((['host', 'chek'], 'check'), (['lb', 'rendr', 'nginx'], 'render'),
+                         (['lb', 'render', 'haprox'], 'haproxy'), (['bench', 'tiks'], 'ticks')):
+        assert f'hint: did you mean "{meant}"?' in run(*words, code=USAGE), words
+    for words in ['lb', 'render'], ['host', 'nonsense']:
+        assert 'did you mean' not in run(*words, code=USAGE), words
     assert 'Only connection options may precede' in run('-D', 'pub', 'a', code=FAILED)
     assert '-s means --syslog' in run('-s', '127.0.0.1', code=FAILED)
 
