@@ -13,8 +13,9 @@ namespace wirebird::client {
 /// A TCP connection that reads only the first line from a port, to learn what listens there.
 class port_probe {
  public:
-  /// Starts to connect. `request`: a few bytes to send first, which outlive this object. Throws a
-  /// failure. requires: the URL has its `address`. With `uses_tls`, any certificate is accepted.
+  /// The first poll() connects. `request`: a few bytes to send first, which outlive this object.
+  /// With `uses_tls`, any certificate is accepted. Throws a failure.
+  /// requires: the URL has its `address`.
   explicit port_probe(const server_url& to, std::string_view request = {}, bool uses_tls = false)
       : to_(to),
         channel_(std::make_unique<socket_channel>(to)),

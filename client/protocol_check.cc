@@ -8,17 +8,31 @@ void protocol_check::poll() {
   while (!is_finished_) {
     std::optional<std::string> line;
     try {
+      if (uses_tls_ && !silent_) {
+        silent_ = std::make_unique<port_probe>(to_);
+        static_cast<void>(silent_->poll());  // starts to connect
+      }
       if (!probe_) probe_ = std::make_unique<port_probe>(to_, "PING\r\n\r\n", uses_tls_);
       line = probe_->poll();
       if (!line) return;
     } catch (const ignored_handshake&) {
-      fail(" does not speak NATS, or expects a PROXY header", "");
+      if (keeps_silent_connection()) fail(" does not speak NATS, or expects a PROXY header", "");
+      is_finished_ = true;
     } catch (const failure&) {
       // A refused connection or a TLS alert proves nothing about the protocol.
       is_finished_ = true;
     }
     probe_.reset();
     if (line) judge(*line);
+  }
+  silent_.reset();
+}
+
+bool protocol_check::keeps_silent_connection() {
+  try {
+    return !silent_->poll() && silent_->has_connected();
+  } catch (const failure&) {
+    return false;
   }
 }
 

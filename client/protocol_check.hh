@@ -22,11 +22,15 @@ class protocol_check {
   [[nodiscard]] bool accepts_tls_first() const noexcept { return accepts_tls_first_; }
 
  private:
+  [[nodiscard]] bool keeps_silent_connection();
   void judge(const std::string& line);
   [[noreturn]] void fail(const char* finding, const std::string& line) const;
 
   server_url to_;
   std::unique_ptr<port_probe> probe_;
+  /// Connects just before the TLS probe and sends nothing. A port that rejects foreign input keeps
+  /// this connection, whereas a load balancer at its connection limit closes it too.
+  std::unique_ptr<port_probe> silent_;
   bool uses_tls_ = false;
   bool accepts_tls_first_ = false;
   bool is_finished_ = false;

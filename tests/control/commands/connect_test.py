@@ -7,6 +7,7 @@ import select
 import socket
 import socketserver
 import ssl
+import subprocess
 import tarfile
 import threading
 
@@ -120,6 +121,42 @@ def test_a_slow_tls_first_server_is_not_taken_for_another_protocol():
         pub('-s', url_of(node), *ca())
 
 
+def test_a_slow_balancer_at_its_connection_limit_is_not_taken_for_another_protocol():
+    node = single('')
+    for limit in 1, 2:
+        with socket.create_server(('127.0.0.1', 0)) as listener:
+            configuration = file_with(f'limit-{limit}.cfg', f'''
+                global
+                  nbthread 1
+                  maxconn 16
+                listen nats
+                  bind fd@{listener.fileno()}
+                  stick-table type ip size 1 store conn_cur
+                  tcp-request connection track-sc0 src
+                  tcp-request connection reject if {{ sc0_conn_cur gt {limit} }}
+                  tcp-request inspect-delay 1500ms
+                  tcp-request content accept if WAIT_END
+                  server node {url_of(node)}\n''')
+            with subprocess.Popen(['/usr/sbin/haproxy', '-q', '-db', '-f', configuration],
+                                  pass_fds=[listener.fileno()]) as balancer:
+                try:
+                    pub('-s', f'127.0.0.1:{listener.getsockname()[1]}')
+                finally:
+                    balancer.kill()
+
+
+def test_a_server_that_throttles_handshakes_answers_a_tls_probe():
+    node = single(lab.block('handshake_first: "1m", connection_rate_limit: 1'))
+
+    def is_throttled():
+        with socket.create_connection(('127.0.0.1', node.port), server.PATIENCE) as probe:
+            probe.sendall(b'\x16')  # the first byte of a handshake
+            probe.shutdown(socket.SHUT_WR)
+            return probe.recv(4096).startswith(b"-ERR 'Connection throttling is active")
+
+    server.wait_for('the reason of a refusal', is_throttled)
+
+
 def test_a_port_that_ends_without_its_tls_handshake_suggests_the_option():
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(*lab.pair('bob'))
@@ -129,7 +166,8 @@ def test_a_port_that_ends_without_its_tls_handshake_suggests_the_option():
         child = start('pub', 'a', 'b', '-s', url)
         with listener.accept()[0]:
             listener.accept()[0].close()
-            with context.wrap_socket(listener.accept()[0], server_side=True) as probe:
+            silent = listener.accept()[0]
+            with silent, context.wrap_socket(listener.accept()[0], server_side=True) as probe:
                 probe.settimeout(server.PATIENCE)
                 probe.sendall(b'INFO {}\r\n')
                 # The certificate was not verified, so the login must not arrive here.
