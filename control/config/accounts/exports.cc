@@ -90,20 +90,20 @@ constexpr auto latency_rows = rows_for<latency_tracking>({
 });
 constexpr block_of<latency_tracking> latency_fields("Latency", latency_rows);
 
-/// nats-server ignores unknown fields here.
 void read_latency(reading& to, const entry& one, export_draft& into) {
   if (!is_for_service(to, one, into, "latency")) return;
   latency_tracking made;
+  std::string hint;
   const value* subject = &one.content;
   if (subject->as<std::string>() == nullptr) {
     const map* const fields =
         to.expect<map>(one.content, "Expected latency entry to be a map/struct or string");
     if (fields == nullptr) return;
-    for (const entry& field : *fields) latency_fields.read_field(to, field, made);
+    hint = latency_fields.read_leniently(to, "latency", *fields, made);
     subject = find_field(one.content, "subject");
   }
   if (subject == nullptr)
-    return to.error(one.content.where, "Latency subject required, but missing");
+    return to.error(one.content.where, "Latency subject required, but missing" + hint);
   const auto* const text =
       to.expect<std::string>(*subject, "Expected latency subject to be a string");
   if (text == nullptr) return;

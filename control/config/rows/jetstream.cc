@@ -219,8 +219,7 @@ void read_engine_entries(reading& to, const reading::engine_entries& given) {
     read_domain_of_others(to, given);
   }
   for (const entry& one : given.feature_flags) read_feature_flags(to, one);
-  for (const entry& one : given.mqtt)
-    if (asks_for_mqtt(one)) read_mqtt_block(to, one);
+  for (const entry& one : given.mqtt) read_mqtt_block(to, one);
   if (!run.mqtt.port) return;
   if (auto checked = check_mqtt(run); !checked) to.error(checked.error);
 }

@@ -119,10 +119,6 @@ constexpr auto mqtt_rows = rows_for<mqtt_options>({
      "Grant QoS 1 to subscriptions that ask for QoS 2", defaults_to("false")},
 });
 
-}  // namespace
-
-constexpr block_of<mqtt_options> mqtt_fields("MQTT", mqtt_rows);
-
 bool asks_for_mqtt(const entry& one) {
   const map* const fields = one.content.as<map>();
   if (fields == nullptr) return !is_nothing(one.content);
@@ -133,7 +129,20 @@ bool asks_for_mqtt(const entry& one) {
   });
 }
 
+void note_unknown_mqtt_fields(reading& to, const entry& one) {
+  const map* const fields = one.content.as<map>();
+  if (fields == nullptr) return;
+  for (const entry& field : *fields)
+    if (find_row(mqtt_rows, field.key) == nullptr)
+      to.note_unknown("mqtt is off", field, spelling_hint(mqtt_rows, field.key));
+}
+
+}  // namespace
+
+constexpr block_of<mqtt_options> mqtt_fields("MQTT", mqtt_rows);
+
 void read_mqtt_block(reading& to, const entry& one) {
+  if (!asks_for_mqtt(one)) return note_unknown_mqtt_fields(to, one);
   const map* const fields = to.fields(one.content);
   if (fields == nullptr) return;
   mqtt_options& into = to.into.mqtt;

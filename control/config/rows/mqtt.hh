@@ -8,8 +8,7 @@ namespace wirebird::config {
 
 extern const block_of<mqtt_options> mqtt_fields;
 
-/// Whether the block names a port. Without one nats-server ignores it.
-[[nodiscard]] bool asks_for_mqtt(const entry&);
+/// A block without a port has no effect, as in nats-server.
 void read_mqtt_block(reading&, const entry&);
 /// Fails if the listener does not fit the other options.
 result<> check_mqtt(const options&);

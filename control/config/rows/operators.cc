@@ -158,17 +158,16 @@ void read_resolver(reading& to, const entry& one) {
   resolver_options& made = to.into.operators.resolver = {};
   if (const auto* const text = one.content.as<std::string>())
     read_resolver_text(to, one.content, *text);
+  std::string hint;
   if (const auto* const fields = one.content.as<map>())
-    for (const entry& field : *fields)  // nats-server accepts any field here
-      if (!resolver_fields.read_field(to, field, made) && !field.content.is_variable)
-        to.note(placed(field.content.where, "resolver: unknown field " + quoted(field.key) +
-                                                spelling_hint(resolver_fields.rows, field.key)));
+    hint = resolver_fields.read_leniently(to, "resolver", *fields, made);
   if (made.kind == resolver_kind::none)
     to.error(one.content.where,
              "error parsing account resolver, should be MEM or URL(\"url\") or a map containing "
-             "dir and type state=[FULL|CACHE]");
+             "dir and type state=[FULL|CACHE]" +
+                 hint);
   else if (const auto checked = check_resolver(made); !checked)
-    to.error(one.content.where, checked.error);
+    to.error(one.content.where, checked.error + hint);
 }
 
 void read_resolver_tls(reading& to, const entry& one) {

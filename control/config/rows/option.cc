@@ -77,6 +77,16 @@ const option* find_in_tables(std::string_view block, std::string_view name) noex
   return nullptr;
 }
 
+std::string hint_in_tables(std::string_view block, std::string_view key) {
+  protocol::nearest_name nearest(key);
+  for (const option_table& table : all_options()) {
+    if (block.empty()) nearest.consider(table.block);
+    if (table.block != block) continue;
+    for (const option& row : table.rows) nearest.consider(row.names);
+  }
+  return nearest.hint();
+}
+
 /// Reads `gateway` or `leafnodes`, and keeps the errors apart in `errors`. Without one of the
 /// `enabling` fields, nats-server opens no port and no connection, whatever else the block says.
 void read_link_block(reading& to, const entry& one, std::string_view block,
@@ -92,7 +102,11 @@ void read_link_block(reading& to, const entry& one, std::string_view block,
   const auto enables = [enabling](const entry& field) {
     return is_named(enabling, field.key) && !is_nothing(field.content);
   };
-  if (std::ranges::none_of(*fields, enables)) errors.clear();
+  if (std::ranges::any_of(*fields, enables)) return;
+  errors.clear();
+  for (const entry& field : *fields)
+    if (find_in_tables(block, field.key) == nullptr)
+      to.note_unknown(std::string(block) + " is off", field, hint_in_tables(block, field.key));
 }
 
 /// returns: whether the entry is a block with a table of its own.
@@ -110,16 +124,6 @@ bool read_inner_block(reading& to, const entry& one) {
     return true;
   }
   return false;
-}
-
-std::string hint_in_tables(std::string_view block, std::string_view key) {
-  protocol::nearest_name nearest(key);
-  for (const option_table& table : all_options()) {
-    if (block.empty()) nearest.consider(table.block);
-    if (table.block != block) continue;
-    for (const option& row : table.rows) nearest.consider(row.names);
-  }
-  return nearest.hint();
 }
 
 /// Flags such as --workers suggest that their options belong at the top level of the file.

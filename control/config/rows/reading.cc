@@ -82,6 +82,12 @@ void reading::unknown(const entry& one, const std::string& hint) {
   if (!one.content.is_variable) error(one.content.where, "unknown field " + quoted(one.key) + hint);
 }
 
+void reading::note_unknown(std::string_view context, const entry& one, const std::string& hint) {
+  if (one.content.is_variable) return;
+  note(placed(one.content.where,
+              std::string(context) + ": unknown field " + quoted(one.key) + hint));
+}
+
 // The text before the hint is that of nats-server.
 void reading::wrong_type(const value& given, const value& example) {
   if (errors.size() > complaints_max) return;  // each search for a key reads the whole file

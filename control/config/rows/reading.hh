@@ -38,6 +38,8 @@ class reading {
   void warning(const position&, const std::string& reason);
   /// `hint`: the end of the message.
   void unknown(const entry&, const std::string& hint);
+  /// As unknown(), but the file stays valid. `context`: the start of the message.
+  void note_unknown(std::string_view context, const entry&, const std::string& hint);
   /// Reports that the value does not have the type of `example`, and names its option.
   void wrong_type(const value& given, const value& example);
   /// An option of a missing feature; `ignore_unsupported` turns the error into a warning.

@@ -175,6 +175,19 @@ struct block_of : nested_block {
     for (const entry& one : fields)
       if (!read_field(to, one, into)) to.unknown(one, spelling_hint(rows, one.key));
   }
+  /// For the block `name`, in which nats-server accepts any field. returns: a spelling hint for the
+  /// error about a missing field, because the notes of an invalid file are not printed.
+  [[nodiscard]] std::string read_leniently(reading& to, std::string_view name,
+                                           std::span<const entry> fields, Block& into) const {
+    std::string misspelt;
+    for (const entry& one : fields) {
+      if (read_field(to, one, into) || one.content.is_variable) continue;
+      const std::string hint = spelling_hint(rows, one.key);
+      to.note_unknown(name, one, hint);
+      if (!hint.empty()) misspelt = "; unknown field " + quoted(one.key) + hint;
+    }
+    return misspelt;
+  }
   [[nodiscard]] value print(const Block& from) const { return print_fields(*this, &from); }
 };
 

@@ -8,6 +8,8 @@ from tests.control.commands.invoking import FAILED, USAGE, file_with, finish, ru
 from tests.harness import PATIENCE, Server, expect, folder, main
 from tests.harness.programs import ROOT
 
+LATENCY = 'accounts { A { exports: [{ service: a, latency { %s } }] } }'
+
 
 def test_help_begins_with_usage_and_the_commands():
     head = run('--help').partition('Server Options:')[0]
@@ -47,9 +49,24 @@ def test_a_misspelt_option_gets_a_suggestion():
                         ('accounts { A { usres: [] } }', 'users'),
                         ('authorization { users: [{user: a, pasword: b}] }', 'password'),
                         ('authorization { default_permissions { publsh: a } }', 'publish'),
+                        ('resolver { typ: full }', 'type'),
+                        ('resolver { type: full, dri: a }', 'dir'),
+                        (LATENCY % 'subjcet: b', 'subject'),
                         ('nonsense: 1', None), ('x' * 10_000 + ': 1', None)):
         error = run('-t', '-c', file_with('misspelt.conf', text), code=FAILED)
         assert f'hint: did you mean "{meant}"?' in error if meant else 'mean' not in error, error
+
+
+def test_a_misspelt_option_that_releases_accept_gets_a_warning():
+    def warnings(text):
+        return finish(start('-t', '-c', file_with('accepted.conf', text)))[1]
+
+    for block, wrong, meant in (('mqtt', 'prot', 'port'), ('gateway', 'lisen', 'listen'),
+                                ('leafnodes', 'prot', 'port'), ('leafnodes', 'remtes', 'remotes')):
+        assert (f'{block} is off: unknown field "{wrong}"; hint: did you mean "{meant}"?'
+                in warnings(f'{block} {{ {wrong}: 1 }}'))
+        assert 'unknown' not in warnings(f'{block} {{ none: 0, port: $none }}')
+    assert 'did you mean "sampling"?' in warnings(LATENCY % 'subject: b, samplng: 5')
 
 
 def test_connection_options_may_precede_the_command():
