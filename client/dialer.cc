@@ -4,6 +4,7 @@
 #include "client/name_lookup.hh"
 
 #include <algorithm>
+#include <thread>
 
 namespace wirebird::client {
 
@@ -17,9 +18,17 @@ constexpr int announced_head_starts = 3;
 constexpr std::chrono::milliseconds lookup_check_interval{20};
 /// A NATS server sends INFO as soon as it accepts, whereas an HTTP server waits for its client.
 constexpr std::chrono::milliseconds probe_delay{500};
+/// A server's connection_rate_limit counts the handshakes of one second.
+constexpr std::chrono::seconds rate_limit_period{1};
 
 bool is_same_endpoint(const server_url& one, const server_url& other) {
   return one.address == other.address && one.port == other.port && one.over == other.over;
+}
+
+bool may_result_from_limit(const failure& why) {
+  return why.kind == cause::tls || why.kind == cause::ended ||
+         why.detail.starts_with("maximum connections") ||
+         why.detail.starts_with("Connection throttling");
 }
 
 /// A server that shows signs of life gets more time. That keeps the order of the given URLs, and
@@ -44,10 +53,16 @@ std::unique_ptr<connection> dialer::connect(server_pool& servers,
                                             const connect_settings& settings) {
   dialer once(servers, settings, clock::time_point::max());
   once.repeats_ = false;
+  once.probes_ = settings.on_doubtful_port && !settings.tls_first;
   once.begin_round();
   for (wait_set events;; events.sleep(clock::time_point::max())) {
     if (auto link = once.poll()) return link;
-    if (once.attempts_.empty() && once.untried_.empty()) break;
+    if (once.attempts_.empty() && once.untried_.empty()) {
+      if (!std::exchange(once.needs_round_without_probes_, false)) break;
+      std::this_thread::sleep_for(rate_limit_period);
+      once.probes_ = false;
+      once.begin_round();
+    }
     events.clear();
     once.prepare_wait(events);
   }
@@ -100,28 +115,27 @@ std::unique_ptr<connection> dialer::poll(bool may_look_up) {
   }
 }
 
-void dialer::advance(attempt& one) const {
+void dialer::advance(attempt& one) {
   connection& link = *one.link;
   try {
     for (int i = 0; i < handshake_steps_per_poll && !link.is_established(); ++i)
       if (link.poll() == connection::event::idle) break;
   } catch (const failure& why) {
-    if (why.kind != cause::ended || link.has_info() || !one.check ||
-        !one.check->accepts_tls_first())
-      throw;
+    if (!one.check) throw;
+    if (link.has_info() && may_result_from_limit(why)) needs_round_without_probes_ = true;
+    if (why.kind != cause::ended || link.has_info() || !one.check->accepts_tls_first()) throw;
     std::string text = why.what();
     text.append("; this may not be its client port, or it may need ");
     throw failure(why.kind, text.append(settings_.option_prefix).append("tlsfirst"), why.detail);
   }
   if (!wants_probe(one) || clock::now() < one.start + probe_delay) return;
-  if (!one.check) one.check = std::make_unique<protocol_check>(link.server());
+  if (!one.check) one.check = std::make_unique<protocol_check>(link.server(), settings_);
   one.check->poll();
 }
 
 bool dialer::wants_probe(const attempt& one) const {
   const connection& link = *one.link;
-  return settings_.probes_silent_ports && !repeats_ && !settings_.tls_first &&
-         !link.server().is_local() && link.has_opened() && !link.has_info();
+  return probes_ && !link.server().is_local() && link.has_opened() && !link.has_info();
 }
 
 void dialer::begin_round() {

@@ -51,7 +51,7 @@ class dialer {
   };
 
   /// Continues the handshake, and checks the protocol of a silent port. Throws a failure.
-  void advance(attempt&) const;
+  void advance(attempt&);
   [[nodiscard]] bool wants_probe(const attempt&) const;
   void begin_round();
   void start(candidate);
@@ -69,6 +69,9 @@ class dialer {
   const connect_settings& settings_;
   clock::time_point end_, next_round_;
   bool repeats_ = true;
+  bool probes_ = false;
+  /// A NATS server has failed an attempt, perhaps because our probes had used up one of its limits.
+  bool needs_round_without_probes_ = false;
   int announced_count_ = 0;                  ///< in this round
   std::deque<candidate> untried_;            ///< in this round
   std::vector<attempt> attempts_;            ///< the oldest first

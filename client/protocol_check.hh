@@ -1,7 +1,9 @@
 #pragma once
 
 #include "client/port_probe.hh"
+#include "client/settings.hh"
 
+#include <cstdint>
 #include <memory>
 
 namespace wirebird::client {
@@ -10,10 +12,12 @@ namespace wirebird::client {
 /// connections, because a slow NATS server may still ask the first connection for TLS.
 class protocol_check {
  public:
-  /// requires: the URL has its `address`.
-  explicit protocol_check(server_url to) : to_(std::move(to)) {}
+  /// requires: the URL has its `address`, and the settings outlive this object.
+  protocol_check(server_url to, const connect_settings& settings)
+      : to_(std::move(to)), settings_(settings) {}
 
-  /// Does not wait. Throws a failure if the port turns out not to speak NATS.
+  /// Does not wait. Throws a failure if the port answers in another protocol. A port that closes
+  /// every probe causes only a warning, because a server or load balancer at a limit does the same.
   void poll();
   void prepare_wait(wait_set& events) {
     if (probe_) probe_->prepare_wait(events);
@@ -22,18 +26,17 @@ class protocol_check {
   [[nodiscard]] bool accepts_tls_first() const noexcept { return accepts_tls_first_; }
 
  private:
-  [[nodiscard]] bool keeps_silent_connection();
-  void judge(const std::string& line);
+  enum class stage : std::uint8_t { plain, tls, mqtt, finished };
+
+  void judge_ping(const std::string& line);
+  void judge_mqtt(const std::string& answer);
   [[noreturn]] void fail(const char* finding, const std::string& line) const;
 
   server_url to_;
+  const connect_settings& settings_;
   std::unique_ptr<port_probe> probe_;
-  /// Connects just before the TLS probe and sends nothing. A port that rejects foreign input keeps
-  /// this connection, whereas a load balancer at its connection limit closes it too.
-  std::unique_ptr<port_probe> silent_;
-  bool uses_tls_ = false;
+  stage stage_ = stage::plain;
   bool accepts_tls_first_ = false;
-  bool is_finished_ = false;
 };
 
 }  // namespace wirebird::client

@@ -52,8 +52,9 @@ struct connect_settings {
   bool overlaps_subscriptions = false;
   /// The client does not leave a lame duck for a server that refuses one of its queue groups.
   bool needs_all_subscriptions = false;
-  /// If a port sends no INFO at the first login, further connections ask it what it speaks.
-  bool probes_silent_ports = false;
+  /// If this is set and a port sends no INFO at the first login, further connections ask the port
+  /// what it speaks. The function gets a warning if the port closes them without an answer.
+  std::function<void(const std::string&)> on_doubtful_port{};
 
   client_profile profile{};
   /// Operations that follow CONNECT. An error about them fails the login.

@@ -68,8 +68,6 @@ bool tls_connection::passes_rate_limit(instant now) {
   if (has_user() && clear_until_ == output().end_position() &&
       output().append_copy(as_bytes(throttled_line)))
     clear_until_ = output().end_position();
-  // Without a reason, a client's protocol check would take this port for another protocol.
-  if (greets_later_ && below().output().append_copy(as_bytes(throttled_line))) below().flush(now);
   fail(counts().throttled, stream::end_reason::throttled, "Rejected due to TLS rate limiting", now);
   return false;
 }

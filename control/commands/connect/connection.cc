@@ -29,7 +29,9 @@ client::session open_session(connect_settings settings, std::optional<double> re
       seconds > 0 ? end_after(seconds) - client::clock::now() : client::clock::duration{};
   settings.receive_buffer_bytes = SIZE_MAX;
   settings.needs_all_subscriptions = true;
-  settings.probes_silent_ports = true;
+  settings.on_doubtful_port = [](const std::string& warning) {
+    std::fprintf(stderr, "wirebird: warning: %s\n", terminal_text(warning).c_str());
+  };
   try {
     return client::session(std::move(settings));
   } catch (const client::failure& why) {

@@ -102,9 +102,16 @@ def port_that_answers(answer):
 
 
 def test_a_port_that_waits_for_its_client_is_pointed_out():
-    for answer in b'', b'+PONG\r\n':
-        with port_that_answers(answer) as place:
-            assert f'{place} does not speak NATS' in pub('-s', place, code=FAILED)
+    with port_that_answers(b'+PONG\r\n') as place:
+        assert f'{place} does not speak NATS;' in pub('-s', place, code=FAILED)
+    with port_that_answers(b'') as place:
+        child = start('pub', 'a', 'b', '-s', place)
+        assert f'warning: {place} does not speak NATS, unless' in child.stderr.readline()
+        child.kill()
+    port = server.free_port()
+    single(f'jetstream {{ store_dir: "{lab.path_of("store")}" }}\n'
+           f'mqtt {{ listen: "127.0.0.1:{port}" }}', server.programs.newest())
+    assert 'speaks MQTT, not NATS' in pub('-s', f'127.0.0.1:{port}', code=FAILED)
     for binary in nodes.BINARY, nodes.OLDEST:
         port = server.free_port()
         options = f'listen: "127.0.0.1:{port}", handshake_timeout: 60\n{lab.block()}'
@@ -145,16 +152,10 @@ def test_a_slow_balancer_at_its_connection_limit_is_not_taken_for_another_protoc
                     balancer.kill()
 
 
-def test_a_server_that_throttles_handshakes_answers_a_tls_probe():
-    node = single(lab.block('handshake_first: "1m", connection_rate_limit: 1'))
-
-    def is_throttled():
-        with socket.create_connection(('127.0.0.1', node.port), server.PATIENCE) as probe:
-            probe.sendall(b'\x16')  # the first byte of a handshake
-            probe.shutdown(socket.SHUT_WR)
-            return probe.recv(4096).startswith(b"-ERR 'Connection throttling is active")
-
-    server.wait_for('the reason of a refusal', is_throttled)
+def test_the_probes_do_not_cost_a_command_its_place_in_a_rate_limit():
+    for binary in nodes.BINARY, server.programs.newest():
+        node = single(lab.block('handshake_first: "700ms", connection_rate_limit: 1'), binary)
+        pub('-s', url_of(node), *ca())
 
 
 def test_a_port_that_ends_without_its_tls_handshake_suggests_the_option():
@@ -166,8 +167,7 @@ def test_a_port_that_ends_without_its_tls_handshake_suggests_the_option():
         child = start('pub', 'a', 'b', '-s', url)
         with listener.accept()[0]:
             listener.accept()[0].close()
-            silent = listener.accept()[0]
-            with silent, context.wrap_socket(listener.accept()[0], server_side=True) as probe:
+            with context.wrap_socket(listener.accept()[0], server_side=True) as probe:
                 probe.settimeout(server.PATIENCE)
                 probe.sendall(b'INFO {}\r\n')
                 # The certificate was not verified, so the login must not arrive here.
