@@ -127,6 +127,8 @@ def replace(node, number, title, program):
     node.follow(section(title))
     node.follow(''.join(f'```console\n{checks}```\n'
                         for checks in manual.blocks(section('Switch one node'), 'console')))
+    # Neither an old script nor an upgrade of the package may undo the step.
+    node.run('systemctl enable --now nats-server' if program == 'wirebird' else 'apt upgrade')
     client.ending()
     assert any(info.get('ldm') for info in client.infos)
     with contextlib.closing(Client(address, 'shop')) as successor:
