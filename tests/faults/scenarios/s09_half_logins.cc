@@ -1,3 +1,4 @@
+#include "dataplane/base/arena.hh"
 #include "tests/faults/clients/crowd.hh"
 #include "tests/faults/scenarios.hh"
 #include "tests/faults/stage.hh"
@@ -11,19 +12,31 @@ namespace {
 // What one connection that has not said CONNECT may cost the process: 4 KiB of its bytes, the
 // session, and on our own stack its TCP.
 constexpr std::size_t bytes_each_max = 8 * 1024;
+// When all connections send at once, our TCP runs short of frames and copies each waiting segment
+// into a block. The block is freed when the session reads, but its page stays resident.
+constexpr std::size_t bytes_each_after_burst_max = bytes_each_max + arena::block_bytes_min;
 
 std::size_t growth_since(stage& on, std::size_t before) {
   const std::size_t now = on.broker().child().resident_bytes();
   return now - std::min(now, before);
 }
 
-void judge_memory(stage& on, const std::string& kind, std::size_t count, std::size_t growth) {
+void judge_memory(stage& on, const std::string& kind, std::size_t count, std::size_t growth,
+                  std::size_t each_max = bytes_each_max) {
   const std::size_t each = growth / count;
   on.judge().figure(kind + ": " + std::to_string(each) + " bytes of memory each");
   // Sanitizers put walls around everything.
   if (!support::is_sanitised())
-    on.judge().expect(each <= bytes_each_max,
-                      kind + ": at most " + std::to_string(bytes_each_max) + " bytes each");
+    on.judge().expect(each <= each_max,
+                      kind + ": at most " + std::to_string(each_max) + " bytes each");
+}
+
+void send_spread_over(crowd& senders, std::string_view bytes, milliseconds span) {
+  constexpr int groups = 50;
+  for (std::size_t group = 0; group < groups; ++group) {
+    for (std::size_t i = group; i < senders.members().size(); i += groups) senders.say(i, bytes);
+    senders.drive_for(span / groups);
+  }
 }
 
 // CONNECT, byte by byte, a second or a fifth of one apart. All of them get their PONG in the end.
@@ -34,11 +47,16 @@ void drip(stage& on) {
   const std::size_t before = on.broker().child().resident_bytes();
   crowd slow(on.broker().host(), on.broker().port());
   slow.join(count);
-  for (std::size_t at = 0; at < login.size(); ++at) {
+  const std::size_t spread_bytes = login.size() / 2 + 1;
+  for (std::size_t at = 0; at < spread_bytes; ++at)
+    send_spread_over(slow, login.substr(at, 1), pause);
+  judge_memory(on, "dripping CONNECT", count, growth_since(on, before));
+  for (std::size_t at = spread_bytes; at < login.size(); ++at) {
     slow.say_all(login.substr(at, 1));
     slow.drive_for(pause);
-    if (at == login.size() / 2)
-      judge_memory(on, "dripping CONNECT", count, growth_since(on, before));
+    if (login[at] == '}')
+      judge_memory(on, "dripping CONNECT in bursts", count, growth_since(on, before),
+                   bytes_each_after_burst_max);
   }
   const auto is_in = [](const crowd::member& one) { return one.received == "+OK\r\nPONG\r\n"; };
   on.judge().expect(
