@@ -59,6 +59,10 @@ class jetstream : public testing::TestWithParam<transport> {
     wanted.StorageType = js_MemoryStorage;
     kvStore* store = nullptr;
     require_ok(js_CreateKeyValue(&store, context, &wanted), "a store");
+    // The watcher asks the meta leader for the stream, which another server can confirm first.
+    require_eventually("the store in the list of streams", [&] {
+      return ask_api("STREAM.NAMES").find("\"KV_prices\"") != std::string::npos;
+    });
     kvWatcher* watcher = nullptr;
     require_ok(kvStore_WatchAll(&watcher, store, nullptr), "a watcher");
     std::uint64_t revision = 0;
