@@ -10,7 +10,7 @@ import struct
 from pathlib import Path
 
 from tests.harness import PATIENCE, WIREBIRD, Connection, Server, cleanup, expect, main, wait_for
-from tests.nics.bench import IPV4, prepare_wire, shell
+from tests.nics.bench import IPV4, flush_neighbours, prepare_wire, shell
 
 HOSTS = int(os.environ.get('WIREBIRD_HOSTS', 1500))
 CLIENTS, SCANNERS = ipaddress.ip_network('10.227.64.0/18'), ipaddress.ip_network('10.227.128.0/17')
@@ -68,7 +68,7 @@ def test_the_previous_mac_address_of_a_tap_device_is_not_learnt():
     early.setblocking(False)
 
     def is_ready_after_an_arp_request():
-        shell('ip neigh flush dev wire')
+        flush_neighbours('wire')
         early.sendto(b'', (IPV4, 9))
         return server.is_ready()
 

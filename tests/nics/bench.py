@@ -25,6 +25,14 @@ def shell(command):
     subprocess.run(['sh', '-ec', command], check=True)
 
 
+def flush_neighbours(device):
+    """Linux removes all neighbours of a device at once when its broadcast address is set.
+
+    `ip neigh flush` lists and deletes entries until none is left. That command fails if an entry
+    disappears meanwhile, or if retransmissions of closed sockets keep creating one."""
+    shell(f'ip link set dev {device} broadcast ff:ff:ff:ff:ff:ff')
+
+
 def prepare_wire(mtu, flags=''):
     if os.environ.get('WIREBIRD_TEST_NETWORK') != 'own':
         raise server.Skipped('important: a TAP device needs root')
@@ -36,7 +44,8 @@ def prepare_wire(mtu, flags=''):
             neighbours = pathlib.Path(f'/proc/sys/net/{family}/neigh/wire')
             (neighbours / 'retrans_time_ms').write_text('50')
             (neighbours / 'mcast_solicit').write_text('600')
-    shell(f'ip link set wire up mtu {mtu}; ip neigh flush dev wire')
+    shell(f'ip link set wire up mtu {mtu}')
+    flush_neighbours('wire')
 
 
 def add_device(bus, name, driver, iommu='', vendor='0x8086'):

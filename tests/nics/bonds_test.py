@@ -7,7 +7,7 @@ import time
 
 from tests.harness import (WIREBIRD, Server, Skipped, cleanup, expect, folder, free_port, main,
                            wait_for)
-from tests.nics.bench import IPV4, IPV6, add_device, deliver, shell
+from tests.nics.bench import IPV4, IPV6, add_device, deliver, flush_neighbours, shell
 from tests.nics.open_vswitch import Switch
 
 MEMBERS = '0000:3b:00.0', '0000:3b:00.1'
@@ -63,7 +63,7 @@ def expect_new_clients(server, *hosts):
         return now - first_seen.setdefault(count, time.monotonic()) > ANNOUNCE_INTERVAL_S + 0.5
 
     wait_for('the last announcement', have_announcements_ended)
-    shell('ip neigh flush dev switch')
+    flush_neighbours('switch')
     for each in hosts:
         deliver(each, [10, 20_000])
 
