@@ -103,7 +103,8 @@ def window_of(client):
 def zones(round_trip_us, timestamps=1):
     """Yields a distant and a local client, the clock and the delay line."""
     clock = SlowClock(round(ROUND_TRIP * 1e6 / round_trip_us))
-    with start(env=clock.environment) as server:
+    with start(env=clock.environment) as server, contextlib.ExitStack() as before_stop:
+        before_stop.callback(clock.run_at_full_speed)
         far = Network()
         shell('echo 1 >/proc/sys/net/ipv4/ip_forward')
         with DelayLine(far) as line:
@@ -117,7 +118,6 @@ def zones(round_trip_us, timestamps=1):
                 distant.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_QUICKACK, 1)
                 distant.command('PUB echo 7000\r\n' + 'x' * 7000 + '\r\n')
             yield distant, server.client(), clock, line
-        clock.run_at_full_speed()
 
 
 def publish_until(window, distant, local, quiet=None):
