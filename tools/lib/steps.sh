@@ -21,7 +21,11 @@ else
   clang='ccache clang++' werror=false
 fi
 checking=(-Dbuildtype=debug -Doptimization=1 -Db_lundef=false)
-sanitised=("${checking[@]}" -Db_sanitize=address,undefined)
+fully_sanitised=("${checking[@]}" '-Db_sanitize=address,undefined')
+# UBSan's checks of every pointer double the compile time of optimised code, so only the fuzzers and
+# tools/soak have them.
+sanitised=("${fully_sanitised[@]}"
+  '-Dcpp_args=-fno-sanitize=null,alignment,object-size,pointer-overflow')
 # By itself UBSan only reports, and the test passes.
 export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
 
