@@ -64,6 +64,7 @@ struct broker_mqtt_options {
   bool has_memory_consumers = false;
   bool rejects_qos2 = false;
   bool downgrades_qos2 = false;
+  bool no_import_storage = false;  ///< imported messages are not stored in the importing account
 };
 
 /// Copies the base `Part` that two structs have in common.

@@ -74,6 +74,8 @@ struct counters {
   counter mqtt_malformed_packets;  ///< MQTT clients closed for an invalid packet
   counter mqtt_storage_errors;     ///< operations of MQTT clients that failed in JetStream
   counter mqtt_takeovers;          ///< MQTT clients closed because another one has their client ID
+  counter mqtt_imports_abandoned;  ///< imported MQTT messages whose write to a stream was given up
+  counter mqtt_imports_unstored;   ///< imported MQTT messages sent with QoS 0 to spare a quota
   counter engine_dropped_msgs;     ///< messages dropped because the storage engine did not keep up
 
   counter worker_messages_sent;       ///< messages sent to other workers, once for each worker
@@ -220,6 +222,8 @@ struct counters {
     visit("mqtt_malformed_packets", mqtt_malformed_packets);
     visit("mqtt_storage_errors", mqtt_storage_errors);
     visit("mqtt_takeovers", mqtt_takeovers);
+    visit("mqtt_imports_abandoned", mqtt_imports_abandoned);
+    visit("mqtt_imports_unstored", mqtt_imports_unstored);
     visit("engine_dropped_msgs", engine_dropped_msgs);
     visit("route_in_msgs", route_in_msgs);
     visit("route_in_bytes", route_in_bytes);
