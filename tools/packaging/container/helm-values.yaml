@@ -17,7 +17,7 @@ config:
 container:
   image:
     repository: wirebird
-    tag: 0.3.0
+    tag: 0.4.0
   resources:
     requests:
       cpu: "1"
