@@ -128,6 +128,8 @@ struct snapshot {
   std::uint64_t memory_bytes = 0;                 ///< without the storage engine
   std::shared_ptr<const streams::sample> stored;  ///< null until a storage engine has answered
   bool is_engine_silent = false;
+  /// The JSON object `feature_flags` of the storage engine; empty if the engine has reported none.
+  std::string engine_feature_flags;
 
   [[nodiscard]] bool is_engine_down() const noexcept {
     return server.engine.is_on() && (server.engine.id.empty() || is_engine_silent);
