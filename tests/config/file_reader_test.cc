@@ -148,6 +148,33 @@ TEST(file_reader, a_variable_may_hold_any_one_value) {
     EXPECT_EQ(variable_with(text), meaning);
 }
 
+/// returns: the list `[x, $P, y]` for a variable with this text, or the error.
+std::string list_with(const std::string& text) {
+  memory files{.files = {}, .variables = {{"P", text}}};
+  const read_result result = files.read("a: [x, $P, y]");
+  return result.error.empty() ? printed(result.content.front().content) : result.error;
+}
+
+TEST(file_reader, a_variable_adds_all_its_urls_to_a_list) {
+  for (const char* const text :
+       {"nats://a:1,tls://u:p@[::1]:2", " nats://a:1 , tls://u:p@[::1]:2,\r\n",
+        "nats://a:1\ntls://u:p@[::1]:2", "nats://a:1;tls://u:p@[::1]:2",
+        "\"nats://a:1\",'tls://u:p@[::1]:2'", "[nats://a:1, 'tls://u:p@[::1]:2']"}) {
+    EXPECT_EQ(list_with(text), "[x nats://a:1 tls://u:p@[::1]:2 y]") << text;
+    EXPECT_EQ(variable_with(text), "[nats://a:1 tls://u:p@[::1]:2]") << text;
+  }
+  EXPECT_EQ(list_with("nats://a:1,"), "[x nats://a:1 y]");
+  EXPECT_EQ(list_with("'nats://u:k7,Qw3@a:1',nats://b:2"), "[x nats://u:k7,Qw3@a:1 nats://b:2 y]");
+  EXPECT_EQ(list_with("[a, b]"), "[x [a b] y]");
+}
+
+TEST(file_reader, a_password_in_a_list_of_urls_is_never_cut) {
+  for (const char* const text :
+       {"k7,Qw3", "nats://u:k7,Qw3@a:1", "nats://u:77,Qw3@a:1,nats://b:2", "nats://k7 Qw3@a:1",
+        "nats://u:k7,x://Qw3@a:1", "nats://u:77,#Qw3@a:1", "nats://a:1,'nats://u:Qw3@b"})
+    EXPECT_EQ(list_with(text), variable_with("k7,Qw3")) << text;
+}
+
 TEST(file_reader, a_variable_of_itself_is_refused) {
   memory files;
   files.variables = {{"loop", "$loop"}};

@@ -2,6 +2,7 @@
 
 #include "control/config/file/scalar_reader.hh"
 #include "control/config/file/text_cursor.hh"
+#include "control/config/file/url_list.hh"
 #include "control/config/letters.hh"
 
 #include <algorithm>
@@ -73,13 +74,15 @@ class reader {
   }
 
   /// Reads the text of an environment variable, which may refer to the variables of `scopes`.
-  /// throws: valueless_error unless the whole text is one value.
+  /// throws: valueless_error unless the whole text is one value or a list of URLs.
   value read_alone(std::vector<growing_map*> scopes) {
     scopes_ = std::move(scopes);
     at_.skip_blanks();
+    const text_cursor start = at_;
     const bool is_compound = at_.peek() == '[' || at_.peek() == '{';
     try {
       if (std::optional<value> whole = read_whole_value()) return std::move(*whole);
+      if (std::optional<value> urls = read_url_list(start)) return std::move(*urls);
     } catch (const valueless_error&) {
       throw;
     } catch (const syntax_error&) {  // its message may quote a part of the text
@@ -272,7 +275,13 @@ class reader {
         at_.take();
         at_.fail("Unexpected array value terminator ','.");
       }
-      elements.push_back(read_value());
+      const bool is_variable = at_.peek() == '$';
+      value element = read_value();
+      if (is_variable && is_url_list(element))
+        for (const value& each : *element.as<array>())
+          elements.push_back({each.content, element.where});
+      else
+        elements.push_back(std::move(element));
       if (end_value(']', "an array")) break;
     }
     at_.take();

@@ -1,0 +1,19 @@
+#pragma once
+
+#include "control/config/file/text_cursor.hh"
+#include "control/config/file/value.hh"
+
+#include <optional>
+
+/// Environment variables that hold several URLs, as in `ROUTES=nats://a:6222,nats://b:6222`.
+namespace wirebird::config {
+
+/// Whether the value is a list that is not empty and has only valid URLs with a scheme.
+[[nodiscard]] bool is_url_list(const value&);
+
+/// Reads URLs that are separated by commas, semicolons or white space, up to the end of the text.
+/// returns: nothing if any part is not a URL, because the separator may then belong to a password.
+/// throws: syntax_error for an open quote or an invalid escape sequence.
+[[nodiscard]] std::optional<value> read_url_list(text_cursor);
+
+}  // namespace wirebird::config
