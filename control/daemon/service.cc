@@ -343,7 +343,10 @@ std::shared_ptr<const snapshot> service::take_snapshot(const rows_wanted& wanted
   if (finder_) made->discovery = finder_->sources();
   if (services_) made->services = services_->report();
   if (streams_) made->stored = streams_->latest();
-  made->is_engine_silent = system_ && system_->engine() && system_->engine()->is_silent();
+  if (const engine_requests* const engine = system_ ? system_->engine() : nullptr) {
+    made->is_engine_silent = engine->is_silent();
+    if (made->server.engine.is_on()) made->engine_feature_flags = engine->feature_flags();
+  }
   made->cpu_percent = usage_->cpu_percent();
   made->busy = usage_->busy();
   made->memory_bytes = usage_->memory_bytes();

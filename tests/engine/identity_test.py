@@ -2,6 +2,7 @@
 """A node with a storage engine is one server to the tools of NATS operators. The requests are
 those of `nats server`, `nats audit gather` and nats-surveyor."""
 
+import base64
 import json
 import os
 import signal
@@ -56,6 +57,26 @@ def check_answers(operator, ids):
         assert all(isinstance(each['data'][key], list) for each in answers.values())
     expect_no_further_answer(operator, len(ids))
     return seen
+
+
+def check_engine_runtime(operator, seen):
+    """The node n2 and the nats-server n3 run the same release."""
+    for name in 'n1', 'n2':
+        assert seen['SERVER.PING.PROFILEZ'][name]['data']['profile']
+        assert seen['SERVER.PING.EXPVARZ'][name]['data']['memstats']['HeapAlloc'] > 0
+    flags = seen['SERVER.PING']['n3']['server']['feature_flags']
+    expect(seen['SERVER.PING.VARZ']['n2']['data']['feature_flags'], flags)
+    for subject in seen.keys() - {'SERVER.PING.IDZ'}:
+        expect(seen[subject]['n2']['server']['feature_flags'], flags)
+
+    def profile(server, **options):
+        answers = ask_all(operator, 'SERVER.PING.PROFILEZ', 1, server_name=server, **options)
+        return answers[server]['data']
+    text = base64.b64decode(profile('n2', name='goroutine', debug=1)['profile'])
+    assert text.startswith(b'goroutine profile:'), text[:100]
+    assert profile('n2', name='cpu', duration=100_000_000)['profile']
+    for wrong in {'name': 'unknown'}, {'name': 'cpu', 'duration': 2**63 - 1}, {}:
+        expect(profile('n2', **wrong), profile('n3', **wrong))
 
 
 def check_commands(node, operator, name):
@@ -120,10 +141,7 @@ def test_a_mixed_cluster_answers_once_for_each_node():
         assert seen['SERVER.PING.IPQUEUESZ'][name]['data']
         for subject in 'ACCOUNT.SYS.JSZ', 'ACCOUNT.NOPE.JSZ':
             expect(seen[subject][name]['error'], seen[subject]['n3']['error'])
-    for kind in 'PROFILEZ', 'EXPVARZ':
-        answer, text = seen['SERVER.PING.' + kind]['n1'], kind + ' is not implemented by Wirebird'
-        expect((answer['error'], answer['data']),
-               ({'code': 501, 'description': text}, {'error': text}))
+    check_engine_runtime(operators[2], seen)
 
     for name in 'n2', 'n2-wirebird':
         answer = ask_all(operators[2], 'SERVER.PING.VARZ', 1, server_name=name, exact_match=True)
@@ -167,7 +185,9 @@ def test_a_node_answers_while_its_engine_is_down():
 
     seen = check_answers(operator, ids)
     assert seen['SERVER.PING']['n3']['server']['jetstream']
-    expect(seen['SERVER.PING.JSZ']['n3']['data']['error'], 'the storage engine is not ready')
+    for kind in 'JSZ', 'PROFILEZ', 'EXPVARZ':
+        error = seen['SERVER.PING.' + kind]['n3']['data']['error']
+        expect(error, 'the storage engine is not ready')
     expect(seen['SERVER.PING.JSZ']['n3']['data']['account_details'], [])
     expect(seen['SERVER.PING.HEALTHZ']['n3']['data']['status_code'], 503)
     expect(operator.ask(f'SERVER.{engine_id}.IDZ')['id'], ids['n3'])
@@ -209,7 +229,12 @@ def test_a_server_without_storage_is_no_leader():
     node = nodes.Node(nodes.BINARY, 'n1', ACCOUNTS.replace('jetstream: true, ', ''), cluster=None)
     operator = nodes.operator_of(node)
     operator.send_request('$SYS.REQ.SERVER.PING.JSZ', '{"leader_only":true}')
-    expect(check_answers(operator, {'n1': node.id})['SERVER.PING.RAFTZ']['n1']['data'], {})
+    seen = check_answers(operator, {'n1': node.id})
+    expect(seen['SERVER.PING.RAFTZ']['n1']['data'], {})
+    for kind in 'PROFILEZ', 'EXPVARZ':
+        answer, text = seen['SERVER.PING.' + kind]['n1'], kind + ' is not implemented by Wirebird'
+        expect((answer['error'], answer['data']),
+               ({'code': 501, 'description': text}, {'error': text}))
     for number in range(700):
         operator.send(f'SUB {number}.{"x" * 3500} long{number}\r\n')
     error = operator.ask('SERVER.PING.CONNZ', subscriptions=True)['error']

@@ -195,6 +195,7 @@ page render_varz(const snapshot& from, const engine_query& engine) {
   out.add("config_load_time", go_time(from.load_ns()));
   out.add_unless_empty("config_digest", from.server.config_digest);
   protocol::add_labels(out, from.server.server_tags, from.server.server_metadata);
+  if (!from.engine_feature_flags.empty()) out.add_json("feature_flags", from.engine_feature_flags);
   add_operators(out, from.server.operator_tokens);
   out.add_unless_empty("system_account", from.server.system_account);
   add_slow_consumer_stats(out, from, false);

@@ -1,10 +1,13 @@
 #include "control/daemon/system/engine_requests.hh"
 
 #include "control/daemon/monitor/engine.hh"
+#include "control/daemon/monitor/peer_json.hh"
 #include "protocol/statsz_role.hh"
 
 #include <chrono>
 #include <utility>
+
+#include <boost/json/serialize.hpp>
 
 namespace wirebird::control {
 
@@ -36,8 +39,9 @@ void engine_requests::send(std::shared_ptr<engine_query> asked, std::function<vo
   const protocol::plane::engine_settings engine = engine_();
   if (asked->is_optional && is_silent()) return done();
   // This release would not answer at all.
-  if (engine.version.starts_with("2.9.") && (asked->name == "RAFTZ" || asked->name == "IPQUEUESZ"))
-    return done();
+  if (engine.version.starts_with("2.9."))
+    for (const char* const name : {"RAFTZ", "IPQUEUESZ", "PROFILEZ", "EXPVARZ"})
+      if (asked->name == name) return done();
   const std::string& id = engine.id;
   const std::string inbox = inbox_ + std::to_string(next_number_++);
   if (id.empty() || waiting_.size() >= waiting_max ||
@@ -61,9 +65,21 @@ void engine_requests::finish(const std::string& inbox, std::string_view response
   found.mapped().done();
 }
 
+/// The flags cannot change while an engine runs, so only its first response is read.
+void engine_requests::read_feature_flags(std::string_view response) {
+  const protocol::plane::engine_settings engine = engine_();
+  if (engine.peer_name.empty() || engine.id == feature_flags_id_) return;
+  const boost::json::value whole = peer_json::parsed(response);
+  const boost::json::value& server = peer_json::member(whole, "server");
+  const boost::json::value& flags = peer_json::member(server, "feature_flags");
+  feature_flags_id_ = peer_json::text(peer_json::member(server, "id"));
+  feature_flags_ = flags.is_object() ? boost::json::serialize(flags) : "";
+}
+
 bool engine_requests::on_message(const broker_client::message& one) {
   if (!one.subject.starts_with(inbox_)) return false;
   silent_id_.clear();
+  read_feature_flags(one.body);
   finish(std::string(one.subject), one.body);
   return true;
 }

@@ -31,6 +31,8 @@ class engine_requests {
   [[nodiscard]] bool on_message(const broker_client::message&);
   /// The running engine has sent nothing since a query with `proves_silence` timed out.
   [[nodiscard]] bool is_silent() const { return !silent_id_.empty() && silent_id_ == engine_().id; }
+  /// The JSON object `feature_flags` of a clustered engine; empty if the engine has reported none.
+  [[nodiscard]] const std::string& feature_flags() const noexcept { return feature_flags_; }
 
   /// Further requests get no response.
   static constexpr std::size_t waiting_max = 1024;
@@ -45,6 +47,7 @@ class engine_requests {
   };
   void send(std::shared_ptr<engine_query>, std::function<void()> done);
   void finish(const std::string& inbox, std::string_view response);
+  void read_feature_flags(std::string_view response);
 
   boost::asio::io_context& loop_;
   std::string inbox_;
@@ -53,6 +56,8 @@ class engine_requests {
   std::map<std::string, waiting> waiting_;  ///< by inbox
   std::uint64_t next_number_;
   std::string silent_id_;
+  std::string feature_flags_;
+  std::string feature_flags_id_;  ///< of the engine that has reported them
 };
 
 }  // namespace wirebird::control

@@ -1,6 +1,7 @@
 #include "control/daemon/system/requests.hh"
 
 #include "control/daemon/monitor/engine.hh"
+#include "control/daemon/monitor/peer_json.hh"
 #include "control/daemon/system/client_events.hh"
 #include "control/daemon/system/request_options.hh"
 #include "control/daemon/system/server_text.hh"
@@ -8,9 +9,12 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <span>
 #include <string>
 #include <utility>
+
+#include <boost/json/serialize.hpp>
 
 namespace wirebird::control {
 
@@ -82,18 +86,55 @@ page_plan plan_malformed(std::string description, message_context& context) {
           }};
 }
 
+page render_refusal(const snapshot& from, const request_error& error, message_context& context) {
+  // `nats server request profile` prints only the error in the data.
+  protocol::json_object_writer data;
+  data.add("error", error.description);
+  return {.body = envelope(from, ++context.number, std::move(data).finish(), error)};
+}
+
+request_error unimplemented(std::string_view name) {
+  return {501, std::string(name) + " is not implemented by Wirebird"};
+}
+
 page_plan plan_unimplemented(std::string_view name, request_options options,
                              message_context& context) {
-  request_error error{501, std::string(name) + " is not implemented by Wirebird"};
+  return {
+      {},
+      [error = unimplemented(name), options = std::move(options), &context](const snapshot& from) {
+        return options.names(from) ? render_refusal(from, error, context) : page{};
+      }};
+}
+
+/// PROFILEZ and EXPVARZ describe the runtime of a Go program, so only the storage engine has data.
+page_plan plan_engine_runtime(std::string_view name, request_options options,
+                              message_context& context) {
+  using namespace std::chrono_literals;
+  const query& asked = options.as_query();
+  protocol::json_object_writer passed;
+  passed.add_if_set("name", asked.text("name"));
+  for (const char* const key : {"debug", "duration"})
+    passed.add_unless_zero(key, asked.integer(key));
+  // The engine answers when the profile is complete, and refuses a duration above 15 s.
+  const auto profile_time =
+      std::chrono::ceil<std::chrono::seconds>(std::clamp<std::chrono::nanoseconds>(
+          std::chrono::nanoseconds(asked.integer("duration")), 0s, 15s));
+  const auto engine = std::make_shared<engine_query>(
+      engine_query{std::string(name), std::move(passed).finish(), 10s + profile_time});
+  engine->is_optional = true;
   return {{},
-          [error = std::move(error), options = std::move(options),
-           &context](const snapshot& from) -> page {
+          [engine, options = std::move(options), &context](const snapshot& from) -> page {
             if (!options.names(from)) return {};
-            // `nats server request profile` prints only the error in the data.
-            protocol::json_object_writer data;
-            data.add("error", error.description);
-            return {.body = envelope(from, ++context.number, std::move(data).finish(), error)};
-          }};
+            if (!from.server.engine.is_on() || from.server.engine.version.starts_with("2.9."))
+              return render_refusal(from, unimplemented(engine->name), context);
+            const boost::json::value response = peer_json::parsed(engine->response);
+            const boost::json::value& data = peer_json::member(response, "data");
+            if (!data.is_object())
+              return render_refusal(from, {500, engine_silence(from)}, context);
+            return {.body = envelope(from, ++context.number, boost::json::serialize(data))};
+          },
+          false,
+          engine};
 }
 
 /// Puts a page into the envelope.
@@ -203,8 +244,8 @@ std::optional<page_plan> plan_answer(std::string_view subject, std::string_view 
       is_of_account ? std::span<const answer_kind>(of_accounts) : of_servers;
   const auto found = std::ranges::find(services, name, &answer_kind::name);
   if (found == services.end() && is_of_account) return std::nullopt;
-  if (found == services.end() || found->plan == nullptr)
-    return plan_unimplemented(name, std::move(options), context);
+  if (found == services.end()) return plan_unimplemented(name, std::move(options), context);
+  if (found->plan == nullptr) return plan_engine_runtime(name, std::move(options), context);
   page_plan shown;
   try {
     const bool is_of_all = found->plan == plan_account_statz && target == to_all && !is_own_account;

@@ -86,6 +86,9 @@ std::string merged_server(const snapshot& from, std::uint64_t number,
     merged.emplace("flags", flags);
   else
     merged.emplace("flags", expected_engine_flags(from.server.engine.version));
+  if (const boost::json::value& flags = peer_json::member(engine, "feature_flags");
+      flags.is_object())
+    merged.emplace("feature_flags", flags);
   for (const boost::json::value* const source : {&std::as_const(own), &engine})
     if (source->is_object())
       for (const auto& [key, content] : source->get_object()) merged.emplace(key, content);
@@ -130,16 +133,19 @@ void add_server(json_text& out, const snapshot& from, std::uint64_t number) {
 
 std::string server_message(const snapshot& from, std::uint64_t number) {
   const settings& own = from.server;
-  return protocol::server_object({.name = own.server_name,
-                                  .host = own.host,
-                                  .id = own.server_id,
-                                  .cluster = from.cluster.name,
-                                  .domain = own.engine.domain,
-                                  .version = own.version,
-                                  .tags = own.server_tags,
-                                  .metadata = own.server_metadata,
-                                  .has_jetstream = own.engine.is_on()},
-                                 go_time(from.now_ns), number);
+  std::string object = protocol::server_object({.name = own.server_name,
+                                                .host = own.host,
+                                                .id = own.server_id,
+                                                .cluster = from.cluster.name,
+                                                .domain = own.engine.domain,
+                                                .version = own.version,
+                                                .tags = own.server_tags,
+                                                .metadata = own.server_metadata,
+                                                .has_jetstream = own.engine.is_on()},
+                                               go_time(from.now_ns), number);
+  if (!from.engine_feature_flags.empty())
+    object.insert(object.rfind('}'), R"(,"feature_flags":)" + from.engine_feature_flags);
+  return object;
 }
 
 std::string envelope(const snapshot& from, std::uint64_t number, std::string_view data,

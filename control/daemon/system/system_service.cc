@@ -231,8 +231,17 @@ void system_service::answer(const broker_client::message& one) {
   auto plan = plan_answer(one.subject, one.body, context_, is_own_account, readers);
   if (!plan) return respond("");
   const std::shared_ptr<const engine_query> engine = plan->engine;
-  make_page_(std::move(*plan), [respond, engine](const page& made) {
+  const auto on_page = [respond, engine](const page& made) {
     respond(made.body, engine ? engine->response.size() : 0);
+  };
+  if (!engine || engine->name != "PROFILEZ") return make_page_(std::move(*plan), on_page);
+  // A profile occupies the engine for seconds, so the plan first runs without the engine. Its page
+  // is empty if the request selects only other servers.
+  page_plan trial = *plan;
+  trial.engine = nullptr;
+  make_page_(std::move(trial), [this, whole = std::move(*plan), on_page](const page& tried) {
+    if (tried.body.empty()) return on_page(tried);
+    make_page_(whole, on_page);
   });
 }
 
