@@ -2,9 +2,11 @@
 
 #include "control/keeper/engine_request.hh"
 #include "dataplane/worker/clock.hh"
+#include "protocol/json_writer.hh"
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <utility>
 
 namespace wirebird::agent {
@@ -16,7 +18,10 @@ using raft_group = engine_departure::raft_group;
 /// Time for an election after a leader has stepped down.
 constexpr duration election_pause = std::chrono::milliseconds(200);
 constexpr duration survey_pause_min = std::chrono::milliseconds(500);
-/// Servers that all leave would otherwise pass a leadership around until they exit.
+/// Servers that are stopped together get their signals a moment apart, and a survey before the last
+/// signal would rely on a server that is about to leave.
+constexpr duration first_survey_delay = std::chrono::milliseconds(250);
+/// Two servers that leave could otherwise pass a leadership back and forth until they exit.
 constexpr unsigned step_downs_max = 5;
 
 // These functions throw if the JSON has another form.
@@ -42,7 +47,7 @@ raft_group read_raft_group(raft_group group, const boost::json::value* cluster,
   group.is_led_here = text_member(*cluster, "leader") == own_name;
   for (json_ref replica : json_list(*cluster, "replicas")) {
     group.other_servers.insert(text_member(replica, "name"));
-    group.has_current_follower = group.has_current_follower || is_current_replica(replica);
+    if (is_current_replica(replica)) group.current_followers.insert(text_member(replica, "name"));
   }
   group.other_servers.erase(own_name);
   return group;
@@ -69,15 +74,15 @@ std::vector<raft_group> read_raft_groups(json_ref jsz, const std::string& system
   return all;
 }
 
-/// Whether the metadata and all groups of streams and consumers have a quorum without this engine.
-/// `leader`: the JSZ of the leader of the metadata.
-bool keeps_quorums(std::span<const raft_group> groups, const std::string& own_name,
-                   json_ref leader) {
+/// Whether the servers that stay form a quorum for the metadata and for all groups of streams and
+/// consumers. `leader`: the JSZ of the leader of the metadata.
+bool keeps_quorums(std::span<const raft_group> groups, json_ref leader,
+                   const std::function<bool(const std::string&)>& stays) {
   json_ref metadata = leader.at("data").at("meta_cluster");
   std::set<std::string> running{text_member(metadata, "leader")};
   for (json_ref replica : json_list(metadata, "replicas"))
     if (is_current_replica(replica)) running.insert(text_member(replica, "name"));
-  running.erase(own_name);
+  std::erase_if(running, std::not_fn(stays));
   return running.size() > metadata.at("cluster_size").to_number<std::size_t>() / 2 &&
          std::ranges::all_of(groups, [&running](const raft_group& group) {
            const auto runs = [&running](const std::string& name) { return running.contains(name); };
@@ -90,6 +95,13 @@ bool keeps_quorums(std::span<const raft_group> groups, const std::string& own_na
 
 bool engine_departure::advance(const engine_access& engine, const std::string& system_account,
                                instant now) {
+  if (!has_announced_) {
+    // A request without a reply subject causes a STATSZ event, which the broker edits.
+    const std::string subject = "$SYS.REQ.SERVER." + engine.id + ".STATSZ";
+    has_announced_ = publish_to_engine(engine.port, engine.secret, subject).succeeded;
+    due_ = worker::read_clock() + first_survey_delay;
+    return false;
+  }
   if (!step_downs_.empty()) {
     // The next survey shows the result.
     const raft_group& group = step_downs_.back();
@@ -108,30 +120,54 @@ bool engine_departure::advance(const engine_access& engine, const std::string& s
 
 bool engine_departure::survey(const engine_access& engine, const std::string& system_account) {
   const std::string prefix = "$SYS.REQ.SERVER." + engine.id;
-  // A request without a reply subject causes a STATSZ event, which the broker edits.
-  if (!has_announced_)
-    has_announced_ = publish_to_engine(engine.port, engine.secret, prefix + ".STATSZ").succeeded;
+  states_.clear();
   const auto own = request_from_engine(engine.port, engine.secret, prefix + ".JSZ",
                                        R"({"accounts":true,"consumer":true,"limit":10000000})");
   const auto decide = [&](json_ref jsz) -> result<> {
     const std::vector<raft_group> all = read_raft_groups(jsz, system_account);
     // The API refuses other requests while the metadata has no leader.
-    if (plan_step_down(all.front())) return {false};
+    if (plan_step_down(engine, all.front())) return {false};
     const auto stored = std::span(all).subspan(1);
-    for (const raft_group& each : stored) plan_step_down(each);
+    for (const raft_group& each : stored) plan_step_down(engine, each);
     const auto is_needed = [](const raft_group& group) { return group.other_servers.size() < 2; };
     if (!step_downs_.empty() || std::ranges::any_of(stored, is_needed)) return {false};
     const auto leader = request_from_engine(engine.port, engine.secret, "$SYS.REQ.SERVER.PING.JSZ",
                                             R"({"leader_only":true})");
+    const std::string own_name = text_member(jsz.at("server"), "name");
+    const auto stays = [&](const std::string& name) {
+      return name != own_name && state_of(engine, name) == server_state::staying;
+    };
     return read_reply(leader, "leader", [&](json_ref reply) {
-      return result<>{keeps_quorums(stored, text_member(jsz.at("server"), "name"), reply)};
+      return result<>{keeps_quorums(stored, reply, stays)};
     });
   };
   return read_reply(own, "list of streams", decide).succeeded;
 }
 
-bool engine_departure::plan_step_down(const raft_group& group) {
-  if (!group.is_led_here || !group.has_current_follower) return false;
+engine_departure::server_state engine_departure::state_of(const engine_access& engine,
+                                                          const std::string& name) {
+  if (const auto known = states_.find(name); known != states_.end()) return known->second;
+  protocol::json_object_writer filter;
+  filter.add("server_name", name);
+  filter.add("exact_match", true);
+  const auto varz = request_from_engine(engine.port, engine.secret, "$SYS.REQ.SERVER.PING.VARZ",
+                                        std::move(filter).finish());
+  const auto state = read_reply(varz, "state", [&name](json_ref reply) -> result<server_state> {
+    // Older releases ignore `exact_match`, and also answer to a part of their name.
+    if (text_member(reply.at("server"), "name") != name) return {server_state::unknown};
+    // A nats-server leaves its Raft groups when its lame duck mode begins.
+    const boost::json::value* const own = reply.at("data").as_object().if_contains("wirebird");
+    const bool is_leaving = own != nullptr && has_flag(*own, "lame_duck");
+    return {is_leaving ? server_state::leaving : server_state::staying};
+  });
+  return states_[name] = state ? *state : server_state::unknown;
+}
+
+bool engine_departure::plan_step_down(const engine_access& engine, const raft_group& group) {
+  const auto is_leaving = [&](const std::string& name) {
+    return state_of(engine, name) == server_state::leaving;
+  };
+  if (!group.is_led_here || std::ranges::all_of(group.current_followers, is_leaving)) return false;
   unsigned& attempts = attempts_[group.account + " " + group.step_down_subject];
   if (attempts == step_downs_max) return false;
   ++attempts;

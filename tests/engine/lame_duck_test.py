@@ -2,11 +2,14 @@
 """What a clustered storage engine does while its server is in lame duck mode."""
 
 import json
+import os
 import signal
 
 from tests.engine import engines
-from tests.harness import NEWER, Client, cleanup, expect, main, newest, repeat, wait_for
+from tests.harness import NEWER, Client, cleanup, expect, main, newest, repeat, retry, wait_for
+from tests.harness.mqtt import Device
 from tests.harness.nodes import SYSTEM
+from tests.mqtt.brokers import SERVER_UNAVAILABLE
 
 # The grace period outlasts the test.
 SETTINGS = f'''lame_duck_grace_period: "280s", lame_duck_duration: "300s", system_account: SYS
@@ -127,6 +130,36 @@ def test_an_engine_stays_while_a_quorum_needs_it():
         surveys.take(lambda each: each.body and json.loads(each.body).get('leader_only'))
     engines.store_when_heard(session, 'PROBE')
     assert not leaving.has_logged(ENGINE_END)
+
+
+def test_streams_and_mqtt_serve_while_all_nodes_leave():
+    settings = SETTINGS + 'mqtt { host: "127.0.0.1", port: -1, js_api_timeout: "20s" }\n'
+    nodes = engines.cluster(3, settings, newest(), 'a', inside=LIMIT)
+    sessions = [Client(each, 'a') for each in nodes]
+
+    def log_in():
+        candidate = Device(nodes[0], nodes[0].json_of('/varz')['mqtt']['port'])
+        code = candidate.login('device', 'a')
+        assert code in (0, SERVER_UNAVAILABLE), code
+        return code == 0 and candidate
+    device = retry('an MQTT login', log_in, 10)
+    surveys = Client(nodes[0], 'sys').subscribe('$SYS.REQ.SERVER.PING.JSZ')
+    # The keepers wait, so that a pause of this test between the signals changes nothing.
+    keepers = [each.keeper() for each in nodes]
+    for keeper in keepers:
+        os.kill(keeper, signal.SIGSTOP)
+    for node in nodes:
+        node.signal(signal.SIGUSR2)
+        wait_for('lame duck mode', lambda: node.json_of('/varz')['wirebird']['lame_duck'])
+    for keeper in keepers:
+        os.kill(keeper, signal.SIGCONT)
+    # A survey ends with this request, and an engine that may end is surveyed no more.
+    for _ in range(3 * len(nodes)):
+        surveys.take(lambda each: each.body and json.loads(each.body).get('leader_only'))
+    for node, session in zip(nodes, sessions):
+        assert not node.has_logged(ENGINE_END)
+        engines.store_when_heard(session, 'PROBE')
+    device.publish('topic', 'stored', qos=1)
 
 
 if __name__ == '__main__':
