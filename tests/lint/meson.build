@@ -1,9 +1,9 @@
 # The rules of the house as tests, and tests that the lints catch what they are meant to catch.
 foreach lint : ['format', 'rooms', 'tidy']
-  test(lint, find_program('../../tools' / lint), suite: 'lint')
+  test(lint, find_program('../../tools' / lint), suite: 'lint', timeout: 180)
 endforeach
 foreach linter : ['flake8', 'mypy', 'shellcheck', 'eslint']
-  test(linter, find_program('../../tools/lint'), args: linter, suite: 'lint', timeout: 120,
+  test(linter, find_program('../../tools/lint'), args: linter, suite: 'lint', timeout: 180,
     workdir: meson.project_source_root())  # tools/check adds relative paths
 endforeach
 foreach slow : ['lint', 'scripts']

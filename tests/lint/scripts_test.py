@@ -27,7 +27,7 @@ only_good_in_release sanitised release
 '''
 
 
-def run_script(script, schedule, failing=()):
+def run_script(script, schedule, failing=(), arguments=()):
     """Returns the exit code and the lines of output; the tools named in `failing` fail."""
     with tempfile.TemporaryDirectory() as folder:
         root = pathlib.Path(folder)
@@ -43,8 +43,8 @@ def run_script(script, schedule, failing=()):
                            'bin/npm': 'true', 'bin/chrt': 'false'}.items():
             (root / path).write_text(f'#!/bin/sh\n{body}\n')
             (root / path).chmod(0o755)
-        done = subprocess.run([root / script], check=False, text=True, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT,
+        done = subprocess.run([root / script, *arguments], check=False, text=True,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
                               env={**os.environ, 'CI': '',
                                    'PATH': f'{root}/bin:{os.environ["PATH"]}'})
         return done.returncode, done.stdout.splitlines()
@@ -75,13 +75,31 @@ class ScriptsTest(unittest.TestCase):
     def test_ci_goes_on_after_failures_and_has_one_sum(self):
         code, lines = run_script('.ci/run', SCHEDULE, failing=('peers', 'lint'))
         self.assertEqual([line for line in lines if line.startswith('FAILED  ')],
-                         ['FAILED  step download peers', 'FAILED  step clang-tidy',
-                          'FAILED  step fuzz build',
+                         ['FAILED  step download peers', 'FAILED  step fuzz build',
+                          'FAILED  step clang-tidy',
                           'FAILED  sanitised-scripts: small / only_good_in_release (fail)'], lines)
         # The stages sanitised and release, then tsan and no-dpdk.
         passed = 2 + 4 + 4 + 2
         self.assertEqual([line for line in lines if re.match(r'\d+ passed', line)], lines[-1:])
         self.assertEqual((code, lines[-1]), (1, f'{passed} passed, 4 failed'))
+
+    def test_filling_the_cache_makes_each_build_and_runs_no_test(self):
+        code, lines = run_script('.ci/run', SCHEDULE, arguments=['--fill-cache'])
+        self.assertEqual(re.findall(r'^== (.*): (ok|FAILED),', '\n'.join(lines), re.M),
+                         [('sanitised build', 'ok'), ('release build', 'ok'), ('tsan build', 'ok'),
+                          ('fuzz build', 'FAILED'), ('no-dpdk build', 'ok')])
+        self.assertEqual(code, 1)
+
+    def test_a_test_that_outgrows_its_timeout_is_named(self):
+        with tempfile.TemporaryDirectory() as folder:
+            (run := pathlib.Path(folder, 'run')).mkdir()
+            (run / 'declared.json').write_text(
+                '[{"name": "quick", "timeout": 30}, {"name": "slow", "timeout": 30}]')
+            (run / 'testlog.json').write_text('{"name": "a:b / quick", "duration": 29}\n'
+                                              '{"name": "a:b / slow", "duration": 31}\n')
+            output = subprocess.check_output([ROOT / 'tools/lib/timings', folder], text=True)
+        self.assertEqual(re.findall(r'run: (\w+) took 31 s, but declares 30', output), ['slow'])
+        self.assertNotIn('quick took', output)
 
 
 if __name__ == '__main__':

@@ -73,6 +73,10 @@ if nats_dep.found() and (system_binary or system_oracle.found())
           suite: ['system', 'cards'],
           timeout: 900)
       endforeach
+      # For CI: the cases about the NIC itself, without those that run on every transport.
+      test('system_emulated_nic', system_test,
+        args: '--gtest_filter=through/*/virtio:through/*/virtio_2_queues',
+        env: cards_environment, depends: wirebird_exe, suite: ['system', 'cards'], timeout: 300)
     endif
     # The tests of the start and the command line do not use the rings.
     # ThreadSanitizer's shadow of each new mapping would count as a leak in the tests of memory.

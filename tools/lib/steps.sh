@@ -29,6 +29,10 @@ sanitised=("${fully_sanitised[@]}"
 # By itself UBSan only reports, and the test passes.
 export UBSAN_OPTIONS=halt_on_error=1:print_stacktrace=1
 
+# A test's `timeout` in meson.build is the longest that it usually takes on a slow host. The limit
+# only detects a hang, so it is ten times that. tools/lib/timings names tests that have outgrown it.
+timeout_multiplier=10
+
 # record NAME ok|failed|skipped: notes for tools/summary how a step ended.
 record() {
   printf '%s\t%s\n' "$1" "$2" >>"$results/steps"
@@ -142,9 +146,10 @@ run_tests() {
   local out log=$dir/meson-logs/$name-measure.json
   out=$(mkdir -p "$results/$name" && cd "$results/$name" && pwd)
   rm -f "$dir"/*.xml "$log"
-  # Time limits are for a test that hangs: a busy machine must not reach them.
+  cp "$dir/meson-info/intro-tests.json" "$out/declared.json"
   GTEST_OUTPUT="xml:$out/" timed "$name" meson test -C "$dir" --no-rebuild --print-errorlogs \
-    --timeout-multiplier 4 --logbase "$name" --wrapper "$measure" "$@" || ended=$?
+    --timeout-multiplier "$timeout_multiplier" --logbase "$name" --wrapper "$measure" "$@" ||
+    ended=$?
   # Tests that are declared as `protocol: 'gtest'` leave their reports in the build directory.
   find "$dir" -maxdepth 1 -name '*.xml' -exec mv {} "$out/" \;
   # Without this file, as after a selection that matches no test, tools/summary counts a failure.
