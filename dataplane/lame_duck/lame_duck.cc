@@ -171,6 +171,9 @@ void lame_duck::advance(due_client& due, const connection_state& client, instant
     if (now < cutoff_ && (is_needed || is_worth_waiting(due, client, now))) return;
     if (now < end_ && awaits_input && !port_.has_unprocessed_input(due.id)) return;
     count_timeouts(1);
+  } else if (handover_.hand_over(due.id).state == member_state::standby &&
+             ledger_->has_open_queue_request(due.id)) {
+    count_timeouts(1);  // a hurried member, whose request might still have got an answer
   }
   due.state = client_phase::closing;
   port_.close_after_input(due.id, std::clamp(end_ - now, duration::zero(), last_input_time_max),
@@ -184,6 +187,8 @@ bool lame_duck::is_serving(std::uint64_t id, const connection_state& client, ins
   if (state == serving || state == irreplaceable) return state == serving;
   // The ledger sees no MQTT packets, and does not tell the groups of a client apart.
   if (client.is_mqtt) return now < std::min(client.last_delivery, withdrawn_at) + grace_;
+  // Jobs without a reply subject owe no answer, but they have to reach the member.
+  if (client.output_bytes > backlog_bytes_min && now < withdrawn_at + grace_) return true;
   return ledger_->may_owe_answer(id, now) && (!has_irreplaceable || now < withdrawn_at + grace_);
 }
 

@@ -13,6 +13,8 @@ constexpr duration client_move_time_max = 10s;
 constexpr duration withdrawal_time = 500ms;
 /// One in so many members may be on standby, so that a group at 80 % load keeps up.
 constexpr std::uint32_t members_per_standby = 8;
+/// One in so many busy members may idle for a whole grace period, in which queues have time to grow.
+constexpr std::uint32_t members_per_long_standby = 12;
 
 void queue_handover::add_moving_client(std::uint64_t id, instant now) {
   clients_[id].moves_until = now + client_move_time_max;
@@ -72,25 +74,58 @@ void queue_handover::on_group(const group& next, instant now) {
   clients_replaced_at = best > successor::none ? std::min(clients_replaced_at, due) : never;
   leaves_replaced_at = best > successor::own_leaf ? std::min(leaves_replaced_at, due) : never;
   replaced_at_ = {clients_replaced_at, leaves_replaced_at};
-  quota_ = {&with_.workers.standby[next.hash % with_.workers.standby.size()],
-            std::max(next.members / members_per_standby, 1U), 1};
+  on_standby_ = &with_.workers.standby[next.hash % with_.workers.standby.size()];
+  group_size_ = next.members;
+}
+
+instant queue_handover::deadline_of(const member_profile& profile) const noexcept {
+  const bool would_idle = profile.is_irregular || withdraw_by_ <= first_turn_;
+  if (!profile.is_busy || !would_idle) return withdraw_by_;
+  return withdraw_by_ + ledger_->grace() - profile.answer_time;
+}
+
+instant queue_handover::late_turn_of(std::uint64_t id, instant deadline) const noexcept {
+  const instant earliest = std::max(first_turn_, withdraw_by_ - ledger_->grace());
+  // Multiples of the golden ratio spread the ids evenly, without an agreement between the workers.
+  const auto thousandths = static_cast<duration::rep>(id * 618 % 1000);
+  return earliest + (deadline - earliest) / 1000 * thousandths;
+}
+
+bool queue_handover::may_withdraw(const member& one, instant now) {
+  const std::uint64_t id = one.connection;
+  const member_profile profile = ledger_->profile_of(id, now);
+  const bool is_small_group = group_size_ < members_per_long_standby;
+  // A member that will wait a whole grace period need not wait for its turn too.
+  const bool is_early = profile.is_irregular && (!is_small_group || profile.is_mostly_idle) &&
+                        now + withdrawal_time < first_turn_ && !one.is_leaf_node;
+  if (!is_early && now < withdraw_by_ && !clients_.contains(id)) return false;
+  client& owner = clients_[id];
+  const instant deadline = deadline_of(profile);
+  // Any other serves on, and lets the others pass, until it can leave soon.
+  if (profile.is_busy && profile.has_overdue_request && now < deadline) return false;
+  const bool is_ready = owner.is_leaving && ((profile.is_irregular && !profile.is_busy) ||
+                                             now + withdrawal_time >= profile.known_at);
+  if (!owner.is_admitted && !owner.is_late) {
+    owner.is_late =
+        now >= deadline || (profile.is_busy && is_ready && now >= late_turn_of(id, deadline));
+    const std::uint32_t share =
+        profile.is_busy && profile.is_irregular ? members_per_long_standby : members_per_standby;
+    if (!owner.is_late && now < withdraw_by_ && (is_early || is_ready))
+      owner.quotas.push_back({on_standby_, std::max(group_size_ / share, 1U), one.weight});
+  }
+  if (profile.is_busy && (owner.is_late || (owner.is_admitted && is_small_group)))
+    ledger_->hurry(id);
+  return owner.is_admitted || owner.is_late;
 }
 
 bool queue_handover::belongs_on_standby(const member& one, instant now) {
   const std::uint64_t id = one.connection;
   const instant replaced_at = one.is_leaf_node ? replaced_at_.second : replaced_at_.first;
   const bool has_successor = replaced_at != never;
-  // An irregular member will wait a whole grace period, so it need not wait for its turn too.
-  const bool is_early = has_successor && now + withdrawal_time < first_turn_ && !one.is_leaf_node &&
-                        ledger_->is_irregular(id);
+  const bool withdraws = has_successor && ledger_ != nullptr && may_withdraw(one, now);
   client staying;
-  client& owner = is_early || now >= withdraw_by_ || clients_.contains(id) ? clients_[id] : staying;
-  // A regular one serves on, and lets the others pass, until it can leave soon.
-  const bool is_ready = owner.is_leaving && (ledger_->is_irregular(id) ||
-                                             now + withdrawal_time >= ledger_->doubtful_until(id));
-  if (has_successor && !owner.is_admitted && (is_early || is_ready))
-    owner.quotas.push_back({quota_.used, quota_.limit, one.weight});
-  const bool may_go = has_successor ? owner.is_admitted || now >= withdraw_by_ : owner.is_leaving;
+  client& owner = now >= withdraw_by_ || clients_.contains(id) ? clients_[id] : staying;
+  const bool may_go = has_successor ? withdraws : owner.is_leaving;
   const bool is_standby = (may_go && (now >= replaced_at || one.has_active_neighbour)) ||
                           (has_successor && now < owner.moves_until);
   members& found = owner.found;

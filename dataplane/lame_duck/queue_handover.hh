@@ -52,7 +52,7 @@ class queue_handover final : public timer, private broker::group_reviewer {
 
   /// The client has subscribed on another server, and the other servers know that.
   void add_moving_client(std::uint64_t id, instant now);
-  /// The server stops. At `withdraw_by`, all members that have a successor go on standby.
+  /// The server stops. A member that goes on standby by `withdraw_by` has a whole grace period.
   void add_server(request_ledger&, instant first_turn, instant withdraw_by, instant now);
   /// The client's turn has come. returns: the state of its members. requires: add_server().
   [[nodiscard]] const members& hand_over(std::uint64_t id) {
@@ -74,6 +74,7 @@ class queue_handover final : public timer, private broker::group_reviewer {
   struct client {
     bool is_leaving = false;
     bool is_admitted = false;  ///< it counts against its `quotas`, and may go on standby
+    bool is_late = false;      ///< it may go on standby without that, because the time is short
     instant moves_until{};
     members known, found;
     std::vector<standby_quota> quotas;
@@ -85,11 +86,18 @@ class queue_handover final : public timer, private broker::group_reviewer {
   [[nodiscard]] bool conclude(std::uint64_t id, client&, instant now);
   void on_group(const group&, instant now) override;
   [[nodiscard]] bool belongs_on_standby(const member&, instant now) override;
+  /// Whether the stop of the server puts this member on standby, which has a successor.
+  [[nodiscard]] bool may_withdraw(const member&, instant now);
+  /// When a member stops serving at the latest.
+  [[nodiscard]] instant deadline_of(const member_profile&) const noexcept;
+  /// When a busy member stops waiting for its quota.
+  [[nodiscard]] instant late_turn_of(std::uint64_t id, instant deadline) const noexcept;
 
   collaborators with_;
   request_ledger* ledger_ = nullptr;  ///< null unless the server stops
   instant first_turn_{}, withdraw_by_ = never;
-  standby_quota quota_{};  ///< of the group under review, like the next
+  std::atomic<std::uint32_t>* on_standby_ = nullptr;  ///< of the group under review, like the next two
+  std::uint32_t group_size_ = 0;
   std::pair<instant, instant> replaced_at_;
   survey known_, found_;  ///< of the last walk, and of the present one
   std::map<std::uint64_t, client> clients_;

@@ -2,9 +2,9 @@
 
 #include "dataplane/broker/api/lame_duck_port.hh"
 
-#include <algorithm>
 #include <array>
 #include <list>
+#include <optional>
 #include <unordered_map>
 
 namespace wirebird::lame_duck {
@@ -15,117 +15,85 @@ enum class request_state : std::uint8_t {
   continuous,  ///< it has one, although a recent request has already got its answer
 };
 
+/// What the ledger has seen of a client as a queue member.
+struct member_profile {
+  /// A request was not seen to get exactly one answer.
+  bool is_irregular = false;
+  /// Its group may be unable to do without it. A member that never answers counts as busy.
+  bool is_busy = false;
+  /// It is not busy, and was watched for long enough to say so.
+  bool is_mostly_idle = false;
+  /// A request has exceeded `answer_time`, and may become the first one that it leaves unfinished.
+  bool has_overdue_request = false;
+  /// Its first request shows only then, after a whole grace period, how many answers it gets.
+  instant known_at = instant::min();
+  /// The time in which it is expected to finish a request; at most one grace period.
+  duration answer_time{};
+};
+
 /// The requests that the clients of one worker have received and sent, by reply subject. A request
-/// is open until its answer, or for one grace period.
+/// is *open* until its first answer, and *unfinished* until it has as many answers as any request
+/// to that client has had. Both end after one grace period.
 class request_ledger final : public broker::request_observer {
  public:
   request_ledger(const broker::lame_duck_port& port, duration grace) noexcept
       : port_(port), grace_(grace) {}
 
-  void on_published(const message& sent, std::uint32_t count) override {
-    for (const role as : {member, subscriber}) add_answers(as, sent, count);
-    if (!sent.reply.empty()) add_request(requester, sent);
-  }
-  void on_delivered(const message& received, bool is_for_queue) override {
-    add_answers(requester, received, 1);
-    if (is_for_queue || !received.reply.empty())
-      add_request(is_for_queue ? member : subscriber, received);
-  }
+  void on_published(const message& sent, std::uint32_t count) override;
+  void on_delivered(const message& received, bool is_for_queue) override;
+  void expire(instant now);
 
-  void expire(instant now) {
-    for (; !entries_.empty() && entries_.front().began + grace_ <= now; entries_.pop_front()) {
-      const entry& oldest = entries_.front();
-      if (oldest.open > 0) oldest.of->has_unanswered = true;
-      oldest.of->open -= oldest.open;
-      index_.erase(oldest.key);
-    }
+  [[nodiscard]] duration grace() const noexcept { return grace_; }
+  [[nodiscard]] member_profile profile_of(std::uint64_t client, instant now);
+  /// Whether the client may still answer a queue message. An irregular member may do so for a whole
+  /// grace period, unless it is hurried.
+  [[nodiscard]] bool may_owe_answer(std::uint64_t client, instant now);
+  /// From now on, the member is expected to answer as it has done so far.
+  void hurry(std::uint64_t client) { clients_[client][member].is_hurried = true; }
+  [[nodiscard]] bool has_open_queue_request(std::uint64_t client) {
+    return clients_[client][member].open > 0;
   }
-
-  /// Whether any of the client's queue messages was not seen to get exactly one answer.
-  [[nodiscard]] bool is_irregular(std::uint64_t client) {
-    const history& of = clients_[client][member];
-    return of.has_unanswered || of.has_several_answers || of.has_untracked;
-  }
-  /// Until then the client may work on a queue message that is not open. Its first request shows
-  /// only after a whole grace period that it gets a single answer.
-  [[nodiscard]] instant doubtful_until(std::uint64_t client) {
-    const history& of = clients_[client][member];
-    return (is_irregular(client) ? of.last : std::min(of.first, of.last)) + grace_;
-  }
-  [[nodiscard]] bool may_owe_answer(std::uint64_t client, instant now) {
-    return clients_[client][member].open > 0 || now < doubtful_until(client);
-  }
-
   /// Requests that began after `since` are recent.
-  [[nodiscard]] request_state state_of(std::uint64_t client, instant since, instant now) {
-    request_state state = request_state::idle;
-    for (const history& of : clients_[client]) {
-      if (of.has_unanswered && of.last_answered == instant::min()) continue;
-      if (of.open == 0 && (!of.has_several_answers || now >= of.last + of.longest_answer * 5 / 4))
-        continue;
-      if (of.last_answered > since) return request_state::continuous;
-      state = request_state::waiting;
-    }
-    return state;
-  }
+  [[nodiscard]] request_state state_of(std::uint64_t client, instant since, instant now);
 
  private:
-  /// About 7 MiB for a worker. Answered requests keep up to half of the entries.
-  static constexpr std::size_t entries_max = 65'536;
-  static constexpr std::uint32_t open_max = 4096;  ///< leaves entries for the other clients
-
   enum role : std::uint8_t { member, subscriber, requester };
   /// The requests of one client in one role. The times are those at which requests began.
   struct history {
-    std::uint32_t open = 0;
-    bool has_unanswered = false, has_several_answers = false, has_untracked = false;
+    [[nodiscard]] bool is_irregular() const noexcept {
+      return has_unanswered || extra_answers_max > 0 || has_untracked;
+    }
+    [[nodiscard]] bool has_answered() const noexcept { return last_answered != instant::min(); }
+
+    std::uint32_t requests = 0, open = 0;
+    std::uint32_t extra_answers_max = 0;  ///< to one request, after the first
+    bool has_unanswered = false, has_left_unfinished = false, has_untracked = false;
+    bool has_plain_jobs = false;  ///< queue messages without a reply subject
+    bool is_hurried = false;
     instant first = never, last = instant::min(), last_answered = instant::min();
+    instant last_uncertain = instant::min();  ///< it may be unfinished without being listed
     duration longest_answer{};
+    std::list<instant> unfinished;  ///< oldest first; only of a member
   };
   struct entry {
     std::uint64_t key;
     history* of;
-    instant began;
-    std::uint32_t open;  ///< requests may share a reply subject
+    instant began{};
+    std::uint32_t open = 0;  ///< requests may share a reply subject
+    std::uint32_t extra_answers = 0;
+    std::optional<std::list<instant>::iterator> in_unfinished{};
   };
 
   [[nodiscard]] std::uint64_t key_of(std::uint64_t client, role as, std::string_view reply) const {
     return port_.hash(reply) + client * 3 + as;
   }
-
-  void add_request(role as, const message& request) {
-    history& of = clients_[request.client][as];
-    of.first = std::min(of.first, request.now);
-    of.last = request.now;
-    if (request.reply.empty() || of.open >= open_max || entries_.size() >= entries_max ||
-        port_.is_heap_full()) {
-      of.has_untracked = true;
-      return;
-    }
-    const std::uint64_t key = key_of(request.client, as, request.reply);
-    const auto [known, is_new] = index_.try_emplace(key);
-    if (is_new) known->second = entries_.insert(entries_.end(), {key, &of, {}, 0});
-    entries_.splice(entries_.end(), entries_, known->second);
-    entries_.back().began = request.now;
-    ++entries_.back().open;
-    ++entries_.back().of->open;
-  }
-
-  void add_answers(role as, const message& answer, std::uint32_t count) {
-    const auto known = index_.find(key_of(answer.client, as, answer.subject));
-    if (known == index_.end()) return;
-    entry& request = *known->second;
-    history& of = *request.of;
-    if (count > request.open) of.has_several_answers = true;
-    of.open -= std::min(count, request.open);
-    request.open -= std::min(count, request.open);
-    of.last_answered = std::max(of.last_answered, request.began);
-    of.longest_answer = std::max(of.longest_answer, answer.now - request.began);
-    // The entry stays if there is room, so that a second answer is noticed.
-    if (request.open > 0 || request.began == of.first || entries_.size() < entries_max / 2) return;
-    entries_.erase(known->second);
-    index_.erase(known);
-  }
+  void add_request(role as, const message& request);
+  void add_answers(role as, const message& answer, std::uint32_t count);
+  /// returns: whether the request was listed as unfinished.
+  static bool remove_from_unfinished(entry&) noexcept;
+  [[nodiscard]] duration answer_time(const history&) const noexcept;
+  /// When a hurried member is expected to have sent its last answer.
+  [[nodiscard]] instant expected_end(const history&) const noexcept;
 
   const broker::lame_duck_port& port_;
   duration grace_;

@@ -44,7 +44,6 @@ foreach name : [
   'planned_stop',
   'pressure',
   'requests',
-  'loaded_stop',
 ]
   program = executable(name + '_test', 'scenarios' / name + '_test.cc', cpp_args: test_args,
     dependencies: simulator_dep)
@@ -55,6 +54,10 @@ foreach name : [
       suite: simulator_suites, timeout: 300)
   endif
 endforeach
+
+test('simulated_loaded_stop', executable('loaded_stop_test', 'scenarios/loaded_stop.cc',
+  'scenarios/loaded_stop_test.cc', 'scenarios/stop_matrix_test.cc', cpp_args: test_args,
+  dependencies: simulator_dep), suite: simulator_suites, timeout: 300)
 
 if cpp.has_header('valgrind/callgrind.h')
   executable('metered_latency', 'scenarios/latency_test.cc', 'scenarios/iteration_meter.cc',
