@@ -188,7 +188,9 @@ void client_publisher::publish_one(const publish_packet& packet, const std::stri
                  });
   }
   answers.run();
-  if (mqtt_store* const busy = store.is_busy() ? &store : copies ? copies->busy_store() : nullptr)
+  if (store.is_busy())
+    store.when_free(client_.reader.wait_for_store());
+  else if (import_queue* const busy = copies ? copies->busy_importer() : nullptr)
     busy->when_free(client_.reader.wait_for_store());
 }
 

@@ -88,27 +88,23 @@ response_handler after_all(std::size_t count, const response_handler& done) {
   };
 }
 
-/// A replicated stream gives this answer until it has committed another copy with the same ID.
-constexpr auto duplicate_in_flight = static_cast<api_error>(10158);
-
-/// Repeats a write until the other copy is committed or has failed. `append`: how the store writes.
-void write_unique(mqtt_store& in, decltype(&mqtt_store::append) append,
-                  const std::shared_ptr<const kept_message>& copy, const response_handler& done,
-                  duration pause = 2ms) {
-  (in.*append)(copy->view(), [=, &in](const api_response& response) {
+/// Repeats a write until another copy with the same ID is committed or has failed.
+void write_unique(mqtt_store& in, const std::shared_ptr<const kept_message>& copy,
+                  const response_handler& done, duration pause = 2ms) {
+  in.append(copy->view(), [=, &in](const api_response& response) {
     if (response.error != duplicate_in_flight || pause > in.rules().api_timeout)
       return done(response);
-    in.worker.after(pause, [=, &in] { write_unique(in, append, copy, done, 2 * pause); });
+    in.worker.after(pause, [=, &in] { write_unique(in, copy, done, 2 * pause); });
   });
 }
 
-/// A write without an answer may have succeeded, which only its repetition with the same ID shows.
-void write_copy(mqtt_store& in, const std::shared_ptr<const kept_message>& copy, bool may_repeat,
-                const response_handler& done) {
-  write_unique(in, &mqtt_store::append_if_used, copy, [=, &in](const api_response& response) {
-    if (!may_repeat || response.error != api_error::timeout) return done(response);
-    write_copy(in, copy, false, done);
-  });
+/// Makes no store for an account that cannot have the stream.
+bool accepts_copy(mqtt_service& service, const import_target& target) {
+  const std::string subject = message_stream.subject(target.subject);
+  worker_services& worker = service.worker;
+  return (service.has_store(target.account) ||
+          import_queue::may_have_stream(worker, worker.account(target.account), subject)) &&
+         service.store_of(target.account).imports.accepts(subject);
 }
 
 }  // namespace
@@ -118,6 +114,8 @@ message_copies::message_copies(mqtt_store& own, const mqtt::message& content, st
   if (content.flags.qos == 0) return;
   // Only the live copy of a request has a reply subject that leads back through a service import.
   auto found = own.account.importers_of(content.subject, !has_response_topic(content));
+  if (own.rules().no_import_storage)
+    std::erase_if(found, [&](const import_target& each) { return !is_required(own.worker, each); });
   if (!found.empty()) choose_targets(std::move(found));
 }
 
@@ -129,9 +127,7 @@ void message_copies::choose_targets(std::vector<import_target> found) {
   remove_reexporters(own_, same_id, found);
   std::erase_if(found, [&](const import_target& each) {
     if (each.subject.size() > subject_bytes_max) return true;
-    return is_optional(each) &&
-           (!worker.account(each.account).has_subscribers(message_stream.subject(each.subject)) ||
-            !own_.service.store_of(each.account).may_be_used());
+    return is_optional(each) && !accepts_copy(own_.service, each);
   });
   std::string tags;
   for (const import_target& each : found)
@@ -168,24 +164,22 @@ void message_copies::store_imported(const response_handler& done) const {
   if (targets_.empty()) return done({});
   const response_handler on_stored = after_all(targets_.size(), done);
   const std::string headers = block_of(message_.properties);
+  // An import of the stored copy fills the stream in any case, so QoS 0 would add a duplicate.
+  stored_places carried;
+  for (import_target& each :
+       own_.account.importers_of(message_stream.subject(message_.subject), true))
+    carried.emplace(each.account, std::move(each.subject));
   for (const auto& [target, id] : targets_) {
-    mqtt_store& in = own_.service.store_of(target.account);
-    const auto copy = std::make_shared<const kept_message>(internal_message{
-        message_stream.subject(target.subject), message_.payload, stored_headers(message_, id)});
-    const bool must_succeed = is_required(in.worker, target);
-    const auto on_response = [=, &in](const api_response& response) {
-      const bool has_stream = response.error != api_error::no_responders;
-      if (!response.failed() || (must_succeed && has_stream)) return on_stored(response);
-      if (has_stream) in.worker.counts.mqtt_storage_errors.add();
-      const std::string_view subject = copy->subject;
-      const internal_message live{subject.substr(message_stream.prefix.size()), copy->payload,
-                                  headers};
-      in.post({"unstored", live_envelope, "all"},
-              {live.subject, live.payload, headers, in.cluster_tag()});
-      in.groups.relay_unstored(live);
-      on_stored({});
-    };
-    write_copy(in, copy, !must_succeed && !id.empty(), on_response);
+    const bool must_succeed = is_required(own_.worker, target);
+    const std::string subject = message_stream.subject(target.subject);
+    const std::string copy_headers = stored_headers(message_, id);
+    import_queue& queue = own_.service.store_of(target.account).imports;
+    queue.add({.copy = kept_message(internal_message{subject, message_.payload, copy_headers}),
+               .live_headers = headers,
+               .done = on_stored,
+               .has_id = !id.empty(),
+               .is_required = must_succeed,
+               .ignores_quota = must_succeed || carried.contains({target.account, subject})});
   }
 }
 
@@ -195,13 +189,13 @@ void message_copies::store_all(const response_handler& done) const {
   const internal_message copy{subject, message_.payload, headers};
   if (targets_.empty()) return own_.append(copy, done);
   const response_handler on_stored = after_all(2, done);
-  write_unique(own_, &mqtt_store::append, std::make_shared<const kept_message>(copy), on_stored);
+  write_unique(own_, std::make_shared<const kept_message>(copy), on_stored);
   store_imported(on_stored);
 }
 
-mqtt_store* message_copies::busy_store() const {
+import_queue* message_copies::busy_importer() const {
   for (const auto& [target, id] : targets_)
-    if (mqtt_store& in = own_.service.store_of(target.account); in.is_busy()) return &in;
+    if (import_queue& in = own_.service.store_of(target.account).imports; in.is_busy()) return &in;
   return nullptr;
 }
 

@@ -22,8 +22,8 @@ class message_copies {
   void store_imported(const response_handler& done) const;
   /// The same, together with the copy in the publisher's own account.
   void store_all(const response_handler& done) const;
-  /// returns: the store of an importing account that the publisher has to wait for, or null.
-  [[nodiscard]] mqtt_store* busy_store() const;
+  /// returns: the queue of an importing account that the publisher has to wait for, or null.
+  [[nodiscard]] import_queue* busy_importer() const;
 
  private:
   void choose_targets(std::vector<broker::import_target>);

@@ -29,6 +29,7 @@ mqtt_store& mqtt_service::store_of(accounts::account_id id) {
 
 void mqtt_service::on_reload(const auth::user_mapping& users) {
   last_reload = users.weak_from_this().lock();
+  for (auto& [account, store] : stores_) store.imports.on_reload();
   worker.soon([this] {
     for (auto& [account, store] : stores_) delete_forbidden_retained(store);
   });

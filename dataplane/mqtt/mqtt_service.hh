@@ -18,6 +18,7 @@ class mqtt_service final : public broker::dialect_module {
 
   /// The store stays until the worker ends.
   [[nodiscard]] mqtt_store& store_of(accounts::account_id);
+  [[nodiscard]] bool has_store(accounts::account_id id) const { return stores_.contains(id); }
 
   worker_services& worker;
   std::shared_ptr<const auth::user_mapping> last_reload;  ///< null before the first one

@@ -171,6 +171,7 @@ void mqtt_store::on_claim(std::string_view subject, const api_response& response
   subject = subject.substr(0, subject.rfind('.'));
   const std::string_view hash = subject.substr(subject.rfind('.') + 1);
   if (!response.failed() && response.domain == domain_) absent.on_claim(hash, response.sequence);
+  if (!response.failed()) imports.on_login();
   for (const auto& each : sessions_of(hash)) each->on_claim(response);
 }
 
@@ -214,29 +215,14 @@ void mqtt_store::serve_waiting() {
   });
 }
 
-bool mqtt_store::may_be_used() {
-  if (probe_at_ && worker.now >= *probe_at_) {
-    probe_at_ = worker.now + 1s;
-    call("STREAM.INFO", message_stream, {}, [this](const api_response& info) {
-      if (!info.failed()) probe_at_.reset();
-    });
-  }
-  return !probe_at_ || (!sessions.empty() && !is_stalled());
-}
-
-void mqtt_store::append_if_used(internal_message message, response_handler handler) {
-  append(message, [this, next = std::move(handler)](const api_response& response) {
-    if (response.is_outage() && !probe_at_) probe_at_ = worker.now;
-    next(response);
-  });
-  // A subscriber to `>` prevents "no responders".
-  worker.after(deadline_check_interval, [this, number = last_number_] {
-    if (!requests_.contains(number)) return;
-    call("STREAM.INFO", message_stream, {}, [this, number](const api_response& info) {
-      if (info.failed() && info.error != api_error::timeout && info.error != api_error::unavailable)
-        finish(number, {api_error::no_responders});
-    });
-  });
+void mqtt_store::cancel(std::uint64_t number) {
+  const auto found = requests_.find(number);
+  if (found == requests_.end()) return;
+  if (const auto next = std::next(found); next != requests_.end())
+    next->second.deadline = std::max(next->second.deadline, found->second.deadline);
+  request_bytes_ -= found->second.bytes;
+  requests_.erase(found);
+  serve_waiting();
 }
 
 void mqtt_store::append_session(internal_message message, std::string_view claimed,

@@ -2,6 +2,7 @@
 
 #include "dataplane/mqtt/absent_sessions.hh"
 #include "dataplane/mqtt/group_directory.hh"
+#include "dataplane/mqtt/import_queue.hh"
 #include "dataplane/mqtt/retained_reader.hh"
 #include "dataplane/mqtt/session_handover.hh"
 #include "dataplane/mqtt/stream_setup.hh"
@@ -42,13 +43,13 @@ class mqtt_store final : broker::local_client::listener {
   void append(internal_message of, response_handler done) {
     request(of, "MS", purpose::message, std::move(done));
   }
-  /// The same in an account that may not use MQTT. Without the stream, it gets `no_responders`.
-  void append_if_used(internal_message, response_handler);
-  /// Whether that is worth an attempt. After a failure, only a background request restores this.
-  [[nodiscard]] bool may_be_used();
   /// The same for a session record. With a `claimed` hash, all servers see the response, and close
   /// their client of that session.
   void append_session(internal_message, std::string_view claimed, response_handler);
+  /// returns: the number of the request that the preceding call has made.
+  [[nodiscard]] std::uint64_t last_request() const noexcept { return last_number_; }
+  /// Forgets a request, if it is still open. Its handler is not called.
+  void cancel(std::uint64_t number);
   /// Responds when the stream has processed its queued writes, which reads would overtake.
   void await_writes(const stream_names&, response_handler);
   /// Sends to an acknowledgement subject. The response is empty, so only is_outage() has a meaning.
@@ -169,6 +170,7 @@ class mqtt_store final : broker::local_client::listener {
   absent_sessions absent{*this};
   group_directory groups{*this};
   retained_reader retained{*this};
+  import_queue imports{*this};
   /// The sessions that have a client or unfinished work, by the hash of the client ID. They add and
   /// remove themselves.
   std::multimap<std::string, std::shared_ptr<mqtt_session>, std::less<>> sessions;
@@ -213,8 +215,7 @@ class mqtt_store final : broker::local_client::listener {
   std::deque<waiter> waiting_;
   std::size_t quiet_checks_ = 0;  ///< of the deadlines, since the last response
   std::size_t request_bytes_ = 0;
-  std::uint64_t last_number_;        ///< of a request or a listener
-  std::optional<instant> probe_at_;  ///< see may_be_used()
+  std::uint64_t last_number_;  ///< of a request or a listener
   bool is_watching_ = false;
   bool is_serving_ = false;
   bool is_silent_ = false;

@@ -1,8 +1,12 @@
 """Messages with QoS 1 and 2 are stored once in each account that an import carries them to."""
 
+import base64
+
 from tests.engine import engines
-from tests.harness import WIREBIRD, expect, free_port, main, settle
-from tests.mqtt.brokers import Broker, accounts, wait_until_acknowledged, wait_until_offline
+from tests.harness import WIREBIRD, expect, free_port, main, repeat, settle, wait_for
+from tests.harness.mqtt import PUBACK, publish_packet
+from tests.mqtt.brokers import (Broker, accounts, count_of, wait_until_acknowledged,
+                                wait_until_offline)
 from tests.mqtt.lines import Sites
 
 OPTIONS = 'js_api_timeout: "60s", ack_wait: "1h"'
@@ -86,6 +90,74 @@ def test_a_replicated_stream_that_gets_both_copies_delivers_one():
     expect([watcher.take()[1:3] for _ in range(6)], [(body, 1) for body in '123456'])
     wait_until_acknowledged(near.client('b'))
     expect(watcher.flush().messages, [])
+
+
+def test_the_loss_of_the_importers_leader_loses_no_message():
+    near, far, lost = start_cluster(3, imports('stream', 't.>'), replicas=3)
+    far.device('reader', 'b', clean=False).subscribe('t/+', qos=1).disconnect()
+    for user, node in ('a', near), ('b', lost):
+        move_leader(node.client(user))
+    settle([near.client('a')], [far.client('a')])
+    warm, cold = near.device(user='a').publish('t/warm', '0', 1), far.device(user='a')
+    lost.kill()
+    for number in range(1, 21):
+        warm.send(publish_packet('t/warm', str(number), 1, id=number))
+    cold.publish('t/cold', 'first of its node', 1)
+    for _ in range(20):
+        warm.reply(PUBACK)
+    client = near.client('b')
+    wait_for('all copies', lambda: count_of(client, '$MQTT_msgs') == 22)
+    bodies = [base64.b64decode(engines.call(client, 'STREAM.MSG.GET.$MQTT_msgs', seq=each)
+                               ['message']['data']).decode() for each in range(1, 23)]
+    bodies.remove('first of its node')
+    expect(bodies, list(map(str, range(21))))
+
+
+def move_leader(client):
+    """Makes the client's server the leader of its account's messages."""
+    name = client.info['server_name']
+
+    def is_leader():
+        info = repeat(client, '$JS.API.STREAM.INFO.$MQTT_msgs',
+                      lambda each: each.body and '"error"' not in each.body)
+        leader = info.json['cluster'].get('leader')
+        if leader not in (name, None):
+            engines.insist(client, 'STREAM.LEADER.STEPDOWN.$MQTT_msgs',
+                           placement={'preferred': name})
+        return leader == name
+    wait_for('the leader', is_leader)
+
+
+def test_a_feed_leaves_the_importer_a_part_of_its_quota():
+    server = Broker(mqtt=OPTIONS, more=imports('stream', 't.>').replace(
+        'B { jetstream: true', 'B { jetstream: {max_file: 400KB}'))
+    client, source = server.client('b'), server.device(user='a')
+    engines.add_stream(client, 'OWN')
+    server.device('absent', 'b', clean=False).subscribe('t/a', qos=1).disconnect()
+    wait_until_offline(client, 'absent')
+    watcher = server.device(user='b').subscribe('t/a', qos=1)
+    source.publish('t/unwanted', 'x', 1)
+    source.send(b''.join(publish_packet('t/a', f'{each:10000}', 1, id=each + 1)
+                         for each in range(50)))
+    expect(sorted((int(each.body), each.qos) for each in (watcher.take() for _ in range(50))),
+           [(each, int(each < 30)) for each in range(50)])
+    wait_for('the count', lambda: sum(server.samples('broker_mqtt_imports_unstored_total')) == 20)
+    engines.store_message(client, 'OWN', 50000 * 'x')
+    returned = server.device('absent', 'b', clean=False)
+    expect([int(returned.take().body) for _ in range(30)], list(range(30)))
+    source = server.device(user='a')
+    wait_for('a stored copy', lambda: source.publish('t/a', 10000 * 'x', 1) and watcher.take().qos)
+
+
+def test_a_reload_turns_the_storing_off_and_on():
+    server = Broker(mqtt=OPTIONS + ', no_import_storage: false',
+                    more=imports('stream', 't.>', '$MQTT.msgs.t.explicit'))
+    watcher, source = server.device(user='b').subscribe('t/+', qos=1), server.device(user='a')
+    for old, new, qos in ('false', 'true', 0), ('true', 'false', 1):
+        assert server.reload_with('storage: ' + old, 'storage: ' + new)
+        source.publish('t/a', new, 1).publish('t/explicit', new, 1)
+        expect([watcher.take()[:3] for _ in '12'], [('t/a', new, qos), ('t/explicit', new, 1)])
+    expect(engines.call(server.client('b'), 'STREAM.INFO.$MQTT_msgs')['state']['last_seq'], 3)
 
 
 def test_an_account_imports_the_stored_copy_under_two_names():

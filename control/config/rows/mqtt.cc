@@ -117,6 +117,8 @@ constexpr auto mqtt_rows = rows_for<mqtt_options>({
      "Close a client that publishes with QoS 2", defaults_to("false")},
     {"downgrade_qos2_subscribe", verbatim_boolean<&mqtt_options::downgrades_qos2>,
      "Grant QoS 1 to subscriptions that ask for QoS 2", defaults_to("false")},
+    {"no_import_storage", verbatim_boolean<&mqtt_options::no_import_storage>,
+     "Deliver imported messages with QoS 0 instead of storing them", defaults_to("false")},
 });
 
 bool asks_for_mqtt(const entry& one) {

@@ -78,7 +78,9 @@ class fake_worker final : worker_data, public worker_services, public broker::ac
   }
   void release_requests() {
     for (const kept_message& each : std::exchange(held, {}))
-      if (const auto response = jetstream.handle(each); response && !each.reply.empty())
+      if (jetstream.has_no_responder(each.subject))
+        route({each.reply, {}, "NATS/1.0 503\r\n\r\n"});
+      else if (const auto response = jetstream.handle(each); response && !each.reply.empty())
         route({each.reply, *response});
   }
   void publish(const internal_message& live) {
@@ -98,7 +100,7 @@ class fake_worker final : worker_data, public worker_services, public broker::ac
   bool has_links() const noexcept override { return false; }
   std::int64_t hub_max_payload() const noexcept override { return INT64_MAX; }
   std::string unique_text() override { return std::to_string(++texts_); }
-  void log(std::string_view) override {}
+  void log(std::string_view line) override { logged.emplace_back(line); }
   std::string quote(std::string_view text) const override { return std::string(text); }
 
   accounts::account_id id() const noexcept override { return 0; }
@@ -125,6 +127,7 @@ class fake_worker final : worker_data, public worker_services, public broker::ac
   bool is_stopped = false;  ///< JetStream reads nothing, so requests stay in `held`
   std::vector<kept_message> held;
   std::vector<kept_message> published;
+  std::vector<std::string> logged;
   bool is_in_fanout = false;
 
  private:

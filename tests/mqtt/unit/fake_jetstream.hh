@@ -16,6 +16,9 @@ struct fake_jetstream {
       acknowledgements.push_back(subject + " " + request.payload);
       return "";
     }
+    if (const auto found = fixed_responses.find(subject); found != fixed_responses.end())
+      return found->second();
+    if (!has_leader && subject.ends_with(message_stream.name)) return std::nullopt;
     for (const stream_names& each :
          {session_stream, message_stream, unreleased_stream, pubrel_stream, retained_stream}) {
       if (subject.starts_with(each.prefix)) return append(each, request);
@@ -24,6 +27,10 @@ struct fake_jetstream {
                     request.payload);
     }
     return std::nullopt;
+  }
+
+  bool has_no_responder(std::string_view subject) const {
+    return !has_leader && subject.starts_with(message_stream.prefix);
   }
 
   /// returns: the messages on these subjects, oldest first.
@@ -38,6 +45,9 @@ struct fake_jetstream {
   std::map<std::string, std::string> consumers;      ///< their delivery subjects by name
   std::vector<std::string> acknowledgements;
   std::uint64_t last_sequence = 0;
+  /// By subject. They replace the usual handling of a request.
+  std::map<std::string, std::function<std::optional<std::string>()>> fixed_responses;
+  bool has_leader = true;  ///< of `$MQTT_msgs`
 
  private:
   static std::string error(api_error code, const std::string& description = "failed") {
@@ -48,6 +58,10 @@ struct fake_jetstream {
 
   std::string append(const stream_names& to, const kept_message& sent) {
     const std::vector<stream_message> old = find(sent.subject);
+    const std::string_view id = header_value(sent.headers, "Nats-Msg-Id");
+    for (const stream_message& each : old)
+      if (!id.empty() && header_value(each.headers, "Nats-Msg-Id") == id)
+        return object_of("seq", each.sequence, "duplicate", true);
     const std::string_view expected = header_value(sent.headers, expected_sequence_header);
     if (!header_value(sent.headers, "Nats-Expected-Last-Sequence").empty() ||
         (!expected.empty() && number_in(expected) != (old.empty() ? 0 : old.back().sequence)))

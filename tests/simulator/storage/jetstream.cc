@@ -143,6 +143,7 @@ std::optional<std::string> jetstream::handle(const engine_message& request) {
   wake();
   const std::vector<std::string> tokens = split(request.subject, '.');
   const std::string& last = tokens.back();
+  if (request.subject == "$JS.API.INFO") return R"({"limits":{"max_storage":-1}})";
   if (request.subject == "$JS.API.STREAM.NAMES") return R"({"total":0,"streams":[]})";
   if (request.subject.starts_with("$JS.API.STREAM."))
     return call_stream(tokens[3] == "MSG" ? "MSG." + tokens[4] : tokens[3], last, request.payload);
