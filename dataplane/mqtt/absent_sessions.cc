@@ -1,28 +1,26 @@
 #include "dataplane/mqtt/absent_sessions.hh"
 
+#include "dataplane/mqtt/last_will.hh"
+#include "dataplane/mqtt/mqtt_service.hh"
 #include "dataplane/mqtt/mqtt_session.hh"
 
 namespace wirebird::mqtt {
 
-namespace {
-
-void publish_delayed(delayed_will& will) {
-  if (will.publish) std::exchange(will.publish, {})();
+void absent_sessions::publish_delayed(delayed_will& will) {
+  if (will.source) std::exchange(will.source, {})->publish(store_, nullptr);
 }
-
-}  // namespace
 
 void absent_sessions::watch(const std::string& hash, std::uint64_t sequence, std::uint64_t expiry,
                             delayed_will will) {
-  if (expiry == 0 && !will.publish) return;
+  if (expiry == 0 && !will.source) return;
   const worker_services& worker = store_.worker;
-  if (is_shutting_down_ || worker.is_heap_full()) return publish_delayed(will);
+  if (worker.is_heap_full()) return publish_delayed(will);
   on_claim(hash, sequence);
   const instant expires_at =
       expiry == 0 ? instant::max()
                   : worker.now + std::chrono::seconds(seconds_until(expiry, worker.unix_ms()));
   if (entries_.emplace(hash, entry{sequence, expires_at, std::move(will)}).second)
-    schedule(hash, worker.now);
+    is_shutting_down_ ? pass_on(hash) : schedule(hash, worker.now);
 }
 
 void absent_sessions::on_successor(std::string_view hash, bool resumes) {
@@ -42,12 +40,49 @@ void absent_sessions::on_claim(std::string_view hash, std::uint64_t sequence) {
 void absent_sessions::prepare_shutdown() {
   is_shutting_down_ = true;
   checks_.clear();
-  for (auto& [hash, each] : std::exchange(entries_, {})) publish_delayed(each.will);
+  for (const auto& [hash, each] : entries_) pass_on(hash);
+}
+
+/// The entry stays meanwhile, so that a device which resumes still discards its will.
+void absent_sessions::pass_on(const std::string& hash) {
+  const entry& own = entries_.at(hash);
+  if (!own.will.source) return;
+  const auto on_passed = [this, hash, sequence = own.sequence](bool is_adopted) {
+    const auto found = entries_.find(hash);
+    if (found == entries_.end() || found->second.sequence != sequence) return;
+    delayed_will will = std::exchange(found->second.will, {});
+    if (!is_adopted) publish_delayed(will);
+  };
+  store_.service.wills.pass(store_, hash, own.sequence, own.will, on_passed);
+}
+
+void absent_sessions::adopt(const std::string& hash, std::uint64_t sequence,
+                            const delayed_will& will, const std::function<void(bool)>& done) {
+  store_.load_session(hash, [=, this](const api_response& found) {
+    auto record = found.failed() ? std::nullopt : read_session(found.message.payload);
+    if (!record || found.message.sequence != sequence) return done(false);
+    record->owner = store_.id();
+    record->is_local = store_.is_local();
+    const auto on_written = [=, this, expiry = record->expiry()](const api_response& written) {
+      if (!written.failed()) watch(hash, written.sequence, expiry, will);
+      done(!written.failed());
+    };
+    const std::string condition =
+        header_writer().add(expected_sequence_header, std::to_string(sequence)).finish();
+    store_.append_session(
+        {store_.session_subject(hash), session_json(*record, store_.origin()), condition}, {},
+        on_written);
+  });
+}
+
+void absent_sessions::publish_adopted() {
+  for (auto& [hash, each] : entries_)
+    if (each.will.source && each.will.source->is_adopted()) publish_delayed(each.will);
 }
 
 void absent_sessions::schedule(const std::string& hash, instant not_before) {
   entry& own = entries_.at(hash);
-  own.check_at = std::max(not_before, own.will.publish ? own.will.due : own.expires_at);
+  own.check_at = std::max(not_before, own.will.source ? own.will.due : own.expires_at);
   if (own.check_at == instant::max()) {
     entries_.erase(hash);
     return;
@@ -63,7 +98,7 @@ void absent_sessions::check_later() {
       const std::string hash = checks_.extract(checks_.begin()).value().second;
       const auto on_loaded = [this, hash,
                               sequence = entries_.at(hash).sequence](const api_response& found) {
-        if (entries_.contains(hash) && entries_.at(hash).sequence == sequence)
+        if (!is_shutting_down_ && entries_.contains(hash) && entries_.at(hash).sequence == sequence)
           on_record(hash, found);
       };
       store_.when_free([this, hash, on_loaded] { store_.load_session(hash, on_loaded); });
@@ -79,8 +114,12 @@ void absent_sessions::on_record(const std::string& hash, const api_response& fou
   const auto record = read_session(found.message.payload);
   // An earlier attempt to expire the session is still waiting for JetStream.
   if (const auto open = store_.sessions.find(hash);
-      !own.will.publish && open != store_.sessions.end() && open->second->client() == nullptr)
+      !own.will.source && open != store_.sessions.end() && open->second->client() == nullptr)
     return schedule(hash, now + 5s);
+  // The stop of the will's first server may have caused an election.
+  if (found.is_outage() && own.will.source && own.will.source->is_adopted() &&
+      now < own.will.due + election_time_max)
+    return schedule(hash, now + 1s);
   // A write of the last connection may have succeeded without an answer.
   const bool is_same =
       record && (found.message.sequence == own.sequence ||

@@ -4,8 +4,10 @@
 
 namespace wirebird::mqtt {
 
+class last_will;
+
 struct delayed_will {
-  continuation publish{};  ///< empty: there is no will
+  std::shared_ptr<last_will> source{};  ///< null: there is no will
   instant due{};
 };
 
@@ -23,7 +25,13 @@ class absent_sessions {
   void on_successor(std::string_view hash, bool resumes);
   /// Some connection has written the record with this sequence.
   void on_claim(std::string_view hash, std::uint64_t sequence);
-  /// Publishes the wills, which this process alone has.
+  /// Takes the will of a server that stops, unless the record has changed. This store becomes the
+  /// owner of the record, so that the next connection asks here.
+  void adopt(const std::string& hash, std::uint64_t sequence, const delayed_will&,
+             const std::function<void(bool)>& done);
+  /// JetStream is about to lose its quorum, so adopted wills could not be stored later.
+  void publish_adopted();
+  /// Passes the wills to another server, or else publishes them.
   void prepare_shutdown();
 
  private:
@@ -34,6 +42,8 @@ class absent_sessions {
     instant check_at{};  ///< its key in `checks_`
   };
 
+  void publish_delayed(delayed_will&);
+  void pass_on(const std::string& hash);
   void schedule(const std::string& hash, instant not_before);
   void check_later();
   void on_record(const std::string& hash, const api_response&);

@@ -4,6 +4,7 @@
 #include "dataplane/auth/callout_subject.hh"
 #include "dataplane/auth/permission.hh"
 #include "dataplane/mqtt/mqtt_service.hh"
+#include "protocol/json_reader.hh"
 
 namespace wirebird::mqtt {
 
@@ -12,6 +13,17 @@ namespace {
 /// returns: null unless the account has a JWT.
 const auth::account_logins* token_rules_of(const broker::account_port& account) noexcept {
   return account.definition() == nullptr ? nullptr : account.definition()->logins.get();
+}
+
+bool token_permits(const mqtt_store& store, const auth::user& user, std::string_view subject) {
+  const auth::user_mapping* const reload = store.service.last_reload.get();
+  if (reload != nullptr && (reload->is_unpinned(&user) || reload->distrusts(nullptr, true)))
+    return false;
+  const auth::account_logins* const of_account = token_rules_of(store.account);
+  if (of_account == nullptr) return true;
+  if (auth::status_of(*user.token, *of_account) != auth::token_status::valid) return false;
+  const auto defaults = auth::permissions_in(*of_account, std::nullopt);
+  return !user.token->has_default_permissions || !defaults || auth::may_publish(*defaults, subject);
 }
 
 }  // namespace
@@ -31,16 +43,7 @@ bool departed_login::may_publish(const mqtt_store& store, std::string_view subje
       admits && !admits(certificate ? &*certificate : nullptr, question.kind))
     return false;
   const auth::user_mapping* const reload = store.service.last_reload.get();
-  if (user != nullptr && user->token != nullptr) {
-    if (reload != nullptr && (reload->is_unpinned(user.get()) || reload->distrusts(nullptr, true)))
-      return false;
-    const auth::account_logins* const of_account = token_rules_of(store.account);
-    if (of_account == nullptr) return true;
-    if (auth::status_of(*user->token, *of_account) != auth::token_status::valid) return false;
-    const auto defaults = auth::permissions_in(*of_account, std::nullopt);
-    return !user->token->has_default_permissions || !defaults ||
-           auth::may_publish(*defaults, subject);
-  }
+  if (user != nullptr && user->token != nullptr) return token_permits(store, *user, subject);
   const broker::options& rules = store.worker.rules;
   const bool needs_login = rules.mqtt_login.required || (question.kind == auth::mqtt_websocket &&
                                                          rules.websocket_login.required);
@@ -71,6 +74,46 @@ std::size_t departed_login::bytes() const noexcept {
        {&may.publish.allow, &may.publish.deny, &may.subscribe.allow, &may.subscribe.deny})
     for (const auth::subject_rule& rule : *list) sum += sizeof(rule) + rule.subject.size();
   return sum;
+}
+
+void describe_user(protocol::json_object_writer& out, const mqtt_store& store,
+                   const auth::user& user) {
+  if (const auth::token_login* const token = user.token.get()) {
+    add_members(out, "user_key", token->key, "issued_at", token->issued_at, "signer",
+                token->signer.key, "bearer", token->is_bearer, "defaults",
+                token->has_default_permissions);
+  } else if (store.rules().users.contains(user.name)) {
+    out.add("user", user.name);
+  }
+}
+
+std::shared_ptr<const auth::user> read_described_user(const mqtt_store& store,
+                                                      std::string_view json) {
+  using protocol::json_member;
+  auto user = std::make_shared<auth::user>();
+  const auto token = std::make_shared<auth::token_login>();
+  const std::array wanted{json_member{"user", &user->name},
+                          json_member{"user_key", &token->key},
+                          json_member{"issued_at", &token->issued_at},
+                          json_member{"signer", &token->signer.key},
+                          json_member{"bearer", &token->is_bearer},
+                          json_member{"defaults", &token->has_default_permissions}};
+  if (!protocol::read_json_object(json, wanted)) return nullptr;
+  user->account = store.account.name();
+  if (const auth::account_logins* const of_account = token_rules_of(store.account))
+    if (const auth::signing_key* const signer = of_account->find_signing_key(token->signer.key))
+      token->signer = *signer;
+  if (!token->key.empty()) user->token = token;
+  return user;
+}
+
+bool described_user_may_publish(const mqtt_store& store, const auth::user& user,
+                                std::string_view subject) {
+  if (user.token != nullptr) return token_permits(store, user, subject);
+  if (user.name.empty()) return true;
+  const auto found = store.rules().users.find(user.name);
+  return found != store.rules().users.end() &&
+         (!found->second || auth::may_publish(*found->second, subject));
 }
 
 }  // namespace wirebird::mqtt

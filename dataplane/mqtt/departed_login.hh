@@ -22,4 +22,13 @@ struct departed_login {
   std::shared_ptr<const auth::user> user;               ///< null: the client needed no login
 };
 
+/// Adds what another server needs to notice that the user is removed, revoked or restricted.
+/// Credentials never leave the server that has checked them.
+void describe_user(protocol::json_object_writer&, const mqtt_store&, const auth::user&);
+/// returns: null if the description is invalid.
+[[nodiscard]] std::shared_ptr<const auth::user> read_described_user(const mqtt_store&,
+                                                                    std::string_view json);
+[[nodiscard]] bool described_user_may_publish(const mqtt_store&, const auth::user&,
+                                              std::string_view subject);
+
 }  // namespace wirebird::mqtt

@@ -6,8 +6,6 @@ namespace wirebird::mqtt {
 
 namespace {
 
-/// JetStream starts an election after 4 to 9 s, and may need a second one.
-constexpr duration election_time_max = 20s;
 constexpr duration progress_check_interval = 100ms;
 /// Publishers wait only for so many checks for a stream that may not exist.
 constexpr unsigned unknown_stream_checks = 3;

@@ -2,6 +2,8 @@
 #include "dataplane/mqtt/message_copies.hh"
 #include "dataplane/mqtt/mqtt_client.hh"
 #include "dataplane/mqtt/retained_messages.hh"
+#include "protocol/json_reader.hh"
+#include "protocol/subject.hh"
 
 namespace wirebird::mqtt {
 
@@ -49,35 +51,82 @@ void last_will::release(mqtt_client& client, bool may_delay) {
   if (client.is_version_5()) content.properties.append(client.publisher.publisher_line());
   client.publisher.note_retain(content);
   user_ = client.port->user();
-  const std::chrono::seconds delay(std::min(delay_seconds_, session.record.expiry_seconds));
+  const std::chrono::seconds delay = delay_in(session.record);
   if (!may_delay || delay == 0s) login_.reset();
   if (login_ != nullptr) {
-    constexpr std::size_t overhead_bytes = 1024;
     login_->user = user_;
-    const std::size_t bytes = overhead_bytes + login_->bytes() + session.record.client_id.size() +
-                              content.user.size() + content.subject.size() +
-                              content.properties.size() + content.payload.size();
-    // Beyond half of the heap, the connected devices of all accounts would be restricted.
-    const broker::account_port& account = session.store.account;
-    const worker_services& worker = client.worker;
-    if (worker.may_take(worker.rules.heap_bytes_max / 2 + account.charged_bytes(), bytes)) {
-      account.charge(charge_, bytes);
+    if (reserve_memory(session.store, login_->bytes() + session.record.client_id.size()))
       return session.delay_will(
-          {[self = shared_from_this(), &store = session.store] { self->publish(store, nullptr); },
-           std::min<instant>(worker.now + delay, login_->end(account))});
-    }
+          {shared_from_this(),
+           std::min<instant>(client.worker.now + delay, login_->end(session.store.account))});
   }
   client.worker.soon(session.before_successor(
       [self = shared_from_this(), &session] { self->publish(session.store, &session); }));
 }
 
-void last_will::publish(mqtt_store& store, mqtt_session* session) {
-  if (!store.client().connect()) return;
-  content.subject = store.mapped(content.subject);
-  if (content.subject.empty()) return;
+bool last_will::reserve_memory(const mqtt_store& store, std::size_t more_bytes) {
+  constexpr std::size_t overhead_bytes = 1024;
+  const std::size_t bytes = overhead_bytes + more_bytes + content.user.size() +
+                            content.subject.size() + content.properties.size() +
+                            content.payload.size();
+  // Beyond half of the heap, the connected devices of all accounts would be restricted.
+  const worker_services& worker = store.worker;
+  if (!worker.may_take(worker.rules.heap_bytes_max / 2 + store.account.charged_bytes(), bytes))
+    return false;
+  store.account.charge(charge_, bytes);
+  return true;
+}
+
+protocol::json_object_writer last_will::describe(const mqtt_store& store) const {
+  protocol::json_object_writer out;
+  add_members(out, "qos", unsigned{content.flags.qos}, "retain", content.flags.retains);
+  // As in the header of the retained message.
+  if (is_to_be_retained(content)) out.add("source", content.user);
+  if (expiry_seconds_) out.add("expiry", *expiry_seconds_);
+  if (user_ != nullptr) describe_user(out, store, *user_);
+  return out;
+}
+
+std::shared_ptr<last_will> last_will::adopt(mqtt_store& store, const internal_message& received,
+                                            std::string_view description) {
+  using protocol::json_member;
+  auto will = std::make_shared<last_will>();
+  mqtt::message& content = will->content;
+  content = {std::string(received.subject), std::string(received.payload)};
+  if (const std::size_t frame = header_writer().finish().size(); received.headers.size() > frame)
+    content.properties = received.headers.substr(frame - 2, received.headers.size() - frame);
+  std::uint64_t qos = 0;
+  std::uint64_t expiry = UINT64_MAX;
+  const std::array wanted{json_member{"qos", &qos}, json_member{"retain", &content.flags.retains},
+                          json_member{"source", &content.user}, json_member{"expiry", &expiry}};
+  will->user_ = read_described_user(store, description);
+  if (!protocol::read_json_object(description, wanted) || qos > 2 || will->user_ == nullptr ||
+      content.subject.size() > subject_bytes_max || !protocol::is_well_formed(content.subject) ||
+      !described_user_may_publish(store, *will->user_, content.subject) ||
+      !will->reserve_memory(store, description.size()))
+    return nullptr;
+  content.flags.qos = static_cast<std::uint8_t>(qos);
+  if (expiry <= UINT32_MAX) will->expiry_seconds_ = static_cast<std::uint32_t>(expiry);
+  will->is_mapped_ = will->is_adopted_ = true;
+  will->refuse_ = [&worker = store.worker](std::string_view subject) {
+    worker.counts.publishes_refused.add();
+    worker.log("Publish Violation - Will from a stopped server, Subject " + worker.quote(subject));
+  };
+  return will;
+}
+
+bool last_will::authorize(mqtt_store& store) {
+  if (!std::exchange(is_mapped_, true)) content.subject = store.mapped(content.subject);
+  if (content.subject.empty()) return false;
   if ((user_ != nullptr && user_->may && !auth::may_publish(*user_->may, content.subject)) ||
-      (login_ != nullptr && !login_->may_publish(store, content.subject)))
-    return refuse_(content.subject);
+      (login_ != nullptr && !login_->may_publish(store, content.subject)) ||
+      (is_adopted_ && !described_user_may_publish(store, *user_, content.subject)))
+    refuse_(std::exchange(content.subject, {}));
+  return !content.subject.empty();
+}
+
+void last_will::publish(mqtt_store& store, mqtt_session* session) {
+  if (!store.client().connect() || !authorize(store)) return;
   if (expiry_seconds_)
     content.properties.insert(0, expiry_line(*expiry_seconds_, store.worker.unix_ms()));
   const message_copies copies(store, content);

@@ -261,6 +261,12 @@ void mqtt_client::give_way(duration limit) {
 
 bool mqtt_client::publish_retained_will() {
   if (awaits_connack() || !has_retained_will()) return false;
+  if (will_->delay_in(session->record) > 0s) {
+    using enum will_transfer::readiness;
+    const auto adopter = service.wills.readiness_for(session->store);
+    if (adopter == ready) close(close_reason::server_shutdown);
+    if (adopter != impossible) return true;
+  }
   is_stopped_ = true;
   std::exchange(will_, {})->release(*this, false);
   return true;

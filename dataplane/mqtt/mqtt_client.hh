@@ -85,7 +85,8 @@ class mqtt_client final : public broker::client_dialect, private timer {
     if (connects_ != nullptr) std::exchange(connects_, {})->leave(ticket_);
   }
   void drop_will() noexcept { will_.reset(); }
-  /// For a shutdown, while the device is still connected. returns: false if it has no such will.
+  /// For a shutdown, while the device is still connected. If another server can wait out the delay
+  /// of the will, this closes the client instead. returns: false once it has no such will.
   [[nodiscard]] bool publish_retained_will();
 
   mqtt_service& service;

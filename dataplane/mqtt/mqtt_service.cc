@@ -38,7 +38,7 @@ void mqtt_service::on_reload(const auth::user_mapping& users) {
 void mqtt_service::prepare_shutdown(duration limit) {
   ++worker.shutdown_holds;
   worker.soon([this, limit] {
-    for (auto& [account, store] : stores_) store.absent.prepare_shutdown();
+    wills.prepare_shutdown();
     publish_retained_wills(worker.now + limit, limit);
   });
 }
@@ -46,7 +46,11 @@ void mqtt_service::prepare_shutdown(duration limit) {
 /// A will follows the last input of its device, and takes effect before that device can reconnect.
 void mqtt_service::publish_retained_wills(instant input_deadline, duration limit) {
   constexpr std::size_t wills_per_turn = 256;
-  is_stopping = is_stopping || worker.shutdown_holds <= 1 || worker.now >= input_deadline;
+  if (!is_stopping && (worker.shutdown_holds <= 1 || worker.now >= input_deadline)) {
+    is_stopping = true;
+    wills.warn_adopters();
+    for (auto& [account, store] : stores_) store.absent.prepare_shutdown();
+  }
   bool is_finished = is_stopping;
   for (auto& [account, store] : stores_) {
     std::size_t left = is_stopping && !store.is_busy() ? wills_per_turn : 0;

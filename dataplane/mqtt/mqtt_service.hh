@@ -2,18 +2,19 @@
 
 #include "dataplane/auth/user_mapping.hh"
 #include "dataplane/mqtt/mqtt_store.hh"
+#include "dataplane/mqtt/will_transfer.hh"
 
 namespace wirebird::mqtt {
 
 /// The MQTT side of one worker: a store for each account that has had an MQTT client here.
 class mqtt_service final : public broker::dialect_module {
  public:
-  explicit mqtt_service(worker_services& services) noexcept : worker(services) {}
+  explicit mqtt_service(worker_services& services) : worker(services) {}
 
   std::unique_ptr<broker::client_dialect> accept(std::unique_ptr<broker::session_port>) override;
   void on_reload(const auth::user_mapping&) override;
-  /// Publishes delayed and retained wills, and deletes the consumers of clean sessions, because
-  /// this server may never return.
+  /// Passes on or publishes delayed and retained wills, and deletes the consumers of clean
+  /// sessions, because this server may never return.
   void prepare_shutdown(duration limit) override;
 
   /// The store stays until the worker ends.
@@ -21,6 +22,7 @@ class mqtt_service final : public broker::dialect_module {
   [[nodiscard]] bool has_store(accounts::account_id id) const { return stores_.contains(id); }
 
   worker_services& worker;
+  will_transfer wills{*this};
   std::shared_ptr<const auth::user_mapping> last_reload;  ///< null before the first one
   bool is_stopping = false;    ///< it is too late for a new client with a retained will
   std::string subject_buffer;  ///< for reuse by the client that is reading

@@ -15,6 +15,8 @@ namespace wirebird::mqtt {
 
 /// JetStream cannot tell a lost server from a partition, so this has to outlast partitions.
 inline constexpr duration clean_consumer_expiry = std::chrono::hours(24);
+/// JetStream starts an election after 4 to 9 s, and may need a second one.
+inline constexpr duration election_time_max = 20s;
 
 /// `tag`: of the envelope in which the message was posted; empty for any other message.
 using message_handler = std::function<void(const internal_message&, std::string_view tag)>;

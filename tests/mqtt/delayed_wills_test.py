@@ -1,11 +1,14 @@
-"""A delayed will is published only while the login of its device is valid."""
+"""A delayed will is published only while the login of its device is valid, also after a stop."""
 
+import base64
+import json
 import time
 
 from tests.auth.token_lab import Trust
-from tests.harness import certificates, expect, main, minting, wait_for
+from tests.engine import engines
+from tests.harness import certificates, expect, free_port, main, minting, settle, wait_for
 from tests.harness.mqtt5 import Device5
-from tests.mqtt.brokers import Broker
+from tests.mqtt.brokers import Broker, accounts
 from tests.mqtt.logins_test import SECRET_HASH, STORAGE, bearer, operator_settings
 
 
@@ -106,6 +109,57 @@ def test_a_delayed_will_keeps_the_login_of_the_mqtt_block():
     assert server.reload_with('user: m', 'user: other')
     assert not server.reload_with(SECRET_HASH, 'other')
     expect(published_wills(server, ['d'], 'secret'), ['d'])
+
+
+def start_nodes():
+    """Only the first of the three has had an MQTT client."""
+    ports = [free_port() for _ in range(3)]
+    routes = ', '.join(f'"nats://127.0.0.1:{each}"' for each in ports)
+    nodes = [Broker(more=f'cluster {{ name: c, listen: "127.0.0.1:{own}", routes: [{routes}] }}\n'
+                    + accounts('permissions: {publish: "s.*"}'), mqtt='stream_replicas: 3',
+                    name=f'n{own}', wait='monitoring') for own in ports]
+    engines.insist(nodes[0].client('a'), 'STREAM.CREATE.PROBE', name='PROBE', num_replicas=3)
+    nodes[0].device_soon(user='a').disconnect()
+    return nodes
+
+
+def forge_will(client, envelope):
+    """Sends an envelope again with another will, for the present record of its session."""
+    *front, size, rest = envelope.subject.split('.', 6)
+    facts = json.loads(base64.b64decode(rest[:int(size)]))
+    facts |= {'ms_left': 0, 'record': engines.call(
+        client, 'STREAM.MSG.GET.$MQTT_sess',
+        last_by_subj='$MQTT.sess.' + facts['session'])['message']['seq']}
+    encoded = base64.b64encode(json.dumps(facts).encode()).decode()
+    client.publish('.'.join([*front, str(len(encoded)), encoded + 's.forged']), 'forged')
+
+
+def test_a_node_that_stays_waits_out_the_delay():
+    first, second, third = start_nodes()
+    watcher = third.client('a').subscribe('s.*')
+    observer = third.client('a').subscribe('$MQTT.JSA.*.GL.>')
+    settle([watcher], [first.client('a')])
+    devices = {
+        name: first.device5(name, 'u' if name == 'denied' else 'a', session=3600, will=(
+            's/' + name, name, 1, True, {'delay': 2 if name == 'due' else 3600}))
+        for name in ('resumes', 'left', 'clean', 'denied', 'due', 'last')}
+    devices['left'].leave(4)
+    first.stop()
+    expect(devices['resumes'].reason(), 0x8b)
+    expect(watcher.take().body, 'due')
+    for name in 'resumes', 'left':
+        second.device_soon(name, 'a', clean=False)
+    forge_will(observer, observer.take(lambda each: each.body == 'last'))
+    for each in second, third:
+        assert each.reload_with('publish: "s.*"', 'publish: other')
+    for name in 'denied', 'clean':
+        second.device_soon(name, 'a')
+    expect(watcher.take().body, 'clean')
+    third.wait_for_retained('s/+', {'s/due': 'due', 's/clean': 'clean'}, user='a')
+    # One node has no quorum, so the remaining will cannot wait.
+    second.stop()
+    expect(watcher.take().body, 'last')
+    expect(watcher.flush().messages, [])
 
 
 if __name__ == '__main__':

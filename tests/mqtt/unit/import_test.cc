@@ -116,7 +116,7 @@ TEST_F(importer, a_long_outage_is_counted_and_logged_and_delays_publishers_once)
   EXPECT_TRUE(queue.accepts("$MQTT.msgs.t"));
 }
 
-TEST_F(importer, a_missing_stream_delays_nobody_and_is_no_error) {
+TEST_F(importer, a_missing_stream_delays_no_publisher_and_is_no_error) {
   jetstream.has_leader = false;
   respond(stream_info, R"({"error":{"err_code":10059}})");
   add("a");
