@@ -160,7 +160,7 @@ void lame_duck::advance(due_client& due, const connection_state& client, instant
   const bool awaits_input =
       client.has_interest && !client.is_peer_gone && workers_.without_ending_input < worker_count_;
   const bool is_needed =
-      awaits_input || port_.has_peer_ended(due.id) || is_serving(due.id, client, now);
+      awaits_input || port_.has_peer_ended(due.id) || is_serving(due.id, client, now) || awaits_receipt(due, client, now);
   due.state = is_needed ? client_phase::needed : client_phase::awaiting_pause;
   if (is_needed) due.since = now;
   const bool has_paused = now - client.last_activity >= quiet_time;
@@ -187,9 +187,21 @@ bool lame_duck::is_serving(std::uint64_t id, const connection_state& client, ins
   if (state == serving || state == irreplaceable) return state == serving;
   // The ledger sees no MQTT packets, and does not tell the groups of a client apart.
   if (client.is_mqtt) return now < std::min(client.last_delivery, withdrawn_at) + grace_;
-  // Jobs without a reply subject owe no answer, but they have to reach the member.
-  if (client.output_bytes > backlog_bytes_min && now < withdrawn_at + grace_) return true;
   return ledger_->may_owe_answer(id, now) && (!has_irreplaceable || now < withdrawn_at + grace_);
+}
+
+/// Jobs that wait in the buffers of a connection can be lost with it. So a member confirms that it
+/// has read those that it does not answer. requires: !is_serving().
+bool lame_duck::awaits_receipt(due_client& due, const connection_state& client, instant now) {
+  const queue_handover::members& members = handover_.hand_over(due.id);
+  if (members.state == member_state::irreplaceable || !ledger_->has_jobs_without_answer(due.id))
+    return false;
+  if (due.receipt_requested_at < members.withdrawn_at) {
+    port_.request_receipt(due.id, now);
+    due.receipt_requested_at = std::max(now, members.withdrawn_at);
+  }
+  return port_.awaits_receipt(due.id) &&
+         now < std::min(client.last_delivery, due.receipt_requested_at) + grace_;
 }
 
 bool lame_duck::is_worth_waiting(const due_client& due, const connection_state& client,

@@ -42,6 +42,7 @@ class lame_duck final : private timer, private broker::lame_duck_listener {
     std::uint64_t id = 0;
     instant since{};  ///< when it began to await a pause
     client_phase state = client_phase::needed;
+    instant receipt_requested_at = instant::min();
   };
 
   void on_client_moving(std::uint64_t id, instant now) override {
@@ -59,6 +60,7 @@ class lame_duck final : private timer, private broker::lame_duck_listener {
   void close_due_clients(instant now);
   void advance(due_client&, const broker::connection_state&, instant now);
   [[nodiscard]] bool is_serving(std::uint64_t id, const broker::connection_state&, instant now);
+  [[nodiscard]] bool awaits_receipt(due_client&, const broker::connection_state&, instant now);
   [[nodiscard]] bool is_worth_waiting(const due_client&, const broker::connection_state&,
                                       instant now);
   void count_timeouts(std::size_t connections) noexcept;

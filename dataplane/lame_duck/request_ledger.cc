@@ -42,7 +42,7 @@ void request_ledger::expire(instant now) {
 
 member_profile request_ledger::profile_of(std::uint64_t client, instant now) {
   const history& of = clients_[client][member];
-  if (of.requests == 0) return {.is_busy = of.has_plain_jobs};
+  if (of.requests == 0) return {.is_busy = of.has_plain_jobs, .answer_time = answer_time(of)};
   const instant known_at = of.first + grace_;
   const duration expected = answer_time(of);
   // The time on standby does not count. If even the slowest answer takes less than half of the time

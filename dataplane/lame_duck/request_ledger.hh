@@ -53,6 +53,11 @@ class request_ledger final : public broker::request_observer {
   [[nodiscard]] bool has_open_queue_request(std::uint64_t client) {
     return clients_[client][member].open > 0;
   }
+  /// Whether it gets queue messages whose arrival no answer confirms.
+  [[nodiscard]] bool has_jobs_without_answer(std::uint64_t client) {
+    const history& of = clients_[client][member];
+    return of.has_plain_jobs || of.has_unanswered;
+  }
   /// Requests that began after `since` are recent.
   [[nodiscard]] request_state state_of(std::uint64_t client, instant since, instant now);
 

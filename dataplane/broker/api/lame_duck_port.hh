@@ -107,6 +107,9 @@ class lame_duck_port {
   virtual void request_receipts(instant now) = 0;
   /// returns: the links that lack their receipt and have made progress since that time.
   [[nodiscard]] virtual std::size_t missing_receipts(instant progress_since) = 0;
+  /// Asks one NATS client or leaf node to confirm that it has read its messages.
+  virtual void request_receipt(std::uint64_t id, instant now) = 0;
+  [[nodiscard]] virtual bool awaits_receipt(std::uint64_t id) const noexcept = 0;
 
  protected:
   ~lame_duck_port() = default;

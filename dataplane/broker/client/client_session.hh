@@ -90,6 +90,9 @@ class client_session final : public publisher {
   void tell_info(instant now);
   /// Sends an INFO with `ldm`, if the client understands that.
   void ask_to_leave(instant now);
+  /// Sends a PING, whose PONG proves that the client has read all earlier messages.
+  void request_receipt(instant now) { keepalive_.request_receipt(now); }
+  [[nodiscard]] bool awaits_receipt() const noexcept { return keepalive_.awaits_receipt(); }
   /// The heap has no room for this client.
   void refuse_for_memory(instant now);
   /// The server has as many clients as `max_connections` allows.

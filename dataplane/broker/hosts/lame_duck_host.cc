@@ -125,4 +125,21 @@ std::size_t lame_duck_host::missing_receipts(instant progress_since) {
   return count;
 }
 
+void lame_duck_host::request_receipt(std::uint64_t id, instant now) {
+  publisher* const found = find_open(id);
+  if (found == nullptr || found->is_peer_gone()) return;
+  if (found->kind() == subscriber_kind::client)
+    static_cast<client_session*>(found)->request_receipt(now);
+  else
+    static_cast<link_session*>(found)->request_receipt(now);
+}
+
+bool lame_duck_host::awaits_receipt(std::uint64_t id) const noexcept {
+  const publisher* const found = find_open(id);
+  if (found == nullptr) return false;
+  return found->kind() == subscriber_kind::client
+             ? static_cast<const client_session*>(found)->awaits_receipt()
+             : static_cast<const link_session*>(found)->awaits_receipt();
+}
+
 }  // namespace wirebird::broker

@@ -54,6 +54,8 @@ class lame_duck_host final : public lame_duck_port {
   bool is_passed_on(std::uint64_t& mark) noexcept override;
   void request_receipts(instant now) override;
   std::size_t missing_receipts(instant progress_since) override;
+  void request_receipt(std::uint64_t id, instant now) override;
+  bool awaits_receipt(std::uint64_t id) const noexcept override;
 
   [[nodiscard]] publisher* find_open(std::uint64_t id) const noexcept;
   [[nodiscard]] successor find_successor(const queue_group&);

@@ -177,7 +177,7 @@ duration time_after_last_job(const std::function<void(nats_client&)>& send_job,
   return sim.now() - last_job;
 }
 
-TEST(planned_stop, only_a_member_that_answers_each_request_once_leaves_early) {
+TEST(planned_stop, an_idle_member_leaves_early_only_if_it_is_known_to_owe_no_answer) {
   const auto request = [](nats_client& sender) { sender.request("work"); };
   const auto answers = [](unsigned usual, unsigned to_fifth) {
     return [=, jobs = 0](nats_client& member, const delivery& job) mutable {
@@ -188,8 +188,46 @@ TEST(planned_stop, only_a_member_that_answers_each_request_once_leaves_early) {
   EXPECT_LT(time_after_last_job(request, answers(1, 1)), grace);
   EXPECT_GE(time_after_last_job(request, answers(1, 2)), grace - 10ms);
   EXPECT_GE(time_after_last_job(request, answers(1, 0)), grace - 10ms);
-  EXPECT_GE(time_after_last_job([](nats_client& sender) { sender.publish("work"); }, answers(0, 0)),
-            grace - 10ms);
+  EXPECT_LT(time_after_last_job([](nats_client& sender) { sender.publish("work"); }, answers(0, 0)),
+            grace * 3 / 4);
+}
+
+TEST(planned_stop, a_member_has_a_grace_period_to_read_jobs_without_a_reply_subject) {
+  for (const bool resumes : {true, false}) {
+    simulation sim(1, {{}, {}});
+    nats_client& member = *add_members(sim, 0, 1).front();
+    nats_client& other = *add_members(sim, 1, 1).front();
+    sim.settle();
+    member.stop_reading();
+    sim[0].enter_lame_duck(3s, length);
+    sim.run(2900ms);
+    other.flood("work", 10, 40);
+    sim.run(2s);
+    EXPECT_TRUE(member.is_open_at_server());
+    if (resumes) member.resume_reading();
+    sim.run_until([&] { return !sim[0].is_running(); }, resumes ? 200ms : 1200ms);
+    finish_stop(sim);
+    EXPECT_EQ(member.received + other.received, 40U);
+  }
+}
+
+TEST(planned_stop, a_busy_member_with_two_answers_finishes_an_unusually_slow_request) {
+  simulation sim(1, {{}, {}});
+  nats_client& member = *add_members(sim, 0, 1, 1ms).front();
+  add_members(sim, 1, 1, 1ms);
+  std::size_t finished = 0;
+  begin_stop(sim, sim.connect(1), 3s);
+  member.on_message = [&, slow_from = sim.now() + 2800ms](const delivery& job) mutable {
+    const bool is_slow = sim.now() >= slow_from;
+    if (is_slow) slow_from = never;
+    sim.responses.after(is_slow ? 2900ms : 50ms,
+                        [&, &request = job.what, reply = std::string(job.reply)] {
+                          if (member.is_open()) ++finished;
+                          member.respond(request, reply);
+                        });
+  };
+  finish_stop(sim);
+  EXPECT_EQ(finished, member.received);
 }
 
 TEST(planned_stop, a_member_with_a_late_first_request_serves_on_and_lets_the_next_one_pass) {
