@@ -51,7 +51,8 @@ int poller::wait_for_events(duration longest) noexcept {
     limit.tv_sec = seconds.count();
     limit.tv_nsec = (length - seconds).count();
     const int count = epoll_pwait2(epoll_, events_.data(), room, &limit, nullptr);
-    if (count >= 0 || errno != ENOSYS) return count;
+    // A container's seccomp filter may answer EPERM to a call that it does not know.
+    if (count >= 0 || (errno != ENOSYS && errno != EPERM)) return count;
     fine_waits_ = false;
   }
   const auto milliseconds = std::chrono::ceil<std::chrono::milliseconds>(length).count();

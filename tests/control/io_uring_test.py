@@ -10,6 +10,7 @@ import resource
 
 from tests.control.service_manager_test import ENOSYS, KILL_PROCESS, outer_filter
 from tests.harness import WIREBIRD, Server, Skipped, certificates, expect, folder, main, wait_for
+from tests.harness.processes import name_of, status_of
 from tests.websocket import peer
 
 KILL_THREAD, TRAP, EPERM = 0, 0x00030000, 0x00050000 | errno.EPERM
@@ -118,6 +119,20 @@ def test_a_filter_that_kills_leaves_the_server_running_and_no_core_dump():
 
         expect_single_sends(Server(os.path.abspath(WIREBIRD), preexec_fn=prepare, cwd=directory))
         expect(list(directory.iterdir()), [])
+
+
+def test_an_idle_worker_sleeps_if_calls_that_only_add_speed_are_refused():
+    calls = 'epoll_pwait2', 'sched_getattr', 'sched_setattr', 'close_range', 'pidfd_open', *CALLS
+    for action in EPERM, ENOSYS:
+        with Server(workers=1, preexec_fn=outer_filter(action, *calls)) as server:
+            fan_out(server)
+            worker, = (each for each in os.listdir(f'/proc/{server.child.pid}/task')
+                       if name_of(each) == 'worker 0')
+
+            def sleeps():
+                return int(status_of(worker)['voluntary_ctxt_switches'][0])
+            client, before = server.client(), sleeps()
+            wait_for('sleeps between PINGs', lambda: client.flush() and sleeps() > before + 20)
 
 
 if __name__ == '__main__':
