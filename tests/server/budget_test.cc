@@ -45,9 +45,9 @@ TEST(memory_budgets, all_shares_together_stay_below_the_whole) {
 TEST(memory_budgets, output_that_may_wait_fits_the_arena_and_holds_a_message) {
   for (const std::uint64_t total : {64 * mebi, 224 * mebi, 1024 * mebi, 64 * 1024 * mebi}) {
     const memory_budget shares = share_memory(total, 1);
-    const std::uint64_t pending = shares.pending_max(mebi);
+    const std::uint64_t pending = shares.pending_max();
     EXPECT_GE(pending, 2 * mebi) << total;
-    EXPECT_LE(pending, broker::shares_of(shares.arena).output / 2) << total;
+    EXPECT_LE(pending, broker::shares_of(shares.arena).output - mebi) << total;
   }
 }
 
@@ -64,7 +64,7 @@ TEST(budgets, a_small_container_lowers_what_it_cannot_hold_and_says_so) {
   const budget there = budget_of({}, 1, many_files, {256 * mebi, "memory.max of the cgroup /"});
   EXPECT_THAT(fit(there, rules),
               ElementsAre(HasSubstr("max_connections is "), HasSubstr("max_pending is ")));
-  EXPECT_LT(rules.max_pending, 16 * mebi);
+  EXPECT_LT(rules.max_pending, 32 * mebi);
   EXPECT_LT(rules.max_connections, 10'000U);
   EXPECT_GT(rules.max_connections, 1000U);
   EXPECT_LT(rules.heap_bytes_max, 200 * mebi);
@@ -107,11 +107,19 @@ TEST(budgets, only_a_larger_max_pending_enlarges_the_arenas) {
 }
 
 TEST(budgets, a_max_pending_that_is_set_applies_as_far_as_the_memory_allows) {
-  EXPECT_LT(fitted(0, 1024 * mebi, 2).first, 16 * mebi);
   EXPECT_EQ(fitted(64 * mebi, 1024 * mebi, 2).first, 64 * mebi);
   EXPECT_EQ(fitted(1024 * mebi, 19 * 1024 * mebi, 3).first, 1024 * mebi);
   for (const std::uint64_t limit : {128 * mebi, 1024 * mebi, 19 * 1024 * mebi})
     EXPECT_GT(fitted(INT64_MAX, limit, 1).first, limit / 12) << limit;
+}
+
+TEST(budgets, the_default_max_pending_is_capped_like_one_that_is_set) {
+  for (const std::size_t workers : {1U, 2U, 3U, 4U}) {
+    for (const std::uint64_t pod : {256 * mebi, 512 * mebi, 1024 * mebi, 2048 * mebi})
+      EXPECT_EQ(fitted(0, usable_of(pod), workers), fitted(64 * mebi, usable_of(pod), workers));
+    EXPECT_GT(fitted(0, usable_of(1024 * mebi), workers).first, 33 * mebi)
+        << "the storage engine's window and one message";
+  }
 }
 
 TEST(budgets, too_little_memory_is_said) {

@@ -42,9 +42,10 @@ budget budget_of(const config::options& options, std::size_t workers, std::size_
       options.nics, [](const auto& device) { return device.nic.starts_with("virtio_user:"); });
   const std::size_t each = has_long_frames ? bytes_per_long_frame : bytes_per_frame;
   const std::size_t frame_bytes = made.on_kernel_sockets ? 0 : worker::frames_per_queue * each;
-  made.is_max_pending_set = options.limits.is_max_pending_set;
+  const std::uint64_t set_pending =
+      options.limits.is_max_pending_set ? options.limits.max_pending : 0;
   made.memory = share_memory(made.is_asked ? options.memory_limit : usable_of(found.bytes), workers,
-                             frame_bytes, made.is_max_pending_set ? options.limits.max_pending : 0);
+                             frame_bytes, set_pending);
   if (options.unix_socket.offers_rings()) {
     made.memory.rings = made.memory.heap / 3;
     made.memory.heap -= made.memory.rings;
@@ -71,9 +72,7 @@ std::vector<std::string> fit(const budget& there, broker::options& rules) {
                     ": " + why);
     rules.max_connections = clients;
   }
-  const std::uint64_t pending = there.is_max_pending_set
-                                    ? there.memory.set_pending_max()
-                                    : there.memory.pending_max(rules.limits.max_payload);
+  const std::uint64_t pending = there.memory.pending_max();
   if (rules.max_pending > pending) {
     notes.push_back("max_pending is " + std::to_string(pending) + ", not " +
                     std::to_string(rules.max_pending) + ": there is no memory for more");

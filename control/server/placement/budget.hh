@@ -22,7 +22,6 @@ struct budget {
   file_budget files;
   free_memory found;      ///< at the start
   bool is_asked = false;  ///< the operator set memory_limit, which replaces the free memory
-  bool is_max_pending_set = false;  ///< at the start; a reload cannot change the limit
   memory_budget memory;
   std::size_t heap_before = 0;  ///< heap in use before the first worker
 };

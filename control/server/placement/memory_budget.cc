@@ -52,13 +52,7 @@ std::uint32_t memory_budget::connections_max() const noexcept {
   return static_cast<std::uint32_t>(std::clamp(kernel / socket_bytes, fewest, most));
 }
 
-std::uint64_t memory_budget::pending_max(std::uint32_t max_payload) const noexcept {
-  return std::max<std::uint64_t>(
-      arena / backlogs_per_arena,
-      std::min<std::uint64_t>(arena / 4, std::uint64_t{2} * max_payload));
-}
-
-std::uint64_t memory_budget::set_pending_max() const noexcept {
+std::uint64_t memory_budget::pending_max() const noexcept {
   return broker::shares_of(arena).output / 4 * 3;
 }
 

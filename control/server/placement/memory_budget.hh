@@ -19,11 +19,9 @@ struct memory_budget {
 
   /// Number of clients for which there is memory.
   [[nodiscard]] std::uint32_t connections_max() const noexcept;
-  /// Default of max_pending: the same part of an arena as 64 MiB of 1 GiB, but at least two
-  /// messages of `max_payload` if a quarter of the arena holds them.
-  [[nodiscard]] std::uint64_t pending_max(std::uint32_t max_payload) const noexcept;
-  /// The largest max_pending that an operator can set: three quarters of the memory for output.
-  [[nodiscard]] std::uint64_t set_pending_max() const noexcept;
+  /// The largest max_pending: three quarters of the memory for output. The default gets no less,
+  /// because the storage engine keeps up to 32 MiB in flight to one reader.
+  [[nodiscard]] std::uint64_t pending_max() const noexcept;
   /// Sizes of the kernel's buffers for one connection: some thousand clients that do not read, and
   /// some hundred that we do not read, fit at the same time.
   [[nodiscard]] sockets::kernel_buffers buffers() const noexcept;
