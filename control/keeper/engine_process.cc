@@ -4,6 +4,7 @@
 #include "control/keeper/process_activity.hh"
 #include "control/os/child_process.hh"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -24,7 +25,8 @@ constexpr int brief_run_ms_max = 20'000;
 constexpr std::size_t engine_line_bytes_max = keeper_packet_bytes_max / 2;
 
 /// In the child. The keeper's other thread (disk_monitor.hh) takes no lock that is needed here.
-[[noreturn]] void become_engine(const std::string& program, std::vector<std::string>& arguments,
+[[noreturn]] void become_engine(const std::string& program, const std::string& alias,
+                                std::vector<std::string>& arguments,
                                 std::initializer_list<int> inherited, int output, pid_t parent) {
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (getppid() != parent) _exit(1);
@@ -40,6 +42,7 @@ constexpr std::size_t engine_line_bytes_max = keeper_packet_bytes_max / 2;
   std::vector<char*> all{name.data()};
   for (std::string& each : arguments) all.push_back(each.data());
   all.push_back(nullptr);
+  if (!alias.empty()) execv(alias.c_str(), all.data());
   execv(program.c_str(), all.data());
   std::fprintf(stderr, "cannot run %s: %s\n", program.c_str(), std::strerror(errno));
   _exit(1);
@@ -54,8 +57,9 @@ engine_process::engine_process(const std::string& program, std::vector<std::stri
   output_ = owned_descriptor(ends[0]);
   const owned_descriptor input(ends[1]);
   const pid_t parent = getpid();
+  alias_.emplace(program);
   pid_ = fork();
-  if (pid_ == 0) become_engine(program, arguments, inherited, input.get(), parent);
+  if (pid_ == 0) become_engine(program, alias_->path(), arguments, inherited, input.get(), parent);
   if (pid_ < 0) dprintf(input.get(), "cannot start a process: %s\n", std::strerror(errno));
 }
 
@@ -66,6 +70,7 @@ engine_process::~engine_process() {
 std::optional<std::vector<std::string>> engine_process::read_lines() {
   std::array<char, 16 * 1024> piece{};
   const ssize_t size = read(output_.get(), piece.data(), piece.size());
+  alias_.reset();
   if (size <= 0) return std::nullopt;
   std::vector<std::string> lines;
   for (const char one : std::string_view(piece.data(), static_cast<std::size_t>(size))) {
@@ -75,6 +80,11 @@ std::optional<std::vector<std::string>> engine_process::read_lines() {
       partial_line_ += one;
   }
   return lines;
+}
+
+void engine_process::on_logged_pid(pid_t server) {
+  server_ = server;
+  if (!guard_ && std::ranges::any_of(pids(), has_nats_server_name)) guard_.emplace();
 }
 
 std::vector<pid_t> engine_process::pids() const {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/keeper/engine_name.hh"
 #include "control/os/descriptor.hh"
 
 #include <initializer_list>
@@ -28,7 +29,7 @@ class engine_process {
   /// returns: the next lines of its standard output and error; nothing once it has closed them.
   [[nodiscard]] std::optional<std::vector<std::string>> read_lines();
   /// The log shows this process ID. The program may be a script with nats-server as its child.
-  void on_logged_pid(pid_t server) noexcept { server_ = server; }
+  void on_logged_pid(pid_t server);
   /// returns: the program, and then nats-server if that is another process.
   [[nodiscard]] std::vector<pid_t> pids() const;
   /// Signals nats-server. SIGKILL also goes to the script.
@@ -39,6 +40,8 @@ class engine_process {
  private:
   pid_t pid_ = -1;
   pid_t server_ = 0;
+  std::optional<engine_alias> alias_;  ///< until output shows that the program has started
+  std::optional<signal_guard> guard_;
   owned_descriptor output_;
   std::string partial_line_;
 };

@@ -14,7 +14,7 @@ if nats_dep.found()
   engine_scripts += 'clients'
 endif
 engine_scripts += ['quorum', 'outages', 'lame_duck', 'store_rights']
-engine_scripts += ['traffic', 'flood', 'comparison']
+engine_scripts += ['traffic', 'flood', 'comparison', 'signals']
 engine_scripts += ['api_imports', 'health', 'hung_disk', 'reload_steps', 'identity', 'trace_memory']
 foreach name : engine_scripts
   test('engine_' + name, find_program('python3'), args: files(name + '_test.py'),

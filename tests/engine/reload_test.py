@@ -36,7 +36,7 @@ def test_a_script_may_run_the_engine_as_its_child():
     add_bucket(client := site.client('a'))
     assert site.change(accounts(a='true', b='true'))
     check_bucket(client, 'kept')
-    script, = children_of(site.child_named('wirebird-keeper'))
+    script = site.child_named('script', site.child_named('wirebird-keeper'))
     engine, = children_of(script)
     expect(site.stop(), 0)
     assert 'JetStream Shutdown' in site.log and not status_of(engine)

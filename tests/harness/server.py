@@ -176,8 +176,8 @@ class Server:
     def kill_child(self, name, number=SIGKILL):
         """Signals a descendant on purpose, and declares that it may end. Returns its process id.
 
-        `name` is a process id, 'wirebird-control', 'wirebird-srv', 'wirebird-keeper',
-        'wirebird-engine' or the file name of the engine."""
+        `name` is a process id, 'wirebird-control', 'wirebird-srv', 'wirebird-keeper' or
+        'wirebird-engine'."""
         def find():
             return next((pid for pid in descendants_of(self.child.pid) if status_of(pid) and
                          (name_of(pid).startswith(name[:15]) or arguments_of(pid)[:1] == [name]) and
