@@ -61,6 +61,29 @@ def test_nats_server_reloads_a_node_that_has_its_name():
     node.wait_for_line('Reloaded server configuration')
 
 
+def test_our_commands_find_wirebird_under_either_name_and_nothing_else():
+    (real := folder() / 'nats-server').symlink_to(NEWEST)
+    other = Server(str(real), config='')
+    commands = [(program, *words) for program in (WIREBIRD, as_nats_server())
+                for words in (['status'], ['reload'], ['--signal', 'reload'])]
+    for each in commands:
+        assert 'processes running' in call(*each).stderr, each
+    assert 'not a Wirebird' in call(as_nats_server(), 'reload', str(other.child.pid),
+                                    '-t', '100ms').stderr
+    for program in WIREBIRD, as_nats_server(), as_nats_server(shutil.copy):
+        with start_with_engine(program) as node:
+            for each in commands:
+                assert (done := call(*each)).returncode == 0, done
+            node.wait_for_line('Reloaded server configuration', 3)
+    assert not other.has_logged('Reloaded')
+
+
+def test_our_commands_leave_the_server_of_a_container_alone():
+    Server('unshare', '--pid', '--fork', '--kill-child', '--mount-proc', as_nats_server(), '-a',
+           '127.0.0.1', '-p', '-1', '--workers', '1', listen=False, wait='ready')
+    assert 'no wirebird processes' in call(WIREBIRD, '--signal', 'reload').stderr
+
+
 if __name__ == '__main__':
     if not is_privileged():
         print('important: only root can create a PID namespace')

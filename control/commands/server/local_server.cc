@@ -97,7 +97,7 @@ class server_process final : public managed_server {
 
   /// After an upgrade of the package, the server of the previous release may still run.
   [[noreturn]] void reload_older_release() const {
-    if (std::ranges::count(agent::servers_named(server_program()), pid_) == 0)
+    if (std::ranges::count(agent::servers_of(server_program()), pid_) == 0)
       throw failure(label_ + " is not a Wirebird server");
     send(SIGHUP);
     throw failure(label_ +

@@ -61,6 +61,14 @@ std::optional<T> copy_of(const T* found) {
   return found == nullptr ? std::nullopt : std::optional<T>(*found);
 }
 
+/// If a key or credentials file is read as a configuration, its lines become the names of fields.
+bool may_be_encoded_secret(std::string_view name) {
+  // Names that people write have a separator after fewer letters, and are shorter than an NKey.
+  constexpr std::size_t word_max = 19;
+  constexpr std::size_t name_max = 55;
+  return name.size() > (name.find_first_of("_-. ") == name.npos ? word_max : name_max);
+}
+
 }  // namespace
 
 void reading::error(const position& where, const std::string& reason) {
@@ -79,7 +87,11 @@ void reading::warning(const position& where, const std::string& reason) {
 }
 
 void reading::unknown(const entry& one, const std::string& hint) {
-  if (!one.content.is_variable) error(one.content.where, "unknown field " + quoted(one.key) + hint);
+  if (one.content.is_variable) return;
+  error(one.content.where,
+        hint.empty() && may_be_encoded_secret(one.key)
+            ? "unknown field, which looks like a key or token: is this a configuration file?"
+            : "unknown field " + quoted(one.key) + hint);
 }
 
 void reading::note_unknown(std::string_view context, const entry& one, const std::string& hint) {
