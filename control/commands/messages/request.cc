@@ -80,7 +80,8 @@ int request(const std::vector<std::string>& arguments) {
     const std::optional<message> answer = to.next(end);
     if (!answer) throw failure("no answer in time", exit_timeout);
     if (answer->means_no_responders())
-      throw failure(words[0] + " has no subscription", exit_no_responders);
+      throw failure(words[0] + " has no subscription" + jetstream_hint(words[0]),
+                    exit_no_responders);
     print(*answer, as_json, false);
     for (const auto& [name, value] : protocol::headers(answer->headers))
       if (name == "Nats-Service-Error") error = "the service says: " + std::string(value);

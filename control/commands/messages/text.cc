@@ -5,6 +5,7 @@
 #include "protocol/json_writer.hh"
 #include "protocol/utf8.hh"
 
+#include <algorithm>
 #include <cstdio>
 #include <iostream>
 #include <iterator>
@@ -35,6 +36,23 @@ std::string header_block(const std::vector<std::string>& headers) {
     block += each + "\r\n";
   }
   return block + "\r\n";
+}
+
+std::string jetstream_hint(std::string_view subject) {
+  const std::size_t api = subject.find(".API.");
+  if (!subject.starts_with("$JS.") || api == subject.npos) return "";
+  const std::string_view prefix = subject.substr(0, api), call = subject.substr(api);
+  const auto domain_tokens = std::ranges::count(prefix, '.');
+  if (domain_tokens > 1) return "";
+  std::string hint = ": ";
+  if (call.starts_with(".API.CONSUMER.MSG.NEXT."))
+    hint += "there is no such pull consumer, or ";
+  else if (call.starts_with(".API.DIRECT.GET."))
+    hint += "there is no such stream with allow_direct, or ";
+  if (domain_tokens == 1) hint += "no server of that domain is connected, or ";
+  return hint +
+         "JetStream is not enabled for this server or account, or its storage engine is "
+         "down; see `jetstream` in the configuration, and the server's log";
 }
 
 std::string read_input() {

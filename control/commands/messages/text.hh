@@ -4,12 +4,17 @@
 #include "control/commands/connect/connection.hh"
 
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace wirebird::commands {
 
 /// A header block out of `Name: value` texts; none: empty. Throws for line ends in them.
 [[nodiscard]] std::string header_block(const std::vector<std::string>& headers);
+
+/// returns: why JetStream may not answer on this subject, as the end of an error message; empty for
+/// a subject outside its API.
+[[nodiscard]] std::string jetstream_hint(std::string_view subject);
 
 /// The whole of standard input.
 [[nodiscard]] std::string read_input();

@@ -223,8 +223,9 @@ int trace(const std::vector<std::string>& arguments) {
   if (!report.is_complete() || report.has_silent_engine())
     throw failure("a server has not reported in time", exit_timeout);
   if (!report.has_receiver())
-    throw failure(words[0] + " reaches no subscriber that this account can see",
-                  exit_no_responders);
+    throw failure(
+        words[0] + " reaches no subscriber that this account can see" + jetstream_hint(words[0]),
+        exit_no_responders);
   return exit_done;
 }
 

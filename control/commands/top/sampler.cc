@@ -26,6 +26,15 @@ json::value document_at(const control::http_endpoint& where, const tls_files& tl
   }
 }
 
+/// The dashboard has the same list (daemon/page/internal.js).
+bool has_internal_subject(const json::value& entry) {
+  const std::string subject = text_in(entry, "subject");
+  for (const char* prefix : {"$SYS.", "$JS.", "$JSC.", "$NRG.", "$MQTT.", "$SRV.", "$LDS.", "$GR.",
+                             "$GNR.", "_R_.", "_GR_.", "_INBOX."})
+    if (subject.starts_with(prefix)) return true;
+  return false;
+}
+
 }  // namespace
 
 void top_selection::rank(json::array& entries) const {
@@ -79,11 +88,17 @@ std::optional<json::object> top_sampler::row_of(const source& from) {
 void top_sampler::add_traffic(const source& from, json::object& row) {
   const std::string filter =
       wanted_.account.empty() ? "" : "&acc=" + protocol::percent_encoded(wanted_.account);
+  const int limit = wanted_.hides_internal ? top_selection::limit_max : wanted_.limit;
   const json::value traffic =
-      fetch(from, "trafficz",
-            "limit=" + std::to_string(wanted_.limit) + "&sort=" + wanted_.sort + filter);
-  for (const char* list : {"publishers", "subscribers", "subjects", "no_subscriber"})
-    row[list] = list_in(traffic, list);
+      fetch(from, "trafficz", "limit=" + std::to_string(limit) + "&sort=" + wanted_.sort + filter);
+  const auto add = [&](const char* list, bool is_filtered) {
+    json::array& kept = row[list].emplace_array();
+    for (json::value& entry : list_in(traffic, list))
+      if (std::ssize(kept) < wanted_.limit && !(is_filtered && has_internal_subject(entry)))
+        kept.push_back(std::move(entry));
+  };
+  for (const char* list : {"publishers", "subscribers"}) add(list, false);
+  for (const char* list : {"subjects", "no_subscriber"}) add(list, wanted_.hides_internal);
   if (traffic.is_null()) add_clients_of_connz(from, filter, row);
 }
 

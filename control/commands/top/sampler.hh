@@ -16,9 +16,12 @@ namespace wirebird::commands {
 
 /// Which clients and subjects `top` lists.
 struct top_selection {
-  int limit = 5;              ///< entries in each list
-  std::string sort = "msgs";  ///< or `bytes`
-  std::string account{};      ///< empty: all
+  static constexpr int limit_max = 256;  ///< that of /trafficz
+
+  int limit = 5;                ///< entries in each list
+  std::string sort = "msgs";    ///< or `bytes`
+  std::string account{};        ///< empty: all
+  bool hides_internal = false;  ///< leave out inboxes and the subjects of servers
 
   /// Keeps the busiest entries, in order.
   void rank(boost::json::array& entries) const;

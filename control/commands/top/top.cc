@@ -90,9 +90,11 @@ int top(const std::vector<std::string>& arguments) {
            "entries in each list of clients and subjects; 0: only servers (default: 5)");
   line.add("by", value_of(wanted.sort, "UNIT"), "rank them by msgs or bytes (default: msgs)");
   line.add("account", value_of(wanted.account, "NAME"), "list only those of this account");
+  line.add("no-internal", wanted.hides_internal,
+           "leave out inboxes and the subjects of servers, such as $SYS and $JS");
   monitoring.add_monitoring_to(line);
   static_cast<void>(line.parse(arguments, 0, 0));
-  if (wanted.limit < 0 || wanted.limit > 256)
+  if (wanted.limit < 0 || wanted.limit > top_selection::limit_max)
     throw wrong_value("--limit takes 0 to 256", std::to_string(wanted.limit));
   if (wanted.sort != "msgs" && wanted.sort != "bytes")
     throw wrong_value("--by takes msgs or bytes", wanted.sort);

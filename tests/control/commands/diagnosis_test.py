@@ -24,6 +24,34 @@ HASH = '$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW'
 JWT = 'eyJ0eXAiOiJKV1QiLCJhbGciOiJlZDI1NTE5LW5rZXkifQ.eyJzdWIiOiJjYW5hcnkifQ.c2lnbmF0dXJl'
 
 
+def test_top_hides_internal_subjects_on_request():
+    node = single()
+    client = node.client()
+    burst = ''.join(f'PUB {subject} 0\r\n\r\n' * count for subject, count in (
+        ('$JS.ACK.x', 90), ('_INBOX.x', 30), ('$SYS.x', 30), ('$KV.bucket.key', 10)))
+
+    def busiest(*more):
+        child = start('top', '-s', f'127.0.0.1:{node.http_port}', '--json', '--count', 1, '-n', 1,
+                      *more)
+        server.wait_for('top', lambda: client.errors_of(burst) or child.poll() is not None)
+        row = json.loads(finish(child)[0])
+        return [each['subject'][:4] for each in row['subjects'] + row['no_subscriber']]
+    server.wait_for('all subjects', lambda: busiest() == ['$JS.'] * 2)
+    server.wait_for('the bucket', lambda: busiest('--no-internal') == ['$KV.'] * 2)
+
+
+def test_no_responders_of_the_jetstream_api_are_explained():
+    url = url_of(single())
+    for command in 'req', 'trace':
+        for subject, cause in (('$JS.API.INFO', 'JetStream is not enabled'),
+                               ('$JS.hub.API.INFO', 'that domain'),
+                               ('$JS.API.CONSUMER.MSG.NEXT.S.C', 'pull consumer'),
+                               ('$JS.API.DIRECT.GET.S', 'allow_direct')):
+            assert cause in run(command, '-s', url, subject, '', code=NO_RESPONDERS)
+    for subject in 'orders.API.new', '$JS.ACK.S.API.1':
+        assert 'JetStream' not in run('req', '-s', url, subject, '', code=NO_RESPONDERS)
+
+
 def test_top_names_the_busiest_clients_and_subjects_of_all_servers():
     near = nodes.Node(nodes.BINARY, 'near')
     far = nodes.Node(nodes.BINARY, 'far', routes=[near.route_port])
