@@ -4,7 +4,9 @@
 #include "control/server/engine/engine_check.hh"
 #include "control/server/network/identity.hh"
 #include "control/server/network/nic_specs.hh"
+#include "control/server/placement/budget.hh"
 #include "control/server/process/listen_address.hh"
+#include "control/server/topology.hh"
 #include "dataplane/net/address_plan.hh"
 #include "dataplane/worker/limits.hh"
 
@@ -118,6 +120,18 @@ std::string shared_port_fault(const config::options& options) {
   return "";
 }
 
+std::optional<std::string> memory_limit_warning(const config::options& options) {
+  if (options.memory_limit == 0) return std::nullopt;
+  // The plan is empty if the options are meant for a larger machine.
+  const auto workers = std::max<std::size_t>(
+      {plan_for(options, read_machine()).workers.size(), options.workers.value_or(1)});
+  const std::uint64_t least = budget_of(options, workers, 0, {}).memory.least;
+  if (options.memory_limit >= least) return std::nullopt;
+  return "memory_limit of " + std::to_string(options.memory_limit) +
+         " bytes is too small: " + std::to_string(workers) + " worker(s) need " +
+         std::to_string(((least - 1) >> 20U) + 1) + " MiB";
+}
+
 }  // namespace
 
 result<std::vector<std::string>> check_options(const config::options& options) {
@@ -127,7 +141,10 @@ result<std::vector<std::string>> check_options(const config::options& options) {
         advertised_fault("client_advertise", options.client_advertise),
         advertised_fault("websocket advertise", for_websocket), shared_port_fault(options)})
     if (!fault.empty()) return error_result(fault);
-  return check_engine(options);
+  result<std::vector<std::string>> warnings = check_engine(options);
+  if (const auto memory = memory_limit_warning(options); warnings && memory)
+    warnings->push_back(*memory);
+  return warnings;
 }
 
 }  // namespace wirebird::agent

@@ -1,5 +1,6 @@
 """The warnings and hints of `-t`, of the start and of the command line."""
 
+import shutil
 import subprocess
 
 from tests.harness import PATIENCE, WIREBIRD, Server, expect, folder, free_port, main, newest
@@ -71,6 +72,19 @@ def test_command_line():
     for line in 'stream ls', 'kv get a b --raw', '-s 127.0.0.1:1 consumer ls':
         assert 'Use the nats program' in output_of(*line.split(), code=1), line
     assert '--signal <signal>[=<pid>] ' in output_of('--help', code=0)
+
+
+def test_a_memory_limit_that_is_too_small_for_the_workers():
+    for limit, workers, warns in ('512', 1, True), ('128MB', 1, False), ('128MB', 8, True):
+        said = check(f'dataplane {{ memory_limit: {limit}, workers: {workers}, cores: any }}')
+        assert (f'too small: {workers} worker(s) need' in said) == warns, said
+
+
+def test_a_store_limit_above_the_disk():
+    size = shutil.disk_usage(folder()).total
+    for limit, warns in (size, False), (size + 1, True), ('"900000T"', True):
+        said = check(f'jetstream {{ store_dir: "{folder()}/not/yet", max_file: {limit} }}')
+        assert ('exceeds the disk' in said) == warns, said
 
 
 if __name__ == '__main__':

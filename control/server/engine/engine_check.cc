@@ -4,10 +4,14 @@
 #include "control/config/rows/jetstream.hh"
 #include "control/keeper/engine_program.hh"
 #include "control/keeper/keeper.hh"
+#include "control/keeper/store_access.hh"
 #include "control/server/engine/reservations.hh"
 #include "protocol/credentials/nkey.hh"
 
+#include <cstdint>
+#include <filesystem>
 #include <set>
+#include <system_error>
 #include <utility>
 
 namespace wirebird::agent {
@@ -40,6 +44,28 @@ std::vector<std::string> storage_warnings(const config::options& run) {
         std::string("No account may use JetStream: add `jetstream: true` to those that should") +
         (run.mqtt.port ? "; MQTT clients cannot log in without JetStream" : ""));
   return all;
+}
+
+/// returns: the size of the file system that has the directory, or would get it; 0 if unknown.
+std::uintmax_t disk_size_at(const std::filesystem::path& directory) {
+  std::error_code error;
+  for (auto path = std::filesystem::absolute(directory, error);; path = path.parent_path()) {
+    const std::uintmax_t size = std::filesystem::space(path, error).capacity;
+    if (!error) return size;
+    if (error != std::errc::no_such_file_or_directory || !path.has_relative_path()) return 0;
+  }
+}
+
+void add_disk_warning(const config::options& run, std::vector<std::string>& all) {
+  for (const config::entry& field : run.jetstream.passed) {
+    const auto* const limit = field.content.as<std::int64_t>();
+    if (field.key != "max_file_store" || limit == nullptr) continue;
+    const std::uintmax_t size = disk_size_at(store_path(store_dir_of(run)));
+    if (size > 0 && std::cmp_greater(*limit, size))
+      all.push_back("on this machine, max_file_store of " + std::to_string(*limit) +
+                    " bytes exceeds the disk of " + store_dir_of(run) + ", which has " +
+                    std::to_string(size));
+  }
 }
 
 result<> check_engine_program(const config::options& run, const engine_program& program) {
@@ -99,12 +125,14 @@ result<std::vector<std::string>> check_engine(const config::options& run) {
   if (candidates.empty()) {
     warnings all = storage_warnings(run);
     all.push_back("on this machine, " + program.error);
+    add_disk_warning(run, all);
     return {std::move(all)};
   }
   const result<> checked = check_engine_program(run, program);
   if (checked) {
     warnings all = engine_warnings(run, program.version);
     if (const auto older = downgrade_warning(program, store_dir_of(run))) all.push_back(*older);
+    add_disk_warning(run, all);
     return {std::move(all)};
   }
   if (run.ignore_unsupported) return {warnings{checked.error + "; jetstream and mqtt are ignored"}};
