@@ -1,4 +1,4 @@
-"""Runs the image with umoci and runc, read-only and without capabilities."""
+"""Runs the image with umoci and runc, by default read-only and without capabilities."""
 
 import contextlib
 import functools
@@ -29,22 +29,26 @@ def unpacked(*variant):
     return folder
 
 
-def manifest():
+def manifest(*variant):
     """The manifest that `docker load` reads."""
-    return json.loads((unpacked() / 'layout/manifest.json').read_text())[0]
+    return json.loads((unpacked(*variant) / 'layout/manifest.json').read_text())[0]
 
 
-def settings():
-    return json.loads((unpacked() / 'layout' / manifest()['Config']).read_text())['config']
+def settings(*variant):
+    file = unpacked(*variant) / 'layout' / manifest(*variant)['Config']
+    return json.loads(file.read_text())['config']
 
 
-def specification(arguments, mounts, environment, network, variant):
-    made = json.loads((unpacked() / 'bundle/config.json').read_text())
-    made['root'] = {'path': str(unpacked(*variant) / 'bundle/rootfs'), 'readonly': True}
+def specification(arguments, mounts, environment, network, variant, read_only, as_root):
+    made = json.loads((unpacked(*variant) / 'bundle/config.json').read_text())
+    made['root'] = {'path': str(unpacked(*variant) / 'bundle/rootfs'), 'readonly': read_only}
     process = made['process']
     process.update(terminal=False, capabilities={}, rlimits=[], env=process['env'] + environment)
+    if as_root:  # with the default capabilities that concern files
+        process.update(user={'uid': 0, 'gid': 0}, capabilities=dict.fromkeys(
+            ('bounding', 'effective', 'permitted'), ['CAP_DAC_OVERRIDE', 'CAP_FOWNER']))
     if arguments:
-        process['args'] = settings()['Entrypoint'] + [str(word) for word in arguments]
+        process['args'] = settings(*variant)['Entrypoint'] + [str(word) for word in arguments]
     linux = made['linux']
     linux.pop('resources', None)
     linux['namespaces'] = [each for each in linux['namespaces'] if each['type'] != 'network']
@@ -91,11 +95,12 @@ class Container:
 
 
 @contextlib.contextmanager
-def started(*arguments, mounts=None, environment=(), network=None, variant=()):
+def started(*arguments, mounts=None, environment=(), network=None, variant=(), read_only=True,
+            as_root=False):
     """A container whose server is ready. By default it shares the network of the test."""
     one = Container(shipped.temporary_folder())
-    (one.folder / 'config.json').write_text(
-        json.dumps(specification(arguments, mounts or {}, list(environment), network, variant)))
+    (one.folder / 'config.json').write_text(json.dumps(specification(
+        arguments, mounts or {}, list(environment), network, variant, read_only, as_root)))
     with open(one.folder / 'log', 'w') as log, shipped.running(
             *one.runc, 'run', '--bundle', one.folder, one.name, stdout=log,
             stderr=subprocess.STDOUT) as one.process:

@@ -16,7 +16,7 @@ FILES = ROOT / 'tools/container'
 CHART_CONFIGURATION = '''{
   "cluster": {"name": "nats", "no_advertise": true, "port": 6222,
               "routes": ["nats://127.0.0.1:6222", "nats://127.0.0.2:6222"]},
-  "dataplane": {"workers": 1}, "http_port": 8222, "port": 4222,
+  "http_port": 8222, "port": 4222,
   "lame_duck_duration": "30s", "lame_duck_grace_period": "10s",
   "pid_file": "/var/run/nats/nats.pid", "server_name": $SERVER_NAME
 }'''
@@ -85,7 +85,7 @@ def test_pod_of_the_helm_chart():
     configuration, run = shipped.temporary_folder(), shipped.temporary_folder()
     (configuration / 'nats.conf').write_text(CHART_CONFIGURATION)
     run.chmod(0o777)
-    with container.started('--config', '/etc/nats-config/nats.conf',
+    with container.started('--config', '/etc/nats-config/nats.conf', '--workers=1', '--cores=any',
                            environment=['SERVER_NAME=nats-0'],
                            mounts={'/etc/nats-config': configuration, '/var/run/nats': run}) as one:
         assert shipped.info_of(4222)['server_name'] == 'nats-0'

@@ -265,7 +265,8 @@ constexpr auto dataplane_rows = rows_for<options>({
      "one, on any core)",
      with_flag("workers", "count")},
     {"cores", custom<read_cores, cores>("list of CPUs or any"),
-     "CPUs of the workers, e.g. 2,4-7, or any (default: as --topology shows)",
+     "CPUs of the workers, e.g. 2,4-7, or any (default: any, but workers alone or a hardware NIC "
+     "pins them as --topology shows)",
      compared_as<canonical_cores>, with_flag("cores", "list")},
     {"", command(flag_kind::boolean), "Show which CPUs the workers get and why",
      with_flag("topology")},

@@ -3,16 +3,11 @@
 #   helm install nats nats/nats -f tools/container/helm-values.yaml \
 #     --set container.image.registry=YOUR_REGISTRY
 #
-# JetStream and MQTT need the image's variant VERSION-jetstream. Prometheus can scrape /metrics on
-# the monitoring port, without the chart's exporter.
+# JetStream and MQTT need the image's variant VERSION-jetstream.
 config:
   cluster:
     enabled: true
     replicas: 3
-  merge:
-    # One worker for each CPU of the container's request.
-    dataplane:
-      workers: 1
 
 container:
   image:
@@ -24,23 +19,28 @@ container:
       memory: 1Gi
     limits:
       memory: 1Gi
+  # These are flags because nats-server pods read the same ConfigMap during a migration.
+  patch:
+    # One worker for each CPU of the request.
+    - {op: add, path: /args/-, value: "--workers=1"}
+    # A request reserves no particular core, and all pods of a machine would choose the same one.
+    - {op: add, path: /args/-, value: "--cores=any"}
   merge:
     securityContext:
       runAsNonRoot: true
       allowPrivilegeEscalation: false
-      readOnlyRootFilesystem: true
       capabilities:
         drop: [ALL]
       seccompProfile:
         type: RuntimeDefault
 
-# A new volume belongs to root. This lets the server write its streams and account tokens there.
+# A new volume and nats-server's files belong to root. This lets the server write to them.
+# `fsGroupChangePolicy: OnRootMismatch` would skip the files that a rollback has added.
 podTemplate:
   merge:
     spec:
       securityContext:
         fsGroup: 10001
-        fsGroupChangePolicy: OnRootMismatch
 
 # The reloader sends SIGHUP to the server, which the server's own user may do.
 reloader:
