@@ -30,6 +30,7 @@ stream::handler* engine_links::on_accepted(stream::connection& connection, insta
 }
 
 void engine_links::on_snapshot(instant now) {
+  for (const auto& each : sessions_) each->complete_route(now);
   const std::uint32_t reloads = gate_ == nullptr ? 0 : gate_->reloads.load();
   if (std::exchange(reloads_, reloads) != reloads)
     for (const auto& each : sessions_) each->follow_reload(now);

@@ -68,14 +68,33 @@ stream::handler* engine_session::greet(const endpoint& local, instant now) {
     info.add("info_on_connect", true);
     info.add("domain", gate_.server_id);  // never the engine's, which it would extend
   }
-  return link_->greet("INFO " + std::move(info).finish() + "\r\n", now);
+  std::string line = "INFO " + std::move(info).finish() + "\r\n";
+  if (gate_.is_isolated) withheld_info_ = std::exchange(line, {});
+  return link_->greet(line, now);
+}
+
+void engine_session::complete_route(instant now) {
+  if (withheld_info_.empty() || engine_id_.empty() || !link_->is_open()) return;
+  // An engine that reconnects is running Raft already.
+  if (gate_.is_isolated && !owner_.servers().has_had_route(engine_id_)) return;
+  owner_.servers().on_route(engine_id_);
+  link_->reply(std::exchange(withheld_info_, {}), now);
+}
+
+void engine_session::assume_system_interest() {
+  assume_interest("$SYS.REQ.SERVER." + engine_id_ + ".*", {}, true);
+  assume_interest("$SYS.SERVER.*.STATSZ", {}, true);
+  assume_interest(whole_api, {}, true);
 }
 
 void engine_session::on_info(std::string_view json) {
   protocol::route_info info;
   if (!is_route() || !protocol::read_info(json, info)) return;
   traces_.follow_engine(info.proto >= protocol::tracing_route_proto, info.version);
-  if (!info.server_id.empty()) owner_.servers().on_route(info.server_id);
+  if (info.server_id.empty()) return;
+  engine_id_ = info.server_id;
+  if (withheld_info_.empty()) return owner_.servers().on_route(engine_id_);
+  assume_system_interest();
 }
 
 void engine_session::on_connect(std::string_view json, instant now) {
@@ -213,6 +232,7 @@ std::string engine_session::begin_source_retry(std::string_view account) const {
 /// The engine sends its own interest before it reads on.
 void engine_session::on_pong(instant now) {
   awaits_pong_ = false;
+  complete_route(now);
   if (is_route()) return on_interest_known();
   owner_.api().on_pong(*this, now);
 }

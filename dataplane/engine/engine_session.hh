@@ -21,6 +21,11 @@ class engine_links;
 /// (engine_gate.hh). It adds the handshake and the filters to the broker's link.
 ///
 ///     INFO --CONNECT with the secret--> registered, PING --PONG--> up
+///
+/// nats-server starts Raft when it has the INFO of its first route. In an isolated node it would
+/// campaign alone, and its higher terms would depose the cluster's leaders later. So the INFO waits
+/// for the node's first route or gateway. Until then the link carries messages, such as health
+/// checks, but the engine announces no interest.
 class engine_session final : private broker::engine_handler {
  public:
   engine_session(engine_links&, stream::connection&, instant now);
@@ -36,6 +41,8 @@ class engine_session final : private broker::engine_handler {
     return gate_.is_full.load(std::memory_order_relaxed) != is_for_full_disk_;
   }
 
+  /// Sends the INFO that greet() has withheld, unless the node is still isolated.
+  void complete_route(instant now);
   /// The engine has applied a change. It has discarded the interest of accounts that it did not
   /// know before, so a route sends all interest again. A leaf connection keeps its first
   /// `max_payload`, so it closes if that is too low now.
@@ -74,6 +81,8 @@ class engine_session final : private broker::engine_handler {
   void on_finished(instant closed_at) override;
 
   [[nodiscard]] bool accepts_interest(std::string_view subject) const;
+  /// Sets the interest that the node needs before the engine has its INFO.
+  void assume_system_interest();
   void admit_leaf(const std::string& account_name, const std::string& engine_id, instant now);
   [[nodiscard]] bool is_hidden(std::string_view subject) const noexcept {
     return hides_system_ && subject.starts_with("$SYS.REQ.");
@@ -99,6 +108,8 @@ class engine_session final : private broker::engine_handler {
   std::string system_account_;                                   ///< its name at the login
   std::map<std::string, source_requests, std::less<>> sources_;  ///< by account
   std::set<accounts::account_id> loaded_accounts_;               ///< see append_account_load()
+  std::string engine_id_;      ///< on a route, after the engine's INFO
+  std::string withheld_info_;  ///< empty once the engine has it
   const bool is_for_full_disk_ = gate_.is_full.load(std::memory_order_relaxed);
   std::uint32_t payload_max_ = UINT32_MAX;  ///< that the engine takes on this link
   bool is_later_ = false;                   ///< the engine did not know the account at its start

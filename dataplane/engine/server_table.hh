@@ -29,6 +29,9 @@ class server_table final : public broker::system_editor {
 
   /// The engine's table outlasts a reconnect of the route, but not a restart of the engine.
   void on_route(const std::string& engine_id);
+  [[nodiscard]] bool has_had_route(const std::string& engine_id) const noexcept {
+    return engine_id == engine_id_;
+  }
   /// Whether this subscription in the system account receives connection counts. The engine
   /// enforces no connection limit, and would add their senders to its table.
   [[nodiscard]] static bool is_for_connection_counts(std::string_view subject) noexcept;

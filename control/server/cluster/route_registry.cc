@@ -103,6 +103,12 @@ std::size_t route_registry::registered_routes() const {
   return count;
 }
 
+bool route_registry::has_route_or_gateway() const {
+  return std::ranges::any_of(routes_, [](const auto& each) {
+    return each.second.is_registered && each.second.kind != protocol::link_kind::leaf;
+  });
+}
+
 void route_registry::close_if(protocol::link_kind kind,
                               const std::function<bool(const link&)>& is_affected,
                               std::string_view error, std::string_view reason) {

@@ -149,7 +149,7 @@ void storage_engine::stop() {
   loop_.run_until([this] { return finish_stop(); });
 }
 
-bool storage_engine::serve() {
+bool storage_engine::serve(const std::function<bool()>& has_peers) {
   if (!finish_stop()) return false;
   if (!is_on()) return std::exchange(published_status_, {}) != engine_status();
   if (event_loop::now() >= next_keeper_at_) {
@@ -175,6 +175,8 @@ bool storage_engine::serve() {
   if (keeper_ && gate_.has_new_leaf.exchange(false))
     keeper_->command(keeper_command::retry_sources);
   bool needs_snapshot = keeper_ && changes_.serve(*keeper_);
+  const bool is_isolated = arguments_.is_clustered && !has_peers();
+  if (gate_.is_isolated.exchange(is_isolated) != is_isolated) needs_snapshot = true;
   if (plan_.is_first_step() && !is_changing()) reload();
   update_progress();
   if (admit_clients_at_ == never) admit_clients_at_ = event_loop::now() + client_hold_max;

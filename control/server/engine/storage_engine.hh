@@ -80,7 +80,8 @@ class storage_engine {
   [[nodiscard]] const engine_status& status() const noexcept { return status_; }
 
   /// In each turn in which the workers have all snapshots. returns: whether they need another one.
-  [[nodiscard]] bool serve();
+  /// `has_peers` tells whether the server has a route or gateway.
+  [[nodiscard]] bool serve(const std::function<bool()>& has_peers);
 
  private:
   [[nodiscard]] bool is_on() const noexcept { return !status_.version.empty(); }

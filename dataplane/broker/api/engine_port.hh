@@ -111,7 +111,7 @@ class engine_link {
 
   [[nodiscard]] virtual std::uint64_t id() const noexcept = 0;
   [[nodiscard]] virtual bool is_open() const noexcept = 0;
-  /// Sends the first line. returns: the handler for the transport; null without memory.
+  /// Sends the first line, if any. returns: the handler for the transport; null without memory.
   [[nodiscard]] virtual stream::handler* greet(std::string_view info_line, instant now) = 0;
   /// Begins to exchange interest and messages. `only`: null on a route. `system`: null unless the
   /// link carries the system account. `api` may be null. returns: whether the link is in service.
@@ -125,7 +125,7 @@ class engine_link {
   virtual void write(std::string_view lines) noexcept = 0;
   /// returns: false when there is no memory for a PING.
   [[nodiscard]] virtual bool send_ping(instant now) = 0;
-  /// Sets interest that the engine does not announce. requires: a leaf connection.
+  /// Sets interest that the engine does not announce; on a route, in the system account.
   virtual void assume_interest(std::string_view subject, std::string_view queue, bool wanted) = 0;
   /// Sends all of this server's interest again.
   virtual void announce_all() = 0;

@@ -32,7 +32,8 @@ class inner_link final : public link_session,
   void write(std::string_view lines) noexcept override { link_session::write(lines); }
   bool send_ping(instant now) override { return link_session::send_ping(now); }
   void assume_interest(std::string_view subject, std::string_view queue, bool wanted) override {
-    set_interest(*only_account(), {}, {subject, queue, wanted ? 1U : 0U});
+    set_interest(only_account() != nullptr ? *only_account() : flow_.tenants.system(), {},
+                 {subject, queue, wanted ? 1U : 0U});
   }
   void announce_all() override { walk_alone({}); }
   std::string_view payload(const engine_message& message, std::string& buffer) const override {
