@@ -121,8 +121,8 @@ struct broker::parts {
   intrusive_list<subscriber, metered_tag> unranked;  ///< `metered` of the window that has ended
 
   std::size_t leaf_subscriptions = 0;
-  link_session::collaborators for_links{stages, flow,    by_id,  linked,
-                                        routes, choices, recent, leaf_subscriptions};
+  link_session::collaborators for_links{
+      stages, flow, by_id, linked, routes, choices, recent, leaf_subscriptions, own};
   leaf_session::collaborators for_leaves{for_links, logins, advisories, identity,
                                          names,     secret, ids};
   links all_links;

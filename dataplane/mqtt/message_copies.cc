@@ -1,5 +1,6 @@
 #include "dataplane/mqtt/message_copies.hh"
 
+#include "dataplane/mqtt/imported_copies.hh"
 #include "dataplane/mqtt/mqtt_service.hh"
 #include "protocol/subject.hh"
 
@@ -127,6 +128,7 @@ void message_copies::choose_targets(std::vector<import_target> found) {
   remove_reexporters(own_, same_id, found);
   std::erase_if(found, [&](const import_target& each) {
     if (each.subject.size() > subject_bytes_max) return true;
+    if (is_optional(each) && !rules_allow_storing(worker, message_.subject, each)) return true;
     return is_optional(each) && !accepts_copy(own_.service, each);
   });
   std::string tags;
@@ -172,14 +174,18 @@ void message_copies::store_imported(const response_handler& done) const {
   for (const auto& [target, id] : targets_) {
     const bool must_succeed = is_required(own_.worker, target);
     const std::string subject = message_stream.subject(target.subject);
-    const std::string copy_headers = stored_headers(message_, id);
-    import_queue& queue = own_.service.store_of(target.account).imports;
+    mqtt_store& importer = own_.service.store_of(target.account);
+    // nats-server stores these copies too, so the operator's rules for its subjects apply.
+    const bool is_explicit = must_succeed || carried.contains({target.account, subject});
+    const std::string copy_headers =
+        is_explicit ? stored_headers(message_, id) : imported_headers(importer, message_, id);
+    import_queue& queue = importer.imports;
     queue.add({.copy = kept_message(internal_message{subject, message_.payload, copy_headers}),
                .live_headers = headers,
                .done = on_stored,
                .has_id = !id.empty(),
                .is_required = must_succeed,
-               .ignores_quota = must_succeed || carried.contains({target.account, subject})});
+               .ignores_quota = is_explicit});
   }
 }
 

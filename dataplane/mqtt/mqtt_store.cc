@@ -3,6 +3,7 @@
 #include "dataplane/mqtt/message_copies.hh"
 #include "dataplane/mqtt/mqtt_service.hh"
 #include "dataplane/mqtt/mqtt_session.hh"
+#include "protocol/mqtt/guarded_copy.hh"
 
 namespace wirebird::mqtt {
 
@@ -246,7 +247,8 @@ void mqtt_store::call(std::string_view operation, const stream_names& in, std::s
   subject.append(operation);
   if (!in.name.empty()) subject.append(".").append(in.name);
   if (!consumer.empty()) subject.append(".").append(consumer);
-  request({subject, json}, "API", purpose::api, std::move(handler));
+  const bool loads = in.name == message_stream.name && operation == "STREAM.MSG.GET";
+  request({subject, json}, loads ? loaded_message_kind : "API", purpose::api, std::move(handler));
 }
 
 void mqtt_store::load_next(const stream_names& in, std::string_view subject, std::uint64_t from,

@@ -2,6 +2,7 @@
 #include "dataplane/broker/bridge/account_bridge.hh"
 
 #include "dataplane/broker/flow/publisher.hh"
+#include "dataplane/broker/publish/copy_rules.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/publish/special_headers.hh"
 #include "dataplane/broker/subjects/other_clusters.hh"
@@ -24,6 +25,11 @@ constexpr std::size_t reply_name_bytes = 6;
 /// The reply subject of such a JetStream publish holds its batch and its place in that.
 bool is_fast_batch(std::string_view reply) noexcept {
   return reply.ends_with("$FI");
+}
+
+[[gnu::noinline]] bool is_guarded_copy(const publication& message) {
+  std::string buffer;
+  return guarded_copy_of(message, buffer).has_value();
 }
 
 /// Whether the storage engine or a server of this cluster subscribes to exactly this subject.
@@ -85,7 +91,8 @@ void account_bridge::import_from_link(const publication& message, const match_re
 [[gnu::noinline]] void account_bridge::on_reply_of_server(publication& request, instant now) {
   const std::string_view reply = request.item.reply;
   request.from.names_subject = protocol::names_subject(protocol::bare_reply(reply));
-  if (request.from.names_subject || protocol::is_routed_reply(reply))
+  if (request.from.names_subject || protocol::is_routed_reply(reply) ||
+      (may_be_guarded(request.item.subject) && is_guarded_copy(request)))
     request.from.needs_checks = true;
   if (request.from.account->tracks_latency) with_.latency.note_arrivals(request, now);
 }
@@ -140,6 +147,9 @@ std::optional<bool> account_bridge::forward(const publication& message,
                                        ? std::string_view(subject_)
                                        : exported_subject(message, service);
   if (subject.empty()) return std::nullopt;
+  if (may_be_guarded(message.item.subject) &&
+      !service_import_takes_copy(message, with_.tenants[service.exporter], subject))
+    return std::nullopt;
   message_trace* trace = message.from.trace;
   if (trace != nullptr) {
     trace->add_service_import(with_.tenants[service.exporter].name, message.item.subject, subject);

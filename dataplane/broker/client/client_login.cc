@@ -2,11 +2,11 @@
 
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/client/quoted.hh"
+#include "dataplane/broker/publish/copy_rules.hh"
 #include "dataplane/stream/tls_facts.hh"
 #include "dataplane/stream/websocket_link.hh"
 #include "protocol/credentials/nkey.hh"
 #include "protocol/subject.hh"
-#include "protocol/subject_sets.hh"
 
 #include <utility>
 
@@ -145,8 +145,8 @@ auth::subscribe_verdict may_subscribe(const auth::permissions* may, std::string_
   const auth::subscribe_verdict verdict = auth::may_subscribe(*may, subject, queue);
   // An envelope of MQTT may carry a message with any subject.
   const bool may_get_denied = verdict == auth::subscribe_verdict::allowed &&
-                              !may->subscribe.deny.empty() &&
-                              protocol::overlap("$MQTT.JSA.*.GL.>", subject);
+                              protocol::mqtt::may_match_envelope(subject) &&
+                              !permits_everything(may->subscribe, queue);
   return may_get_denied ? auth::subscribe_verdict::filtered : verdict;
 }
 

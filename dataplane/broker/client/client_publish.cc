@@ -26,11 +26,13 @@ constexpr std::string_view raft_prefix = "$NRG.";
 
 /// Removes `Nats-Request-Info`, and puts a space before the value of `Nmqtt-Pub`, as NATS libraries
 /// do: only servers may claim that a message is stored. A changed message lies in `builder`.
+/// The stored copy of an imported message gets checked deliveries.
 /// returns: false if there is no memory for it.
-bool remove_server_claims(publication& message, message_builder& builder, bool may_grow) {
+bool handle_server_headers(publication& message, message_builder& builder, bool may_grow) {
   std::string pieces;
   const std::string_view block = headers_of(message, pieces);
   const std::string_view subject = message.item.subject;
+  if (protocol::mqtt::has_imported_header(block)) message.from.needs_checks = true;
   if (!protocol::mentions_request_info(block) && !forwards_mqtt_message(subject, block))
     return true;
   std::string kept;
@@ -225,7 +227,7 @@ void client_session::publish_gathered(stored_handle whole, instant now) {
   message_builder builder(flow_.messages);
   // nats-server closes a leaf connection for a message above `max_payload`.
   const bool may_grow = flow_.rules.leaf == nullptr || next.item.total_size < limits().max_payload;
-  if (next.item.has_headers() && !remove_server_claims(next, builder, may_grow)) {
+  if (next.item.has_headers() && !handle_server_headers(next, builder, may_grow)) {
     flow_.counts.deliveries_no_memory.add();
     count_published(next.item, now);
     return acknowledge(now);

@@ -140,7 +140,10 @@ bool leaf_permissions::lets_out(std::string_view subject, std::string_view queue
 
 bool leaf_permissions::permits_carried(std::string_view outer, bool is_outgoing) const {
   const std::string_view subject = protocol::mqtt::carried_subject(outer);
-  if (subject.size() == outer.size()) return true;
+  return subject.size() == outer.size() || permits_content(subject, is_outgoing);
+}
+
+bool leaf_permissions::permits_content(std::string_view subject, bool is_outgoing) const {
   if (is_outgoing)
     return (user_ == nullptr || permits_all(user_->subscribe, subject, {})) &&
            permits_all(outgoing_, subject, {}) && permits_all(learnt_.publish, subject, {});
@@ -169,7 +172,8 @@ leaf_permissions::verdict leaf_permissions::lets_in(std::string_view subject) co
   subject = without_gateway_prefix(subject);
   if (is_server_reply(subject)) return verdict::passes;
   if (subject.starts_with('$') && !permits_carried(subject, false)) return verdict::dropped;
-  if (is_behind_border(subject) || !auth::may_deliver(incoming_, subject, {}))
+  if (is_behind_border(subject) ||
+      (!incoming_.deny.empty() && !auth::may_deliver(incoming_, subject, {})))
     return verdict::dropped;
   return user_ == nullptr || auth::may_publish(*user_, subject) ? verdict::passes
                                                                 : verdict::violation;

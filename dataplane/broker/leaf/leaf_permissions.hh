@@ -61,6 +61,8 @@ class leaf_permissions {
   [[nodiscard]] verdict takes_interest(std::string_view subject, std::string_view queue) const;
   /// Whether the peer may send some message for this interest.
   [[nodiscard]] bool may_announce(std::string_view subject, std::string_view queue) const;
+  /// Whether the lists permit a message with this subject that travels under another one.
+  [[nodiscard]] bool permits_content(std::string_view subject, bool is_outgoing) const;
 
  private:
   /// Whether the message that MQTT relays under this subject, if any, may pass.

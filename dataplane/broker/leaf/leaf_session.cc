@@ -251,6 +251,22 @@ bool leaf_session::lets_out(std::string_view subject, std::string_view queue) co
           interest_of_peer().has(*only_account(), subject, queue));
 }
 
+bool leaf_session::permits(std::string_view subject, direction way) const {
+  return permissions_.permits_content(subject, way == direction::out);
+}
+
+bool leaf_session::leads_to_origin(const guarded_copy& copy, direction way) const {
+  using protocol::mqtt::origin_tag, protocol::mqtt::site_tag;
+  if (copy.origin.empty()) return false;
+  const server_names& names = server_.names;
+  if (way == direction::in)
+    return copy.origin ==
+           origin_tag(names.is_clustered() ? names.cluster : names.server, only_account()->name);
+  const link_peer* const peer = interest_of_peer().own();
+  return copy.origin.starts_with(site_tag(peer_name_)) ||
+         (peer != nullptr && copy.origin.starts_with(site_tag(peer->origin_name)));
+}
+
 bool leaf_session::may_trace_to(std::string_view destination) const {
   return permissions_.lets_in(destination) == leaf_permissions::verdict::passes &&
          !destination.starts_with("_GR_.") && !destination.starts_with("$GR.") &&

@@ -4,7 +4,6 @@
 #include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/subjects/account.hh"
-#include "protocol/mqtt/envelopes.hh"
 #include "protocol/route/gateway.hh"
 #include "protocol/subject.hh"
 #include "protocol/writer.hh"
@@ -83,7 +82,8 @@ void link_session::take_subscribe(const protocol::route_subscribe_op& op, instan
 
 void link_session::on_subscribe(const protocol::route_subscribe_op& op, instant now) {
   if (!accepts_interest(op.subject)) return;
-  if (!checks_envelopes_ && protocol::mqtt::asks_for_envelopes(op.subject, op.queue)) return;
+  if (may_be_guarded(op.subject) && !passes_copy_interest(op.subject, op.queue, direction::out))
+    return;
   if (flow_.heap.is_full()) {
     close_for({}, "Out of Memory", now);
     return;
@@ -174,6 +174,8 @@ bool link_session::may_begin_message(const protocol::route_message_op& op, insta
   if (protocol::is_routed_reply(item.subject)) {
     show_answer(with_.taps.requests, *this, item, now);
     with_.rerouted.publish_from_link(message, now);
+  } else if (may_be_guarded(item.subject) && !is_engine() && !admit_copy(message, queues, now)) {
+    // The rules keep its content from this server.
   } else if (!is_account_edge(terms_.link)) {
     publish_in_account(message, queues, now);
   } else if (!output_form_.takes_bare_replies ||

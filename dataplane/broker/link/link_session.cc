@@ -4,7 +4,6 @@
 #include "dataplane/broker/link/fixed_interest.hh"
 #include "dataplane/broker/subjects/account.hh"
 #include "dataplane/broker/subjects/other_clusters.hh"
-#include "protocol/mqtt/envelopes.hh"
 #include "protocol/route/writer.hh"
 #include "protocol/writer.hh"
 
@@ -70,6 +69,7 @@ bool link_session::register_link(const link_role& role) {
   }
   is_registered_ = true;
   checks_envelopes_ = role.checks_envelopes;
+  if (!is_engine()) output_form_.copies = this;
   terms_.account = role.account;
   set_source(role.origin);
   if (role.takes_interest)
@@ -135,7 +135,9 @@ void link_session::announce(account_id account, const announcement& told) {
   }
   // The peer would close the link. Only the subject of a mapping or an import can be so long.
   if (told.subject.size() + told.queue.size() > control_line_bytes_max) return;
-  if (!checks_envelopes_ && protocol::mqtt::asks_for_envelopes(told.subject, told.queue)) return;
+  if (may_be_guarded(told.subject) &&
+      !passes_copy_interest(told.subject, told.queue, direction::in))
+    return;
   std::string& line = links_.line();
   line.clear();
   append_interest_line(line, table.record(account).name, told);

@@ -9,6 +9,7 @@
 #include "dataplane/broker/link/links.hh"
 #include "dataplane/broker/link/peer_interest.hh"
 #include "dataplane/broker/message_stages.hh"
+#include "dataplane/broker/publish/copy_rules.hh"
 #include "dataplane/broker/publish/link_output.hh"
 #include "dataplane/broker/publish/publication.hh"
 #include "protocol/protocol_error.hh"
@@ -50,7 +51,8 @@ struct link_role {
 /// Until the link is registered, the peer can send neither interest nor messages.
 class link_session : public publisher,
                      public list_hook<any_link_tag>,
-                     public list_hook<first_list_tag> {
+                     public list_hook<first_list_tag>,
+                     private copy_filter {
  public:
   struct collaborators : message_stages {
     flow_control& flow;
@@ -60,6 +62,7 @@ class link_session : public publisher,
     random& choices;
     const std::unique_ptr<recent_interest>& recent;  ///< null without gateways
     std::size_t& leaf_subscriptions;
+    own_messages& own;
   };
 
   ~link_session() override;
@@ -208,6 +211,13 @@ class link_session : public publisher,
   [[nodiscard]] virtual session_summary describe() const noexcept;
   [[nodiscard]] links& all_links() const noexcept { return links_; }
 
+  // What the rules for guarded copies of MQTT messages need to know.
+  enum class direction : std::uint8_t { in, out };
+  /// Whether the permissions let a message with this subject pass.
+  [[nodiscard]] virtual bool permits(std::string_view /*subject*/, direction) const { return true; }
+  /// Whether the site that has imported the message is at that end of the link.
+  [[nodiscard]] virtual bool leads_to_origin(const guarded_copy&, direction) const { return false; }
+
   const collaborators& with_;
   link_input input_;
   link_output output_form_;
@@ -271,6 +281,22 @@ class link_session : public publisher,
   /// As publish() for a single message, which may ask for a trace.
   void publish_gathered(publication&, std::string_view queues, instant now);
   void on_ping(instant now);
+
+  // link_copies.cc
+  /// returns: false for interest that asks for envelopes which this link would refuse.
+  [[nodiscard]] bool passes_copy_interest(std::string_view subject, std::string_view queue,
+                                          direction of_messages) const;
+  [[nodiscard]] bool lets_copy_out(const publication&, std::string_view queues) final;
+  /// Whether the copy is meant for a server behind this link, and has not just matched a wildcard.
+  [[nodiscard]] bool is_addressee(const publication&, const guarded_copy&,
+                                  std::string_view queues) const;
+  [[nodiscard]] bool route_takes_copy(const guarded_copy&) const;
+  /// These two are for leaf connections and gateways.
+  [[nodiscard]] bool edge_takes_write(const account_state&, const guarded_copy&) const;
+  [[nodiscard]] bool addressee_takes_copy(const account_state&, const guarded_copy&) const;
+  [[nodiscard]] bool permits_incoming_copy(const publication&, const guarded_copy&) const;
+  /// returns: whether the peer's message may be published. If not, this has dealt with it.
+  [[nodiscard]] bool admit_copy(publication&, std::string_view queues, instant now);
 
   links& links_;
   stream::job<link_session, &link_session::upkeep> upkeep_{*this};

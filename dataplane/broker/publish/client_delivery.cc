@@ -5,10 +5,10 @@
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/limits.hh"
+#include "dataplane/broker/publish/copy_rules.hh"
 #include "dataplane/broker/publish/hidden_events.hh"
 #include "dataplane/broker/subjects/shadow.hh"
 #include "dataplane/broker/trace/message_trace.hh"
-#include "protocol/mqtt/envelopes.hh"
 #include "protocol/route/ack_reply.hh"
 #include "protocol/route/gateway.hh"
 #include "protocol/writer.hh"
@@ -30,15 +30,28 @@ protocol::batch_item as_shown_to_clients(const publication& message) noexcept {
   return shown;
 }
 
-bool is_denied(const subscription& by, std::string_view subject) noexcept {
-  if (!by.filtered) return false;
+[[gnu::noinline]] bool is_denied_copy(const subscription& by, const publication& message) {
+  const auth::permissions* const rules = by.owner->terms().may;
+  return rules != nullptr && !client_may_get_copy(rules->subscribe, message,
+                                                  by.group == nullptr ? "" : by.group->text());
+}
+
+/// `subject`: as the client would see it.
+bool is_denied(const subscription& by, const publication& message, std::string_view subject) {
+  if (!by.filtered)
+    return message.from.needs_checks && may_be_guarded(subject) && is_denied_copy(by, message);
   if (is_hidden_event(*by.owner, subject)) return true;
   const auth::permissions* const rules = by.owner->terms().may;
   if (rules == nullptr) return false;
   const std::string_view queue = by.group == nullptr ? "" : by.group->text();
   return !auth::may_deliver(*rules, subject, queue) ||
-         (subject.starts_with('$') &&
-          !auth::may_deliver(*rules, protocol::mqtt::carried_subject(subject), queue));
+         (may_be_guarded(subject) && is_denied_copy(by, message));
+}
+
+bool passes_import(const subscription& shadow, const publication& message,
+                   std::string_view renamed) {
+  return !may_be_guarded(message.item.subject) ||
+         stream_import_takes_copy(message, *shadow.owner->terms().account, renamed);
 }
 
 protocol::message_op line_for(const subscription& by, const protocol::batch_item& shown) noexcept {
@@ -124,6 +137,7 @@ bool client_delivery::deliver_imported(const subscription& shadow, const publica
   publication imported = message.view();
   imported.item.subject =
       source.rule->to_importer.apply(message.item.subject, with_.subject_buffer);
+  if (!passes_import(shadow, message, imported.item.subject)) return false;
   if (!imported.item.subject.empty()) return to_each({&source.original, 1}, imported);
   with_.counts.import_messages_lost.add(message.item.count);
   return false;
@@ -139,7 +153,8 @@ bool client_delivery::deliver_traced(subscription& found, publication& traced) {
     const shadow_source source = source_of(found);
     std::string_view& subject = message.item.subject;
     subject = source.rule->to_importer.apply(subject, with_.subject_buffer);
-    if (message.from.is_imported || subject.empty()) return false;
+    if (message.from.is_imported || subject.empty() || !passes_import(found, traced, subject))
+      return false;
     trace.add_stream_export(account.name, subject);
     by = source.original;
     is_listed = is_listed && source.rule->allows_trace;
@@ -151,7 +166,7 @@ bool client_delivery::deliver_traced(subscription& found, publication& traced) {
   std::string_view error;
   if (refuses_echo(target))
     error = "Not delivered because of no echo";
-  else if (is_denied(*by, as_shown_to_clients(message).subject))
+  else if (is_denied(*by, message, as_shown_to_clients(message).subject))
     error = "Not delivered because subscription denies this subject";
   const bool is_taken =
       trace.is_trace_only() ? error.empty() && target.is_open() : deliver_checked(*by, message, 0);
@@ -169,7 +184,7 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
   const subscriber& target = *by.owner;
   if (refuses_echo(target) || !target.is_open()) return false;
   const protocol::batch_item shown = as_shown_to_clients(message);
-  if (is_denied(by, shown.subject)) {
+  if (is_denied(by, message, shown.subject)) {
     if (!is_hidden_event(target, shown.subject))
       with_.counts.deliveries_refused.add(shown.count - first);
     return false;

@@ -3,6 +3,7 @@
 #include "dataplane/broker/api/engine_port.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
+#include "dataplane/broker/publish/copy_rules.hh"
 #include "dataplane/broker/publish/link_text.hh"
 #include "dataplane/broker/publish/refusal_marks.hh"
 #include "protocol/route/gateway.hh"
@@ -21,6 +22,24 @@ std::string_view origin_on(const link_output& link, const publication& message) 
 
 bool is_refused(std::span<const destination> list) noexcept {
   return std::ranges::any_of(list, &destination::is_refused);
+}
+
+bool needs_inspection(const link_output& link, std::string_view subject) noexcept {
+  if (link.system != nullptr && subject.starts_with("$SYS.")) return true;
+  return protocol::mqtt::may_be_envelope(subject);
+}
+
+/// `subject`: the one that the peer would get.
+[[gnu::noinline]] bool peer_takes_copy(const link_peer& peer, const publication& message,
+                                       std::string_view subject, std::string_view queues) {
+  if (peer.is_import && !stream_import_takes_copy(message, *peer.importer, subject)) return false;
+  copy_filter* const filter = peer.output->copies;
+  if (filter == nullptr) return true;
+  if (!peer.is_import) return filter->lets_copy_out(message, queues);
+  publication renamed = message.view();
+  renamed.item.subject = subject;
+  renamed.from.account = peer.importer;
+  return filter->lets_copy_out(renamed, queues);
 }
 
 }  // namespace
@@ -51,7 +70,7 @@ bool link_delivery::is_verbatim(const link_output& link,
   const protocol::batch_item& item = message.item;
   return message.suits_outlets() &&
          !(link.replaces_requester && (item.has_headers() || link.api != nullptr)) &&
-         (link.system == nullptr || !item.subject.starts_with("$SYS.")) &&
+         (!item.subject.starts_with('$') || !needs_inspection(link, item.subject)) &&
          (link.reply_prefix.empty() || item.reply.empty() || with_.recent->empty()) &&
          origin_on(link, message).empty();
 }
@@ -99,6 +118,9 @@ bool link_delivery::is_verbatim(const link_output& link,
   if (subject.empty()) return false;
   target at{*peer.output, *peer.output->connection,
             peer.is_import ? *peer.importer : *message.from.account, subject, join_groups(list)};
+  if (may_be_guarded(message.item.subject) && (peer.is_import || at.link.copies != nullptr) &&
+      !peer_takes_copy(peer, message, subject, at.queues))
+    return false;
   // A message that loses its headers gets a new size, and its mark at the next refusal.
   if (!is_refused(list) || (message.item.has_headers() && !at.connection.terms().headers))
     return write_for(peer, at, message);

@@ -14,6 +14,7 @@ class remote_accounts;
 class subscriber;
 class system_editor;
 class trace_collector;
+struct publication;
 
 /// Whether a client waits for an answer. Reply subjects that begin with `$` belong to servers and
 /// the storage engine, but an MQTT client waits while its message is stored.
@@ -29,6 +30,18 @@ class link_filter {
 
  protected:
   ~link_filter() = default;
+};
+
+/// Decides about the guarded copies of MQTT messages (copy_rules.hh) that a link_filter has let
+/// out.
+class copy_filter {
+ public:
+  /// The message has the account and the subject that it would have on the link. A refusal
+  /// may answer the consumer, so call this once for each message.
+  [[nodiscard]] virtual bool lets_copy_out(const publication&, std::string_view queues) = 0;
+
+ protected:
+  ~copy_filter() = default;
 };
 
 /// What a fan-out needs to write messages to one link. Lives in the link's session.
@@ -63,6 +76,7 @@ struct link_output {
   std::string system_account{};     ///< with `system`
   crossing::recent_requests* requests = nullptr;  ///< set for gateways, and routes with FLOW
   trace_collector* engine_trace = nullptr;        ///< set on a link of the engine
+  copy_filter* copies = nullptr;                  ///< null on a link of the engine
 };
 
 }  // namespace wirebird::broker

@@ -3,6 +3,7 @@
 #include "dataplane/broker/tenants/account_state.hh"
 #include "protocol/batch_item.hh"
 #include "protocol/byte_vector.hh"
+#include "protocol/mqtt/guarded_copy.hh"
 #include "protocol/request_info.hh"
 #include "protocol/trace_headers.hh"
 
@@ -72,7 +73,8 @@ inline void disclaim_stored_copy(std::string& block) {
 [[nodiscard, gnu::noinline]] inline bool reads_special_headers(
     const protocol::batch_item& item, const account_state& account) noexcept {
   const std::string_view block = item.headers();
-  return forwards_mqtt_message(item.subject, block) || protocol::mentions_request_info(block) ||
+  return forwards_mqtt_message(item.subject, block) || protocol::mqtt::has_imported_header(block) ||
+         protocol::mentions_request_info(block) ||
          protocol::read_trace_request(block, traces_by_trace_parent(account));
 }
 

@@ -123,6 +123,12 @@ bool route_session::accepts_interest(std::string_view subject) const {
   return !is_data_ && may_cross(flow_.rules.route.exports, subject);
 }
 
+bool route_session::permits(std::string_view subject, direction way) const {
+  const auto& rules = flow_.rules.route;
+  return terms_.link == link_class::gateway ||
+         permits_reading(way == direction::out ? rules.exports : rules.imports, subject);
+}
+
 bool route_session::may_trace_to(std::string_view destination) const {
   return may_cross(flow_.rules.route.imports, destination);
 }

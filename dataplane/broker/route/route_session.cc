@@ -134,7 +134,9 @@ void route_session::register_peer(const route_peer& peer, instant now) {
 
 void route_session::register_data_connection(const route_peer& peer, instant now) {
   const std::optional<unsigned> number = with_.routes.find(peer.data_of);
-  if (!number || peer_offer_.empty() || !register_link({.announces = false, .is_data = true}))
+  if (!number || peer_offer_.empty() ||
+      !register_link(
+          {.announces = false, .is_data = true, .checks_envelopes = peer_offer_.counts_passes}))
     return close_for({}, {}, now);
   is_data_ = true;
   output_form_.requests = &with_.routes.requests_on(*number);

@@ -2,7 +2,7 @@
 
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/subjects/reply_targets.hh"
-#include "protocol/mqtt/envelopes.hh"
+#include "protocol/mqtt/guarded_copy.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>
@@ -19,10 +19,10 @@ namespace {
 /// when it is deferred. So the last fan-out that can list them is unknown until the next release.
 constexpr std::uint64_t unknown_walk = UINT64_MAX;
 
-/// Whether the first token is one of those that only servers may publish to.
-bool may_be_reserved(std::string_view subject) noexcept {
+/// Whether only servers may publish to this subject, or links have to look at what it carries.
+bool needs_checked_fanout(std::string_view subject) noexcept {
   return subject.starts_with("_GR_.") || subject.starts_with("$GR.") ||
-         subject.starts_with("$NRG.");
+         subject.starts_with("$NRG.") || protocol::mqtt::may_be_envelope(subject);
 }
 
 void add_filtered_beside(subscription& one, std::uint32_t change) noexcept {
@@ -350,10 +350,9 @@ void subscriptions::add_shared(const shared_interest::matches& found, match_resu
   counts_.match_cache_misses.add();
   match_ref result = pool_.take();
   const bool has_export_rules = exports_ != nullptr && !exports_->deny.empty();
+  const auto passes = [this](auto name) { return auth::may_deliver(*exports_, name, {}); };
   const bool with_cluster =
-      !has_export_rules ||
-      (auth::may_deliver(*exports_, subject, {}) &&
-       auth::may_deliver(*exports_, protocol::mqtt::carried_subject(subject), {}));
+      !has_export_rules || (passes(subject) && passes(protocol::mqtt::carried_subject(subject)));
   std::size_t uncompared =
       table_.match(table_subject(subject, key.account, key_), key.hash, *result, with_cluster);
   if (shared_ != nullptr) {
@@ -365,7 +364,7 @@ void subscriptions::add_shared(const shared_interest::matches& found, match_resu
   }
   result->set_account(key.account, own_worker_);
   const bool has_imports = services_ != nullptr && services_->find_services(subject, *result);
-  if (protocol::is_literal(subject)) result->set_literal(may_be_reserved(subject));
+  if (protocol::is_literal(subject)) result->set_literal(needs_checked_fanout(subject));
   cache_.offer(key, *result);
   // Rules, imports and the replies between clusters may depend on any token.
   if (may_share && result->is_literal() && !has_export_rules && !has_imports &&

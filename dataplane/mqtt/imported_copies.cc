@@ -1,0 +1,33 @@
+#include "dataplane/mqtt/imported_copies.hh"
+
+#include "dataplane/auth/permission.hh"
+#include "protocol/mqtt/guarded_copy.hh"
+
+namespace wirebird::mqtt {
+
+bool rules_allow_storing(worker_services& worker, std::string_view published,
+                         const broker::import_target& target) {
+  const auto permits = [](const auth::permission& rules, std::string_view subject) {
+    return auth::may_subscribe(rules, subject, {}) != auth::subscribe_verdict::refused &&
+           auth::may_deliver(rules, subject, {});
+  };
+  const auto crosses_routes = [&](std::string_view subject) {
+    return permits(worker.rules.route.exports, subject) &&
+           permits(worker.rules.route.imports, subject);
+  };
+  const std::string stored = message_stream.subject(target.subject);
+  // A stream import renames the live message only after it has crossed the route.
+  return crosses_routes(target.subject) && (target.services > 0 || crosses_routes(published)) &&
+         worker.account(target.account).mapped(stored) == stored;
+}
+
+std::string imported_headers(const mqtt_store& importer, const mqtt::message& content,
+                             std::string_view id) {
+  const broker::server_facts server = importer.worker.server();
+  const std::string_view site = server.cluster.empty() ? server.name : server.cluster;
+  std::string line(imported_header);
+  line.append(":").append(importer.is_local() ? "-" : origin_tag(site, importer.account.name()));
+  return stored_headers(content, id).insert(publish_headers(1).size() - 2, line.append("\r\n"));
+}
+
+}  // namespace wirebird::mqtt

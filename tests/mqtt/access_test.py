@@ -1,0 +1,105 @@
+"""What has to keep working while rules hold copies back. markers_test.py searches for leaks."""
+
+from tests.harness import WIREBIRD, expect, free_port, main, newest, settle
+from tests.mqtt.brokers import Broker, consumers, wait_until_acknowledged
+from tests.mqtt.imports_test import OPTIONS, imports
+
+FEED = imports('stream', 't.>')  # from A to B
+
+
+class Hub(Broker):
+    """Stores for its sites, of which each has a leaf connection for A and one for B."""
+
+    def __init__(self, binary=WIREBIRD, more=imports('stream', 'unused')):
+        self.leaf_port = free_port()
+        super().__init__(binary, f'{more}leafnodes {{ listen: "127.0.0.1:{self.leaf_port}" }}',
+                         OPTIONS, 'domain: hub', name='hub')
+
+    def site(self, rules='', more=FEED, name='site'):
+        """`rules` are for the connection of B."""
+        at = f'127.0.0.1:{self.leaf_port}'
+        site = Broker(
+            more=f'{more}leafnodes {{ remotes: [{{url: "nats://a:a@{at}", account: A}}\n'
+                 f'{{url: "nats://b:b@{at}", account: B, {rules}}}] }}',
+            mqtt=OPTIONS + ', js_domain: hub, max_ack_pending: 2', jetstream=None, name=name)
+        for user in 'ab':
+            settle(clients := [site.client(user), self.client(user)], clients)
+        return site
+
+
+def test_a_hub_stores_all_but_the_imported_topics_that_are_denied():
+    hub = Hub()
+    site = hub.site('deny_exports: t.home, deny_imports: "t.>"')
+    near, far = (each.device(user='b').subscribe('t/+', qos=1) for each in (site, hub))
+    for user, topic, qos in ('a', 't/open', 1), ('a', 't/home', 0), ('b', 't/home', 1):
+        site.device(user=user).publish(topic, user, 1)
+        expect(near.take()[:3], (topic, user, qos))
+    expect([far.take()[:2] for _ in 'ab'], [('t/open', 'a'), ('t/home', 'b')])
+
+
+def check_refused_deliveries(hub, source, site):
+    """More messages are refused than fit into the window of a consumer."""
+    readers = [site.device(user='b').subscribe(each, qos=1) for each in ('t/+', '$share/g/t/+')]
+    settle([source.client('b')], [site.client('b')])
+    publisher = source.device(user='a')
+    for size in 1, 1, 100_000:
+        publisher.publish('t/secret', 'x' * size, 1)
+    publisher.publish('t/open', 'open', 1)
+    expect([each.take()[:3] for each in readers], 2 * [('t/open', 'open', 1)])
+    wait_until_acknowledged(hub.client('b'))
+    expect([each.flush().messages for each in readers], [[], []])
+
+
+def test_deliveries_that_a_hub_refuses_stall_no_session():
+    hub = Hub(more=FEED)
+    check_refused_deliveries(hub, hub, hub.site('deny_imports: t.secret', imports('stream', 'x')))
+
+
+def test_a_site_refuses_the_deliveries_that_nats_server_lets_through():
+    hub = Hub(newest())
+    site = hub.site('deny_imports: t.secret', imports('stream', 'x'))
+    check_refused_deliveries(hub, hub.site(name='source'), site)
+
+
+def test_jobs_pass_a_link_that_permits_their_deliveries():
+    hub = Hub()
+    stuck = hub.device5(login='b', receive=1).subscribe('$share/g/t/+', qos=1)
+    site = hub.site('deny_imports: ["t.>", "$MQTT.msgs.>"]')
+    healthy = site.device(user='b').subscribe('$share/g/t/+', qos=1)
+    stuck.acknowledges, publisher = False, hub.device(user='b')
+    for body in '12345':
+        publisher.publish('t/a', body, 1)
+    expect({each.take().body for each in [stuck] + 4 * [healthy]}, set('12345'))
+
+
+def test_a_forwarder_gets_the_stored_copies_that_nats_server_makes():
+    user = '{user: f, password: f, permissions: {subscribe: "$MQTT.msgs.>"}}, {user: b,'
+    server = Broker(mqtt=OPTIONS,
+                    more=imports('stream', 't.>', '$MQTT.msgs.t.named').replace('{user: b,', user))
+    publishers = {each: server.device(user=each) for each in 'ab'}
+    forwarder = server.client('f').subscribe('$MQTT.msgs.t.>')
+    for user, name in ('a', 'imported'), ('a', 'named'), ('b', 'own'):
+        publishers[user].publish('t/' + name, name, 1)
+    expect({each.body for each in forwarder.flush().messages}, {'named', 'own'})
+
+
+def test_the_search_for_a_resumed_session_shows_no_denied_message():
+    user = '{user: s, password: s, permissions: {subscribe: {deny: "t.>"}}}, {user: b,'
+    server = Broker(mqtt=OPTIONS, more=FEED.replace('{user: b,', user))
+    server.device('d', 'b', clean=False).subscribe('t/a', qos=1).disconnect()
+    client, publisher = server.client('b'), server.device(user='a')
+    # This client takes deliveries that the session does not know of, so it has to search for them.
+    client.subscribe(consumers(client)[0]['config']['deliver_subject'], 'taken')
+    for _ in range(70):
+        publisher.publish('t/a', 'secret', 1)
+        client.take('$MQTT.msgs.t.a')
+    client.errors_of('UNSUB taken\r\n')
+    spies = [server.client(each).subscribe('$MQTT.JSA.>') for each in 'bs']
+    device = server.device('d', 'b', clean=False)
+    expect({device.take().body for _ in range(70)}, {'secret'})
+    expect([any('c2VjcmV0' in one.body for one in each.flush().messages) for each in spies],
+           [True, False])
+
+
+if __name__ == '__main__':
+    main(globals())
