@@ -38,6 +38,7 @@ reason_code client_subscriber::subscribe(std::string_view subject, const std::st
     if (subject.size() + queue.size() > client_.subject_limit()) return invalid_filter;
     if (const outcome result = port_.subscribe(subject, queue, sid); result != outcome::added)
       return result == outcome::forbidden ? not_authorized : quota_exceeded;
+    if (!queue.empty()) port_.join_subgroup(sid, client_.session->store.groups.subgroup_of(sid));
     set_qos(sid, qos);
     port_.set_hook(sid, broker::delivery_hook::encode, has_options());
   }

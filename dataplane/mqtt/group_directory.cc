@@ -3,6 +3,7 @@
 #include "dataplane/base/siphash.hh"
 #include "dataplane/mqtt/mqtt_client.hh"
 #include "protocol/mqtt/fields.hh"
+#include "protocol/mqtt/subgroups.hh"
 
 namespace wirebird::mqtt {
 
@@ -79,17 +80,31 @@ void group_directory::remove_member(const std::string& hash, mqtt_session& membe
   groups_.erase(hash);
 }
 
+std::string group_directory::subgroup_of(const std::string& sid) const {
+  return subgroup_name(queue_of(sid), shared_group(store_, sid).hash().substr(0, group_key_size));
+}
+
 bool group_directory::on_live(const std::string& hash, mqtt_session& member, stored_copy copy,
-                              const internal_message& message) {
-  auto namesakes = store_.announced(group_filter_prefix, message.subject);
-  if (namesakes.size() > 1)
-    std::erase_if(namesakes, [queue = queue_of(groups_.at(hash).sid)](const auto& each) {
-      return queue_behind_key(each) != queue;
-    });
-  if (namesakes.size() < 2) return withholds(hash, member, copy, message);
+                              const broker::live_message& live) {
+  const internal_message& message = live.content;
+  const auto matching = store_.announced(group_filter_prefix, message.subject);
+  if (matching.size() < 2) return withholds(hash, member, copy, message);
+  const std::string queue = queue_of(groups_.at(hash).sid);
+  std::vector<std::string_view> unserved;
+  for (const std::string_view each : matching) {
+    const std::string_view key = each.substr(0, group_key_size);
+    if (queue_behind_key(each) != queue || hash.starts_with(key)) continue;
+    // A group has no subgroup if all its members are on older servers. Of the groups that have the
+    // message, only the one with the lowest key relays it.
+    if (!live.is_for_subgroup ||
+        !store_.account.has_queue(message.subject, subgroup_name(queue, key)))
+      unserved.push_back(key);
+    else if (key < hash)
+      return withholds(hash, member, copy, message);
+  }
   const std::string tag = std::to_string(static_cast<unsigned>(copy)) + "a" + storage();
-  for (const std::string& each : namesakes) store_.post(to_group(each, tag), message);
-  return true;
+  for (const std::string_view key : unserved) store_.post(to_group(key, tag), message);
+  return withholds(hash, member, copy, message);
 }
 
 bool group_directory::withholds(const std::string& hash, mqtt_session& member, stored_copy copy,

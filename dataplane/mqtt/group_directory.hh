@@ -34,10 +34,12 @@ class group_directory {
   /// The result is valid until remove_member().
   [[nodiscard]] copy_matcher& add_member(const shared_group&, mqtt_session&);
   void remove_member(const std::string& hash, mqtt_session&);
-  /// The fan-out serves one member for each queue name. If several groups with that name match,
-  /// this relays the message to each of them. returns: false if the caller has to deliver it now.
+  /// returns: the name for session_port::join_subgroup().
+  [[nodiscard]] std::string subgroup_of(const std::string& sid) const;
+  /// Relays the message to the matching groups with the same name that the fan-out has not served.
+  /// returns: false if the caller has to deliver it to this member now.
   [[nodiscard]] bool on_live(const std::string& hash, mqtt_session& member, stored_copy,
-                             const internal_message&);
+                             const broker::live_message&);
   /// Gives each matching group the message in place of a stored copy that has failed.
   void relay_unstored(const internal_message&);
 

@@ -6,13 +6,32 @@ namespace wirebird::mqtt {
 
 namespace {
 
-/// So many members have to hang before their windows fill the `max_ack_pending` of the group.
-constexpr std::size_t windows_per_group = 16;
 constexpr duration pass_on_interval = 10ms;
+/// The tag of a passed message is the receiver's listener, this character, and the milliseconds of
+/// `ack_wait` that are used up. Release 0.3.0 writes and reads only the listener.
+constexpr char age_separator = '-';
 
-/// A member with room announces the ID of its store and its listener below this subject.
-std::string idle_prefix(const shared_group& group) {
+/// Below this subject, all members announce their address and their load as `members`, and those
+/// with room announce their address as `idle`.
+std::string member_prefix(const shared_group& group) {
   return std::string(reply_root) + group.hash() + ".";
+}
+
+/// In a large group, 16 members have to hang before their windows fill `max_ack_pending`.
+std::size_t smallest_window(const mqtt_rules& rules) noexcept {
+  return std::max<std::size_t>(rules.max_ack_pending / 16, 1);
+}
+
+/// A message is passed with at most this age, so that its receiver has nearly all of `ack_wait`.
+duration passed_age_max(const mqtt_rules& rules) noexcept {
+  return rules.ack_wait / 32;
+}
+
+duration age_in(std::string_view tag, const mqtt_rules& rules) noexcept {
+  const std::size_t at = tag.find(age_separator);
+  if (at == std::string_view::npos) return passed_age_max(rules);
+  const auto limit = static_cast<std::uint64_t>(passed_age_max(rules) / 1ms);
+  return std::chrono::milliseconds(std::min(number_in(tag.substr(at + 1)), limit));
 }
 
 }  // namespace
@@ -29,7 +48,7 @@ void group_member::start() {
   if (listener_ != 0) return;
   listener_ = store_.listen(
       group.deliver_subject(),
-      [this](const auto& each, auto tag) { shared_from_this()->on_message(each, tag.empty()); },
+      [this](const auto& each, auto tag) { shared_from_this()->on_message(each, tag); },
       shared_group::queue);
   session_.deliveries.members[consumer_] = this;
   serve();
@@ -37,6 +56,7 @@ void group_member::start() {
 
 void group_member::stop() {
   if (listener_ != 0) store_.stop_listening(std::exchange(listener_, 0));
+  if (load_announcement_ != 0) store_.stop_listening(std::exchange(load_announcement_, 0));
   session_.deliveries.members.erase(consumer_);
   set_idle(false);
   update_announcement();
@@ -53,33 +73,78 @@ void group_member::update_announcement() {
   consumer_announcement_ = store_.groups.announce_consumer(group);
 }
 
+std::string group_member::address() const {
+  return store_.id() + "." + std::to_string(listener_);
+}
+
+/// An announcement reaches all servers, so the load is rounded down to whole smallest windows, and
+/// a small decrease is not announced.
+void group_member::announce_load() {
+  const std::size_t step = smallest_window(store_.rules());
+  const std::size_t load = session_.deliveries.ledger.count_of(consumer_);
+  if (load_announcement_ != 0 && load < announced_load_ + step &&
+      load + step / 2 >= announced_load_)
+    return;
+  announced_load_ = load - load % step;
+  const std::uint64_t outdated = load_announcement_;
+  load_announcement_ = store_.announce(member_prefix(group) + "members",
+                                       address() + "." + std::to_string(announced_load_));
+  if (outdated != 0) store_.stop_listening(outdated);
+}
+
+/// Each member gets an equal part of `max_ack_pending`, and one part stays free for a new member.
+/// Others may hang with the larger windows of an earlier time, so it also takes at most half of
+/// what they have left.
+std::size_t group_member::window() {
+  if (worker_.now < window_expires_at_) return window_;
+  window_expires_at_ = worker_.now + pass_on_interval;
+  const std::size_t total = store_.rules().max_ack_pending;
+  std::map<std::string, std::size_t> loads;  // by address, which appears twice while a load changes
+  for (const std::string& each : store_.announced(member_prefix(group), "members"))
+    loads[each.substr(0, each.rfind('.'))] = last_number_in(each);
+  loads[address()] = 0;
+  std::size_t left = total;
+  for (const auto& [member, load] : loads) left -= std::min(left, load);
+  window_ =
+      std::max(std::min(total / (loads.size() + 1), left / 2), smallest_window(store_.rules()));
+  return window_;
+}
+
 void group_member::set_idle(bool is_idle) {
   if (is_idle == (idle_announcement_ != 0)) return;
   if (!is_idle) return store_.stop_listening(std::exchange(idle_announcement_, 0));
-  idle_announcement_ =
-      store_.announce(idle_prefix(group) + "idle", store_.id() + "." + std::to_string(listener_));
+  idle_announcement_ = store_.announce(member_prefix(group) + "idle", address());
 }
 
 std::vector<std::string> group_member::idle_members() const {
-  std::vector<std::string> addresses = store_.announced(idle_prefix(group), "idle");
-  std::erase(addresses, store_.id() + "." + std::to_string(listener_));
+  std::vector<std::string> addresses = store_.announced(member_prefix(group), "idle");
+  std::erase(addresses, address());
   return addresses;
 }
 
-void group_member::pass_to(const std::vector<std::string>& idle, const internal_message& message) {
+void group_member::pass_to(const std::vector<std::string>& idle, const internal_message& message,
+                           instant offered_at) {
+  // Servers have no common clock, so a fixed allowance stands for the time on the way.
+  duration age = worker_.now - offered_at + pass_on_interval;
+  if (age > passed_age_max(store_.rules())) {
+    store_.send({message.reply, progress_report});
+    age = {};
+  }
   const std::string_view next = idle[turn_++ % idle.size()];
   const std::size_t dot = next.find('.');
-  store_.post({next.substr(0, dot), stored_envelope, next.substr(dot + 1)}, message);
+  const std::string tag =
+      std::string(next.substr(dot + 1)) + age_separator + std::to_string(age / 1ms);
+  store_.post({next.substr(0, dot), stored_envelope, tag}, message);
 }
 
-bool group_member::has_room() const {
+bool group_member::has_room() {
   if (listener_ == 0) return false;
   // Without acknowledgements, only the output of the client can slow a backlog down.
   if (session_.granted_qos(group.sid()) == 0)
     return client_->port->output_bytes() <= worker_.rules.max_pending / 4;
-  const auto window = std::max<std::size_t>(store_.rules().max_ack_pending / windows_per_group, 1);
-  return session_.deliveries.ledger.count_of(consumer_) <
-         std::min<std::size_t>(window, client_->receive_maximum);
+  const std::size_t load = session_.deliveries.ledger.count_of(consumer_);
+  return load < client_->receive_maximum &&
+         (load < smallest_window(store_.rules()) || load < window());
 }
 
 bool group_member::admits(const internal_message& message) {
@@ -103,9 +168,11 @@ bool group_member::admits(const internal_message& message) {
   return false;
 }
 
-void group_member::on_message(const internal_message& message, bool is_pushed) {
+void group_member::on_message(const internal_message& message, std::string_view tag) {
   const auto info = read_ack_subject(message.reply);
   if (!info || !message.subject.starts_with(message_stream.prefix) || !admits(message)) return;
+  const bool is_pushed = tag.empty();
+  const instant offered_at = is_pushed ? worker_.now : worker_.now - age_in(tag, store_.rules());
   // No live copy follows a message of a backlog, so it counts like a redelivery.
   const bool is_old = info->deliveries > 1 || info->time / 1'000'000 + 2000 < worker_.unix_ms();
   const copy_event event = is_old ? copy_event::redelivered : copy_event::delivered;
@@ -117,15 +184,15 @@ void group_member::on_message(const internal_message& message, bool is_pushed) {
   const bool may_wait = waiting_bytes_.bytes() < worker_.rules.max_pending &&
                         session_.deliveries.may_queue(message.payload.size());
   if (is_pushed && (is_repeat || (!fits && !may_wait)))
-    if (const auto idle = idle_members(); !idle.empty()) return pass_to(idle, message);
+    if (const auto idle = idle_members(); !idle.empty()) return pass_to(idle, message, offered_at);
   if (is_repeat || fits) {
-    deliver(message, worker_.now);
+    deliver(message, offered_at);
     return serve();
   }
   set_idle(false);
   if (!may_wait) return return_to_group(store_, message.reply, store_.rules().ack_wait / 8);
   const auto replaced = waiting.extract(info->sequence);
-  const auto added = waiting.emplace(info->sequence, offer{kept_message(message), worker_.now});
+  const auto added = waiting.emplace(info->sequence, offer{kept_message(message), offered_at});
   store_.account.charge(waiting_bytes_, waiting_bytes_.bytes() +
                                             added.first->second.message.bytes() -
                                             (replaced ? replaced.mapped().message.bytes() : 0));
@@ -155,6 +222,7 @@ void group_member::serve() {
   while (!waiting.empty() && has_room())
     if (const auto next = take(); next && admits(next->message.view()))
       deliver(next->message.view(), next->offered_at);
+  if (listener_ != 0) announce_load();
   if (waiting.empty() && idle_announcement_ == 0 && has_room()) set_idle(true);
 }
 
@@ -167,12 +235,7 @@ void group_member::pass_on() {
   const std::size_t kept = waiting.size() / (idle.size() + 1);
   while (waiting.size() > kept ||
          (!waiting.empty() && session_.deliveries.is_ending(waiting.begin()->second.offered_at))) {
-    const auto next = take();
-    if (!next) continue;
-    // The receiver assumes that `ack_wait` has just begun.
-    if (worker_.now - next->offered_at > store_.rules().ack_wait / 32)
-      store_.send({next->message.reply, progress_report});
-    pass_to(idle, next->message.view());
+    if (const auto next = take()) pass_to(idle, next->message.view(), next->offered_at);
   }
   worker_.after(pass_on_interval, [self = shared_from_this()] { self->pass_on(); });
 }

@@ -29,17 +29,23 @@ class group_member : session_part, public std::enable_shared_from_this<group_mem
   std::map<std::uint64_t, offer> waiting;  ///< by sequence
 
  private:
-  [[nodiscard]] bool has_room() const;
+  [[nodiscard]] bool has_room();
+  /// returns: how many messages the client may have without an acknowledgement.
+  [[nodiscard]] std::size_t window();
+  /// Tells the other members that this one exists, and about how many messages its client has.
+  void announce_load();
+  /// returns: the ID of the store and the listener.
+  [[nodiscard]] std::string address() const;
   /// returns: false if it has declined or discarded the message.
   [[nodiscard]] bool admits(const internal_message&);
-  /// `is_pushed`: it comes from JetStream, and not from another member.
-  void on_message(const internal_message&, bool is_pushed);
+  /// `tag`: empty if it comes from JetStream, and not from another member.
+  void on_message(const internal_message&, std::string_view tag);
   void deliver(const internal_message&, instant offered_at);
   [[nodiscard]] std::vector<std::string> idle_members() const;
   /// Removes the oldest waiting message. returns: nothing if JetStream is about to repeat it.
   [[nodiscard]] std::optional<offer> take();
   void pass_on();
-  void pass_to(const std::vector<std::string>& idle, const internal_message&);
+  void pass_to(const std::vector<std::string>& idle, const internal_message&, instant offered_at);
   void set_idle(bool);
 
   const std::string consumer_;
@@ -47,6 +53,10 @@ class group_member : session_part, public std::enable_shared_from_this<group_mem
   std::uint64_t listener_ = 0;
   std::uint64_t idle_announcement_ = 0;
   std::uint64_t consumer_announcement_ = 0;
+  std::uint64_t load_announcement_ = 0;
+  std::size_t announced_load_ = 0;
+  std::size_t window_ = 0;
+  instant window_expires_at_{};
   std::size_t turn_ = 0;
   bool will_pass_on_ = false;
 };

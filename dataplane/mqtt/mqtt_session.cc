@@ -173,7 +173,7 @@ filter_options mqtt_session::options_of(std::string_view sid) const {
 bool mqtt_session::on_live(const broker::live_message& live) {
   const stored_copy copy = stored_copy_of(store, live);
   if (const group_member* const member = groups.member_for(live.sid))
-    return store.groups.on_live(member->group.hash(), *this, copy, live.content);
+    return store.groups.on_live(member->group.hash(), *this, copy, live);
   return copy != stored_copy::none && consumers.on_live(live, copy);
 }
 

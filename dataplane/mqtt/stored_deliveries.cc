@@ -57,6 +57,7 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   known.offered_at = offered_at.time_since_epoch();
   // MQTT 5 repeats a packet only on a new connection.
   if (known.at == stage::sent && !client_->is_version_5()) {
+    known.last_position = ++sent_position_;
     subscriber.send_message(subscriber.packet_for(outgoing, {known.qos, false, true}, id),
                             outgoing.content.payload.size());
   } else if (known.at == stage::restored) {
@@ -73,23 +74,30 @@ void stored_deliveries::report_progress() {
   const instant now = worker_.now;
   const duration ack_wait = store_.rules().ack_wait;
   will_report_ = now == acknowledged_at_;  // so that the next acknowledgements cause no search
+  const duration interval = std::clamp<duration>(ack_wait / 4, 1ms, 2s);
   // returns: whether `ack_wait` begins again.
-  const auto extend = [&](std::string_view ack_subject, instant offered_at) {
+  const auto extend = [&](std::string_view ack_subject, instant offered_at, duration from_age) {
     if (offered_at >= acknowledged_at_ || now - offered_at >= ack_wait || ack_subject.empty())
       return false;
     will_report_ = true;
-    if (now - offered_at < ack_wait / 2) return false;
+    if (now - offered_at < from_age) return false;
     store_.send({ack_subject, progress_report});
     return true;
   };
-  for (const auto& [id, each] : ledger.entries())
-    if (extend(each.ack_subject, instant(each.offered_at)))
+  for (const auto& [id, each] : ledger.entries()) {
+    const std::uint64_t position = each.at == stage::queued ? UINT64_MAX : each.last_position;
+    if (position < reported_position_) continue;
+    // A client that works in parallel may only just have begun a message that it has skipped since
+    // the last report. So the time for which that message has waited is given back once.
+    if (extend(each.ack_subject, instant(each.offered_at),
+               position < acknowledged_position_ ? interval : ack_wait / 2))
       ledger.find(id)->offered_at = now.time_since_epoch();
+  }
+  reported_position_ = acknowledged_position_;
   for (const auto& [consumer, member] : members)
     for (auto& [sequence, each] : member->waiting)
-      if (extend(each.message.reply, each.offered_at)) each.offered_at = now;
-  if (will_report_)
-    session_.after(std::clamp<duration>(ack_wait / 4, 1ms, 2s), [this] { report_progress(); });
+      if (extend(each.message.reply, each.offered_at, ack_wait / 2)) each.offered_at = now;
+  if (will_report_) session_.after(interval, [this] { report_progress(); });
 }
 
 void stored_deliveries::discard(std::uint16_t id) {
@@ -203,9 +211,9 @@ void stored_deliveries::send_queued() {
        queue_.pop_front()) {
     queued_packet& next = queue_.front();
     queued_bytes_ -= next.bytes.size();
+    delivery_ledger::entry& known = *ledger.find(next.id);
     // Another member of its group may get this message.
-    if (const auto& known = *ledger.find(next.id);
-        known.consumer.starts_with(shared_consumer_prefix) &&
+    if (known.consumer.starts_with(shared_consumer_prefix) &&
         is_ending(instant(known.offered_at))) {
       ledger.erase(next.id);
       continue;
@@ -218,7 +226,8 @@ void stored_deliveries::send_queued() {
       }
       if (client_->is_version_5()) set_message_expiry(next.bytes, left);
     }
-    ledger.find(next.id)->at = stage::sent;
+    known.at = stage::sent;
+    known.first_position = known.last_position = ++sent_position_;
     use_quota(next.id);
     client_->subscriber.send_message(next.bytes, next.payload_bytes);
   }
@@ -243,6 +252,7 @@ void stored_deliveries::on_acknowledged(packet_type type, std::uint16_t id) {
       (type == pubcomp) != (known->at == stage::released))
     return;
   if (known->at == stage::sent) --in_flight_;
+  acknowledged_position_ = std::max(acknowledged_position_, known->first_position);
   const auto member = members.find(known->consumer);
   const auto freed = member == members.end() ? nullptr : member->second->shared_from_this();
   if (type == pubrec) {

@@ -75,7 +75,8 @@ class stored_deliveries : session_part {
 
   void count_recovered(const std::string& consumer, std::uint64_t sequence);
   void watch_recovery();
-  /// Keeps JetStream from repeating messages within `ack_wait` of the last acknowledgement.
+  /// Keeps JetStream from repeating messages within `ack_wait` of the last acknowledgement, unless
+  /// the client has skipped them.
   void report_progress();
   void enqueue(std::uint16_t id, publish_flags, const outgoing_message&);
   /// Ends a delivery that the client does not get.
@@ -98,6 +99,10 @@ class stored_deliveries : session_part {
   std::size_t in_flight_ = 0;
   std::map<std::uint16_t, instant> pubrels_;  ///< when each open one was sent
   instant acknowledged_at_{};
+  // See delivery_ledger::entry::first_position.
+  std::uint64_t sent_position_ = 0;
+  std::uint64_t acknowledged_position_ = 0;  ///< the highest; open messages below it are skipped
+  std::uint64_t reported_position_ = 0;      ///< the same at the last report_progress()
   bool will_report_ = false;
   bool is_held_ = false;
   bool will_repeat_ = false;

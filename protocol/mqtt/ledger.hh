@@ -29,6 +29,9 @@ class delivery_ledger {
     stage at = stage::queued;
     std::string ack_subject{};
     std::chrono::nanoseconds offered_at{};  ///< when `ack_wait` began, on the server's clock
+    /// The positions of its first and its latest PUBLISH among those of the connection; 0: unsent.
+    std::uint64_t first_position = 0;
+    std::uint64_t last_position = 0;
   };
 
   /// returns: the identifier that the entry has got; 0 if all are in use.

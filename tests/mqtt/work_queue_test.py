@@ -11,7 +11,7 @@ from tests.mqtt.brokers import (Broker, accounts, cluster, consumers, hash_of,
 from tests.mqtt.lines import Sites
 
 OPTIONS = 'ack_wait: "1h", js_api_timeout: "60s", stream_replicas: 1, max_ack_pending: 64'
-WINDOW = 64 // 16
+WINDOW = 64 // 4  # of three members
 
 
 def publish_many(source, count, topic='t', qos=1):
@@ -32,6 +32,7 @@ def work_beside_hung_members(near, far):
     hung = [near.device(), far.device(), near.device5(receive=2)]
     for each in hung:
         each.subscribe('$share/g/t', qos=1).acknowledges = False
+    settle(clients := [near.client(), far.client()], clients)
     publish_many(near.device(), 300)
     wait_for('full windows', lambda: [len(each.flush().messages)
                                       for each in hung] == [WINDOW, WINDOW, 2])
@@ -51,6 +52,33 @@ def test_hung_members_hold_only_their_windows():
 
 def test_hung_members_in_a_cluster():
     work_beside_hung_members(*cluster(2 * [WIREBIRD], OPTIONS))
+
+
+def test_members_that_hang_one_after_another_leave_room_for_the_next():
+    server, members = Broker(mqtt=OPTIONS, workers=1), []
+    for window in 32, 16, 8, 4:
+        (hung := server.device()).acknowledges = False
+        members.append(hung.subscribe('$share/g/t', qos=1))
+        if len(members) == 1:
+            publish_many(server.device(), 100)
+        wait_for(f'a window of {window}', lambda: len(hung.flush().messages) == window)
+    expect_once([*members, server.device().subscribe('$share/g/t', qos=1)], 100)
+    expect([len(each.messages) for each in members], [32, 16, 8, 4])
+
+
+def test_a_skipped_job_returns_while_the_client_acknowledges_others():
+    server = Broker(mqtt='ack_wait: "1s", js_api_timeout: "60s"')
+    source = server.device()
+    for topic, prefix in ('plain', ''), ('shared', '$share/g/'):
+        (worker := server.device().subscribe(prefix + topic, qos=1)).acknowledges = False
+        source.publish(topic, 'failed', 1)
+        expect(worker.take().body, 'failed')
+
+        def work():
+            source.publish(topic, 'other', 1)
+            worker.answer(PUBACK, (job := worker.take()).id)
+            return job.body == 'failed'
+        wait_for('the repeat', work)
 
 
 def test_a_client_that_keeps_acknowledging_gets_nothing_twice():
@@ -145,7 +173,7 @@ def test_a_client_gets_no_envelope_with_a_message_that_it_is_denied():
     server = Broker(mqtt=OPTIONS, workers=1, more=accounts('permissions: {subscribe: {deny: t.a}}'))
     members = [server.device(user='a').subscribe('$share/g/' + each) for each in ('t/+', 't/#')]
     spies = [server.client('u').subscribe(each) for each in ('*.*.*.GL.>', '$MQTT.JSA.*.GL.>')]
-    client = server.client('a')
+    client = server.client('a').subscribe('$MQTT.JSA.groups.t.* 12345678g')  # asks for envelopes
     for name in 'ab':
         client.publish('t.' + name, name)
         expect([each.take().body for each in members], [name, name])

@@ -26,6 +26,7 @@ struct live_message : outgoing_message {
   bool claims_stored_copy;      ///< a server has written the header with its QoS
   bool is_imported;             ///< a service import has carried it into `source`
   bool is_from_other_cluster;
+  bool is_for_subgroup = false;  ///< the other subgroups of its queue group get it too
 };
 
 /// The broker writes a subscription's messages itself, as PUBLISH packets of MQTT 3.1.1 with QoS 0.
@@ -109,6 +110,8 @@ class session_port : public message_source {
   [[nodiscard]] virtual bool subscribe_to_inbox(std::string_view subject) = 0;
   // These accept any sid.
   virtual void unsubscribe(std::string_view sid) = 0;
+  /// Adds a queue subscription to a subgroup (protocol/mqtt/subgroups.hh) until it ends.
+  virtual void join_subgroup(std::string_view sid, std::string_view name) = 0;
   virtual void set_hook(std::string_view sid, delivery_hook, bool is_on) noexcept = 0;
   [[nodiscard]] virtual bool is_subscribed(std::string_view sid) const noexcept = 0;
   /// The permission check of the fan-out, for a message that has come another way.

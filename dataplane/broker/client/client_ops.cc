@@ -4,6 +4,7 @@
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/client/websocket_client.hh"
 #include "protocol/credentials/nkey.hh"
+#include "protocol/mqtt/subgroups.hh"
 #include "protocol/server_info.hh"
 #include "protocol/subject.hh"
 #include "protocol/writer.hh"
@@ -136,7 +137,8 @@ void client_session::on_subscribe(const protocol::subscribe_op& op, instant now)
   last_input_ = now;
   if (is_withdrawn()) return;
   const auth::subscribe_verdict may = may_subscribe(terms_.may, op.subject, op.queue);
-  if (op.queue == system_queue || may == auth::subscribe_verdict::refused) {
+  if (op.queue == system_queue || protocol::mqtt::is_subgroup(op.queue) ||
+      may == auth::subscribe_verdict::refused) {
     refuse_subscription(op, now);
     return;
   }

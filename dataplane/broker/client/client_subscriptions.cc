@@ -65,9 +65,9 @@ void client_subscriptions::add(subscriber& owner, const protocol::subscribe_op& 
   follow_imports(made);
 }
 
-void client_subscriptions::follow_imports(subscription& one) {
+void client_subscriptions::follow_imports(subscription& one, std::string_view subgroup) {
   std::size_t bytes = held_bytes_;
-  with_.shadows.update(one, one.owner->terms().account->streams, bytes);
+  with_.shadows.update(one, one.owner->terms().account->streams, subgroup, bytes);
   hold(*one.owner, bytes);
 }
 
@@ -83,7 +83,7 @@ void client_subscriptions::remove(subscription& leaving) {
   if (queue.empty())
     with_.bridge.pulls().on_unsubscribed(leaving.owner->id(),
                                          plain_subject(leaving.subject->text()));
-  with_.shadows.update(leaving, {}, bytes);
+  if (leaving.has_shadows) with_.shadows.remove(leaving, bytes);
   hold(*leaving.owner, bytes);
   with_.interest.retire(leaving);
 }

@@ -52,8 +52,9 @@ class client_subscriptions {
   /// requires: a valid subject, and a sid that is not in use. `hash`: of the sid. `filtered`: the
   /// client may not receive all messages that match.
   void add(subscriber& owner, const protocol::subscribe_op&, std::uint64_t hash, bool filtered);
-  /// Gives it the shadows that the stream imports of its account now call for.
-  void follow_imports(subscription&);
+  /// Gives it the shadows that the stream imports of its account now call for. `subgroup`: as in
+  /// stream_shadows::update().
+  void follow_imports(subscription&, std::string_view subgroup = {});
   /// The subscription gets nothing more, and its memory is freed later.
   void remove(subscription&);
   /// Removes subscriptions while the scheduler has time.

@@ -128,6 +128,10 @@ class dialect_port final : public session_port {
     if (subscription* const known = find(sid)) owner_.retire(*known);
     owner_.on_interest_changed();
   }
+  void join_subgroup(std::string_view sid, std::string_view name) override {
+    if (subscription* const known = find(sid)) owner_.subscriptions_.follow_imports(*known, name);
+    owner_.on_interest_changed();
+  }
   void set_hook(std::string_view sid, delivery_hook hook, bool is_on) noexcept override {
     subscription* const known = find(sid);
     if (known == nullptr) return;

@@ -3,6 +3,7 @@
 #include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/options.hh"
 #include "dataplane/broker/subjects/shadow.hh"
+#include "protocol/mqtt/subgroups.hh"
 #include "protocol/subject_sets.hh"
 
 #include <algorithm>
@@ -12,41 +13,69 @@
 namespace wirebird::broker {
 
 void stream_shadows::update(subscription& original, std::span<const stream_source> imports,
-                            std::size_t& heap_bytes) {
-  if (imports.empty() && !original.has_shadows) return;
+                            std::string_view subgroup, std::size_t& heap_bytes) {
+  if (imports.empty() && !original.has_shadows && subgroup.empty()) return;
   std::vector<shadow> before;
   if (auto known = by_original_.extract(&original)) before = std::move(known.mapped());
+  const auto queue_of = [](const subscription& one) {
+    return one.group == nullptr ? std::string_view() : one.group->text();
+  };
   const std::string_view subject = plain_subject(original.subject->text());
-  const std::string_view queue =
-      original.group == nullptr ? std::string_view() : original.group->text();
+  const std::string_view queue = queue_of(original);
   std::vector<shadow> after;
   std::string key;
-  for (const stream_source& source : imports) {
-    if (!protocol::overlap(subject, source.rule->local())) continue;
-    const auto same = std::ranges::find_if(
-        before, [&source](const shadow& one) { return one.source.rule == source.rule; });
+  const auto keep_or_add = [&](const stream_source& source, std::string_view group) {
+    const auto same = std::ranges::find_if(before, [&](const shadow& one) {
+      return one.entry != nullptr && one.source.rule == source.rule &&
+             queue_of(*one.entry) == group;
+    });
     if (same != before.end()) {
       interest_.set_filtered(*same->entry, original.filtered);
-      after.push_back(std::exchange(*same, {}));
-      continue;
+      return after.push_back(std::exchange(*same, {}));
     }
-    const std::string exported =
-        source.rule->to_importer.sources_of(protocol::intersection(subject, source.rule->local()));
+    const std::string exported = source.rule == nullptr
+                                     ? std::string(subject)
+                                     : source.rule->to_importer.sources_of(
+                                           protocol::intersection(subject, source.rule->local()));
     // No message can have a longer subject, and a peer would close the route for such a line.
-    if (exported.empty() || exported.size() + queue.size() > control_line_bytes_max) continue;
+    if (exported.empty() || exported.size() + group.size() > control_line_bytes_max) return;
     subscription& made = make_shadow({&original, source.rule.get()});
-    made.weight = original.weight;
-    interest_.add(made, table_subject(exported, source.exporter, key), queue);
+    if (group == queue) made.weight = original.weight;  // subgroups have no standby
+    interest_.add(made, table_subject(exported, source.exporter, key), group);
     after.push_back({&made, source,
-                     sizeof(shadow) + subscription_bytes(exported, queue, made.text(), copies_)});
+                     sizeof(shadow) + subscription_bytes(exported, group, made.text(), copies_)});
     heap_bytes += after.back().heap_bytes;
+  };
+  // The first shadow of a member has the name of its subgroup.
+  if (!before.empty() && before.front().source.rule == nullptr)
+    subgroup = queue_of(*before.front().entry);
+  const auto join_subgroup = [&](const stream_source& source) {
+    if (subgroup.empty()) return;
+    keep_or_add(source, subgroup);
+    if (original.filtered)
+      keep_or_add(source, protocol::mqtt::subgroup_name(queue, protocol::mqtt::restricted_key));
+  };
+  join_subgroup({account_of(original.subject->text()), nullptr});
+  for (const stream_source& source : imports) {
+    if (!protocol::overlap(subject, source.rule->local())) continue;
+    keep_or_add(source, queue);
+    join_subgroup(source);
   }
-  for (const shadow& gone : before) {
+  retire(before, heap_bytes);
+  original.has_shadows = !after.empty();
+  if (original.has_shadows) by_original_.emplace(&original, std::move(after));
+}
+
+void stream_shadows::remove(subscription& original, std::size_t& heap_bytes) {
+  if (const auto known = by_original_.extract(&original)) retire(known.mapped(), heap_bytes);
+  original.has_shadows = false;
+}
+
+void stream_shadows::retire(std::span<const shadow> shadows, std::size_t& heap_bytes) {
+  for (const shadow& gone : shadows) {
     if (gone.entry != nullptr) interest_.retire(*gone.entry);
     heap_bytes -= gone.heap_bytes;
   }
-  original.has_shadows = !after.empty();
-  if (original.has_shadows) by_original_.emplace(&original, std::move(after));
 }
 
 }  // namespace wirebird::broker

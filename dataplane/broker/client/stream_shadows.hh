@@ -20,7 +20,12 @@ class stream_shadows {
   /// Gives a subscription one shadow for each of these imports that it overlaps, and no other.
   /// Shadows that it already has stay, so they miss no message. Adjusts `heap_bytes` by the memory
   /// that this takes or frees. requires: the subscription is in the table.
-  void update(subscription&, std::span<const stream_source> imports, std::size_t& heap_bytes);
+  /// With a `subgroup`, it joins that in its own account and in those of the exporters. Later calls
+  /// keep the membership.
+  void update(subscription&, std::span<const stream_source> imports, std::string_view subgroup,
+              std::size_t& heap_bytes);
+  /// Retires all its shadows.
+  void remove(subscription&, std::size_t& heap_bytes);
 
  private:
   struct shadow {
@@ -28,6 +33,8 @@ class stream_shadows {
     stream_source source;
     std::size_t heap_bytes = 0;
   };
+
+  void retire(std::span<const shadow>, std::size_t& heap_bytes);
 
   subscriptions& interest_;
   interest_copies copies_;

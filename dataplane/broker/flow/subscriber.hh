@@ -45,8 +45,9 @@ struct delivery_terms {
   bool is_websocket = false;         ///< it came through the WebSocket listener
   bool is_mqtt = false;              ///< it gets PUBLISH packets, and no text of the NATS protocol
   link_class link = link_class::none;
-  bool is_local = false;       ///< it came through the Unix socket
-  bool counts_passes = false;  ///< a route whose peer keeps destination::passes
+  bool is_local = false;         ///< it came through the Unix socket
+  bool counts_passes = false;    ///< a route whose peer keeps destination::passes
+  bool knows_subgroups = false;  ///< another server; see protocol/mqtt/subgroups.hh
 };
 
 /// returns: the reason of a connection that its transport ended.

@@ -1,6 +1,7 @@
 #include "dataplane/broker/hosts/lame_duck_host.hh"
 
 #include "dataplane/broker/link/link_session.hh"
+#include "protocol/mqtt/subgroups.hh"
 #include "protocol/subject_sets.hh"
 
 #include <algorithm>
@@ -45,6 +46,7 @@ void lame_duck_host::close_after_input(std::uint64_t id, duration limit, instant
 bool lame_duck_host::review_groups(group_reviewer& reviewer, bool includes_all, instant now) {
   constexpr std::uint32_t group_slots_max = 16;
   const auto visit = [&](const queue_group& group) {
+    if (protocol::mqtt::is_subgroup(group.text())) return;
     if (!group.text().empty() && (includes_all || !group.members.empty()))
       review(group, reviewer, now);
   };

@@ -5,6 +5,7 @@
 #include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "dataplane/stream/websocket_link.hh"
+#include "protocol/mqtt/subgroups.hh"
 #include "protocol/request_info.hh"
 
 #include <algorithm>
@@ -128,6 +129,7 @@ void accepted_leaf::on_connect(std::string_view json, instant now) {
     return refuse("Protocol Violation: malformed CONNECT", now);
   }
   set_peer_name(said_->name);
+  terms_.knows_subgroups = protocol::mqtt::offers_subgroups(json);
   if (const std::string objection = objection_to(*said_); !objection.empty())
     return refuse(objection, now);
   if (!rules().login.required) {
@@ -169,7 +171,7 @@ void accepted_leaf::admit(account_state& account, instant now) {
     }
   }
   permissions_.deny_outgoing(said->deny_pub);
-  write(line_of(info));
+  write(protocol::mqtt::with_subgroup_offer(line_of(info)));
   join(account,
        {.name = said->name,
         .cluster = said->cluster,

@@ -4,6 +4,7 @@
 #include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/leaf/leaves.hh"
 #include "dataplane/broker/subjects/account.hh"
+#include "protocol/mqtt/subgroups.hh"
 
 #include <algorithm>
 #include <utility>
@@ -217,7 +218,8 @@ bool leaf_session::report_if_mqtt(std::string_view subject) {
 
 void leaf_session::on_subscribe(const protocol::route_subscribe_op& op, instant now) {
   if (op.queue.empty() && !loops_.on_subscribe(op.subject, now)) return;
-  const leaf_permissions::verdict verdict = permissions_.takes_interest(op.subject, op.queue);
+  const leaf_permissions::verdict verdict =
+      permissions_.takes_interest(op.subject, protocol::mqtt::parent_queue(op.queue));
   if (verdict != leaf_permissions::verdict::passes && report_if_mqtt(op.subject)) return;
   switch (verdict) {
     case leaf_permissions::verdict::passes: return link_session::on_subscribe(op, now);
@@ -246,6 +248,7 @@ void leaf_session::publish(publication& message, std::string_view queues, instan
 }
 
 bool leaf_session::lets_out(std::string_view subject, std::string_view queue) const {
+  queue = protocol::mqtt::parent_queue(queue);
   return permissions_.lets_out(subject, queue) &&
          (!permissions_.needs_literal_interest(subject, queue) ||
           interest_of_peer().has(*only_account(), subject, queue));
@@ -275,7 +278,8 @@ bool leaf_session::may_trace_to(std::string_view destination) const {
 
 void leaf_session::append_interest_line(std::string& lines, std::string_view /*account*/,
                                         const announcement& told) const {
-  if (permissions_.may_announce(told.subject, told.queue)) append_route_interest(lines, {}, told);
+  if (permissions_.may_announce(told.subject, protocol::mqtt::parent_queue(told.queue)))
+    append_route_interest(lines, {}, told);
 }
 
 }  // namespace wirebird::broker

@@ -4,6 +4,7 @@
 #include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/subjects/account.hh"
+#include "protocol/mqtt/subgroups.hh"
 #include "protocol/route/gateway.hh"
 #include "protocol/subject.hh"
 #include "protocol/writer.hh"
@@ -81,6 +82,7 @@ void link_session::take_subscribe(const protocol::route_subscribe_op& op, instan
 }
 
 void link_session::on_subscribe(const protocol::route_subscribe_op& op, instant now) {
+  if (protocol::mqtt::is_subgroup(op.queue) && !terms_.knows_subgroups) return;
   if (!accepts_interest(op.subject)) return;
   if (may_be_guarded(op.subject) && !passes_copy_interest(op.subject, op.queue, direction::out))
     return;

@@ -4,6 +4,7 @@
 #include "dataplane/broker/link/fixed_interest.hh"
 #include "dataplane/broker/subjects/account.hh"
 #include "dataplane/broker/subjects/other_clusters.hh"
+#include "protocol/mqtt/subgroups.hh"
 #include "protocol/route/writer.hh"
 #include "protocol/writer.hh"
 
@@ -133,6 +134,7 @@ void link_session::announce(account_id account, const announcement& told) {
     has_skipped_interest_ = true;
     return;
   }
+  if (protocol::mqtt::is_subgroup(told.queue) && !terms_.knows_subgroups) return;
   // The peer would close the link. Only the subject of a mapping or an import can be so long.
   if (told.subject.size() + told.queue.size() > control_line_bytes_max) return;
   if (may_be_guarded(told.subject) &&

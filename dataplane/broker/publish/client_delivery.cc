@@ -9,6 +9,7 @@
 #include "dataplane/broker/publish/hidden_events.hh"
 #include "dataplane/broker/subjects/shadow.hh"
 #include "dataplane/broker/trace/message_trace.hh"
+#include "protocol/mqtt/subgroups.hh"
 #include "protocol/route/ack_reply.hh"
 #include "protocol/route/gateway.hh"
 #include "protocol/writer.hh"
@@ -127,8 +128,16 @@ inline std::uint32_t client_delivery::append_repeats(subscription& by, const pub
 [[gnu::noinline]] bool client_delivery::deliver(subscription& by, publication& message,
                                                 std::uint32_t first) {
   if (by.retired) return false;
-  if (message.from.trace != nullptr) return deliver_traced(by, message);
-  return by.is_shadow ? deliver_imported(by, message) : deliver_checked(by, message, first);
+  const bool is_traced = message.from.trace != nullptr;
+  if (!by.is_shadow)
+    return is_traced ? deliver_traced(by, message) : deliver_checked(by, message, first);
+  mqtt_.is_for_subgroup = by.group != nullptr && protocol::mqtt::is_subgroup(by.group->text());
+  const shadow_source source = source_of(by);
+  const bool is_taken = source.rule == nullptr ? deliver(*source.original, message, first)
+                        : is_traced            ? deliver_traced(by, message)
+                                               : deliver_imported(by, message);
+  mqtt_.is_for_subgroup = false;
+  return is_taken;
 }
 
 bool client_delivery::deliver_imported(const subscription& shadow, const publication& message) {
@@ -161,7 +170,7 @@ bool client_delivery::deliver_traced(subscription& found, publication& traced) {
   }
   // A delivery may end the subscription, and with it the texts in the table.
   const std::string pattern(plain_subject(found.subject->text()));
-  const std::string queue(found.group == nullptr ? std::string_view() : found.group->text());
+  const std::string queue(by->group == nullptr ? std::string_view() : by->group->text());
   const subscriber& target = *by->owner;
   std::string_view error;
   if (refuses_echo(target))

@@ -48,7 +48,8 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
            message.from.account->id,
            claims_stored_copy(headers),
            message.from.is_imported,
-           link != nullptr && (link->of() != link_class::route || !link->origin_name().empty())}))
+           link != nullptr && (link->of() != link_class::route || !link->origin_name().empty()),
+           is_for_subgroup}))
     return false;
   // The dialect has taken only the first message.
   for (std::uint32_t i = 1; i < shown.count && by.owner->is_open(); ++i) {

@@ -19,6 +19,8 @@ class mqtt_delivery {
   /// permission for `shown`, which is the item with the names that it sees.
   [[nodiscard]] bool deliver(subscription&, const publication&, const protocol::batch_item& shown);
 
+  bool is_for_subgroup = false;  ///< during a delivery; see live_message
+
  private:
   /// Lets the dialect drop, hold or relay the messages. returns: false if the whole item has to be
   /// written as usual.

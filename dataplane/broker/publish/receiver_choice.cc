@@ -120,23 +120,12 @@ void receiver_choice::add_plain(destinations& to, const publication& message,
   for_each_link(message, plan, [&](const link_peer& peer) { add(to, destination{peer.number}); });
 }
 
-inline bool receiver_choice::offer_to(subscription* member, selection& at, publication& message,
-                                      destinations& to) {
-  if (member == nullptr) return false;
-  if (member->kind == subscriber_kind::client) {
-    if (!with_.clients.to(*member, message)) return false;
-    at.is_taken = true;
-    return true;
-  }
-  if (!add(to, member_at(member))) return false;
-  (member->filtered ? at.has_filtered_member : at.has_unfiltered_member) = true;
-  return true;
-}
-
 [[gnu::noinline]] bool receiver_choice::serve_group(selection& at, publication& message,
                                                     destinations& to, std::size_t group_index,
                                                     member_scope scope) {
   const match_result& plan = *at.plan;
+  if (plan.subgroups(group_index).has_several()) [[unlikely]]
+    if (serve_subgroups(at, message, to, group_index, scope)) return true;
   if (scope == member_scope::cluster && plan.group(group_index).route_weight > 0) {
     const auto engine =
         draw_engine(plan.link_members(group_index), plan.group(group_index).weight, with_.choices);
@@ -204,6 +193,7 @@ inline bool receiver_choice::offer_to(subscription* member, selection& at, publi
     for (std::size_t index = 0; index < plan.groups(); ++index) serve(index);
     return true;
   }
+  at.has_named_groups = true;
   // Most messages name a single group.
   if (const std::size_t only = plan.index_of(*queues); only != plan.groups()) {
     serve(only);

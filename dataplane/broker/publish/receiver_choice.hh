@@ -48,6 +48,7 @@ struct selection {
   bool is_taken = false;               ///< by a subscriber, or by another worker
   bool has_unfiltered_member = false;  ///< a chosen member on another worker takes everything
   bool has_filtered_member = false;    ///< a chosen member on another worker may refuse it
+  bool has_named_groups = false;       ///< the sender has chosen the queue groups
 };
 
 /// Decides which queue members, other workers, routes, leaf nodes and gateways get a message. It
@@ -173,7 +174,23 @@ class receiver_choice {
     return peer.of == link_class::routed_leaf ? with_.routes.peer_of(peer.route) : peer.number;
   }
   /// returns: whether the member, which may be null, has taken the message or is a destination now.
-  bool offer_to(subscription* member, selection&, publication&, destinations&);
+  bool offer_to(subscription* member, selection& at, publication& message, destinations& to) {
+    if (member == nullptr) return false;
+    if (member->kind == subscriber_kind::client) {
+      if (!with_.clients.to(*member, message)) return false;
+      at.is_taken = true;
+      return true;
+    }
+    if (!add(to, member_at(member))) return false;
+    (member->filtered ? at.has_filtered_member : at.has_unfiltered_member) = true;
+    return true;
+  }
+  /// Serves a group with several subgroups. returns: false if the caller has to serve one member.
+  /// If that is an MQTT client, its worker relays the message to the other shared subscriptions.
+  bool serve_subgroups(selection&, publication&, destinations&, std::size_t group_index,
+                       member_scope);
+  [[nodiscard]] bool reaches_subgroups(const publication&, const match_result&,
+                                       const subgroup_range&, member_scope);
   /// Tries the members on standby, and then those of silent peers.
   bool serve_last_resort(selection&, publication&, destinations&, std::size_t group_index,
                          member_scope);

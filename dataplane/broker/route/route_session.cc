@@ -5,6 +5,7 @@
 #include "dataplane/broker/route/route_flow.hh"
 #include "dataplane/broker/route/routes.hh"
 #include "dataplane/broker/subjects/reply_targets.hh"
+#include "protocol/mqtt/subgroups.hh"
 
 #include <utility>
 
@@ -49,6 +50,7 @@ std::string route_session::own_info_line() const {
     const auto workers = static_cast<unsigned>(with_.peers.workers());
     own.append(R"(,"wirebird_flow":)")
         .append(to_json(protocol::flow_offer{id(), flow_.worker, workers, most, true}));
+    return protocol::mqtt::with_subgroup_offer(own.append(line, end));
   }
   return own.append(line, end);
 }

@@ -2,10 +2,26 @@
 
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/subjects/link_peer.hh"
+#include "protocol/mqtt/subgroups.hh"
 
 #include <algorithm>
 
 namespace wirebird::broker {
+namespace {
+
+/// Calls `visit(name, groups)` for each run of groups with the same name.
+template <typename Visitor>
+void for_each_queue_name(std::span<queue_group* const> sorted, const Visitor& visit) {
+  while (!sorted.empty()) {
+    const std::string_view name = sorted.front()->text();
+    std::size_t count = 1;
+    while (count < sorted.size() && sorted[count]->text() == name) ++count;
+    visit(name, sorted.first(count));
+    sorted = sorted.subspan(count);
+  }
+}
+
+}  // namespace
 
 void match_result::clear() noexcept {
   targets_.clear();
@@ -43,17 +59,35 @@ void match_result::finish(bool with_cluster) {
   if (found_groups_.size() > 1)
     std::sort(found_groups_.begin(), found_groups_.end(),
               [](const queue_group* a, const queue_group* b) { return a->text() < b->text(); });
-  for (std::size_t i = 0; i < found_groups_.size();) {
-    std::size_t end = i + 1;
-    while (end < found_groups_.size() && found_groups_[end]->text() == found_groups_[i]->text())
-      ++end;
-    const auto of_one_name = std::span(found_groups_).subspan(i, end - i);
-    if (found_groups_[i]->text().empty())
+  bool has_subgroups = false;
+  for_each_queue_name(found_groups_, [&](std::string_view name, auto of_one_name) {
+    if (name.empty())
       add_links(of_one_name, with_cluster);
+    else if (protocol::mqtt::is_subgroup(name))
+      has_subgroups = true;
     else
       add_groups(of_one_name, with_cluster);
-    i = end;
-  }
+  });
+  groups_ = static_cast<std::uint32_t>(group_ends_.size());
+  if (has_subgroups) add_subgroups(with_cluster);
+}
+
+[[gnu::noinline]] void match_result::add_subgroups(bool with_cluster) {
+  // The index groups() stands for "no such group", so an empty group takes that place.
+  group_end& gap = group_ends_.emplace_back();
+  gap.end = targets_.size();
+  gap.links_end = gap.standby_end = static_cast<std::uint32_t>(link_members_.size());
+  for_each_queue_name(found_groups_, [&](std::string_view name, auto of_one_name) {
+    if (!protocol::mqtt::is_subgroup(name)) return;
+    const bool is_marker = name.ends_with(protocol::mqtt::restricted_key);
+    const auto index = static_cast<std::uint32_t>(group_ends_.size());
+    if (!is_marker) add_groups(of_one_name, with_cluster);
+    // The subgroups of one group are neighbours, because their names begin alike.
+    subgroup_range& range = group_ends_[index_of(protocol::mqtt::parent_queue(name))].subgroups;
+    if (range.begin == 0) range.begin = index;
+    range.end = static_cast<std::uint32_t>(group_ends_.size());
+    range.is_restricted = range.is_restricted || is_marker;
+  });
 }
 
 void match_result::add_holder(const crossing::interest_holder& holder, subscription* stand_in,
@@ -94,7 +128,7 @@ void match_result::set_literal(bool may_be_reserved) noexcept {
     return peer_of(*one).of == link_class::inner;
   };
   const auto is_direct_group = [&] {
-    return first_group_name().size() <= UINT8_MAX &&
+    return first_group_name().size() <= UINT8_MAX && !subgroups(0).has_several() &&
            (group_ends_.front().weight > 0
                 ? std::ranges::none_of(link_members(0), is_engine)
                 : !has_servers_ && std::ranges::all_of(link_members(0), takes_text));
@@ -189,7 +223,6 @@ void match_result::add_groups(std::span<queue_group* const> of_one_name, bool wi
   made.end = targets_.size();
   made.name = of_one_name.front()->text();
   group_ends_.push_back(made);
-  ++groups_;
 }
 
 std::span<subscription* const> match_result::link_members(std::size_t index) const noexcept {
@@ -215,9 +248,11 @@ group_members match_result::group_named(std::string_view name) const noexcept {
 }
 
 std::size_t match_result::search_group(std::string_view name) const noexcept {
-  const auto found = std::ranges::lower_bound(group_ends_, name, {}, &group_end::name);
-  if (found == group_ends_.end() || found->name != name) return groups();
-  return static_cast<std::size_t>(found - group_ends_.begin());
+  const std::span<const group_end> all(group_ends_);
+  const auto sorted = protocol::mqtt::is_subgroup(name) ? all.subspan(groups_) : all.first(groups_);
+  const auto found = std::ranges::lower_bound(sorted, name, {}, &group_end::name);
+  if (found == sorted.end() || found->name != name) return groups();
+  return static_cast<std::size_t>(&*found - all.data());
 }
 
 [[gnu::noinline]] void match_result::trim() {

@@ -45,6 +45,16 @@ struct group_members {
   }
 };
 
+/// The indexes of the subgroups of one queue group (protocol/mqtt/subgroups.hh).
+struct subgroup_range {
+  std::uint32_t begin = 0;
+  std::uint32_t end = 0;
+  bool is_restricted = false;  ///< the permissions of a member may deny the message
+
+  /// A single subgroup needs no treatment, because its queue group serves it.
+  [[nodiscard]] bool has_several() const noexcept { return end - begin > 1; }
+};
+
 /// The plan for the messages to a subject. It lists the matching subscriptions: plain ones, then
 /// queue groups, merged by name over all matching patterns. The pointers stay valid while a fan-out
 /// holds the list; it skips subscriptions that were retired meanwhile (subscriptions.hh).
@@ -68,7 +78,11 @@ class match_result {
   /// requires: nothing was retired since the match.
   [[nodiscard]] bool has_plain(const link_peer&) const noexcept;
   [[nodiscard]] std::size_t groups() const noexcept { return groups_; }
-  /// requires: index < groups().
+  /// Subgroups do not count in groups(), and have indexes above that number. requires: as group().
+  [[nodiscard]] const subgroup_range& subgroups(std::size_t index) const noexcept {
+    return group_ends_[index].subgroups;
+  }
+  /// requires: index < groups(), or the index of a subgroup.
   [[nodiscard]] group_members group(std::size_t index) const noexcept {
     const std::size_t begin = index == 0 ? plain_ : group_ends_[index - 1].end;
     const group_end& at = group_ends_[index];
@@ -175,6 +189,7 @@ class match_result {
     std::uint32_t links_end = 0;    ///< in link_members_
     std::uint32_t standby_end = 0;  ///< likewise; these entries follow the group's link members
     std::string_view name;          ///< valid until a member is retired
+    subgroup_range subgroups;
   };
 
   [[nodiscard]] std::size_t search_group(std::string_view name) const noexcept;
@@ -182,6 +197,7 @@ class match_result {
   void add_link_members(std::span<queue_group* const> of_one_name, bool with_cluster);
   void move_standby(group_end&, std::size_t begin);
   void add_groups(std::span<queue_group* const> of_one_name, bool with_cluster);
+  void add_subgroups(bool with_cluster);
 
   // The members that every message reads come first.
   std::vector<subscription*> targets_;

@@ -76,6 +76,12 @@ class fake_worker final : worker_data, public worker_services, public broker::ac
         key.first->receiver.on_message(key.second, {shown.empty() ? sent.subject : shown,
                                                     sent.payload, sent.headers, sent.reply});
   }
+  /// returns: 0 unless a local client has subscribed to exactly this subject.
+  std::uint64_t sid_of(std::string_view subject) const {
+    for (const auto& [key, pattern] : subscriptions_)
+      if (pattern == subject) return key.second;
+    return 0;
+  }
   void release_requests() {
     for (const kept_message& each : std::exchange(held, {}))
       if (jetstream.has_no_responder(each.subject))
@@ -115,7 +121,10 @@ class fake_worker final : worker_data, public worker_services, public broker::ac
   std::size_t charged_bytes() const noexcept override { return record_->heap_bytes; }
   bool has_subscribers(std::string_view) const override { return false; }
   bool has_queue(std::string_view, std::string_view) const override { return false; }
-  std::vector<std::string> queues(std::string_view, std::string_view) const override { return {}; }
+  std::vector<std::string> queues(std::string_view subject, std::string_view) const override {
+    const auto found = announced.find(subject.substr(subject.rfind('.') + 1));
+    return found == announced.end() ? std::vector<std::string>() : found->second;
+  }
   std::size_t interested_peers(std::string_view) const override { return 0; }
   void deliver_to_hooked(const internal_message& live) override { publish(live); }
   std::string_view mapped(std::string_view subject) override { return subject; }
@@ -129,6 +138,8 @@ class fake_worker final : worker_data, public worker_services, public broker::ac
   std::vector<kept_message> published;
   std::vector<std::string> logged;
   bool is_in_fanout = false;
+  /// What other workers announce, by the last token of the subject.
+  std::map<std::string_view, std::vector<std::string>> announced;
 
  private:
   std::multimap<instant, continuation> work_;
@@ -199,6 +210,7 @@ struct fake_port final : broker::session_port {
   }
   bool subscribe_to_inbox(view) override { return sids.emplace(broker::inbox_sid).second; }
   void unsubscribe(view sid) override { sids.erase(std::string(sid)); }
+  void join_subgroup(view, view) override {}
   void set_hook(view, broker::delivery_hook, bool) noexcept override {}
   bool is_subscribed(view sid) const noexcept override { return sids.contains(sid); }
   bool may_receive(view sid, view) const override { return is_subscribed(sid); }

@@ -39,7 +39,9 @@ struct device {
     port->worker.run(wait);
     return std::exchange(port->output, {});
   }
-  std::string subscribe(char qos) const { return send(packet(0x82, "\0\1"s + field("t") + qos)); }
+  std::string subscribe(char qos, const std::string& filter = "t") const {
+    return send(packet(0x82, "\0\1"s + field(filter) + qos));
+  }
 
   fake_port* port;
   std::unique_ptr<broker::client_dialect> dialect;
@@ -66,6 +68,13 @@ struct sessions : testing::Test {
     return is_taken;
   }
   std::size_t count(std::string_view filter) const { return worker.jetstream.find(filter).size(); }
+  /// returns: how often the server has restarted `ack_wait` for this sequence.
+  std::ptrdiff_t extensions_of(unsigned sequence) const {
+    const std::string end =
+        "." + std::to_string(sequence) + ".1.1.0 " + std::string(progress_report);
+    return std::ranges::count_if(worker.jetstream.acknowledgements,
+                                 [&end](const std::string& each) { return each.ends_with(end); });
+  }
 
   fake_worker worker;
   mqtt_service service{worker};
@@ -158,6 +167,65 @@ TEST_F(sessions, a_subscription_with_a_consumer_gets_only_the_stored_copy) {
   EXPECT_TRUE(worker.jetstream.acknowledgements.empty());
   client.send(ack_packet(packet_type::puback, 1));
   EXPECT_EQ(worker.jetstream.acknowledgements.size(), 1U);
+}
+
+TEST_F(sessions, ack_wait_is_extended_only_behind_the_last_acknowledged_message) {
+  const device client = connect();
+  client.subscribe(1);
+  for (unsigned sequence = 1; sequence <= 30; ++sequence) deliver(sequence, "job");
+  for (std::uint16_t id = 2; id < 30; ++id)
+    if (id != 4) client.send(ack_packet(packet_type::puback, id), 5s);
+  EXPECT_EQ(extensions_of(1), 0);
+  EXPECT_EQ(extensions_of(4), 1) << "it had waited for 10 s before the client came to it";
+  EXPECT_GE(extensions_of(30), 135s / worker.settings->ack_wait);
+}
+
+TEST_F(sessions, the_window_of_a_member_grows_as_the_others_leave) {
+  std::vector<std::string>& others = worker.announced["members"];
+  for (int i = 0; i < 40; ++i) others.push_back("store." + std::to_string(i) + ".0");
+  const device client = connect();
+  client.subscribe(1, "$share/g/t");
+  for (unsigned sequence = 1; sequence <= 600; ++sequence) deliver(sequence, "job");
+  std::string output;
+  for (const auto& [count, window] : {std::pair(40U, 64U), {6U, 128U}, {1U, 341U}, {0U, 512U}}) {
+    others.resize(count);
+    output += client.send({}, 100ms);
+    EXPECT_EQ(output.size() / publish({1}, 1, "job").size(), window);
+  }
+}
+
+TEST_F(sessions, quick_passes_between_members_do_not_use_up_ack_wait) {
+  /// Returns each job to its sender, with its age or, like release 0.3.0, without.
+  struct busy_member final : broker::local_client::listener {
+    void on_message(std::uint64_t, const internal_message& job) override {
+      const envelope passed = *read_envelope(job.subject);
+      const std::string_view tag =
+          keeps_age ? passed.tag : passed.tag.substr(0, passed.tag.find('-'));
+      store->post({store->id(), stored_envelope, tag},
+                  {passed.subject, job.payload, job.headers, passed.reply});
+      ++passes;
+    }
+    mqtt_store* store = nullptr;
+    bool keeps_age = true;
+    int passes = 0;
+  } other;
+  worker.settings->max_ack_pending = 2;
+  const device client = connect();
+  client.subscribe(1, "$share/g/t");
+  other.store = &service.store_of(0);
+  const auto connection = worker.make_client(other);
+  connection->subscribe("$MQTT.JSA.other.>", 1, {});
+  const std::uint64_t listener = worker.sid_of(worker.jetstream.consumers.begin()->second);
+  worker.announced["idle"] = {"other." + std::to_string(listener)};
+  deliver(1, "fills the window");
+  deliver(2, "passed");
+  worker.run(10s);
+  const std::ptrdiff_t extensions = extensions_of(2);
+  EXPECT_GE(extensions, 10);
+  EXPECT_LT(extensions, other.passes / 10);
+  other.keeps_age = false;
+  worker.run(2s);
+  EXPECT_GT(extensions_of(2), extensions);
 }
 
 TEST_F(sessions, a_forwarded_message_arrives_once_whichever_copy_comes) {

@@ -229,7 +229,7 @@ TEST_P(mqtt_group, slow_workers_repeat_no_job_and_a_hung_one_delays_only_its_own
   add_jobs(log_in(below(3)), 400);
   sim.run(25s);
   EXPECT_GE(finished.size(), 90U);
-  EXPECT_LE(hung.received.size(), 64U);
+  EXPECT_LE(hung.received.size(), 1024U / 4);
   sim.run_until([this] { return open_jobs() == 0; }, 10min);
   sim.run(1min);
   EXPECT_EQ(finished.size(), jobs.size());

@@ -1,0 +1,49 @@
+#pragma once
+
+#include "protocol/json_reader.hh"
+
+#include <array>
+
+/// NATS serves one member for each queue name, but MQTT serves one for each name and filter. So the
+/// members of a shared subscription also join a subgroup, which is a queue group with the name
+/// `$MQTT.group:<queue name>><key of the filter>`. A subgroup gets messages only in place of its
+/// queue group, and has the permissions of that group.
+namespace wirebird::protocol::mqtt {
+
+inline constexpr std::string_view subgroup_prefix = "$MQTT.group:";
+/// No name of a shared subscription has this character.
+inline constexpr char subgroup_separator = '>';
+/// The subgroup with this key gets no messages. It announces that the permissions of some member
+/// deny a part of its filter.
+inline constexpr std::string_view restricted_key = "restricted";
+
+[[nodiscard]] inline std::string subgroup_name(std::string_view queue, std::string_view key) {
+  return std::string(subgroup_prefix).append(queue).append(1, subgroup_separator).append(key);
+}
+
+[[nodiscard]] inline bool is_subgroup(std::string_view name) noexcept {
+  return name.starts_with(subgroup_prefix) &&
+         name.find(subgroup_separator) != std::string_view::npos;
+}
+
+/// returns: the queue group to which a subgroup belongs. Any other name stays as it is.
+[[nodiscard]] inline std::string_view parent_queue(std::string_view name) noexcept {
+  if (!is_subgroup(name)) return name;
+  return name.substr(0, name.find(subgroup_separator)).substr(subgroup_prefix.size());
+}
+
+/// Adds a member to the last JSON object of a link's greeting, which is INFO or CONNECT. Only peers
+/// that send it learn of subgroups, because others would serve them beside their queue group.
+[[nodiscard]] inline std::string with_subgroup_offer(std::string greeting) {
+  if (const std::size_t end = greeting.rfind('}'); end != std::string::npos)
+    greeting.insert(end, R"(,"wirebird_subgroups":true)");
+  return greeting;
+}
+
+[[nodiscard]] inline bool offers_subgroups(std::string_view json) {
+  bool offers = false;
+  const std::array wanted{json_member{"wirebird_subgroups", &offers}};
+  return read_json_object(json, wanted) && offers;
+}
+
+}  // namespace wirebird::protocol::mqtt
