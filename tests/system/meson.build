@@ -73,9 +73,9 @@ if nats_dep.found() and (system_binary or system_oracle.found())
           suite: ['system', 'cards'],
           timeout: 900)
       endforeach
-      # For CI: the cases about the NIC itself, without those that run on every transport.
+      # The short form for CI: cases about the NIC itself, and one suite with traffic.
       test('system_emulated_nic', system_test,
-        args: '--gtest_filter=through/*/virtio:through/*/virtio_2_queues',
+        args: '--gtest_filter=*card.*/virtio_2_queues:*/vlan.*/virtio:*/request.*/virtio',
         env: cards_environment, depends: wirebird_exe, suite: ['system', 'cards'], timeout: 300)
     endif
     # The tests of the start and the command line do not use the rings.
