@@ -8,7 +8,7 @@ from tests.engine import engines
 from tests.harness import WIREBIRD, expect, folder, main, newest, on_both
 from tests.harness.programs import ROOT
 from tests.mqtt.brokers import Broker, hash_of, stored
-from tests.released import mqtt5_stores
+from tests.released import import_stores, mqtt5_stores
 from tests.released.mqtt_stores import SETUPS, check, fill
 
 
@@ -33,6 +33,15 @@ def test_the_mqtt_5_stores_of_releases():
             server = Broker(store=root / name, **how)
             mqtt5_stores.check_sessions(server, user)
             mqtt5_stores.check_groups(server, user)
+
+
+def test_the_stored_imports_of_releases():
+    paths = sorted(ROOT.glob('tests/released/*-imports.tar.xz'))
+    assert paths
+    for path in paths:
+        with tarfile.open(path) as archive:
+            archive.extractall(root := folder())
+        import_stores.check(Broker(more=import_stores.ACCOUNTS, store=root / 'store'))
 
 
 def layout_of(client):

@@ -40,7 +40,7 @@ def expect_once(devices, jobs, client):
     expect(bodies(), sorted(jobs))
 
 
-def work(nodes, backlog, qos_behind_import):
+def work(nodes, backlog):
     """Returns the backlog that it leaves for the next stage."""
     members = [each.device_soon(f'member {index}', 'a', clean=False).subscribe(GROUP, qos=1)
                for index, each in enumerate(nodes)]
@@ -52,8 +52,7 @@ def work(nodes, backlog, qos_behind_import):
     jobs = publish(nodes, 'live')
     expect_once(members, backlog + jobs, clients[0])
     expect_once(watchers, 3 * jobs, importers[0])
-    expect([[one.qos for one in each.messages] for each in watchers],
-           3 * [len(jobs) * [qos_behind_import]])
+    expect([[one.qos for one in each.messages] for each in watchers], 3 * [len(jobs) * [1]])
     for each in members + watchers:
         each.disconnect()
     wait_until_offline(clients[0], None)
@@ -64,12 +63,12 @@ def test_a_rolling_upgrade():
     ports = [free_port() for _ in range(3)]
     nodes = [start(os.environ['WIREBIRD_RELEASE'], ports, index) for index in range(3)]
     engines.insist(nodes[0].client('a'), 'STREAM.CREATE.PROBE', name='PROBE', num_replicas=3)
-    backlog = work(nodes, [], 0)
+    backlog = work(nodes, [])
     for index in range(3):
         expect(nodes[index].stop(), 0)
         nodes[index] = start(WIREBIRD, ports, index, nodes[index].store)
         wait_for('the new node', nodes[index].is_ready)
-        backlog = work(nodes, backlog, int(index == 2))
+        backlog = work(nodes, backlog)
 
 
 if __name__ == '__main__':
