@@ -22,7 +22,7 @@ fresh_root() {
     echo '$3 ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/$3"
 }
 
-# tools/test comes last, because its packages would hide what the other commands fail to install.
+# The tests come last, because their packages would hide what the other commands fail to install.
 # A root is kept only if a step has failed in it. With --cache, the roots also have ccache, and
 # share that directory as their compiler cache.
 fresh() {
@@ -33,6 +33,7 @@ fresh() {
     [[ $name =~ ^[a-z]+-(root|user)$ ]] || usage
     root=build/fresh/$name login=${name#*-} failed_before=$failed
     parts=(build serve package setup test)
+    [[ $name != trixie-root ]] || parts+=(rings)
     [[ $name != sid-root ]] || parts=(drivers)
     step "$name bootstrap" fresh_root "${name%-*}" "$root" "$login" || exit 1
     for part in "${parts[@]}"; do

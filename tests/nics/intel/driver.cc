@@ -1,45 +1,45 @@
-// Debian ships the drivers without their headers. The offsets in this file are those of DPDK
-// 22.11.11 on x86-64, as offsetof() gives them in its sources.
+// Debian ships the drivers without their headers, so their structures are plain bytes here, and
+// layouts.hh says where the members are.
 #include "tests/nics/intel/driver.hh"
+
+#include "tests/nics/intel/layouts.hh"
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdlib>
 #include <cstring>
-#include <initializer_list>
 
 #include <rte_memzone.h>
 
 namespace wirebird::fake::intel {
 
-/// struct rte_eth_dev_data
-struct port_data {
-  std::array<char, RTE_ETH_NAME_MAX_LEN> name;
-  void** receive_queues;
-  void** send_queues;
-  std::uint16_t receive_queue_count;
-  std::uint16_t send_queue_count;
-  std::array<std::byte, 8> sriov;
-  void* adapter;
-  rte_eth_link link;
-  rte_eth_conf conf;
-  std::uint16_t mtu;
-  std::array<std::byte, 4096> rest;
-};
-static_assert(offsetof(port_data, adapter) == 96 && offsetof(port_data, mtu) == 2384);
+/// One of DPDK's private structures. It is large enough for each of the given sizes.
+template <std::size_t... Sizes>
+class alignas(RTE_CACHE_LINE_SIZE) structure {
+ public:
+  template <member Member, typename Value>
+  void set(Value value) {
+    // NOLINTNEXTLINE(bugprone-sizeof-expression): many members are pointers
+    std::memcpy(address_of<Member, sizeof(Value)>(), &value, Member.size);
+  }
+  template <member Member, typename Value>
+  [[nodiscard]] Value get() {
+    Value value;
+    std::memcpy(&value, address_of<Member, sizeof(Value)>(), Member.size);
+    return value;
+  }
 
-/// struct rte_eth_dev
-struct ethernet_port {
-  eth_rx_burst_t receive;
-  eth_tx_burst_t send;
-  eth_tx_prep_t prepare;
-  std::array<void*, 3> status_functions;
-  port_data* data;
-  void* process_private;
-  const void* operations;
-  std::array<std::byte, 0x4080> rest;
+ private:
+  template <member Member, std::size_t ValueSize>
+  std::byte* address_of() {
+    static_assert(Member.size == ValueSize, "the member has another type in this version of DPDK");
+    return &std::get<Member.offset>(bytes_);
+  }
+
+  std::array<std::byte, std::max({Sizes...})> bytes_{};
 };
-static_assert(offsetof(ethernet_port, operations) == 64);
+
+using ethernet_port = structure<rte_eth_dev_size>;
 
 using receive_setup = int(ethernet_port*, std::uint16_t queue, std::uint16_t size, unsigned node,
                           const rte_eth_rxconf*, rte_mempool*);
@@ -113,13 +113,14 @@ constexpr register_array ixgbe_srrctl{0x2100, 4};
 constexpr register_array ice_qrx_ctrl{0x120000, 4};
 
 ethernet_port* const the_port = &rte_eth_devices;
-port_data the_data;
+structure<rte_eth_dev_data_size> the_data;
+std::uint16_t queue_count = 0;
 std::array<void*, queues_max> receive_queues;
 std::array<void*, queues_max> send_queues;
 std::array<std::uint32_t, 0x200000> registers;
-alignas(RTE_CACHE_LINE_SIZE) std::array<std::byte, 0x50000> adapter;
+structure<ixgbe_adapter_size, i40e_adapter_size, ice_adapter_size, iavf_adapter_size> adapter;
 /// The main VSI of i40e and ice, or the resources that the PF grants to iavf.
-alignas(RTE_CACHE_LINE_SIZE) std::array<std::byte, 0x1000> vsi;
+structure<i40e_vsi_size, ice_vsi_size, virtchnl_vf_resource_size> vsi;
 /// The zone that the driver has reserved last.
 const rte_memzone* newest_zone = nullptr;
 
@@ -127,22 +128,14 @@ std::uint32_t& register_of(register_array kind, std::size_t queue) {
   return registers.at((kind.first + queue * kind.step) / sizeof(std::uint32_t));
 }
 
-template <typename Value>
-void put(std::span<std::byte> structure, std::size_t offset, Value value) {
-  std::memcpy(&structure[offset], &value, sizeof(Value));
-}
-
-void put_address(std::span<std::byte> structure, std::size_t offset, const void* address) {
-  put(structure, offset, reinterpret_cast<std::uintptr_t>(address));
-}
-
 /// Sets flags such as rx_vec_allowed, which each driver clears if a queue rules its fast path out.
-void allow(std::initializer_list<std::size_t> offsets) {
-  for (const std::size_t each : offsets) put(adapter, each, true);
+template <member... Flags>
+void allow() {
+  (adapter.set<Flags>(true), ...);
 }
 
 int for_each_queue(queue_function* function) {
-  for (std::uint16_t queue = 0; queue < the_data.send_queue_count; ++queue)
+  for (std::uint16_t queue = 0; queue < queue_count; ++queue)
     if (const int error = function(the_port, queue); error != 0) return error;
   return 0;
 }
@@ -156,11 +149,12 @@ constexpr std::uint64_t flexible_profile = std::uint64_t{1} << 22;  // ICE_RXDID
 
 void probe_ixgbe() {
   // ixgbe_set_rsc asks dev_infos_get for LRO, which the model lacks.
-  static std::array<int (*)(), 25> operations{};
-  operations.back() = firmware_agrees;
-  the_port->operations = operations.data();
-  put(adapter, 688, 2U);  // hw.mac.type: ixgbe_mac_82599EB
-  allow({30388, 30389});
+  static structure<eth_dev_ops_size> operations;
+  operations.set<eth_dev_ops_dev_infos_get>(firmware_agrees);
+  the_port->set<rte_eth_dev_dev_ops>(&operations);
+  adapter.set<ixgbe_adapter_hw_hw_addr>(registers.data());
+  adapter.set<ixgbe_adapter_hw_mac_type>(2U);  // ixgbe_mac_82599EB
+  allow<ixgbe_adapter_rx_bulk_alloc_allowed, ixgbe_adapter_rx_vec_allowed>();
 }
 
 int start_ixgbe() {
@@ -169,12 +163,14 @@ int start_ixgbe() {
 }
 
 void probe_i40e() {
-  put(adapter, 612, 5U);                     // hw.func_caps.rx_buf_chain_len
-  put_address(adapter, 1720, vsi.data());    // pf.main_vsi
-  put_address(adapter, 3488, &the_data);     // pf.dev_data
-  put_address(vsi, 0, adapter.data());       // adapter
-  put(vsi, 928, std::uint16_t{queues_max});  // nb_qps
-  allow({8968, 8969, 8970, 8971});
+  adapter.set<i40e_adapter_hw_hw_addr>(registers.data());
+  adapter.set<i40e_adapter_hw_func_caps_rx_buf_chain_len>(std::uint8_t{5});
+  adapter.set<i40e_adapter_pf_main_vsi>(&vsi);
+  adapter.set<i40e_adapter_pf_dev_data>(&the_data);
+  vsi.set<i40e_vsi_adapter>(&adapter);
+  vsi.set<i40e_vsi_nb_qps>(std::uint16_t{queues_max});
+  allow<i40e_adapter_rx_bulk_alloc_allowed, i40e_adapter_rx_vec_allowed,
+        i40e_adapter_tx_simple_allowed, i40e_adapter_tx_vec_allowed>();
 }
 
 int start_i40e() {
@@ -188,13 +184,14 @@ int start_i40e() {
 }
 
 void probe_ice() {
-  alignas(RTE_CACHE_LINE_SIZE) static std::array<std::byte, 0x1000> port_info;
-  put_address(adapter, 24, port_info.data());  // hw.port_info
-  put_address(adapter, 12392, vsi.data());     // pf.main_vsi
-  put_address(adapter, 12472, &the_data);      // pf.dev_data
-  put(adapter, 20272, flexible_profile);       // pf.supported_rxdid
-  put_address(vsi, 0, adapter.data());         // adapter
-  allow({20408, 20411});
+  static structure<ice_port_info_size> port_info;
+  adapter.set<ice_adapter_hw_hw_addr>(registers.data());
+  adapter.set<ice_adapter_hw_port_info>(&port_info);
+  adapter.set<ice_adapter_pf_main_vsi>(&vsi);
+  adapter.set<ice_adapter_pf_dev_data>(&the_data);
+  adapter.set<ice_adapter_pf_supported_rxdid>(flexible_profile);
+  vsi.set<ice_vsi_adapter>(&adapter);
+  allow<ice_adapter_rx_bulk_alloc_allowed, ice_adapter_tx_simple_allowed>();
 }
 
 /// ice_switch_rx_queue waits for this status.
@@ -219,13 +216,15 @@ void stop_ice() {
 }
 
 void probe_iavf() {
-  the_port->prepare = iavf_prep_pkts;
-  put_address(adapter, 408, &the_data);       // dev_data
-  put_address(adapter, 432, vsi.data());      // vf.vf_res
-  put(adapter, 488, flexible_profile);        // vf.supported_rxdid
-  put_address(adapter, 928, adapter.data());  // vf.vsi.adapter
-  put(vsi, 8, 0x400'0000U);                   // vf_cap_flags: VIRTCHNL_VF_OFFLOAD_RX_FLEX_DESC
-  allow({4008, 4009, 4010});
+  the_port->set<rte_eth_dev_tx_pkt_prepare>(iavf_prep_pkts);
+  adapter.set<iavf_adapter_hw_hw_addr>(registers.data());
+  adapter.set<iavf_adapter_dev_data>(&the_data);
+  adapter.set<iavf_adapter_vf_vf_res>(&vsi);
+  adapter.set<iavf_adapter_vf_supported_rxdid>(flexible_profile);
+  adapter.set<iavf_adapter_vf_vsi_adapter>(&adapter);
+  vsi.set<virtchnl_vf_resource_vf_cap_flags>(0x400'0000U);  // VIRTCHNL_VF_OFFLOAD_RX_FLEX_DESC
+  allow<iavf_adapter_rx_bulk_alloc_allowed, iavf_adapter_rx_vec_allowed,
+        iavf_adapter_tx_vec_allowed>();
 }
 
 int start_iavf() {
@@ -276,16 +275,18 @@ driver::driver(std::string_view name, const rte_eth_conf& conf, std::uint16_t mt
                std::uint16_t queues)
     : entry_(entry_named(name)) {
   if (queues > queues_max) std::abort();
-  the_port->data = &the_data;
-  the_data.receive_queues = receive_queues.data();
-  the_data.send_queues = send_queues.data();
-  the_data.receive_queue_count = the_data.send_queue_count = queues;
-  the_data.adapter = adapter.data();
-  the_data.conf = conf;
+  queue_count = queues;
+  the_port->set<rte_eth_dev_data>(&the_data);
+  the_data.set<rte_eth_dev_data_rx_queues>(receive_queues.data());
+  the_data.set<rte_eth_dev_data_tx_queues>(send_queues.data());
+  the_data.set<rte_eth_dev_data_nb_rx_queues>(queues);
+  the_data.set<rte_eth_dev_data_nb_tx_queues>(queues);
+  the_data.set<rte_eth_dev_data_dev_private>(&adapter);
+  rte_eth_conf applied = conf;
   if (conf.rxmode.mq_mode == RTE_ETH_MQ_RX_RSS)
-    the_data.conf.rxmode.offloads |= RTE_ETH_RX_OFFLOAD_RSS_HASH;  // DRIVER_dev_configure
-  the_data.mtu = mtu;
-  put_address(adapter, 0, registers.data());  // hw.hw_addr
+    applied.rxmode.offloads |= RTE_ETH_RX_OFFLOAD_RSS_HASH;  // DRIVER_dev_configure
+  the_data.set<rte_eth_dev_data_dev_conf>(applied);
+  the_data.set<rte_eth_dev_data_mtu>(mtu);
   entry_.probe();
 }
 
@@ -319,16 +320,19 @@ bool driver::drops_when_full(std::uint16_t queue) const {
 }
 
 std::uint16_t driver::receive(std::size_t queue, std::span<rte_mbuf*> into) const {
-  return the_port->receive(receive_queues[queue], into.data(), count_of(into));
+  const auto burst = the_port->get<rte_eth_dev_rx_pkt_burst, eth_rx_burst_t>();
+  return burst(receive_queues[queue], into.data(), count_of(into));
 }
 
 std::uint16_t driver::prepare(std::size_t queue, std::span<rte_mbuf*> packets) const {
-  if (the_port->prepare == nullptr) return count_of(packets);
-  return the_port->prepare(send_queues[queue], packets.data(), count_of(packets));
+  const auto burst = the_port->get<rte_eth_dev_tx_pkt_prepare, eth_tx_prep_t>();
+  if (burst == nullptr) return count_of(packets);
+  return burst(send_queues[queue], packets.data(), count_of(packets));
 }
 
 std::uint16_t driver::send(std::size_t queue, std::span<rte_mbuf*> packets) const {
-  return the_port->send(send_queues[queue], packets.data(), count_of(packets));
+  const auto burst = the_port->get<rte_eth_dev_tx_pkt_burst, eth_tx_burst_t>();
+  return burst(send_queues[queue], packets.data(), count_of(packets));
 }
 
 int driver::clean_up(std::size_t queue, std::uint32_t packets_max) const {

@@ -1,7 +1,11 @@
-# driver.cc knows the private structures of one build of DPDK. With any other, the test skips.
 intel_environment = nics_environment
 intel_rings = []
-if dpdk_dep.version() == '22.11.11' and host_machine.cpu_family() == 'x86_64'
+if host_machine.cpu_family() != 'x86_64'
+  intel_environment.set('WIREBIRD_SKIP_REASON', 'the layouts of the drivers are those of x86-64')
+elif not import('fs').read('layouts.hh').contains('// DPDK @0@\n'.format(dpdk_dep.version()))
+  intel_environment.set('WIREBIRD_SKIP_REASON', 'important: the layout of DPDK ' +
+    dpdk_dep.version() + ' is unknown; run tests/nics/intel/record_layout')
+else
   dpdk_libraries = dpdk_dep.get_variable('libdir')
   intel_drivers = []
   foreach name : ['ixgbe', 'i40e', 'ice', 'iavf']

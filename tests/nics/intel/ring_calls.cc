@@ -83,7 +83,7 @@ std::uint16_t send_to_driver(void* queue, rte_mbuf** packets, std::uint16_t coun
 
 rte_eth_dev_info defaults() {
   rte_eth_dev_info info{};
-  static_cast<void>(rte_eth_dev_info_get(port_id, &info));
+  if (rte_eth_dev_info_get(port_id, &info) != 0) violation("the port has no default settings");
   return info;
 }
 

@@ -32,8 +32,8 @@ VARIANTS = [
 def rings(driver, seed, fake=None):
     """The arguments of Bench that select the real rings."""
     if 'WIREBIRD_INTEL_RINGS' not in os.environ:
-        raise harness.Skipped('tests/nics/intel knows the private structures of the drivers only '
-                              'for DPDK 22.11.11 on x86-64')
+        raise harness.Skipped(os.environ.get('WIREBIRD_SKIP_REASON',
+                                             'important: WIREBIRD_INTEL_RINGS is not set'))
     print(f'{driver}, seed {seed}', flush=True)
     return {'library': os.environ['WIREBIRD_INTEL_RINGS'], 'fake': {'SEED': seed} | (fake or {})}
 
