@@ -157,6 +157,7 @@ def test_a_distant_window_outgrows_the_credit_beside_a_quiet_client():
             for _ in range(10):
                 quiet.command('')
             # This credit is 121 KiB. A loaded machine lengthens the path, which limits the window.
+            # tests/simulator/scenarios/link_test.cc requires 1,024 KiB in virtual time.
             publish_until(192 * KIB, distant, local, quiet)
 
 

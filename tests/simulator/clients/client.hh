@@ -35,6 +35,10 @@ class client : protected actor, private stream::handler {
   /// returns: the bytes that the server's TCP has acknowledged.
   [[nodiscard]] std::uint64_t acknowledged_bytes() const { return acknowledged_bytes_; }
   [[nodiscard]] std::uint64_t backlog() const { return sent_bytes_ - acknowledged_bytes_; }
+  /// returns: the receive window that the server has advertised last.
+  [[nodiscard]] std::uint64_t server_window() const {
+    return is_open() ? connection_->facts().peer_window : 0;
+  }
   /// returns: the end of its handshake or of its last stop_reading(); `never` during the latter.
   [[nodiscard]] instant reads_since() const { return reads_since_; }
 

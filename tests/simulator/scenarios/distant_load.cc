@@ -24,7 +24,7 @@ class distant_run {
   explicit distant_run(const distant_load& load)
       : load_(load),
         sim_(1, {{.wire = {.bytes_per_second = load.gigabits * 125'000'000},
-                  .slowdown = 3,
+                  .slowdown = load.slowdown,
                   .limits_rings = load.limits_rings}}),
         distant_(connect(load.distant_publishers, load.round_trip / 2 - wire_options{}.delay)),
         local_(connect(load.local_publishers, wire_options{}.delay)),
@@ -38,15 +38,7 @@ class distant_run {
   }
 
   distant_figures run() {
-    // A connection counts as a quiet client until it has been busy for 250 ms.
-    for (int round = 0; round < 40; ++round, sim_.run(8ms))
-      for (const auto* const group : {&distant_, &local_})
-        for (client* const each : *group) each->send(write_);
-    began_ = sim_.now();
-    sim_.script.every(write_interval, [this] {
-      publish();
-      return true;
-    });
+    start_publishing();
     const duration round_trip = load_.round_trip + load_.added_round_trip;
     sim_.run(20ms + 25 * round_trip);
     const distant_figures before{acknowledged(distant_), acknowledged(local_)};
@@ -57,7 +49,30 @@ class distant_run {
             (acknowledged(local_) - before.local_rate) / seconds, sim_.count("nic.ring_drops")};
   }
 
+  std::uint64_t mean_window() {
+    start_publishing();
+    const duration round_trip = load_.round_trip + load_.added_round_trip;
+    sim_.run(5ms + 25 * round_trip);
+    constexpr unsigned samples = 40;
+    std::uint64_t sum = 0;
+    for (unsigned i = 0; i < samples; ++i, sim_.run(round_trip / 4))
+      sum += distant_.front()->server_window();
+    return sum / samples;
+  }
+
  private:
+  void start_publishing() {
+    // A connection counts as a quiet client until it has been busy for 250 ms.
+    for (int round = 0; round < 40; ++round, sim_.run(8ms))
+      for (const auto* const group : {&distant_, &local_})
+        for (client* const each : *group) each->send(write_);
+    began_ = sim_.now();
+    sim_.script.every(write_interval, [this] {
+      publish();
+      return true;
+    });
+  }
+
   std::vector<client*> connect(std::size_t count, duration delay) {
     const std::size_t machine = sim_.add_machine({.delay = delay});
     std::vector<client*> all;
@@ -104,6 +119,10 @@ class distant_run {
 
 distant_figures measure(const distant_load& load) {
   return distant_run(load).run();
+}
+
+std::uint64_t measure_window(const distant_load& load) {
+  return distant_run(load).mean_window();
 }
 
 }  // namespace wirebird::simulator

@@ -15,6 +15,7 @@ struct distant_load {
   std::uint64_t gigabits = 25;                         ///< of the server's link
   bool has_quiet_client = false;
   bool limits_rings = true;  ///< false: every connection has a whole window
+  unsigned slowdown = 3;     ///< of the worker; with 1 it reads three times as much
 };
 
 /// The mean rate of one publisher of each group, in bytes per second.
@@ -25,5 +26,7 @@ struct distant_figures {
 };
 
 [[nodiscard]] distant_figures measure(const distant_load&);
+/// returns: the mean receive window of the first distant publisher once it has had time to grow.
+[[nodiscard]] std::uint64_t measure_window(const distant_load&);
 
 }  // namespace wirebird::simulator

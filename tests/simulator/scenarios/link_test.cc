@@ -94,6 +94,15 @@ TEST_F(distant_publisher, gets_what_a_local_publisher_leaves_of_the_worker) {
     EXPECT_GT(measure(load).distant_rate, 800e6) << load.round_trip / 1us;
 }
 
+// The credit beside a quiet client is 121 KiB. The rest of the window follows the publisher's rate,
+// so the shorter path needs a faster worker and link.
+TEST_F(distant_publisher, gets_a_large_window_beside_a_quiet_client) {
+  for (const distant_load& load :
+       {distant_load{.round_trip = 200us, .gigabits = 100, .has_quiet_client = true, .slowdown = 1},
+        distant_load{.round_trip = 600us, .has_quiet_client = true}})
+    EXPECT_GE(measure_window(load) / 1024, 1024U) << load.round_trip / 1us << " us";
+}
+
 TEST_F(distant_publisher, shares_a_saturated_worker_with_local_publishers) {
   const distant_figures seen =
       measure(distant_load{.round_trip = 2ms, .local_publishers = 8, .local_bytes_per_second = 0});
