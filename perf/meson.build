@@ -22,13 +22,13 @@ subdir('nic')
 
 # Counts are exact, so a busy machine cannot fail these tests. The baselines are for this build.
 if get_option('buildtype') == 'release' and get_option('march') == 'auto'
-  test('instructions', find_program('instructions'), suite: 'counts', timeout: 300,
-    args: ['--program', message_path])
-  test('tcp_instructions', find_program('instructions'), suite: 'counts', timeout: 300,
-    args: ['--tcp', '--program', segment_path])
+  test('instructions', find_program('run'), suite: 'counts', timeout: 300,
+    args: ['instructions', '--program', message_path])
+  test('tcp_instructions', find_program('run'), suite: 'counts', timeout: 300,
+    args: ['instructions', '--tcp', '--program', segment_path])
   if have_port
-    test('nic_instructions', find_program('nic_instructions'), suite: 'counts', timeout: 300,
-      args: ['--program', nic_path])
+    test('nic_instructions', find_program('run'), suite: 'counts', timeout: 300,
+      args: ['nic_instructions', '--program', nic_path])
   endif
 endif
 

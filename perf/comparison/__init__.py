@@ -1,1 +1,1 @@
-"""Modules of perf/compare, some of which other commands use too."""
+"""Runs workloads on servers and network paths, for compare, overview and related measurements."""

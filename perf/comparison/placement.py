@@ -4,36 +4,22 @@ A hypervisor moves virtual CPUs during a comparison. If two of them stop sharing
 grows severalfold, and the cost of a message can double.
 """
 
-import pathlib
 import statistics
-import subprocess
-from typing import Any
 
-from comparison import servers, workloads
-
-Report = dict[str, Any]
-Results = dict[tuple[str, str, workloads.Workload], list[Report]]
+from common.processes import Report
+from comparison.workloads import Results
 
 KEY = 'core_round_trips_us'  # of a report: the times before and after its run
 SIMILAR_RATIO_MAX = 2
-
-
-def measure(build: pathlib.Path) -> list[float]:
-    """Returns one time, or none if the program is missing or fails."""
-    command = [str(build / 'perf/core_round_trip'), str(servers.SERVER_CPU),
-               str(servers.GENERATOR_CPU)]
-    try:
-        return [float(subprocess.check_output(command))]
-    except (OSError, subprocess.CalledProcessError):
-        return []
 
 
 def describe(results: Results) -> str:
     times = [time for reports in results.values() for report in reports
              for time in report.get(KEY, [])]
     if not times:
-        return 'unknown, because perf/core_round_trip has not run'
-    return f'{statistics.median(times):.2f} µs ({min(times):.2f} to {max(times):.2f})'
+        return 'The round trip between the two cores was not measured.'
+    return (f'Round trip between the two cores: {statistics.median(times):.2f} µs '
+            f'({min(times):.2f} to {max(times):.2f}).')
 
 
 def runs_at(reports: list[Report], shortest: float) -> list[Report]:

@@ -1,11 +1,14 @@
 """Judges a comparison with --before: which figures are worse than their own spread explains."""
 
 import dataclasses
-import statistics
+import math
 from collections.abc import Iterator
 
+from common.processes import Report
+from common.rounds import median
+from common.tables import TOO_FEW_SAMPLES, Row, Table, digits
 from comparison import placement
-from comparison.placement import Report, Results
+from comparison.workloads import Results
 
 # Two rounds say too little about the spread.
 ROUNDS_MIN = 3
@@ -32,17 +35,21 @@ class Figure:
             return 'NOT MEASURED'
         if min(len(self.before), len(self.after)) < ROUNDS_MIN:
             return 'too few rounds'
-        before, after = statistics.median(self.before), statistics.median(self.after)
+        before, after = median(self.before), median(self.after)
+        if math.isnan(before):
+            return TOO_FEW_SAMPLES
+        if math.isnan(after):  # A slower server completes fewer round trips.
+            return 'NOT MEASURED'
         least = CPU_PERCENT_RESOLUTION if self.key.endswith('_percent') else RESOLUTION * before
         if abs(after - before) <= max(self.spread(), least):
             return 'same'
         return 'better' if (after > before) == self.key.endswith('_per_second') else 'WORSE'
 
-    def row(self) -> str:
-        cells = [f'{statistics.median(values):,.1f}' if values else '–'
-                 for values in (self.before, self.after)]
-        spread = f'{self.spread():,.1f}' if self.before and self.after else '–'
-        return f'| {" | ".join([self.name, self.key, *cells, spread, self.verdict()])} |'
+    def row(self) -> Row:
+        cells = [digits(median(values)) if values else '–' for values in (self.before, self.after)]
+        is_known = not math.isnan(median(self.before) + median(self.after))
+        spread = digits(self.spread()) if is_known else '–'
+        return self.name, self.key, *cells, spread, self.verdict()
 
 
 def values_of(reports: list[Report], key: str) -> list[float]:
@@ -71,11 +78,6 @@ def has_passed(results: Results) -> bool:
     return bool(verdicts) and not verdicts & {'WORSE', 'NOT MEASURED'}
 
 
-def table(results: Results) -> Iterator[str]:
-    rows = [figure.row() for figure in figures(results)]
-    if not rows:
-        yield '\nNothing was measured with the build that --before names.'
-        return
-    yield '\nChanges of the medians\n\n| workload | figure | before | now | spread | result |'
-    yield '|---' * 6 + '|'
-    yield from rows
+def table(results: Results) -> Table:
+    return Table(('Workload', 'Figure', 'Before', 'Now', 'Spread', 'Result'),
+                 [figure.row() for figure in figures(results)])

@@ -1,55 +1,41 @@
-"""How long messages stay in a Wirebird, by the histograms of its workers."""
+# mypy: allow-untyped-calls
+"""What Wirebird's workers count themselves: their busy time, and how long messages stay."""
 
+import collections
 import json
 import os
 import time
 
-from tests import harness as server
+from common import percentiles
+from common.processes import Report
+from common.rounds import ratio
+from tests import harness
 
-SHOWN_AFTER = 0.25  # seconds: a worker writes its figures ten times a second
-PAGE = '/workerz?buckets=1'
-BUSY = 'server_busy_ns_per_message'
-QUANTILES = {'residence_p50_us': 0.5, 'residence_p999_us': 0.999}
-
-
-def read(socket: str) -> dict:
-    """The workers' figures since the start. socket: the server's control_socket."""
-    def answer() -> dict | None:
-        status, text = server.ask(server.UnixConnection(str(socket)), 'GET', PAGE)
-        return json.loads(text) if status == 200 else None
-
-    server.wait_for(socket, lambda: os.path.exists(socket))
-    return server.wait_for(PAGE, answer)
+BUSY = 'server_busy_ns_per_message'  # without idle polling
+UPDATE_SECONDS = 0.25  # A worker publishes its counters ten times a second.
 
 
-def since(before: dict, socket: str) -> dict[str, float]:
-    """The residence times, and the busy time for each delivery, which leaves out idle polling."""
-    time.sleep(SHOWN_AFTER)
-    after = read(socket)
-    early, late = sums_of(before), sums_of(after)
-    delivered = sum(late.values()) - sum(early.values())
-    busy = sum(new['busy_ns'] - old['busy_ns']
-               for old, new in zip(before['workers'], after['workers']))
-    return between(early, late) | {BUSY: busy / delivered if delivered else 0}
+class Counters:
+    """Uses the control socket, because the kernel cannot reach a server on memif."""
 
+    def __init__(self, socket: str) -> None:
+        self.socket = socket
+        harness.wait_for(socket, lambda: os.path.exists(socket))
+        self.busy_ns = 0
+        self.messages: collections.Counter[float] = collections.Counter()  # by residence in µs
+        for worker in harness.wait_for('/workerz', self.workers):
+            self.busy_ns += worker['busy_ns']
+            self.messages.update({int(ns) / 1000: count
+                                  for ns, count in worker['latency']['buckets'].items()})
 
-def sums_of(page):
-    """{longest time in ns: messages} in a server's answer for PAGE."""
-    sums = {}
-    for worker in page['workers']:
-        for ns, count in worker['latency']['buckets'].items():
-            sums[int(ns)] = sums.get(int(ns), 0) + count
-    return sums
+    def workers(self) -> list[Report]:
+        status, text = harness.ask(harness.UnixConnection(self.socket), 'GET', '/workerz?buckets=1')
+        return list(json.loads(text)['workers']) if status == 200 else []
 
-
-def between(before, after):
-    """Figures for the tables: what the messages between two histograms have seen."""
-    counts = sorted((ns, count - before.get(ns, 0)) for ns, count in after.items())
-    total = sum(count for _, count in counts)
-    figures, seen = {}, 0
-    for ns, count in counts:
-        seen += count
-        for key, quantile in QUANTILES.items():
-            if key not in figures and total and seen >= quantile * total:
-                figures[key] = ns / 1000
-    return figures
+    def figures_since(self) -> Report:
+        time.sleep(UPDATE_SECONDS)
+        now = Counters(self.socket)
+        messages = now.messages - self.messages
+        return {BUSY: ratio(now.busy_ns - self.busy_ns, messages.total()),
+                'residence_p50_us': percentiles.of_histogram(messages, 0.5),
+                'residence_p999_us': percentiles.of_histogram(messages, 0.999)}

@@ -4,30 +4,20 @@ All threads of a comparison share one core, so a rate shows only the sum of thei
 for each thread, the busiest one would limit the rate.
 """
 
-import contextlib
-import pathlib
 import statistics
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 
-from comparison.placement import Report, Results
+from common.processes import Report
+from common.tables import Table
+from common.usage import ThreadTimes
+from comparison.workloads import Results
 
 KEY = 'busiest_thread_ns_per_message'
 SHARE = 'busiest_thread_share'  # of the CPU time of all threads
 TOTAL = 'server_cpu_ns_per_message'
 
-Times = dict[tuple[int, int], int]  # nanoseconds, by process and thread
 
-
-def read(processes: Iterable[int]) -> Times:
-    times = {}
-    for process in processes:
-        for task in pathlib.Path(f'/proc/{process}/task').glob('*'):
-            with contextlib.suppress(OSError, IndexError):  # the thread has ended
-                times[process, int(task.name)] = int((task / 'schedstat').read_text().split()[0])
-    return times
-
-
-def add_figures(report: Report, watched: int, before: Times, after: Times) -> Report:
+def add_figures(report: Report, watched: int, before: ThreadTimes, after: ThreadTimes) -> Report:
     """Scales the figures of the process that the load tool has watched to all processes, and adds
     those of the busiest thread."""
     used = {thread: time - before.get(thread, 0) for thread, time in after.items()}
@@ -59,10 +49,7 @@ def is_within(results: Results, ratio_max: float) -> bool:
     return bool(medians) and max(medians) <= ratio_max
 
 
-def table(results: Results) -> Iterator[str]:
-    rows = [f'| {name} | {statistics.median(each):.2f} | {min(each):.2f} to {max(each):.2f} |'
-            for name, each in ratios(results)]
-    if rows:
-        yield '\nCPU time of the busiest thread, relative to the build before\n'
-        yield '| workload | median of the rounds | range |\n|---|---|---|'
-        yield from rows
+def table(results: Results) -> Table:
+    return Table(('Workload', 'Busiest thread, relative to before', 'Range of the rounds'),
+                 [(name, f'{statistics.median(each):.2f}', f'{min(each):.2f} to {max(each):.2f}')
+                  for name, each in ratios(results)])

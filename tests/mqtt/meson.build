@@ -8,11 +8,11 @@ foreach name : ['messages', 'sessions', 'logins', 'operations', 'bad_input', 'cl
     timeout: 300)
 endforeach
 test('mqtt_load', find_program('python3'), env: engine_environment,
-  args: [files('../../perf/mqtt'), '--smoke', '--binary', wirebird_exe, '--load', mqtt_load],
+  args: [files('../../perf/run'), 'mqtt', '--brief', '--binary', wirebird_exe, '--load', mqtt_load],
   depends: control_exe, suite: ['system', 'mqtt'], timeout: 300)
 if get_option('buildtype') == 'release' and get_option('march') == 'auto'
   test('mqtt_instructions', find_program('python3'), env: engine_environment,
-    args: [files('../../perf/mqtt_instructions'), '--binary', wirebird_exe],
+    args: [files('../../perf/run'), 'mqtt_instructions', '--binary', wirebird_exe],
     depends: control_exe, suite: 'counts', timeout: 300)
 endif
 # This links no broker. The fakes derive from classes that have no type information.

@@ -1,5 +1,6 @@
 """The verdicts of perf/compare --before, on given figures."""
 
+import math
 import unittest
 
 from comparison import placement, regressions, threads, workloads
@@ -12,10 +13,10 @@ def report(key, run):
 
 
 def passes(key, before, after):
-    workload = workloads.Workload('row', (), (key,))
+    workload = workloads.Workload('row', '', (key,))
     results = {('TAP', f'{name}, own stack', workload): [report(key, each) for each in runs]
                for name, runs in (('before', before), ('wirebird', after)) if runs}
-    assert list(regressions.table(results))
+    assert list(regressions.table(results).lines())
     return regressions.has_passed(results)
 
 
@@ -27,7 +28,7 @@ class BusiestThreadTest(unittest.TestCase):
         self.assertEqual((figures[threads.TOTAL], figures[threads.KEY]), (50, 30))
 
     def test_the_median_of_the_ratios_of_the_rounds_is_judged(self):
-        workload = workloads.Workload('row', (), ())
+        workload = workloads.Workload('row', '', ())
         results = {('loopback', name, workload): [report(threads.KEY, each) for each in runs]
                    for name, runs in (('before', [100, 200, 400]), ('wirebird', [200, 140, 200]))}
         self.assertTrue(threads.is_within(results, 0.7))
@@ -55,6 +56,10 @@ class RegressionsTest(unittest.TestCase):
         self.assertFalse(passes('delivered_per_second', before, [(80, *near)] * 3 + [(40, *far)]))
         self.assertTrue(passes('delivered_per_second', before, [(100, *near)] * 3))
         self.assertTrue(passes('delivered_per_second', before, [(50, *far)] * 3))
+
+    def test_a_build_that_has_become_too_slow_for_a_percentile_fails(self):
+        self.assertFalse(passes('round_trip_p99_us', [1] * 3, [1, 1, math.nan]))
+        self.assertTrue(passes('round_trip_p99_us', [math.nan] * 3, [1] * 3))
 
     def test_a_build_that_did_not_run_fails(self):
         self.assertFalse(passes('latency_p50_us', [1] * 3, []))

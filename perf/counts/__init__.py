@@ -1,1 +1,0 @@
-"""Programs that Callgrind measures, and the check of their counts."""

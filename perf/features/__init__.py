@@ -1,1 +1,0 @@
-"""Loads for the commands that measure one feature each."""

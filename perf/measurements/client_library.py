@@ -1,0 +1,86 @@
+# mypy: allow-untyped-calls
+"""Latency and rates of libwirebird, beside bare rings, iceoryx, ZeroMQ and libnats.
+
+One thread publishes and receives. The server, or a relay for the paths that have none, runs on
+another CPU. Latency is for 100,000 messages of 64 B per second, from the moment at which a message
+was due. That rate overloads libnats on one core, so it gets 5,000. memif needs root.
+"""
+
+from collections.abc import Callable
+
+from common import percentiles, processes, rounds, servers
+from common.options import Options, Parser
+from common.tables import Output, Table, number
+from comparison import paths
+from tests import harness
+
+MESSAGES_PER_SECOND = {'latency': 100_000, 'light': 5000}  # by the mode of client_path
+RATE_SIZES_KIB = (1, 64)
+
+
+def add_options(parser: Parser) -> None:
+    parser.servers(before=False)
+    parser.program('--program', 'perf/client/client_path')
+    parser.rounds(5)
+    parser.seconds(1)
+    parser.rows(PATHS)
+
+
+def run(options: Options, mode: str, size: int, *path: str) -> processes.Report:
+    return processes.run_json('taskset', '-c', processes.GENERATOR_CPU, options.path_of('program'),
+                              mode, size, options.seconds, *path, timeout=60 + options.seconds)
+
+
+def latency(options: Options, *path: str, mode: str = 'latency') -> list[float]:
+    samples = int(options.seconds * MESSAGES_PER_SECOND[mode])
+    return [percentiles.screen(run(options, mode, 64, *path), samples)['latency_p50_us']]
+
+
+def library(options: Options, scheme: str, sizes: tuple[int, ...] = ()) -> list[float]:
+    socket = harness.folder() / 'nats.sock'
+    server = servers.start(options.path_of('binary'), '--idle', 'spin', '--unix_socket', socket)
+    url = servers.address_of(server) if scheme == 'tcp' else f'{scheme}://{socket}'
+    return latency(options, 'library', url) + [
+        run(options, 'rate', 1024 * size, 'library', url)['per_second'] for size in sizes]
+
+
+def memif(options: Options) -> list[float]:
+    path = paths.SharedMemory(paths.MEMIF)
+    path.start(options.path_of('binary'))
+    return latency(options, 'library', path.host, path.generator_nic, f'{paths.GENERATOR_IP}/24')
+
+
+def iceoryx(options: Options) -> list[float]:
+    with processes.on_server_cpu():
+        daemon = processes.Background('iox-roudi')
+    daemon.read_line('RouDi is ready')
+    result = latency(options, 'iceoryx', '')
+    # The relay ends by SIGKILL. RouDi cannot stop cleanly before it has noticed that.
+    daemon.read_line('not responding')
+    return result
+
+
+def libnats(options: Options) -> list[float]:
+    server = servers.start(options.peer())
+    return latency(options, 'libnats', f'nats://{servers.address_of(server)}', mode='light')
+
+
+PATHS: dict[str, Callable[[Options], list[float]]] = {
+    'two bare rings': lambda options: latency(options, 'rings', ''),
+    'libwirebird, shared memory': lambda options: library(options, 'shm', RATE_SIZES_KIB),
+    'libwirebird, own stack over memif': memif,
+    'libwirebird, Unix socket': lambda options: library(options, 'unix'),
+    'libwirebird, TCP': lambda options: library(options, 'tcp', RATE_SIZES_KIB),
+    'iceoryx through a polling relay': iceoryx,
+    'ZeroMQ through a proxy, `ipc://`':
+        lambda options: latency(options, 'zeromq', f'ipc://{harness.folder()}/zeromq'),
+    'libnats and nats-server, at 5,000 per second': libnats,
+}
+
+
+def measure(options: Options) -> Output:
+    chosen = {name: processes.scope()(PATHS[name]) for name in options.select(PATHS)}
+    results = rounds.alternate(options.rounds, chosen, lambda path: path(options))
+    yield Table(('Path', 'Median latency, µs', *(f'{n} KiB, per second' for n in RATE_SIZES_KIB)),
+                [(name, *(number(rounds.median(column)) for column in zip(*runs)))
+                 for name, runs in results.items()])
