@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154  # variables are shared with the sourcing script
-# The parts of tools/soak that must pass before a release: fresh and released.
+# The parts of tools/soak that must pass before a release: fresh, released and perf.
 
 # Where a fresh system has its clone. ccache makes the paths below the parent directory relative,
 # and those of system headers must stay absolute to match the entries of other clones.
@@ -70,4 +70,15 @@ build_clone() {
   grep -qxF "$version" "$1/meson.build" || sed -i "0,/^  version: .*/s//$version/" "$1/meson.build"
   (cd "$1" && configure build/release -Dbuildtype=release) &&
     build_listed "$1/build/release" tools/lib/test_programs "$1/build/release" system
+}
+
+# Shows that every measurement still runs. `manual` regenerates a copy of the performance page.
+perf() {
+  local name programs
+  mapfile -t programs < <(perf/run --programs)
+  tools/setup perf && step 'download peers' tools/setup peers && release "${programs[@]}" || exit 1
+  [[ ${#names[@]} -gt 0 ]] || mapfile -t names < <(perf/run --list)
+  for name in "${names[@]}"; do
+    count "perf/run $name" perf/run "$name" --brief --build build/release
+  done
 }
