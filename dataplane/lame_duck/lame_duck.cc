@@ -159,8 +159,8 @@ void lame_duck::advance(due_client& due, const connection_state& client, instant
   if (handover_.hand_over(due.id).state == member_state::irreplaceable) workers_.ends_group = true;
   const bool awaits_input =
       client.has_interest && !client.is_peer_gone && workers_.without_ending_input < worker_count_;
-  const bool is_needed =
-      awaits_input || port_.has_peer_ended(due.id) || is_serving(due.id, client, now) || awaits_receipt(due, client, now);
+  const bool is_needed = awaits_input || port_.has_peer_ended(due.id) ||
+                         is_serving(due.id, client, now) || awaits_receipt(due, client, now);
   due.state = is_needed ? client_phase::needed : client_phase::awaiting_pause;
   if (is_needed) due.since = now;
   const bool has_paused = now - client.last_activity >= quiet_time;

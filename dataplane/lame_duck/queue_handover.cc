@@ -13,7 +13,8 @@ constexpr duration client_move_time_max = 10s;
 constexpr duration withdrawal_time = 500ms;
 /// One in so many members may be on standby, so that a group at 80 % load keeps up.
 constexpr std::uint32_t members_per_standby = 8;
-/// One in so many busy members may idle for a whole grace period, in which queues have time to grow.
+/// One in so many busy members may idle for a whole grace period, in which queues have time to
+/// grow.
 constexpr std::uint32_t members_per_long_standby = 12;
 
 void queue_handover::add_moving_client(std::uint64_t id, instant now) {

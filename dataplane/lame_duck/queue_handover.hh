@@ -96,7 +96,8 @@ class queue_handover final : public timer, private broker::group_reviewer {
   collaborators with_;
   request_ledger* ledger_ = nullptr;  ///< null unless the server stops
   instant first_turn_{}, withdraw_by_ = never;
-  std::atomic<std::uint32_t>* on_standby_ = nullptr;  ///< of the group under review, like the next two
+  std::atomic<std::uint32_t>* on_standby_ =
+      nullptr;  ///< of the group under review, like the next two
   std::uint32_t group_size_ = 0;
   std::pair<instant, instant> replaced_at_;
   survey known_, found_;  ///< of the last walk, and of the present one

@@ -20,7 +20,10 @@ constexpr duration reconnect_time = 20ms;
 class loaded_stop {
  public:
   loaded_stop(std::uint64_t seed, const group_shape& shape)
-      : shape_(shape), sim_(seed, {{.workers = shape.workers}}), arrivals_(seed), answer_counts_(~seed) {
+      : shape_(shape),
+        sim_(seed, {{.workers = shape.workers}}),
+        arrivals_(seed),
+        answer_counts_(~seed) {
     for (unsigned i = 0; i < shape.members; ++i) {
       if (i >= shape.on_stopping_node)
         add_member(sim_.nodes.size() - 1, 0);
@@ -115,7 +118,8 @@ class loaded_stop {
     const message& job = is_plain ? requester_.publish("work") : requester_.request("work");
     answers_[&job] = draw_answer_count();
     const double uniform = static_cast<double>(arrivals_.below(1'000'000) + 1) / 1e6;
-    const auto gap = -std::log(uniform) * shape_.service_time * 100 / shape_.members / shape_.load_percent;
+    const auto gap =
+        -std::log(uniform) * shape_.service_time * 100 / shape_.members / shape_.load_percent;
     sim_.script.after(std::chrono::duration_cast<duration>(gap), [this] { send_requests(); });
   }
 

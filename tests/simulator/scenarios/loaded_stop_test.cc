@@ -52,7 +52,8 @@ TEST(loaded_stop, busy_members_with_two_answers_leave_after_their_last) {
 }
 
 TEST(loaded_stop, idle_members_with_two_answers_take_a_grace_period_each) {
-  const stop_result ours = sum_of_stops({4, 2, 10, 2, answer_style::two}, 1, stop_schedule::wirebird);
+  const stop_result ours =
+      sum_of_stops({4, 2, 10, 2, answer_style::two}, 1, stop_schedule::wirebird);
   EXPECT_EQ(ours.missed, 0U);
   EXPECT_GE(ours.length, default_grace_period * 3 / 2);
   // The first one uses the grace period of the server.
