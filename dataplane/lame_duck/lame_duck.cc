@@ -172,8 +172,8 @@ void lame_duck::advance(due_client& due, const connection_state& client, instant
     if (now < end_ && awaits_input && !port_.has_unprocessed_input(due.id)) return;
     count_timeouts(1);
   } else if (handover_.hand_over(due.id).state == member_state::standby &&
-             ledger_->has_open_queue_request(due.id)) {
-    count_timeouts(1);  // a hurried member, whose request might still have got an answer
+             (ledger_->has_open_queue_request(due.id) || port_.awaits_receipt(due.id))) {
+    count_timeouts(1);  // the wait for the member's answer or receipt has run out
   }
   due.state = client_phase::closing;
   port_.close_after_input(due.id, std::clamp(end_ - now, duration::zero(), last_input_time_max),
@@ -196,7 +196,7 @@ bool lame_duck::awaits_receipt(due_client& due, const connection_state& client, 
   const queue_handover::members& members = handover_.hand_over(due.id);
   if (members.state == member_state::irreplaceable || !ledger_->has_jobs_without_answer(due.id))
     return false;
-  if (due.receipt_requested_at < members.withdrawn_at) {
+  if (due.receipt_requested_at < members.withdrawn_at && now < client.last_delivery + grace_) {
     port_.request_receipt(due.id, now);
     due.receipt_requested_at = std::max(now, members.withdrawn_at);
   }

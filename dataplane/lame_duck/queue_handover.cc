@@ -13,9 +13,6 @@ constexpr duration client_move_time_max = 10s;
 constexpr duration withdrawal_time = 500ms;
 /// One in so many members may be on standby, so that a group at 80 % load keeps up.
 constexpr std::uint32_t members_per_standby = 8;
-/// One in so many busy members may idle for a whole grace period, in which queues have time to
-/// grow.
-constexpr std::uint32_t members_per_long_standby = 12;
 
 void queue_handover::add_moving_client(std::uint64_t id, instant now) {
   clients_[id].moves_until = now + client_move_time_max;
@@ -95,28 +92,35 @@ instant queue_handover::late_turn_of(std::uint64_t id, instant deadline) const n
 bool queue_handover::may_withdraw(const member& one, instant now) {
   const std::uint64_t id = one.connection;
   const member_profile profile = ledger_->profile_of(id, now);
-  const bool is_small_group = group_size_ < members_per_long_standby;
-  // A member that will wait a whole grace period need not wait for its turn too.
-  const bool is_early = profile.is_irregular && (!is_small_group || profile.is_mostly_idle) &&
-                        now + withdrawal_time < first_turn_ && !one.is_leaf_node;
-  if (!is_early && now < withdraw_by_ && !clients_.contains(id)) return false;
+  // A member that will idle for a whole grace period need not wait for its turn too.
+  const bool skips_turn = profile.is_irregular && profile.is_mostly_idle && !one.is_leaf_node &&
+                          now + withdrawal_time < first_turn_;
+  if (!skips_turn && now < withdraw_by_ && !clients_.contains(id)) return false;
   client& owner = clients_[id];
-  const instant deadline = deadline_of(profile);
-  // Any other serves on, and lets the others pass, until it can leave soon.
-  if (profile.is_busy && profile.has_overdue_request && now < deadline) return false;
-  const bool is_ready = owner.is_leaving && ((profile.is_irregular && !profile.is_busy) ||
-                                             now + withdrawal_time >= profile.known_at);
-  if (!owner.is_admitted && !owner.is_late) {
-    owner.is_late =
-        now >= deadline || (profile.is_busy && is_ready && now >= late_turn_of(id, deadline));
-    const std::uint32_t share =
-        profile.is_busy && profile.is_irregular ? members_per_long_standby : members_per_standby;
-    if (!owner.is_late && now < withdraw_by_ && (is_early || is_ready))
-      owner.quotas.push_back({on_standby_, std::max(group_size_ / share, 1U), one.weight});
+  // Other members keep serving until the ledger knows enough to let them leave soon.
+  const bool can_leave = owner.is_leaving && ((profile.is_irregular && !profile.is_busy) ||
+                                              now + withdrawal_time >= profile.known_at);
+  // A small group cannot spare a busy member that only waits for a request to expire. If the stop
+  // is long enough, three grace periods are reserved for members that always have such a request.
+  const instant reserved_from = withdraw_by_ - 3 * ledger_->grace();
+  const bool keeps_serving = group_size_ <= members_per_standby && profile.is_busy &&
+                             profile.has_overdue_request &&
+                             (now < reserved_from || reserved_from < first_turn_);
+  const std::uint32_t quota = std::max(group_size_ / members_per_standby, 1U);
+  // An overdue request of a regular member is no reason to hurry: it may still get its answer.
+  const bool is_blocked =
+      keeps_serving ? profile.is_irregular : now >= withdraw_by_ || *on_standby_ >= quota;
+  if (!owner.is_admitted || keeps_serving) {
+    const instant deadline = deadline_of(profile);
+    if (now >= deadline ||
+        (profile.is_busy && can_leave && is_blocked && now >= late_turn_of(id, deadline)))
+      owner.is_out_of_time = true;
   }
-  if (profile.is_busy && (owner.is_late || (owner.is_admitted && is_small_group)))
-    ledger_->hurry(id);
-  return owner.is_admitted || owner.is_late;
+  if (owner.is_out_of_time && profile.is_busy) ledger_->hurry(id);
+  if (owner.is_out_of_time || keeps_serving) return owner.is_out_of_time;
+  if (!owner.is_admitted && now < withdraw_by_ && (skips_turn || can_leave))
+    owner.quotas.push_back({on_standby_, quota, one.weight});
+  return owner.is_admitted;
 }
 
 bool queue_handover::belongs_on_standby(const member& one, instant now) {

@@ -73,8 +73,8 @@ class queue_handover final : public timer, private broker::group_reviewer {
   };
   struct client {
     bool is_leaving = false;
-    bool is_admitted = false;  ///< it counts against its `quotas`, and may go on standby
-    bool is_late = false;      ///< it may go on standby without that, because the time is short
+    bool is_admitted = false;     ///< it counts against its `quotas`, and may go on standby
+    bool is_out_of_time = false;  ///< it may go on standby beyond the quotas
     instant moves_until{};
     members known, found;
     std::vector<standby_quota> quotas;

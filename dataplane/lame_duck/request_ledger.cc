@@ -11,6 +11,10 @@ constexpr std::size_t entries_max = 65'536;
 constexpr std::uint32_t open_max = 4096;  ///< leaves entries for the other clients
 /// Fewer requests come close together, or stay unanswered, by chance.
 constexpr std::uint32_t busy_requests_min = 4;
+/// Fewer requests get the same number of answers by chance.
+constexpr std::uint32_t equal_requests_min = 8;
+/// A member that skips so many requests is unlikely to reach a moment without an overdue one.
+constexpr std::uint64_t unanswered_max = 32;
 /// Even the fastest service pauses for so long, for example to collect garbage.
 constexpr duration answer_time_min = 250ms;
 
@@ -31,7 +35,7 @@ void request_ledger::expire(instant now) {
   for (; !entries_.empty() && entries_.front().began + grace_ <= now; entries_.pop_front()) {
     entry& oldest = entries_.front();
     history& of = *oldest.of;
-    if (oldest.open > 0) of.has_unanswered = true;
+    of.unanswered += oldest.open;
     if (oldest.open > 0 || oldest.extra_answers < of.extra_answers_max)
       of.has_left_unfinished = true;
     of.open -= oldest.open;
@@ -42,56 +46,74 @@ void request_ledger::expire(instant now) {
 
 member_profile request_ledger::profile_of(std::uint64_t client, instant now) {
   const history& of = clients_[client][member];
-  if (of.requests == 0) return {.is_busy = of.has_plain_jobs, .answer_time = answer_time(of)};
-  const instant known_at = of.first + grace_;
   const duration expected = answer_time(of);
-  // The time on standby does not count. If even the slowest answer takes less than half of the time
-  // between two requests, the member can do the work of another one too.
-  const duration watched = std::max(of.last, std::min(now, known_at)) - of.first;
-  const bool is_busy =
-      of.requests >= busy_requests_min &&
-      (of.has_answered() ? of.longest_answer > watched / of.requests / 2 : of.has_unanswered);
-  // Two grace periods show whether a member leaves requests unfinished as a rule.
-  const bool is_undecided = !of.has_left_unfinished && now < known_at + grace_;
+  const bool busy = is_busy(of, now);
+  if (of.requests == 0) return {.is_busy = busy, .answer_time = expected};
   return {.is_irregular = of.is_irregular(),
-          .is_busy = is_busy,
-          .is_mostly_idle = !is_busy && watched >= busy_requests_min * expected,
-          .has_overdue_request =
-              is_undecided && !of.unfinished.empty() && now > of.unfinished.front() + expected,
-          .known_at = known_at,
+          .is_busy = busy,
+          .is_mostly_idle = !busy && now >= of.first + busy_requests_min * expected,
+          .has_overdue_request = has_overdue_request(of, now),
+          .known_at = of.first + grace_,
           .answer_time = expected};
 }
 
-/// A request may wait for the slowest one so far, and then take as long itself.
-duration request_ledger::answer_time(const history& of) const noexcept {
-  if (of.has_untracked && of.has_answered()) return grace_;
-  return std::min(std::max(2 * of.longest_answer, answer_time_min), grace_);
+bool request_ledger::is_busy(const history& of, instant now) const noexcept {
+  // Nothing shows how long a job without an answer takes.
+  if (of.has_plain_jobs) return true;
+  if (of.requests < busy_requests_min) return false;
+  if (!of.has_answered()) return of.unanswered > 0;
+  // The time on standby does not count.
+  const duration watched = std::max(of.last, std::min(now, of.first + grace_)) - of.first;
+  return of.longest_answer > watched / of.requests / 2;
 }
 
-instant request_ledger::expected_end(const history& of) const noexcept {
-  const duration expected = answer_time(of);
-  // If the number of answers varies, it does not show that a request is finished.
-  if (of.has_left_unfinished && of.extra_answers_max > 0) return of.last + expected;
+bool request_ledger::has_overdue_request(const history& of, instant now) const noexcept {
+  const bool shares_reply_subjects = of.open != of.unfinished.size();
+  if (of.open == 0 || !of.has_answered() || of.extra_answers_max > 0 || shares_reply_subjects ||
+      of.unanswered > unanswered_max)
+    return false;
+  const instant oldest = of.unfinished.front();
+  const bool is_slow = now > oldest + answer_time(of);
+  // Several open requests without a later answer are those of a member that hangs.
+  return oldest < of.last_answered ? is_slow || !of.has_reordered : is_slow && of.open == 1;
+}
+
+/// A request may wait for the slowest one so far. If the member keeps up, the work on it then takes
+/// less than the mean time between two requests.
+duration request_ledger::answer_time(const history& of) const noexcept {
+  if (!of.has_answered()) return std::min(answer_time_min, grace_);
+  if (of.has_untracked) return grace_;
+  const duration mean_gap = std::max(of.last - of.first, grace_) / std::max(of.requests, 1U);
+  const duration work = std::clamp(mean_gap, of.longest_answer / 4, of.longest_answer);
+  return std::min(std::max(of.longest_answer + work, answer_time_min), grace_);
+}
+
+instant request_ledger::expected_end(const history& of, instant now) const noexcept {
+  const duration limit = of.is_hurried ? answer_time(of) : grace_;
+  // The number of answers shows that a request is finished only if that number does not vary.
+  if (of.has_left_unfinished && of.extra_answers_max > 0) return of.last + limit;
+  const bool has_known_number = of.extra_answers_max == 0 || of.requests >= equal_requests_min;
+  if (of.is_irregular() && !of.is_hurried && !(has_known_number && is_busy(of, now)))
+    return of.last + grace_;
   const instant newest = of.unfinished.empty() ? instant::min() : of.unfinished.back();
-  return std::max(of.last_uncertain + expected,
-                  newest + (of.has_left_unfinished ? expected : grace_));
+  return std::max(of.last_uncertain + limit, newest + (of.has_left_unfinished ? limit : grace_));
 }
 
 bool request_ledger::may_owe_answer(std::uint64_t client, instant now) {
   const history& of = clients_[client][member];
-  if (of.requests == 0) return false;
-  if (now < of.first + grace_) return true;
-  if (of.is_hurried) return now < expected_end(of);
-  return of.open > 0 || (of.is_irregular() && now < of.last + grace_);
+  return of.requests > 0 && now < std::max(of.first + grace_, expected_end(of, now));
 }
 
 request_state request_ledger::state_of(std::uint64_t client, instant since, instant now) {
   request_state state = request_state::idle;
-  for (const history& of : clients_[client]) {
-    if (of.has_unanswered && !of.has_answered()) continue;
+  const auto& histories = clients_[client];
+  for (const role as : {member, subscriber, requester}) {
+    const history& of = histories[as];
+    if (of.unanswered > 0 && !of.has_answered()) continue;
     const bool may_add_answer =
         of.extra_answers_max > 0 && now < of.last + of.longest_answer * 5 / 4;
-    if (of.is_hurried ? now >= expected_end(of) : of.open == 0 && !may_add_answer) continue;
+    if (of.open == 0 && !may_add_answer) continue;
+    if (as == member && now >= expected_end(of, now)) continue;
     if (of.last_answered > since) return request_state::continuous;
     state = request_state::waiting;
   }
@@ -131,6 +153,7 @@ void request_ledger::add_answers(role as, const message& answer, std::uint32_t c
   of.open -= first_answers;
   request.open -= first_answers;
   request.extra_answers += count - first_answers;
+  if (request.began < of.last_answered) of.has_reordered = true;
   of.last_answered = std::max(of.last_answered, request.began);
   of.longest_answer = std::max(of.longest_answer, answer.now - request.began);
   if (request.open > 0) return;

@@ -23,9 +23,9 @@ struct member_profile {
   bool is_busy = false;
   /// It is not busy, and was watched for long enough to say so.
   bool is_mostly_idle = false;
-  /// A request has exceeded `answer_time`, and may become the first one that it leaves unfinished.
+  /// It answers other requests once, but seems to have skipped one that is still open.
   bool has_overdue_request = false;
-  /// Its first request shows only then, after a whole grace period, how many answers it gets.
+  /// One grace period after its first request, the number of answers to that request is known.
   instant known_at = instant::min();
   /// The time in which it is expected to finish a request; at most one grace period.
   duration answer_time{};
@@ -45,10 +45,9 @@ class request_ledger final : public broker::request_observer {
 
   [[nodiscard]] duration grace() const noexcept { return grace_; }
   [[nodiscard]] member_profile profile_of(std::uint64_t client, instant now);
-  /// Whether the client may still answer a queue message. An irregular member may do so for a whole
-  /// grace period, unless it is hurried.
+  /// Whether the client may still answer a queue message.
   [[nodiscard]] bool may_owe_answer(std::uint64_t client, instant now);
-  /// From now on, the member is expected to answer as it has done so far.
+  /// A member that has left a request unfinished now gets only its `answer_time` for the others.
   void hurry(std::uint64_t client) { clients_[client][member].is_hurried = true; }
   [[nodiscard]] bool has_open_queue_request(std::uint64_t client) {
     return clients_[client][member].open > 0;
@@ -56,7 +55,7 @@ class request_ledger final : public broker::request_observer {
   /// Whether it gets queue messages whose arrival no answer confirms.
   [[nodiscard]] bool has_jobs_without_answer(std::uint64_t client) {
     const history& of = clients_[client][member];
-    return of.has_plain_jobs || of.has_unanswered;
+    return of.has_plain_jobs || of.unanswered > 0;
   }
   /// Requests that began after `since` are recent.
   [[nodiscard]] request_state state_of(std::uint64_t client, instant since, instant now);
@@ -66,14 +65,16 @@ class request_ledger final : public broker::request_observer {
   /// The requests of one client in one role. The times are those at which requests began.
   struct history {
     [[nodiscard]] bool is_irregular() const noexcept {
-      return has_unanswered || extra_answers_max > 0 || has_untracked;
+      return unanswered > 0 || extra_answers_max > 0 || has_untracked;
     }
     [[nodiscard]] bool has_answered() const noexcept { return last_answered != instant::min(); }
 
     std::uint32_t requests = 0, open = 0;
+    std::uint64_t unanswered = 0;
     std::uint32_t extra_answers_max = 0;  ///< to one request, after the first
-    bool has_unanswered = false, has_left_unfinished = false, has_untracked = false;
+    bool has_left_unfinished = false, has_untracked = false;
     bool has_plain_jobs = false;  ///< queue messages without a reply subject
+    bool has_reordered = false;   ///< it has answered a request after a later one
     bool is_hurried = false;
     instant first = never, last = instant::min(), last_answered = instant::min();
     instant last_uncertain = instant::min();  ///< it may be unfinished without being listed
@@ -97,8 +98,10 @@ class request_ledger final : public broker::request_observer {
   /// returns: whether the request was listed as unfinished.
   static bool remove_from_unfinished(entry&) noexcept;
   [[nodiscard]] duration answer_time(const history&) const noexcept;
-  /// When a hurried member is expected to have sent its last answer.
-  [[nodiscard]] instant expected_end(const history&) const noexcept;
+  [[nodiscard]] bool is_busy(const history&, instant now) const noexcept;
+  [[nodiscard]] bool has_overdue_request(const history&, instant now) const noexcept;
+  /// When a member is expected to have sent its last answer.
+  [[nodiscard]] instant expected_end(const history&, instant now) const noexcept;
 
   const broker::lame_duck_port& port_;
   duration grace_;
