@@ -112,7 +112,8 @@ class Model:
                 imports.append({each.kind: {'account': exporter, 'subject': each.pattern}}
                                | ({'prefix': each.prefix[:-1]} if each.prefix else {}))
         users = [f'{{user: {name}{number}, password: {name}{number}, '
-                 f'permissions: {{subscribe: {rules}}}}}' for number, rules in enumerate(self.users)]
+                 f'permissions: {{subscribe: {rules}}}}}'
+                 for number, rules in enumerate(self.users)]
         if name == 'APP':
             down, up = (Rules(each.allow) if self.denies_at_site else each for each in self.exits)
             users.append('{user: site, password: site, '

@@ -53,7 +53,8 @@ def link_block(model, server, ports):
         return f'leafnodes {{ {own} }}'
     remotes = [{'url': f'nats://site:site@127.0.0.1:{ports[HUB]}', 'account': 'APP'}]
     if model.denies_at_site:
-        remotes[0] |= {'deny_imports': model.exits[HUB].deny, 'deny_exports': model.exits[SITE].deny}
+        remotes[0] |= {'deny_imports': model.exits[HUB].deny,
+                       'deny_exports': model.exits[SITE].deny}
     storage = '' if model.link == 'leaf' else 'default_js_domain { APP: d0 }\n'
     return f'{storage}leafnodes {{ remotes: {json.dumps(remotes)} }}'
 
@@ -138,14 +139,16 @@ def play(seed):
     places = [(HUB, 'APP'), (SITE, 'APP'), (HUB, 'THIRD')]
     sources = list(itertools.product((HUB, SITE), ('FEED', 'APP')))
     publishers = {at: servers[at[0]].device_soon(user=at[1] + '0') for at in sources}
-    readers = [each for at in places for each in subscribe_devices(model, draw, servers[at[0]], *at)]
+    readers = [each for at in places
+               for each in subscribe_devices(model, draw, servers[at[0]], *at)]
     readers += [each for at in places for each in subscribe_clients(model, servers[at[0]], *at)]
     settle_all()
     messages = [(*at, topic, qos, qos != 1 and draw.random() < 0.3)
                 for at in sources for topic in TOPICS for qos in (1, 1, draw.choice([0, 2]))]
     draw.shuffle(messages)
     for number, (server, account, topic, qos, retain) in enumerate(messages):
-        publishers[server, account].publish(topic.replace('.', '/'), f'<marker {number}>', qos, retain)
+        publisher = publishers[server, account]
+        publisher.publish(topic.replace('.', '/'), f'<marker {number}>', qos, retain)
     await_permitted(model, readers, messages)
     settle_all()
     leaks = [f'{reader[:4]} has {messages[number]}' for reader in readers
