@@ -75,8 +75,11 @@ struct broker::parts {
   interest_mirror mirror{peers.alone() ? nullptr : &directory, interest, linked, tasks};
   route_table routes;
   subject_mapper mapper{subject_buffer, counts, names, choices};
+  message_poster post = [this](account_state& in, std::string_view to, std::string_view payload) {
+    own.post(in, std::string(to), std::string(payload));
+  };
   batch_output output{{rules, taps, counts, tenants, flow.batch, flow.messages, flow.memory_use,
-                       heap, flow.eviction, routed, subject_buffer, recent},
+                       heap, flow.eviction, routed, subject_buffer, recent, post},
                       linked,
                       peers};
   receiver_choice choice{{routes, linked, output.clients, output.links, counts, choices},
@@ -121,8 +124,8 @@ struct broker::parts {
   intrusive_list<subscriber, metered_tag> unranked;  ///< `metered` of the window that has ended
 
   std::size_t leaf_subscriptions = 0;
-  link_session::collaborators for_links{
-      stages, flow, by_id, linked, routes, choices, recent, leaf_subscriptions, own};
+  link_session::collaborators for_links{stages, flow,    by_id,  linked,
+                                        routes, choices, recent, leaf_subscriptions};
   leaf_session::collaborators for_leaves{for_links, logins, advisories, identity,
                                          names,     secret, ids};
   links all_links;

@@ -1,9 +1,12 @@
 #include "dataplane/mqtt/imported_copies.hh"
 
 #include "dataplane/auth/permission.hh"
+#include "dataplane/mqtt/shared_group.hh"
 #include "protocol/mqtt/guarded_copy.hh"
 
 namespace wirebird::mqtt {
+
+static_assert(shared_group::queue == members_queue);
 
 bool rules_allow_storing(worker_services& worker, std::string_view published,
                          const broker::import_target& target) {
@@ -26,7 +29,12 @@ std::string imported_headers(const mqtt_store& importer, const mqtt::message& co
   const broker::server_facts server = importer.worker.server();
   const std::string_view site = server.cluster.empty() ? server.name : server.cluster;
   std::string line(imported_header);
-  line.append(":").append(importer.is_local() ? "-" : origin_tag(site, importer.account.name()));
+  line.append(":-");
+  // With a longer domain, the headers could exceed the room that message_copies leaves for them.
+  constexpr std::size_t domain_bytes_max = 40;
+  if (!importer.is_local())
+    line.append(origin_tag(site, importer.account.name()))
+        .append(importer.domain(), 0, domain_bytes_max);
   return stored_headers(content, id).insert(publish_headers(1).size() - 2, line.append("\r\n"));
 }
 

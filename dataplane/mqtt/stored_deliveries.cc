@@ -1,6 +1,7 @@
 #include "dataplane/mqtt/stored_deliveries.hh"
 
 #include "dataplane/mqtt/mqtt_client.hh"
+#include "protocol/mqtt/guarded_copy.hh"
 
 namespace wirebird::mqtt {
 
@@ -33,7 +34,9 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   const std::string_view subject = message.subject.substr(message_stream.prefix.size());
   qos = std::min(qos, qos_in(message.headers));
   std::uint16_t id = ledger.id_of(consumer, info->sequence);
-  if (qos == 0 || !subscriber.may_receive(sid, subject)) return acknowledge(message.reply);
+  if (qos == 0 || !subscriber.may_receive(sid, subject) ||
+      (has_imported_header(message.headers) && is_confined(message.headers)))
+    return acknowledge(message.reply);
   if (id == 0 && !is_shared(sid))
     session_.consumers.count_copy(sid, copy_event::delivered,
                                   {subject, message.payload, message.headers});

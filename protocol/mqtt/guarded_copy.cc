@@ -30,7 +30,10 @@ void read_stored_part(guarded_copy& copy, std::string_view block) noexcept {
   copy.subject.remove_prefix(message_stream.prefix.size());
   const std::string_view value = header_value(block, imported_header);
   copy.is_imported = !value.empty();
-  if (value.size() == 2 * name_tag_size) copy.origin = value;
+  copy.is_confined = value.starts_with('!');
+  if (value.size() <= 2 * name_tag_size) return;
+  copy.origin = value.substr(1, 2 * name_tag_size);
+  copy.domain = value.substr(1 + 2 * name_tag_size);
 }
 
 std::optional<guarded_copy> read_addressed_copy(std::string_view subject,
@@ -65,6 +68,32 @@ std::optional<guarded_copy> read_guarded_copy(std::string_view subject, std::str
   }
   read_stored_part(copy, headers);
   return copy.is_imported ? std::optional(copy) : std::nullopt;
+}
+
+bool is_confined(std::string_view block) noexcept {
+  return header_value(block, imported_header).starts_with('!');
+}
+
+std::string with_confinement(std::string_view block, bool is_on) {
+  std::string changed(block);
+  const std::ptrdiff_t at = header_value(block, imported_header).data() - block.data();
+  changed.begin()[at] = is_on ? '!' : '-';
+  return changed;
+}
+
+std::string_view answer_to_refused(const guarded_copy& copy) {
+  using enum guarded_copy::form;
+  // A group's message is offered for 2 s, so that a permitted member can reconnect.
+  constexpr std::uint64_t offers_max = 20;
+  constexpr std::string_view offer_again = R"(-NAK {"delay":100000000})";
+  if (copy.kind == write && copy.reply.starts_with(reply_root))
+    return R"({"error":{"code":403,"description":"a leaf connection refuses their topic"}})";
+  const auto info = read_ack_subject(copy.reply);
+  if (!info) return {};
+  const bool is_shared = !deliver_subject_of_job(copy.reply).empty();
+  if (copy.kind == delivery)
+    return is_shared && info->deliveries < offers_max ? offer_again : "+ACK";
+  return copy.kind == job && is_shared ? offer_again : "";
 }
 
 std::string site_tag(std::string_view site) {

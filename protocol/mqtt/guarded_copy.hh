@@ -13,10 +13,13 @@
 namespace wirebird::protocol::mqtt {
 
 /// The second header of a copy that is stored for an importing account. The stream keeps it, so the
-/// deliveries of consumers have it too. Its value is `-` or an origin_tag().
+/// deliveries of consumers have it too. Its value is `-`, followed by an origin_tag() and a
+/// domain if another server stores. A confined copy has `!` instead of `-`.
 inline constexpr std::string_view imported_header = "Nmqtt-Imported";
 /// The part of a reply subject that says that the response has a message of `$MQTT_msgs`.
 inline constexpr std::string_view loaded_message_kind = "API.STREAM.MSG.GET";
+/// The queue in which the members of a shared subscription get deliveries and relays.
+inline constexpr std::string_view members_queue = "members";
 
 struct guarded_copy {
   enum class form : std::uint8_t {
@@ -29,11 +32,13 @@ struct guarded_copy {
 
   form kind{};
   std::string_view subject{};  ///< of the live message
-  std::string_view reply{};    ///< of a delivery or a job: its acknowledgement subject
+  std::string_view reply{};    ///< where the writer or the consumer expects an answer
   std::string_view address{};  ///< of a relay, a job or a loaded message
   bool is_imported = false;
+  bool is_confined = false;  ///< a hub stores it only for its origin
   /// Of an imported message whose server has no JetStream of its own for it; otherwise empty.
   std::string_view origin{};
+  std::string_view domain{};  ///< of the origin's stream
 };
 
 [[nodiscard]] inline bool may_be_guarded(std::string_view subject) noexcept {
@@ -60,6 +65,13 @@ struct guarded_copy {
 [[nodiscard]] std::optional<guarded_copy> read_guarded_copy(std::string_view subject,
                                                             std::string_view reply,
                                                             std::string_view headers) noexcept;
+
+[[nodiscard]] bool is_confined(std::string_view block) noexcept;
+/// requires: the block of an imported copy.
+[[nodiscard]] std::string with_confinement(std::string_view block, bool is_on);
+/// Without this answer, a writer would wait, and deliveries would fill the window of their
+/// consumer. returns: an empty text if the copy needs none.
+[[nodiscard]] std::string_view answer_to_refused(const guarded_copy&);
 
 /// `site`: the name of a cluster, or of a server without one.
 [[nodiscard]] std::string site_tag(std::string_view site);

@@ -64,7 +64,7 @@ class Model:
         self.denies_at_site = draw.random() < 0.5
         self.users = [Rules(), Rules(deny=topics()), Rules(deny=topics() + STORED),
                       Rules(topics() + [draw.choice(['$MQTT.JSA.>', '$MQTT.>', '*.*.t.*'])]),
-                      Rules(['$MQTT.msgs.>'])]
+                      Rules(['$MQTT.msgs.>']), Rules(deny=topics() + STORED[:1])]
 
     def mapped(self, server, account, subject):
         return self.mappings[server, account].get(subject, subject)

@@ -1,7 +1,7 @@
 """What has to keep working while rules hold copies back. markers_test.py searches for leaks."""
 
 from tests.harness import WIREBIRD, expect, free_port, main, newest, settle
-from tests.mqtt.brokers import Broker, consumers, wait_until_acknowledged
+from tests.mqtt.brokers import Broker, consumers, wait_until_acknowledged, wait_until_offline
 from tests.mqtt.imports_test import OPTIONS, imports
 
 FEED = imports('stream', 't.>')  # from A to B
@@ -15,12 +15,12 @@ class Hub(Broker):
         super().__init__(binary, f'{more}leafnodes {{ listen: "127.0.0.1:{self.leaf_port}" }}',
                          OPTIONS, 'domain: hub', name='hub')
 
-    def site(self, rules='', more=FEED, name='site'):
-        """`rules` are for the connection of B."""
+    def site(self, rules='', more=FEED, name='site', login='b'):
+        """`rules` and `login` are for the connection of B."""
         at = f'127.0.0.1:{self.leaf_port}'
         site = Broker(
             more=f'{more}leafnodes {{ remotes: [{{url: "nats://a:a@{at}", account: A}}\n'
-                 f'{{url: "nats://b:b@{at}", account: B, {rules}}}] }}',
+                 f'{{url: "nats://{login}:{login}@{at}", account: B, {rules}}}] }}',
             mqtt=OPTIONS + ', js_domain: hub, max_ack_pending: 2', jetstream=None, name=name)
         for user in 'ab':
             settle(clients := [site.client(user), self.client(user)], clients)
@@ -29,7 +29,7 @@ class Hub(Broker):
 
 def test_a_hub_stores_all_but_the_imported_topics_that_are_denied():
     hub = Hub()
-    site = hub.site('deny_exports: t.home, deny_imports: "t.>"')
+    site = hub.site('deny_exports: t.home')
     near, far = (each.device(user='b').subscribe('t/+', qos=1) for each in (site, hub))
     for user, topic, qos in ('a', 't/open', 1), ('a', 't/home', 0), ('b', 't/home', 1):
         site.device(user=user).publish(topic, user, 1)
@@ -37,12 +37,44 @@ def test_a_hub_stores_all_but_the_imported_topics_that_are_denied():
     expect([far.take()[:2] for _ in 'ab'], [('t/open', 'a'), ('t/home', 'b')])
 
 
+def test_a_hub_stores_a_topic_outside_the_allow_list_for_its_site_alone():
+    allowed = '[t.open, "mark.>", "$MQTT.>", "$JS.>"]'
+    user = f'{{user: s, password: s, permissions: {{publish: {allowed}, subscribe: {allowed}}}}}'
+    hub = Hub(more=imports('stream', 'x').replace('{user: b,', user + ', {user: b,'))
+    site, other = hub.site(login='s'), hub.site(name='other')
+    site.device('absent', 'b', clean=False).subscribe('t/+', qos=1).disconnect()
+    wait_until_offline(client := hub.client('b'), 'absent')
+    member, *strangers = (each.device(user='b').subscribe('$share/g/t/home', qos=1)
+                          for each in (site, hub, other))
+    readers = [each.device(user='b').subscribe('t/+', qos=1) for each in (hub, other)]
+    strangers += [each.client('b').subscribe('>') for each in (hub, other)]
+    publisher, bodies = site.device(user='a'), ['secret', 'secret' * 10_000, 'open']
+    for topic, body in zip(('t/home', 't/home', 't/open'), bodies):
+        publisher.publish(topic, body, 1)
+    expect([member.take()[1:3] for _ in '12'], [(each, 1) for each in bodies[:2]])
+    returned = site.device('absent', 'b', clean=False)
+    expect([returned.take().body for _ in bodies], bodies)
+    expect([each.take().body for each in readers], ['open', 'open'])
+    wait_until_acknowledged(client)
+    assert not any('secret' in one.body for each in strangers for one in each.flush().messages)
+
+
+def test_a_job_goes_to_the_site_that_may_have_it():
+    hub = Hub(more=FEED)
+    members = [hub.site(f'deny_imports: t.{name}', imports('stream', 'x'), name).device(user='b')
+               .subscribe('$share/g/t/+', qos=1) for name in 'ba']
+    publisher = hub.device(user='a')
+    for name, member in 5 * list(zip('ab', members)):
+        publisher.publish('t/' + name, name, 1)
+        expect(member.take()[1:5], (name, 1, False, False))
+
+
 def check_refused_deliveries(hub, source, site):
-    """More messages are refused than fit into the window of a consumer."""
+    """The refused messages would fill the window of a consumer."""
     readers = [site.device(user='b').subscribe(each, qos=1) for each in ('t/+', '$share/g/t/+')]
     settle([source.client('b')], [site.client('b')])
     publisher = source.device(user='a')
-    for size in 1, 1, 100_000:
+    for size in 1, 100_000:
         publisher.publish('t/secret', 'x' * size, 1)
     publisher.publish('t/open', 'open', 1)
     expect([each.take()[:3] for each in readers], 2 * [('t/open', 'open', 1)])

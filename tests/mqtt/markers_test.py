@@ -13,7 +13,7 @@ import random
 import re
 
 from tests.engine import engines
-from tests.harness import free_port, main, settle
+from tests.harness import free_port, main, settle, wait_for
 from tests.mqtt.access_model import ACCOUNTS, HUB, LINKS, SITE, TOPICS, Model
 from tests.mqtt.brokers import Broker
 
@@ -89,7 +89,7 @@ def subscribe_devices(model, draw, broker, server, account):
     if account == 'APP' and (server == SITE or draw.random() < 0.5):
         yield add('stuck member', 0, ['$share/g/#'], 1, receive=1)
         yield add('member', 0, ['$share/g/#'], 1)
-        yield add('member', draw.randrange(2), ['$share/g/t/+'], draw.randrange(2))
+        yield add('namesake', draw.randrange(2), ['$share/g/t/+'], draw.randrange(2))
 
 
 def subscribe_clients(model, broker, server, account):
@@ -103,9 +103,13 @@ def subscribe_clients(model, broker, server, account):
 
 
 def may_see(reader, copies):
-    return any(each[:2] == reader[:2]
-               and reader.rules.permit(each.subject if reader.kind == 'NATS client' else each.topic)
-               for each in copies)
+    def subject_of(copy):
+        if reader.kind != 'NATS client':
+            return copy.topic
+        # Deny rules apply to the subject under which a consumer's message is shown.
+        is_renamed = copy.subject.startswith('$MQTT.sub.') and reader.rules.deny
+        return '$MQTT.msgs.' + copy.topic if is_renamed else copy.subject
+    return any(each[:2] == reader[:2] and reader.rules.permit(subject_of(each)) for each in copies)
 
 
 def await_permitted(model, readers, messages):
@@ -122,6 +126,16 @@ def await_permitted(model, readers, messages):
         except TimeoutError:
             missing = [messages[each] for each in due - reader.client.socket.markers()]
             raise AssertionError(f'{reader[:4]} lacks {missing}: {vars(model)}') from None
+
+
+def await_passed_job(readers, publisher):
+    """Of so many jobs, a stuck member gets several, which only an envelope brings to another."""
+    members = [each for each in readers if each.kind in ('member', 'stuck member')]
+    jobs = {f'job {number}' for number in range(8)}
+    for each in jobs:
+        publisher.publish('t/open', each, 1)
+    wait_for('all jobs', lambda: jobs <= {
+        one.body for each in members for one in each.client.flush().messages})
 
 
 def play(seed):
@@ -150,6 +164,7 @@ def play(seed):
         publisher = publishers[server, account]
         publisher.publish(topic.replace('.', '/'), f'<marker {number}>', qos, retain)
     await_permitted(model, readers, messages)
+    await_passed_job(readers, publishers[SITE, 'APP'])
     settle_all()
     leaks = [f'{reader[:4]} has {messages[number]}' for reader in readers
              for number in sorted(reader.client.flush().socket.markers())
@@ -158,7 +173,7 @@ def play(seed):
 
 
 def seeded_tests():
-    first, _, last = os.environ.get('WIREBIRD_SEEDS', '4').partition('-')
+    first, _, last = os.environ.get('WIREBIRD_SEEDS', '4-7').partition('-')
     return {f'test_seed_{seed}': functools.partial(play, seed)
             for seed in range(int(first), int(last or first) + 1)}
 

@@ -283,6 +283,7 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
     }
   }
   with_.counts.queue_messages_lost.add();
+  with_.output.links.on_unserved(message, chosen.group);
   if (question == 0) return;
   const crossing::no_responders report{origin.connection, question, message.item.reply,
                                        message.item.subject};

@@ -152,6 +152,15 @@ bool leaf_permissions::permits_content(std::string_view subject, bool is_outgoin
          (user_ == nullptr || auth::may_publish(*user_, subject));
 }
 
+bool leaf_permissions::denies(std::string_view subject) const {
+  const auto covers = [subject](const auth::permission& rules) {
+    return !auth::may_deliver(rules, subject, {});
+  };
+  return covers(incoming_) || covers(outgoing_) || covers(learnt_.publish) ||
+         covers(learnt_.subscribe) ||
+         (user_ != nullptr && (covers(user_->publish) || covers(user_->subscribe)));
+}
+
 bool leaf_permissions::lets_all_ordinary_out() const {
   const auto is_open = [](const auth::permission& rules) {
     return rules.allow.empty() &&

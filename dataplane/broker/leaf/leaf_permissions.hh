@@ -63,6 +63,8 @@ class leaf_permissions {
   [[nodiscard]] bool may_announce(std::string_view subject, std::string_view queue) const;
   /// Whether the lists permit a message with this subject that travels under another one.
   [[nodiscard]] bool permits_content(std::string_view subject, bool is_outgoing) const;
+  /// Whether any deny rule, for either direction, covers this subject.
+  [[nodiscard]] bool denies(std::string_view subject) const;
 
  private:
   /// Whether the message that MQTT relays under this subject, if any, may pass.

@@ -3,9 +3,10 @@
 #include "dataplane/broker/publish/copy_rules.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/publish/message_builder.hh"
+#include "dataplane/broker/subjects/account.hh"
 #include "protocol/mqtt/records.hh"
-#include "protocol/route/arguments.hh"
 
+#include <algorithm>
 #include <string>
 
 namespace wirebird::broker {
@@ -13,40 +14,47 @@ namespace wirebird::broker {
 namespace {
 
 using copy_form = guarded_copy::form;
-
-/// The queue in which the members of a shared subscription get deliveries and relays.
-constexpr std::string_view members_queue = "members";
-
-bool is_for_member(std::string_view queues) noexcept {
-  while (!queues.empty())
-    if (protocol::take_argument(queues) == members_queue) return true;
-  return false;
-}
+using protocol::mqtt::members_queue;
 
 /// Whether the account's mappings treat the copy as they treat its live message.
 bool is_mapped_alike(subject_mapper& mapper, const publication& message, const guarded_copy& copy) {
+  bool is_random = false;
   const auto mapped = [&](std::string_view subject) {
     const protocol::subject_mapping* const mapping = mapping_for(*message.from.account, subject);
+    is_random = is_random || (mapping != nullptr && mapping->is_random());
     return std::string(mapping == nullptr ? subject : mapper.apply(*mapping, subject));
   };
   const std::string live = mapped(copy.subject);
   const std::string outer = mapped(message.item.subject);
+  // A relay replaces its live message, so it may draw for itself.
+  if (is_random && copy.kind != copy_form::relay) return false;
   if (copy.kind == copy_form::write) return outer == protocol::mqtt::message_stream.subject(live);
   return live == copy.subject && outer == message.item.subject;
 }
 
-/// Without an answer, refused messages would fill the window of their consumer.
-void answer_refused_copy(own_messages& own, account_state& account, const guarded_copy& copy) {
-  // So often, a group's consumer may choose again among members behind different links.
-  constexpr std::uint64_t offers_max = 20;
-  const auto answer = [&](const char* text) { own.post(account, std::string(copy.reply), text); };
-  const auto info = protocol::mqtt::read_ack_subject(copy.reply);
-  if (!info) return;
-  const bool is_shared = !protocol::mqtt::deliver_subject_of_job(copy.reply).empty();
-  if (copy.kind == copy_form::delivery)
-    answer(is_shared && info->deliveries < offers_max ? "-NAK" : "");
-  // The member that has passed the job on is busy, and would pass it on again at once.
-  if (copy.kind == copy_form::job && is_shared) answer(R"(-NAK {"delay":100000000})");
+/// returns: the plain subscription of the server for which the copy is meant.
+std::string interest_of_addressee(const publication& message, const guarded_copy& copy) {
+  if (copy.kind == copy_form::write) return protocol::mqtt::message_stream.subject(">");
+  if (copy.kind == copy_form::delivery) return std::string(message.item.subject);
+  return std::string(protocol::mqtt::reply_root)
+      .append(copy.address)
+      .append(copy.kind == copy_form::relay ? ".GL.all.>" : ".>");
+}
+
+/// Whether the peer of a route of this worker, or one of its leaf nodes, wants exactly this
+/// subject.
+bool is_wanted_behind(const subject_table& table, unsigned route, std::string_view subject,
+                      account_id account) {
+  std::string buffer;
+  const subject_entry* const entry = table.find_entry(table_subject(subject, account, buffer));
+  if (entry == nullptr) return false;
+  const auto is_behind = [route](const subscription* one) {
+    return one->kind == subscriber_kind::link && peer_of(*one).of == link_class::routed_leaf &&
+           peer_of(*one).route == route;
+  };
+  const queue_group* const plain = table.find_group(*entry, {});
+  return entry->routes.contains(route) ||
+         (plain != nullptr && std::ranges::any_of(plain->remotes.items(), is_behind));
 }
 
 }  // namespace
@@ -59,104 +67,135 @@ bool link_session::passes_copy_interest(std::string_view subject, std::string_vi
 }
 
 bool link_session::is_addressee(const publication& message, const guarded_copy& copy,
-                                std::string_view queues) const {
-  const auto wants = [&](std::string_view subject) {
-    return wanted_.has(*message.from.account, subject, {});
-  };
-  if (copy.kind == copy_form::delivery) return is_for_member(queues) || wants(message.item.subject);
-  if (copy.kind == copy_form::relay) return is_for_member(queues);
-  return wants(std::string(protocol::mqtt::reply_root).append(copy.address).append(".>"));
+                                std::string_view queue) const {
+  if (!queue.empty()) return queue == members_queue;
+  const account_state& account = *message.from.account;
+  const std::string subject = interest_of_addressee(message, copy);
+  if (terms_.link != link_class::route) return wanted_.has(account, subject, {});
+  // A data connection does not know the interest of its route.
+  return !number_ || is_wanted_behind(with_.interest.table(), *number_, subject, account.id);
 }
 
 /// The rules of routes have been applied to an imported message where it entered the cluster.
-bool link_session::route_takes_copy(const guarded_copy& copy) const {
+bool link_session::route_takes_copy(const publication& message, const guarded_copy& copy,
+                                    std::string_view queue) const {
   if (copy.kind == copy_form::job)
     return checks_envelopes_ &&
            permits(protocol::mqtt::deliver_subject_of_job(copy.reply), direction::out);
-  // Each server of the cluster may have dropped the live copy of an unstored message.
-  return copy.kind != copy_form::relay || ((checks_envelopes_ || copy.address == "unstored") &&
-                                           permits(copy.subject, direction::out));
+  return (checks_envelopes_ || is_addressee(message, copy, queue)) &&
+         (copy.kind != copy_form::relay || permits(copy.subject, direction::out));
 }
 
-bool link_session::edge_takes_write(const account_state& account, const guarded_copy& copy) const {
-  using enum direction;
-  // A hub makes an exception only for deliveries to the origin itself. If they could not return
-  // through this server, the origin has to learn that the message is not stored.
-  if (terms_.link == link_class::hub && !copy.origin.empty() && !leads_to_origin(copy, in) &&
-      !permits(copy.subject, in))
-    return false;
-  // A peer that is not known to check copies gets them only if it has a stream for them.
-  return terms_.headers && permits(copy.subject, out) &&
-         ((checks_envelopes_ && terms_.link != link_class::gateway) ||
-          wanted_.has(account, protocol::mqtt::message_stream.subject(">"), {}));
+bool link_session::leads_to_stream(const account_state& account, const guarded_copy& copy) const {
+  if (copy.origin.empty() || !is_leaf_connection(terms_.link)) return false;
+  std::string api = "$JS.";
+  api.append(copy.domain).append(copy.domain.empty() ? "API." : ".API.");
+  return wanted_.has(account, api + "STREAM.>", {}) || wanted_.has(account, api + ">", {});
 }
 
-bool link_session::addressee_takes_copy(const account_state& account,
-                                        const guarded_copy& copy) const {
+bool link_session::edge_takes_write(const publication& message, const guarded_copy& copy) const {
   using enum direction;
-  if (copy.kind == copy_form::relay) return checks_envelopes_;
+  if (terms_.link == link_class::gateway) return is_addressee(message, copy, {});
+  if (copy.is_confined || !terms_.headers) return false;
+  if (!leads_to_stream(*message.from.account, copy))
+    return permits(copy.subject, out) && (checks_envelopes_ || is_addressee(message, copy, {}));
+  // The devices of the origin drop the live message, so the delivery has to be able to return.
+  return leads_to_origin(copy, in) ? !denies(copy.subject)
+                                   : permits(copy.subject, out) && permits(copy.subject, in);
+}
+
+bool link_session::addressee_takes_copy(const account_state& account, const guarded_copy& copy,
+                                        std::string_view queue) const {
+  using enum direction;
+  // A relay for plain subscriptions concerns only the publisher's cluster.
+  if (copy.kind == copy_form::relay) return checks_envelopes_ && !queue.empty();
   if (copy.kind == copy_form::job &&
       !(checks_envelopes_ &&
         wanted_.has(account, protocol::mqtt::deliver_subject_of_job(copy.reply), members_queue)))
     return false;
-  return !copy.is_imported || permits(copy.subject, out) ||
-         (leads_to_origin(copy, out) && permits(copy.subject, in));
+  if (!copy.is_imported || terms_.link == link_class::gateway) return true;
+  if (!copy.is_confined && permits(copy.subject, out)) return true;
+  // The peer chooses its own name, so it must also have the permission to write this copy.
+  return leads_to_origin(copy, out) && !denies(copy.subject) &&
+         permits(protocol::mqtt::message_stream.subject(copy.subject), in);
 }
 
-bool link_session::lets_copy_out(const publication& message, std::string_view queues) {
+bool link_session::lets_copy_out(const publication& message, std::string_view queue) {
   std::string buffer;
   const std::optional<guarded_copy> copy = guarded_copy_of(message, buffer);
   if (!copy) return true;
+  if (terms_.link == link_class::route) return route_takes_copy(message, *copy, queue);
   account_state& account = *message.from.account;
-  if (terms_.link == link_class::route) return route_takes_copy(*copy);
-  if (copy->kind == copy_form::write) return edge_takes_write(account, *copy);
-  if (!is_addressee(message, *copy, queues)) return false;
-  if (addressee_takes_copy(account, *copy)) return true;
-  flow_.counts.deliveries_refused.add(message.item.count);
-  answer_refused_copy(with_.own, account, *copy);
+  if (copy->kind == copy_form::write) {
+    if (edge_takes_write(message, *copy)) return true;
+    if (!leads_to_stream(account, *copy)) return false;
+  } else {
+    if (!is_addressee(message, *copy, queue)) return false;
+    if (addressee_takes_copy(account, *copy, queue)) return true;
+  }
+  if (queue.empty()) with_.output.links.answer_refused_copy(message);
   return false;
 }
 
-bool link_session::permits_incoming_copy(const publication& message,
-                                         const guarded_copy& copy) const {
+link_session::admission link_session::admission_of(const publication& message,
+                                                   const guarded_copy& copy) const {
   using enum direction;
+  using enum admission;
   if (copy.kind == copy_form::job &&
       !permits(protocol::mqtt::deliver_subject_of_job(copy.reply), in))
-    return false;
-  if (!copy.is_imported && copy.kind != copy_form::relay) return true;
-  if (copy.kind != copy_form::write && leads_to_origin(copy, in)) return true;
-  if (!permits(copy.subject, in)) return false;
-  if (terms_.link == link_class::route) return true;
+    return refused;
+  if (!copy.is_imported && copy.kind != copy_form::relay) return unchanged;
+  if (terms_.link == link_class::route) return permits(copy.subject, in) ? unchanged : refused;
   // Any server of the cluster may hold the stream, and deliver the message to any other.
   if (copy.is_imported && !(permits_reading(flow_.rules.route.exports, copy.subject) &&
                             permits_reading(flow_.rules.route.imports, copy.subject)))
-    return false;
-  return !is_leaf_connection(terms_.link) || is_mapped_alike(with_.mapper, message, copy);
+    return refused;
+  if (terms_.link == link_class::gateway || (!copy.is_confined && permits(copy.subject, in) &&
+                                             is_mapped_alike(with_.mapper, message, copy)))
+    return unchanged;
+  if (denies(copy.subject)) return refused;
+  if (copy.kind == copy_form::write) return leads_to_origin(copy, out) ? confined : refused;
+  return leads_to_origin(copy, in) ? returned : refused;
 }
 
-[[gnu::noinline]] bool link_session::admit_copy(publication& message, std::string_view queues,
-                                                instant now) {
+/// A mere wildcard may have asked for the delivery, so the link must not acknowledge it. A session
+/// acknowledges any message without headers, whatever its topic.
+void link_session::publish_empty_delivery(const publication& refused, std::string_view ack_subject,
+                                          instant now) {
+  std::optional<publication> empty = links_.mapped().make(refused.item.subject, "");
+  if (!empty) return;
+  const std::string reply =
+      std::string(ack_subject) + "@" + protocol::mqtt::message_stream.subject("$refused");
+  empty->item.reply = reply;
+  empty->hash = refused.hash;
+  empty->from = refused.from;
+  empty->received = now;
+  publish_in_account(*empty, std::string_view(), now);
+}
+
+[[gnu::noinline]] void link_session::publish_copy(publication& message, std::string_view queues,
+                                                  instant now) {
   std::string buffer;
   const std::optional<guarded_copy> copy = guarded_copy_of(message, buffer);
-  if (!copy) return true;
-  message.from.needs_checks = true;
-  if (permits_incoming_copy(message, *copy)) return true;
-  flow_.counts.publishes_refused.add(message.item.count);
-  if (is_for_member(queues)) {
-    answer_refused_copy(with_.own, *message.from.account, *copy);
-  } else if (copy->kind == copy_form::delivery) {
-    // A mere wildcard may have asked for it. Only the session acknowledges this empty substitute.
-    std::optional<publication> empty = links_.mapped().make(message.item.subject, "");
-    if (!empty) return false;
-    const std::string reply =
-        std::string(copy->reply) + "@" + protocol::mqtt::message_stream.subject("-");
-    empty->item.reply = reply;
-    empty->hash = message.hash;
-    empty->from = message.from;
-    empty->received = now;
-    publish_in_account(*empty, queues, now);
+  if (copy) message.from.needs_checks = true;
+  const admission verdict = copy ? admission_of(message, *copy) : admission::unchanged;
+  if (verdict == admission::unchanged)
+    return is_account_edge(terms_.link) ? publish_at_edge(message, queues, now)
+                                        : publish_in_account(message, queues, now);
+  message.item.count = 1;
+  if (verdict == admission::refused) {
+    flow_.counts.publishes_refused.add();
+    if (queues == members_queue) return with_.output.links.answer_refused_copy(message);
+    if (copy->kind == copy_form::delivery) publish_empty_delivery(message, copy->reply, now);
+    return;
   }
-  return false;
+  message_builder builder(flow_.messages);
+  std::string pieces;
+  std::optional<publication> marked = builder.with_headers(
+      message, protocol::mqtt::with_confinement(headers_of(message, pieces),
+                                                verdict == admission::confined));
+  if (!marked) return flow_.counts.deliveries_no_memory.add();
+  publish_in_account(*marked, queues, now);
 }
 
 }  // namespace wirebird::broker

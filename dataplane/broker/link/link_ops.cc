@@ -176,8 +176,8 @@ bool link_session::may_begin_message(const protocol::route_message_op& op, insta
   if (protocol::is_routed_reply(item.subject)) {
     show_answer(with_.taps.requests, *this, item, now);
     with_.rerouted.publish_from_link(message, now);
-  } else if (may_be_guarded(item.subject) && !is_engine() && !admit_copy(message, queues, now)) {
-    // The rules keep its content from this server.
+  } else if (may_be_guarded(item.subject) && !is_engine()) {
+    publish_copy(message, queues, now);
   } else if (!is_account_edge(terms_.link)) {
     publish_in_account(message, queues, now);
   } else if (!output_form_.takes_bare_replies ||

@@ -62,7 +62,6 @@ class link_session : public publisher,
     random& choices;
     const std::unique_ptr<recent_interest>& recent;  ///< null without gateways
     std::size_t& leaf_subscriptions;
-    own_messages& own;
   };
 
   ~link_session() override;
@@ -215,6 +214,8 @@ class link_session : public publisher,
   enum class direction : std::uint8_t { in, out };
   /// Whether the permissions let a message with this subject pass.
   [[nodiscard]] virtual bool permits(std::string_view /*subject*/, direction) const { return true; }
+  /// Whether a leaf connection has a deny rule for this subject, in either direction.
+  [[nodiscard]] virtual bool denies(std::string_view /*subject*/) const { return false; }
   /// Whether the site that has imported the message is at that end of the link.
   [[nodiscard]] virtual bool leads_to_origin(const guarded_copy&, direction) const { return false; }
 
@@ -286,17 +287,25 @@ class link_session : public publisher,
   /// returns: false for interest that asks for envelopes which this link would refuse.
   [[nodiscard]] bool passes_copy_interest(std::string_view subject, std::string_view queue,
                                           direction of_messages) const;
-  [[nodiscard]] bool lets_copy_out(const publication&, std::string_view queues) final;
+  [[nodiscard]] bool lets_copy_out(const publication&, std::string_view queue) final;
   /// Whether the copy is meant for a server behind this link, and has not just matched a wildcard.
   [[nodiscard]] bool is_addressee(const publication&, const guarded_copy&,
-                                  std::string_view queues) const;
-  [[nodiscard]] bool route_takes_copy(const guarded_copy&) const;
+                                  std::string_view queue) const;
+  /// Whether the writer's own stream is behind this link, as the interest in its API shows.
+  [[nodiscard]] bool leads_to_stream(const account_state&, const guarded_copy&) const;
+  [[nodiscard]] bool route_takes_copy(const publication&, const guarded_copy&,
+                                      std::string_view queue) const;
   /// These two are for leaf connections and gateways.
-  [[nodiscard]] bool edge_takes_write(const account_state&, const guarded_copy&) const;
-  [[nodiscard]] bool addressee_takes_copy(const account_state&, const guarded_copy&) const;
-  [[nodiscard]] bool permits_incoming_copy(const publication&, const guarded_copy&) const;
-  /// returns: whether the peer's message may be published. If not, this has dealt with it.
-  [[nodiscard]] bool admit_copy(publication&, std::string_view queues, instant now);
+  [[nodiscard]] bool edge_takes_write(const publication&, const guarded_copy&) const;
+  [[nodiscard]] bool addressee_takes_copy(const account_state&, const guarded_copy&,
+                                          std::string_view queue) const;
+  /// What becomes of a copy from the peer. One that has `returned` to its origin is not confined.
+  enum class admission : std::uint8_t { unchanged, refused, confined, returned };
+  [[nodiscard]] admission admission_of(const publication&, const guarded_copy&) const;
+  /// Publishes a message of the peer that may be a guarded copy, as far as the rules permit.
+  void publish_copy(publication&, std::string_view queues, instant now);
+  void publish_empty_delivery(const publication& refused, std::string_view ack_subject,
+                              instant now);
 
   links& links_;
   stream::job<link_session, &link_session::upkeep> upkeep_{*this};

@@ -31,22 +31,15 @@ protocol::batch_item as_shown_to_clients(const publication& message) noexcept {
   return shown;
 }
 
-[[gnu::noinline]] bool is_denied_copy(const subscription& by, const publication& message) {
-  const auth::permissions* const rules = by.owner->terms().may;
-  return rules != nullptr && !client_may_get_copy(rules->subscribe, message,
-                                                  by.group == nullptr ? "" : by.group->text());
-}
-
 /// `subject`: as the client would see it.
 bool is_denied(const subscription& by, const publication& message, std::string_view subject) {
-  if (!by.filtered)
-    return message.from.needs_checks && may_be_guarded(subject) && is_denied_copy(by, message);
+  if (!by.filtered && !message.from.needs_checks) return false;
+  if (may_be_guarded(subject) && !client_may_get_copy(by, message)) return true;
+  if (!by.filtered) return false;
   if (is_hidden_event(*by.owner, subject)) return true;
   const auth::permissions* const rules = by.owner->terms().may;
-  if (rules == nullptr) return false;
-  const std::string_view queue = by.group == nullptr ? "" : by.group->text();
-  return !auth::may_deliver(*rules, subject, queue) ||
-         (may_be_guarded(subject) && is_denied_copy(by, message));
+  return rules != nullptr &&
+         !auth::may_deliver(*rules, subject, by.group == nullptr ? "" : by.group->text());
 }
 
 bool passes_import(const subscription& shadow, const publication& message,

@@ -1,6 +1,7 @@
 #include "dataplane/broker/publish/copy_rules.hh"
 
 #include "dataplane/auth/permission.hh"
+#include "dataplane/broker/flow/subscriber.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
 #include "dataplane/broker/publish/message_builder.hh"
 #include "protocol/mqtt/records.hh"
@@ -19,8 +20,8 @@ bool accompanies_live_message(const publication& message, std::string_view renam
   std::string buffer;
   const std::optional<guarded_copy> copy = guarded_copy_of(message, buffer);
   if (!copy) return true;
-  return copy->kind == guarded_copy::form::write && renamed.starts_with(prefix) &&
-         std::ranges::any_of(imports, [&](const auto& each) {
+  return copy->kind == guarded_copy::form::write && !copy->is_confined &&
+         renamed.starts_with(prefix) && std::ranges::any_of(imports, [&](const auto& each) {
            return carries(each, copy->subject, renamed.substr(prefix.size()));
          });
 }
@@ -45,11 +46,16 @@ bool permits_everything(const auth::permission& rules, std::string_view queue) n
   return auth::may_subscribe(rules, ">", queue) == auth::subscribe_verdict::allowed;
 }
 
-[[gnu::noinline]] bool client_may_get_copy(const auth::permission& rules,
-                                           const publication& message, std::string_view queue) {
+[[gnu::noinline]] bool client_may_get_copy(const subscription& by, const publication& message) {
+  const delivery_terms& terms = by.owner->terms();
+  // The server's own MQTT sessions acknowledge what their devices may not get.
+  if (terms.is_control && by.group == nullptr) return true;
   std::string buffer;
   const std::optional<guarded_copy> copy = guarded_copy_of(message, buffer);
   if (!copy) return true;
+  if (copy->is_confined || terms.may == nullptr) return !copy->is_confined;
+  const auth::permission& rules = terms.may->subscribe;
+  const std::string_view queue = by.group == nullptr ? "" : by.group->text();
   // These may have crossed a link that denies their subject, and no client has a use for them.
   if (copy->kind == guarded_copy::form::job || copy->kind == guarded_copy::form::loaded)
     return permits_everything(rules, queue);

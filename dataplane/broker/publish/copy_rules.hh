@@ -22,8 +22,7 @@ using protocol::mqtt::guarded_copy, protocol::mqtt::may_be_guarded;
                                    std::string_view queue = {}) noexcept;
 [[nodiscard]] bool permits_everything(const auth::permission&, std::string_view queue) noexcept;
 
-[[nodiscard]] bool client_may_get_copy(const auth::permission&, const publication&,
-                                       std::string_view queue);
+[[nodiscard]] bool client_may_get_copy(const subscription&, const publication&);
 /// `renamed`: the subject that the import gives the message.
 [[nodiscard]] bool stream_import_takes_copy(const publication&, const account_state& importer,
                                             std::string_view renamed);

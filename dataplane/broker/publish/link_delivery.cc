@@ -31,15 +31,15 @@ bool needs_inspection(const link_output& link, std::string_view subject) noexcep
 
 /// `subject`: the one that the peer would get.
 [[gnu::noinline]] bool peer_takes_copy(const link_peer& peer, const publication& message,
-                                       std::string_view subject, std::string_view queues) {
+                                       std::string_view subject, std::string_view queue) {
   if (peer.is_import && !stream_import_takes_copy(message, *peer.importer, subject)) return false;
   copy_filter* const filter = peer.output->copies;
   if (filter == nullptr) return true;
-  if (!peer.is_import) return filter->lets_copy_out(message, queues);
+  if (!peer.is_import) return filter->lets_copy_out(message, queue);
   publication renamed = message.view();
   renamed.item.subject = subject;
   renamed.from.account = peer.importer;
-  return filter->lets_copy_out(renamed, queues);
+  return filter->lets_copy_out(renamed, queue);
 }
 
 }  // namespace
@@ -105,8 +105,26 @@ bool link_delivery::is_verbatim(const link_output& link,
   }
   // A queue group may have other members, for which the subject is not too long.
   if (subject.empty() && queue.empty()) with_.counts.import_messages_lost.add(message.item.count);
-  if (subject.empty() || peer.output->filter == nullptr) return subject;
-  return peer.output->filter->lets_out(subject, queue) ? subject : std::string_view();
+  const link_filter* const filter = peer.output->filter;
+  if (subject.empty() || (filter != nullptr && !filter->lets_out(subject, queue))) return {};
+  if (may_be_guarded(message.item.subject) && !peer_takes_copy(peer, message, subject, queue))
+    return {};
+  return subject;
+}
+
+[[gnu::noinline]] void link_delivery::answer_refused_copy(const publication& message) const {
+  std::string buffer;
+  const std::optional<guarded_copy> copy = guarded_copy_of(message, buffer);
+  const std::string_view answer = copy ? protocol::mqtt::answer_to_refused(*copy) : "";
+  if (answer.empty()) return;
+  with_.counts.deliveries_refused.add();
+  with_.post(*message.from.account, copy->reply, answer);
+}
+
+[[gnu::noinline]] void link_delivery::on_unserved(const publication& message,
+                                                  std::string_view queue) const {
+  if (queue == protocol::mqtt::members_queue && message.from.names_subject)
+    answer_refused_copy(message);
 }
 
 [[gnu::noinline]] bool link_delivery::deliver(const link_peer& peer,
@@ -118,9 +136,6 @@ bool link_delivery::is_verbatim(const link_output& link,
   if (subject.empty()) return false;
   target at{*peer.output, *peer.output->connection,
             peer.is_import ? *peer.importer : *message.from.account, subject, join_groups(list)};
-  if (may_be_guarded(message.item.subject) && (peer.is_import || at.link.copies != nullptr) &&
-      !peer_takes_copy(peer, message, subject, at.queues))
-    return false;
   // A message that loses its headers gets a new size, and its mark at the next refusal.
   if (!is_refused(list) || (message.item.has_headers() && !at.connection.terms().headers))
     return write_for(peer, at, message);

@@ -43,6 +43,10 @@ class link_delivery {
     return peer != nullptr && peer->output->connection != nullptr &&
            (!has_rules(*peer) || !subject_at(*peer, message, one.group).empty());
   }
+  /// Tells the sender of a guarded copy (copy_rules.hh) that its addressee will not get it.
+  void answer_refused_copy(const publication&) const;
+  /// No member of this queue group has taken the message.
+  void on_unserved(const publication&, std::string_view queue) const;
 
  private:
   /// A link, and what the messages are called there.

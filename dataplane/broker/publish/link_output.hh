@@ -36,9 +36,9 @@ class link_filter {
 /// out.
 class copy_filter {
  public:
-  /// The message has the account and the subject that it would have on the link. A refusal
-  /// may answer the consumer, so call this once for each message.
-  [[nodiscard]] virtual bool lets_copy_out(const publication&, std::string_view queues) = 0;
+  /// The message has the account and the subject that it would have on the link. Without a `queue`,
+  /// a refusal may answer the sender.
+  [[nodiscard]] virtual bool lets_copy_out(const publication&, std::string_view queue) = 0;
 
  protected:
   ~copy_filter() = default;

@@ -8,10 +8,15 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <vector>
 
 namespace wirebird::broker {
+
+/// Publishes a message of the server after the present fan-out.
+using message_poster =
+    std::function<void(account_state&, std::string_view subject, std::string_view payload)>;
 
 /// What the deliveries to clients and links use.
 struct delivery_collaborators {
@@ -27,6 +32,7 @@ struct delivery_collaborators {
   routed_replies& routed;
   std::vector<char>& subject_buffer;
   const std::unique_ptr<recent_interest>& recent;
+  const message_poster& post;
 };
 
 /// The ways in which messages enter the send queue of a client or a link. The caller spells the

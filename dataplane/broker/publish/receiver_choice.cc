@@ -181,12 +181,15 @@ void receiver_choice::add_plain(destinations& to, const publication& message,
                                  : member_scope::server;
   std::uint8_t passes = 0;
   const auto pass_on = [&](std::size_t index) {
-    if (!add(to, member_in_cluster(message, plan, index, passes)))
+    if (scope == member_scope::server && queues) {
+      if (add(to, member_in_cluster(message, plan, index, passes))) return;
       with_.counts.queue_messages_lost.add();
+    }
+    if (queues)  // a message that was passed on repeats the name
+      with_.links.on_unserved(message, passes > 0 ? queues->substr(0, queues->find(' ')) : *queues);
   };
   const auto serve = [&](std::size_t index) {
-    if (!serve_group(at, message, to, index, scope) && scope == member_scope::server && queues)
-      pass_on(index);
+    if (!serve_group(at, message, to, index, scope)) pass_on(index);
     at.has_filtered_member = false;  // a link waits for no other worker
   };
   if (!queues) {
