@@ -100,6 +100,11 @@ class Model:
                                      (retain, '$MQTT.rmsgs.' + topic, '$MQTT.JSA.id.API.1')):
             for stored in self.spread(Copy(server, account, write, topic)) if applies else ():
                 found |= {stored} | self.spread(stored._replace(subject=read))
+        # As nats-server does, the exporter of a service stores its requests if it has mappings,
+        # which a JetStream domain gives it.
+        for each in self.imported(Copy(server, account, topic, topic), ['service']):
+            if qos > 0 and self.is_leaf:
+                found |= self.copies(*each[:3], 1, False)
         return found
 
     def account_block(self, server, name):

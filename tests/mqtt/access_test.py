@@ -41,7 +41,7 @@ def test_a_hub_stores_a_topic_outside_the_allow_list_for_its_site_alone():
     allowed = '[t.open, "mark.>", "$MQTT.>", "$JS.>"]'
     user = f'{{user: s, password: s, permissions: {{publish: {allowed}, subscribe: {allowed}}}}}'
     hub = Hub(more=imports('stream', 'x').replace('{user: b,', user + ', {user: b,'))
-    site, other = hub.site(login='s'), hub.site(name='other')
+    site, other = hub.site(login='s'), hub.site(more=imports('stream', 'x'), name='other')
     site.device('absent', 'b', clean=False).subscribe('t/+', qos=1).disconnect()
     wait_until_offline(client := hub.client('b'), 'absent')
     member, *strangers = (each.device(user='b').subscribe('$share/g/t/home', qos=1)

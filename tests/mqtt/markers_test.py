@@ -17,7 +17,8 @@ from tests.harness import free_port, main, settle, wait_for
 from tests.mqtt.access_model import ACCOUNTS, HUB, LINKS, SITE, TOPICS, Model
 from tests.mqtt.brokers import Broker
 
-OPTIONS = 'js_api_timeout: "60s", ack_wait: "1h", stream_replicas: 1\n'
+# A new cluster may drop a request, and the login has to fail in time for another attempt.
+OPTIONS = 'js_api_timeout: "15s", ack_wait: "1h", stream_replicas: 1\n'
 Reader = collections.namedtuple('Reader', 'server account rules kind client')
 
 
@@ -152,7 +153,7 @@ def play(seed):
     settle_all()
     places = [(HUB, 'APP'), (SITE, 'APP'), (HUB, 'THIRD')]
     sources = list(itertools.product((HUB, SITE), ('FEED', 'APP')))
-    publishers = {at: servers[at[0]].device_soon(user=at[1] + '0') for at in sources}
+    publishers = {at: servers[at[0]].device_soon(user=at[1] + '0') for at in sources + places[2:]}
     readers = [each for at in places
                for each in subscribe_devices(model, draw, servers[at[0]], *at)]
     readers += [each for at in places for each in subscribe_clients(model, servers[at[0]], *at)]
