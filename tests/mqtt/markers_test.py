@@ -174,7 +174,7 @@ def play(seed):
 
 
 def seeded_tests():
-    first, _, last = os.environ.get('WIREBIRD_SEEDS', '4-7').partition('-')
+    first, _, last = os.environ.get('WIREBIRD_SEEDS', '8-11').partition('-')
     return {f'test_seed_{seed}': functools.partial(play, seed)
             for seed in range(int(first), int(last or first) + 1)}
 
