@@ -57,15 +57,24 @@ void absent_sessions::pass_on(const std::string& hash) {
 }
 
 void absent_sessions::adopt(const std::string& hash, std::uint64_t sequence,
-                            const delayed_will& will, const std::function<void(bool)>& done) {
+                            const delayed_will& will, const std::function<void(bool)>& done,
+                            int attempts) {
+  // The server that stops may just have handed the leadership of the stream over.
+  const auto retry = [=, this](const api_response& failure) {
+    if (!failure.is_outage() || failure.error == api_error::timeout || attempts <= 1)
+      return done(false);
+    store_.worker.after(200ms, [=, this] { adopt(hash, sequence, will, done, attempts - 1); });
+  };
   store_.load_session(hash, [=, this](const api_response& found) {
-    auto record = found.failed() ? std::nullopt : read_session(found.message.payload);
+    if (found.failed()) return retry(found);
+    auto record = read_session(found.message.payload);
     if (!record || found.message.sequence != sequence) return done(false);
     record->owner = store_.id();
     record->is_local = store_.is_local();
     const auto on_written = [=, this, expiry = record->expiry()](const api_response& written) {
-      if (!written.failed()) watch(hash, written.sequence, expiry, will);
-      done(!written.failed());
+      if (written.failed()) return retry(written);
+      watch(hash, written.sequence, expiry, will);
+      done(true);
     };
     const std::string condition =
         header_writer().add(expected_sequence_header, std::to_string(sequence)).finish();

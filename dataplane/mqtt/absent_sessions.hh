@@ -28,7 +28,7 @@ class absent_sessions {
   /// Takes the will of a server that stops, unless the record has changed. This store becomes the
   /// owner of the record, so that the next connection asks here.
   void adopt(const std::string& hash, std::uint64_t sequence, const delayed_will&,
-             const std::function<void(bool)>& done);
+             const std::function<void(bool)>& done, int attempts = 5);
   /// JetStream is about to lose its quorum, so adopted wills could not be stored later.
   void publish_adopted();
   /// Passes the wills to another server, or else publishes them.
