@@ -1,6 +1,6 @@
 #include "dataplane/mqtt/import_queue.hh"
 
-#include "dataplane/mqtt/mqtt_store.hh"
+#include "dataplane/mqtt/mqtt_service.hh"
 
 namespace wirebird::mqtt {
 
@@ -9,6 +9,8 @@ namespace {
 constexpr duration progress_check_interval = 100ms;
 /// Publishers wait only for so many checks for a stream that may not exist.
 constexpr unsigned unknown_stream_checks = 3;
+/// A shutdown has only seconds, and other work follows the writes.
+constexpr unsigned shutdown_checks = 10;
 /// The first write may be lost with the old leader, and the second may await its commit. A stream
 /// answers the third at once, because it knows the ID.
 constexpr unsigned ignored_attempts_max = 3;
@@ -65,7 +67,9 @@ bool import_queue::accepts(const std::string& subject) {
 
 void import_queue::on_login() noexcept {
   has_had_login_ = true;
-  if (state_ == stream_state::missing) state_ = stream_state::unknown;
+  // Without an API, only a write can show that the stream is back.
+  if (state_ == stream_state::missing || (state_ == stream_state::unreachable && !quota_.has_api()))
+    state_ = stream_state::unknown;
 }
 
 void import_queue::on_reload() noexcept {
@@ -104,6 +108,8 @@ void import_queue::start_batch() {
     if (decision == wait) break;
     if (decision == store) {
       batch_.splice(batch_.end(), waiting_, waiting_.begin());
+      // A leader that appears in the middle of a batch would get its later messages first.
+      if (batch_.size() == 1 && !store_.account.has_subscribers(next.copy.subject)) break;
       continue;
     }
     report(store_.worker.counts.mqtt_imports_unstored,
@@ -115,6 +121,8 @@ void import_queue::start_batch() {
   ignored_attempts_ = 0;
   commit_pause_ = 1ms;
   send_batch();
+  // A link is known to drop copies, so waiting for their silence would delay the publishers.
+  if (!blocked_until_.empty()) check_stream();
 }
 
 void import_queue::send_batch() {
@@ -164,8 +172,9 @@ void import_queue::watch_progress() {
     const bool is_unknown = state_ == stream_state::unknown;
     if (++idle_checks_ * progress_check_interval >
         std::max(election_time_max, store_.rules().api_timeout))
-      give_up(has_had_login_ || !is_unknown ? stream_state::unreachable : stream_state::missing,
+      give_up(stream_state::unreachable,
               {api_error::timeout, "its stream has no leader, or does not respond"});
+    if (store_.service.is_stopping && idle_checks_ >= shutdown_checks) fail_for_shutdown();
     // The first check may directly follow a write.
     if (idle_checks_ % 4 == 2) check_stream();
     if (is_unknown && idle_checks_ == unknown_stream_checks)
@@ -173,6 +182,14 @@ void import_queue::watch_progress() {
         for (entry& each : *list) release_publisher(each);
     watch_progress();
   });
+}
+
+/// A publisher without an acknowledgement sends its message again, to another server.
+void import_queue::fail_for_shutdown() {
+  const api_response cause{api_error::timeout, "the server stops during an outage of the stream"};
+  batch_.splice(batch_.end(), waiting_);
+  for (entry& each : batch_) std::exchange(each.done, ignore_response)(cause);
+  give_up(state_, cause);
 }
 
 void import_queue::release_publisher(entry& of) {
@@ -191,6 +208,7 @@ void import_queue::check_stream() {
     if (names_leader(info)) return store_.await_writes(message_stream, on_barrier);
     if (info.error == stream_offline) return give_up(stream_state::unreachable, info);
     const bool has_no_api = info.error == api_error::no_responders && !quota_.has_api();
+    if (has_no_api && state_ == stream_state::present) return give_up(stream_state::missing, info);
     if (has_no_api || (info.failed() && !info.is_outage()))
       give_up(stream_state::missing, {api_error::stream_not_found});
   };

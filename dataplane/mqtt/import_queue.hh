@@ -15,7 +15,7 @@ class import_queue {
   struct entry {
     kept_message copy;
     std::string live_headers;  ///< for the delivery with QoS 0
-    response_handler done;     ///< gets a failure only if the copy `is_required`
+    response_handler done;     ///< gets a failure only if `is_required`, or at a shutdown
     bool has_id = true;        ///< JetStream discards a repetition
     bool is_required = false;
     bool ignores_quota = false;
@@ -46,6 +46,7 @@ class import_queue {
   void send_batch();
   void on_response(std::list<entry>::iterator, const api_response&);
   void watch_progress();
+  void fail_for_shutdown();
   void release_publisher(entry&);
   void check_stream();
   void on_leader(bool is_reachable);

@@ -13,7 +13,9 @@ constexpr std::size_t record_overhead_bytes = 34;
 /// JetStream drops requests during an election, so an unanswered one is repeated.
 constexpr duration usage_request_interval = 1s;
 /// After so many, the cause is no election, and publishers wait no longer.
-constexpr unsigned usage_requests_max = 20;
+constexpr unsigned usage_requests_max = 15;
+/// What may be stored while the first answer is overdue.
+constexpr std::uint64_t unchecked_bytes_max = 64 * 1024;
 /// The servers of a cluster report their usage to each other within this time.
 constexpr duration usage_report_time = 2s;
 
@@ -22,17 +24,23 @@ constexpr duration usage_report_time = 2s;
 import_quota::decision import_quota::take(const kept_message& copy, bool is_settled) {
   const instant now = store_.worker.now;
   // A link may block the request and still pass the copies.
-  if (!free_ && open_requests_ > 0 && now >= repeat_at_) free_ = unlimited;
+  if (!free_ && open_requests_ > usage_requests_max) free_ = unlimited;
   const std::uint64_t bytes =
       record_overhead_bytes + copy.subject.size() + copy.headers.size() + copy.payload.size();
   const bool is_current = now < expires_at_;
   if (is_current && bytes > *free_) return decision::refuse;
-  const bool fits =
-      free_ && (taken_ + bytes <= *free_ / quota_shares || (is_current && taken_ == 0));
+  const bool fits = free_ ? taken_ + bytes <= *free_ / quota_shares || (is_current && taken_ == 0)
+                          : open_requests_ > 1 && taken_ + bytes <= unchecked_bytes_max;
   if (is_settled && (!fits || !is_current)) request_usage();
-  if (!fits) return open_requests_ > usage_requests_max ? decision::refuse : decision::wait;
+  if (!fits)
+    return free_ && open_requests_ > usage_requests_max ? decision::refuse : decision::wait;
   taken_ += bytes;
   return decision::store;
+}
+
+bool import_quota::has_api() const noexcept {
+  const accounts::account* const defined = store_.account.definition();
+  return has_api_ || (store_.is_local() && defined != nullptr && defined->has_jetstream);
 }
 
 void import_quota::request_usage() {
@@ -43,7 +51,7 @@ void import_quota::request_usage() {
 }
 
 void import_quota::on_account(const api_response& account) {
-  if (account.is_outage() && has_api_) return;
+  if (account.is_outage() && (has_api() || account.error != api_error::no_responders)) return;
   has_api_ = !account.is_outage();
   if (number_at(account.json, "limits", "max_storage") == 0 &&
       !split_object(account.json).contains("tiers"))

@@ -20,8 +20,8 @@ class import_quota {
   [[nodiscard]] decision take(const kept_message& copy, bool is_settled);
   /// The limit may have changed.
   void expire() noexcept { expires_at_ = {}; }
-  /// Whether the JetStream API of the account has ever answered.
-  [[nodiscard]] bool has_api() const noexcept { return has_api_; }
+  /// Whether the account has JetStream here, or its API has ever answered.
+  [[nodiscard]] bool has_api() const noexcept;
 
  private:
   static constexpr std::uint64_t unlimited = UINT64_MAX;

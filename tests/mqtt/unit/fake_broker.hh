@@ -119,7 +119,9 @@ class fake_worker final : worker_data, public worker_services, public broker::ac
     paid.set(record_, bytes);
   }
   std::size_t charged_bytes() const noexcept override { return record_->heap_bytes; }
-  bool has_subscribers(std::string_view) const override { return false; }
+  bool has_subscribers(std::string_view subject) const override {
+    return jetstream.has_leader && subject.starts_with(message_stream.prefix);
+  }
   bool has_queue(std::string_view, std::string_view) const override { return false; }
   std::vector<std::string> queues(std::string_view subject, std::string_view) const override {
     const auto found = announced.find(subject.substr(subject.rfind('.') + 1));

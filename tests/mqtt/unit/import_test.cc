@@ -18,7 +18,9 @@ struct importer : testing::Test {
       const std::string headers = stored_headers({}, has_ids ? worker.unique_text() : "");
       queue.add({kept_message(internal_message{subject, std::string(900, each), headers}),
                  {},
-                 [this, each](const api_response&) { acknowledged += each; },
+                 [this, each](const api_response& outcome) {
+                   if (!outcome.failed()) acknowledged += each;
+                 },
                  has_ids});
     }
     worker.run();
@@ -150,10 +152,14 @@ TEST_F(importer, a_refused_or_dropped_subject_is_no_outage) {
   EXPECT_EQ(sent_with_qos_0(), "ab");
   EXPECT_EQ(stored(), "c");
   EXPECT_FALSE(queue.accepts("$MQTT.msgs.dropped"));
+  respond("$MQTT.msgs.another", std::nullopt);
+  add("d", "$MQTT.msgs.another");
+  EXPECT_EQ(acknowledged, "abcd");
   EXPECT_TRUE(queue.accepts("$MQTT.msgs.t"));
 }
 
 TEST_F(importer, a_full_queue_pauses_publishers_but_not_the_accounts_own_clients) {
+  add("a");
   worker.is_stopped = true;
   add(std::string(7000, 'a'));
   ASSERT_TRUE(queue.is_busy());
@@ -164,6 +170,27 @@ TEST_F(importer, a_full_queue_pauses_publishers_but_not_the_accounts_own_clients
   EXPECT_FALSE(service.store_of(0).is_busy());
   worker.run(20s);
   EXPECT_TRUE(is_free);
+}
+
+TEST_F(importer, a_shutdown_neither_waits_for_an_election_nor_acknowledges_the_message) {
+  add("a");
+  jetstream.has_leader = false;
+  add("b");
+  service.prepare_shutdown(2s);
+  worker.run(2500ms);
+  EXPECT_EQ(worker.shutdown_holds, 0U);
+  EXPECT_EQ(acknowledged, "a");
+  EXPECT_EQ(worker.counts.mqtt_imports_abandoned.value(), 1U);
+}
+
+TEST_F(importer, an_unknown_quota_admits_no_burst) {
+  respond("$JS.API.INFO", R"({"error":{"err_code":10008}})");
+  add(std::string(100, 'a'));
+  worker.run(10s);
+  EXPECT_LT(stored().size(), 70U);
+  respond("$JS.API.INFO", "{}");
+  worker.run(2s);
+  EXPECT_EQ(stored().size(), 100U);
 }
 
 TEST_F(importer, the_limit_of_an_account_counts_each_replica) {
