@@ -124,8 +124,9 @@ std::vector<std::string> group_member::idle_members() const {
 
 void group_member::pass_to(const std::vector<std::string>& idle, const internal_message& message,
                            instant offered_at) {
-  // Servers have no common clock, so a fixed allowance stands for the time on the way.
-  duration age = worker_.now - offered_at + pass_on_interval;
+  // Servers have no common clock, so a fixed allowance stands for the time on the way. It is
+  // large enough to restart `ack_wait` after eight passes, however slow the links are.
+  duration age = worker_.now - offered_at + passed_age_max(store_.rules()) / 8;
   if (age > passed_age_max(store_.rules())) {
     store_.send({message.reply, progress_report});
     age = {};

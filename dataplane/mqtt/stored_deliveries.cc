@@ -87,15 +87,25 @@ void stored_deliveries::report_progress() {
     store_.send({ack_subject, progress_report});
     return true;
   };
+  std::vector<std::uint16_t> taken_over;
   for (const auto& [id, each] : ledger.entries()) {
     const std::uint64_t position = each.at == stage::queued ? UINT64_MAX : each.last_position;
+    // A skipped job whose repeat has gone to another member must not fill the window for ever.
+    if (position < acknowledged_position_ && each.at == stage::sent &&
+        each.consumer.starts_with(shared_consumer_prefix)) {
+      will_report_ = true;
+      if (now - instant(each.offered_at) >= ack_wait + interval) taken_over.push_back(id);
+    }
     if (position < reported_position_) continue;
     // A client that works in parallel may only just have begun a message that it has skipped since
-    // the last report. So the time for which that message has waited is given back once.
+    // the last report. If that message had to wait, its `ack_wait` restarts one last time.
     if (extend(each.ack_subject, instant(each.offered_at),
                position < acknowledged_position_ ? interval : ack_wait / 2))
       ledger.find(id)->offered_at = now.time_since_epoch();
   }
+  for (const std::uint16_t id : taken_over) ledger.erase(id);
+  in_flight_ -= taken_over.size();
+  if (!taken_over.empty()) session_.soon([this] { send_queued(); });
   reported_position_ = acknowledged_position_;
   for (const auto& [consumer, member] : members)
     for (auto& [sequence, each] : member->waiting)
@@ -251,6 +261,8 @@ void stored_deliveries::on_acknowledged(packet_type type, std::uint16_t id) {
   const delivery_ledger::entry* const known = ledger.find(id);
   if (type == pubrec && (known == nullptr || pubrels_.contains(id)))
     return client_->send(ack_packet(pubrel, id));
+  // A job that another member has taken over still counts against the Receive Maximum.
+  if (known == nullptr && quota_ != nullptr && quota_->used.erase(id) > 0) return send_queued();
   if (known == nullptr || known->at == stage::queued ||
       (type == pubcomp) != (known->at == stage::released))
     return;

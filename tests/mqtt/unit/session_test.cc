@@ -180,10 +180,21 @@ TEST_F(sessions, ack_wait_is_extended_only_behind_the_last_acknowledged_message)
   EXPECT_GE(extensions_of(30), 135s / worker.settings->ack_wait);
 }
 
+TEST_F(sessions, skipped_jobs_that_other_members_take_over_leave_the_window) {
+  worker.settings->max_ack_pending = 8;
+  const device client = connect(false);
+  client.subscribe(1, "$share/g/t");
+  for (std::uint16_t id = 1; id <= 40; ++id) {
+    deliver(id, "job");
+    ASSERT_EQ(client.send(), publish({1}, id, "job"));
+    if (id % 2 == 0) client.send(ack_packet(packet_type::puback, id), 20s);
+  }
+}
+
 TEST_F(sessions, the_window_of_a_member_grows_as_the_others_leave) {
   std::vector<std::string>& others = worker.announced["members"];
   for (int i = 0; i < 40; ++i) others.push_back("store." + std::to_string(i) + ".0");
-  const device client = connect();
+  const device client = connect(false);
   client.subscribe(1, "$share/g/t");
   for (unsigned sequence = 1; sequence <= 600; ++sequence) deliver(sequence, "job");
   std::string output;
@@ -210,7 +221,7 @@ TEST_F(sessions, quick_passes_between_members_do_not_use_up_ack_wait) {
     int passes = 0;
   } other;
   worker.settings->max_ack_pending = 2;
-  const device client = connect();
+  const device client = connect(false);
   client.subscribe(1, "$share/g/t");
   other.store = &service.store_of(0);
   const auto connection = worker.make_client(other);
@@ -222,7 +233,7 @@ TEST_F(sessions, quick_passes_between_members_do_not_use_up_ack_wait) {
   worker.run(10s);
   const std::ptrdiff_t extensions = extensions_of(2);
   EXPECT_GE(extensions, 10);
-  EXPECT_LT(extensions, other.passes / 10);
+  EXPECT_LT(extensions, other.passes / 4);
   other.keeps_age = false;
   worker.run(2s);
   EXPECT_GT(extensions_of(2), extensions);
