@@ -1,10 +1,11 @@
 """Shared subscriptions with one name and overlapping filters keep order and back-pressure."""
 
+import signal
 import threading
 
 from tests.harness import WIREBIRD, Server, expect, free_port, main, newest, settle, wait_for
 from tests.harness.mqtt import publish_packet
-from tests.mqtt.brokers import Broker, accounts, cluster
+from tests.mqtt.brokers import Broker, accounts, cluster, hub_and_leaf
 from tests.mqtt.lines import Sites
 
 OPTIONS = 'js_api_timeout: "60s", stream_replicas: 1'
@@ -81,6 +82,23 @@ def test_across_a_leaf_connection():
     keep_order(sites.hub, sites.edge())
 
 
+def test_a_planned_stop_moves_the_messages_to_the_member_that_stays():
+    hub, edge = hub_and_leaf('lame_duck_grace_period: "5s", lame_duck_duration: "30s"')
+    leaving = edge.device_soon().subscribe(FILTERS[0])
+    staying, other = [hub.device().subscribe(each) for each in FILTERS]
+    settle([client := edge.client()], [hub.client()])
+    client.close()
+    edge.signal(signal.SIGUSR2)
+
+    def has_moved():
+        leaving.publish('t/a').flush()
+        other.take()
+        return staying.flush().messages
+    wait_for('a message for the member that stays', has_moved)
+    leaving.close()
+    edge.wait_for_end()
+
+
 def test_behind_an_import_and_after_a_reload():
     server = Broker(mqtt=OPTIONS, workers=3, more=accounts(
         'permissions: {subscribe: {allow: "*.* g", deny: "x.y"}}',
@@ -89,8 +107,9 @@ def test_behind_an_import_and_after_a_reload():
     publish_all(source := server.client('b'))
     expect_order(groups)
     assert server.reload_with('x.y', 't.y')
+    service = server.client('a').subscribe('t.a g')
     publish_all(source)
-    expect_order(groups)
+    expect_order([[*each, service] for each in groups])
 
 
 def test_a_nats_member_gets_what_all_groups_are_denied():
@@ -109,7 +128,8 @@ def test_the_queue_permissions_of_a_leaf_node_apply_by_name():
     near = sites.hub.device(user='a').subscribe('$share/h/t/+')
     far = edge.device().subscribe('$share/h/+/a')
     settle([client := sites.hub.client('a')], [edge.client()])
-    client.publish('t.a', 'denied').publish('u.a', 'open')
+    client.publish('t.a', 'denied')
+    client.publish('u.a', 'open')
     expect([near.take().body, far.take().body], ['denied', 'open'])
 
 

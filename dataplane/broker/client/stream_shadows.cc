@@ -1,6 +1,8 @@
 #include "dataplane/broker/client/stream_shadows.hh"
 
+#include "dataplane/auth/permission.hh"
 #include "dataplane/broker/flow/memory/heap_rules.hh"
+#include "dataplane/broker/flow/subscriber.hh"
 #include "dataplane/broker/options.hh"
 #include "dataplane/broker/subjects/shadow.hh"
 #include "protocol/mqtt/subgroups.hh"
@@ -24,23 +26,25 @@ void stream_shadows::update(subscription& original, std::span<const stream_sourc
   const std::string_view queue = queue_of(original);
   std::vector<shadow> after;
   std::string key;
-  const auto keep_or_add = [&](const stream_source& source, std::string_view group) {
+  const auto keep_or_add = [&](const stream_source& source, std::string_view wanted,
+                               std::string_view group) {
+    if (source.rule != nullptr && !protocol::overlap(wanted, source.rule->local())) return;
+    const std::string exported = source.rule == nullptr
+                                     ? std::string(wanted)
+                                     : source.rule->to_importer.sources_of(
+                                           protocol::intersection(wanted, source.rule->local()));
     const auto same = std::ranges::find_if(before, [&](const shadow& one) {
       return one.entry != nullptr && one.source.rule == source.rule &&
-             queue_of(*one.entry) == group;
+             queue_of(*one.entry) == group && plain_subject(one.entry->subject->text()) == exported;
     });
     if (same != before.end()) {
       interest_.set_filtered(*same->entry, original.filtered);
       return after.push_back(std::exchange(*same, {}));
     }
-    const std::string exported = source.rule == nullptr
-                                     ? std::string(subject)
-                                     : source.rule->to_importer.sources_of(
-                                           protocol::intersection(subject, source.rule->local()));
     // No message can have a longer subject, and a peer would close the route for such a line.
     if (exported.empty() || exported.size() + group.size() > control_line_bytes_max) return;
     subscription& made = make_shadow({&original, source.rule.get()});
-    if (group == queue) made.weight = original.weight;  // subgroups have no standby
+    made.weight = original.weight;
     interest_.add(made, table_subject(exported, source.exporter, key), group);
     after.push_back({&made, source,
                      sizeof(shadow) + subscription_bytes(exported, group, made.text(), copies_)});
@@ -50,15 +54,18 @@ void stream_shadows::update(subscription& original, std::span<const stream_sourc
   if (!before.empty() && before.front().source.rule == nullptr)
     subgroup = queue_of(*before.front().entry);
   const auto join_subgroup = [&](const stream_source& source) {
-    if (subgroup.empty()) return;
-    keep_or_add(source, subgroup);
-    if (original.filtered)
-      keep_or_add(source, protocol::mqtt::subgroup_name(queue, protocol::mqtt::restricted_key));
+    if (subgroup.empty() || subject.size() + subgroup.size() > control_line_bytes_max) return;
+    keep_or_add(source, subject, subgroup);
+    if (!original.filtered || original.owner->terms().may == nullptr) return;
+    // These entries match only the messages that the member may have to refuse.
+    for (const auth::subject_rule& rule : original.owner->terms().may->subscribe.deny)
+      if (protocol::overlap(subject, rule.subject))
+        keep_or_add(source, protocol::intersection(subject, rule.subject),
+                    protocol::mqtt::subgroup_name(queue, protocol::mqtt::restricted_key));
   };
   join_subgroup({account_of(original.subject->text()), nullptr});
   for (const stream_source& source : imports) {
-    if (!protocol::overlap(subject, source.rule->local())) continue;
-    keep_or_add(source, queue);
+    keep_or_add(source, subject, queue);
     join_subgroup(source);
   }
   retire(before, heap_bytes);

@@ -5,8 +5,27 @@
 #include "protocol/subject_sets.hh"
 
 #include <algorithm>
+#include <map>
 
 namespace wirebird::broker {
+namespace {
+
+/// Repeats changes of standby in the subgroups of a group. `changes`: the new states by connection.
+void update_subgroups(const queue_group& parent, const std::map<std::uint64_t, bool>& changes,
+                      subscriptions& interest, link_interest& linked) {
+  for (const queue_group* const group : parent.subject->groups.items()) {
+    if (group == &parent || protocol::mqtt::parent_queue(group->text()) != parent.text()) continue;
+    for (subscription* const one : group->members.items())
+      if (const auto found = changes.find(one->owner->id()); found != changes.end())
+        interest.set_standby(*one, found->second);
+    for (subscription* const entry : group->remotes.items())
+      if (entry->kind == subscriber_kind::link && peer_of(*entry).is_here)
+        if (const auto found = changes.find(peer_of(*entry).link); found != changes.end())
+          linked.set_standby(*entry, found->second);
+  }
+}
+
+}  // namespace
 
 publisher* lame_duck_host::find_open(std::uint64_t id) const noexcept {
   publisher* const found = with_.by_id.find(id);
@@ -89,10 +108,12 @@ void lame_duck_host::review(const queue_group& group, group_reviewer& reviewer, 
   }
   const std::size_t entries = group.members.size() + group.remotes.size();
   reviewer.on_group({group.hash, find_successor(group), size, entries}, now);
+  std::map<std::uint64_t, bool> changes;
   for (subscription* const one : group.members.items()) {
     const bool has_neighbour = on_this_server - group.standby > one->weight;
     const group_reviewer::member seen{one->owner->id(), false, 1, one->is_standby(), has_neighbour};
     with_.interest.set_standby(*one, reviewer.belongs_on_standby(seen, now));
+    if (one->is_standby() != seen.is_standby) changes[seen.connection] = one->is_standby();
   }
   for (subscription* const entry : group.remotes.items()) {
     const link_peer* const peer = entry->kind == subscriber_kind::link ? &peer_of(*entry) : nullptr;
@@ -101,7 +122,9 @@ void lame_duck_host::review(const queue_group& group, group_reviewer& reviewer, 
     const group_reviewer::member seen{peer->link, true, count == standby_only ? 1 : count,
                                       entry->is_standby()};
     with_.linked.set_standby(*entry, reviewer.belongs_on_standby(seen, now));
+    if (entry->is_standby() != seen.is_standby) changes[seen.connection] = entry->is_standby();
   }
+  if (!changes.empty()) update_subgroups(group, changes, with_.interest, with_.linked);
 }
 
 bool lame_duck_host::is_passed_on(std::uint64_t& mark) noexcept {

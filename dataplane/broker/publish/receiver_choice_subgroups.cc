@@ -44,15 +44,20 @@ subscription* draw_outsider(std::span<subscription* const> entries, const match_
 bool may_miss_refusal(const publication& message, const match_result& plan,
                       std::size_t group_index) noexcept {
   const subgroup_range subgroups = plan.subgroups(group_index);
-  if (!subgroups.is_restricted && !message.item.subject.starts_with('$')) return false;
   const group_members members = plan.group(group_index);
   const auto at_links = plan.link_members(group_index);
+  const auto begins_with_wildcard = [](const subscription* one) {
+    return !one->retired && plain_subject(one->subject->text()).find_first_of("*>") == 0;
+  };
+  const auto any_member = [&](const auto& test) {
+    return std::ranges::any_of(members.all, test) || std::ranges::any_of(at_links, test);
+  };
   const auto has_outsider = [&](const subscription* one) {
     return outsiders_at(*one, plan, subgroups) > 0;
   };
-  return (members.remotes > 0 || !at_links.empty()) &&
-         (std::ranges::any_of(members.all, has_outsider) ||
-          std::ranges::any_of(at_links, has_outsider));
+  const bool may_refuse = subgroups.is_restricted || (message.item.subject.starts_with('$') &&
+                                                      any_member(begins_with_wildcard));
+  return may_refuse && (members.remotes > 0 || !at_links.empty()) && any_member(has_outsider);
 }
 
 }  // namespace
