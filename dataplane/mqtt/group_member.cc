@@ -7,9 +7,9 @@ namespace wirebird::mqtt {
 namespace {
 
 constexpr duration pass_on_interval = 10ms;
-/// The tag of a passed message is the receiver's listener, this character, and the milliseconds of
-/// `ack_wait` that are used up. Release 0.3.0 writes and reads only the listener.
-constexpr char age_separator = '-';
+/// The tag of a passed message is the receiver's listener, this character, and the start of
+/// `ack_wait` in Unix milliseconds. Release 0.3.0 writes and reads only the listener.
+constexpr char time_separator = '-';
 
 /// Below this subject, all members announce their address and their load as `members`, and those
 /// with room announce their address as `idle`.
@@ -22,16 +22,18 @@ std::size_t smallest_window(const mqtt_rules& rules) noexcept {
   return std::max<std::size_t>(rules.max_ack_pending / 16, 1);
 }
 
-/// A message is passed with at most this age, so that its receiver has nearly all of `ack_wait`.
-duration passed_age_max(const mqtt_rules& rules) noexcept {
-  return rules.ack_wait / 32;
+/// Restarts `ack_wait` unless nearly all of it is left. Both ends of a pass do so, because the way
+/// may be slow and their clocks may differ. returns: when `ack_wait` has begun.
+instant restart_if_old(const mqtt_store& store, const internal_message& message, duration age) {
+  if (age <= store.rules().ack_wait / 32) return store.worker.now - age;
+  store.send({message.reply, progress_report});
+  return store.worker.now;
 }
 
-duration age_in(std::string_view tag, const mqtt_rules& rules) noexcept {
-  const std::size_t at = tag.find(age_separator);
-  if (at == std::string_view::npos) return passed_age_max(rules);
-  const auto limit = static_cast<std::uint64_t>(passed_age_max(rules) / 1ms);
-  return std::chrono::milliseconds(std::min(number_in(tag.substr(at + 1)), limit));
+duration age_in(std::string_view tag, std::uint64_t now_ms) noexcept {
+  const std::size_t at = tag.find(time_separator);
+  if (at == std::string_view::npos) return duration::max();
+  return std::chrono::milliseconds(now_ms - std::min(number_in(tag.substr(at + 1)), now_ms));
 }
 
 }  // namespace
@@ -124,17 +126,12 @@ std::vector<std::string> group_member::idle_members() const {
 
 void group_member::pass_to(const std::vector<std::string>& idle, const internal_message& message,
                            instant offered_at) {
-  // Servers have no common clock, so a fixed allowance stands for the time on the way. It is
-  // large enough to restart `ack_wait` after eight passes, however slow the links are.
-  duration age = worker_.now - offered_at + passed_age_max(store_.rules()) / 8;
-  if (age > passed_age_max(store_.rules())) {
-    store_.send({message.reply, progress_report});
-    age = {};
-  }
+  const duration age = worker_.now - restart_if_old(store_, message, worker_.now - offered_at);
+  const std::uint64_t began_ms = worker_.unix_ms() - static_cast<std::uint64_t>(age / 1ms);
   const std::string_view next = idle[turn_++ % idle.size()];
   const std::size_t dot = next.find('.');
   const std::string tag =
-      std::string(next.substr(dot + 1)) + age_separator + std::to_string(age / 1ms);
+      std::string(next.substr(dot + 1)) + time_separator + std::to_string(began_ms);
   store_.post({next.substr(0, dot), stored_envelope, tag}, message);
 }
 
@@ -173,7 +170,8 @@ void group_member::on_message(const internal_message& message, std::string_view 
   const auto info = read_ack_subject(message.reply);
   if (!info || !message.subject.starts_with(message_stream.prefix) || !admits(message)) return;
   const bool is_pushed = tag.empty();
-  const instant offered_at = is_pushed ? worker_.now : worker_.now - age_in(tag, store_.rules());
+  const instant offered_at =
+      is_pushed ? worker_.now : restart_if_old(store_, message, age_in(tag, worker_.unix_ms()));
   // No live copy follows a message of a backlog, so it counts like a redelivery.
   const bool is_old = info->deliveries > 1 || info->time / 1'000'000 + 2000 < worker_.unix_ms();
   const copy_event event = is_old ? copy_event::redelivered : copy_event::delivered;

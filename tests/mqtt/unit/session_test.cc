@@ -205,19 +205,22 @@ TEST_F(sessions, the_window_of_a_member_grows_as_the_others_leave) {
   }
 }
 
-TEST_F(sessions, quick_passes_between_members_do_not_use_up_ack_wait) {
+TEST_F(sessions, passes_between_members_do_not_use_up_ack_wait) {
   /// Returns each job to its sender, with its age or, like release 0.3.0, without.
   struct busy_member final : broker::local_client::listener {
     void on_message(std::uint64_t, const internal_message& job) override {
       const envelope passed = *read_envelope(job.subject);
       const std::string_view tag =
           keeps_age ? passed.tag : passed.tag.substr(0, passed.tag.find('-'));
-      store->post({store->id(), stored_envelope, tag},
-                  {passed.subject, job.payload, job.headers, passed.reply});
+      const kept_message kept({passed.subject, job.payload, job.headers, passed.reply});
+      store->worker.after(delay, [this, kept, text = std::string(tag)] {
+        store->post({store->id(), stored_envelope, text}, kept.view());
+      });
       ++passes;
     }
     mqtt_store* store = nullptr;
     bool keeps_age = true;
+    duration delay{};
     int passes = 0;
   } other;
   worker.settings->max_ack_pending = 2;
@@ -237,6 +240,11 @@ TEST_F(sessions, quick_passes_between_members_do_not_use_up_ack_wait) {
   other.keeps_age = false;
   worker.run(2s);
   EXPECT_GT(extensions_of(2), extensions);
+  other.keeps_age = true;
+  other.delay = 5s;
+  worker.jetstream.acknowledgements.clear();
+  worker.run(26s);
+  EXPECT_GE(extensions_of(2), 5) << "the time on the way counts too";
 }
 
 TEST_F(sessions, a_forwarded_message_arrives_once_whichever_copy_comes) {
