@@ -77,6 +77,24 @@ TEST_F(backlog, stopped_reader_with_the_largest_backlog_is_closed_first) {
   EXPECT_EQ(around.counts().slow_consumers_output_limit.value(), 1U);
 }
 
+TEST_F(backlog, steady_reader_with_the_largest_backlog_outlasts_readers_that_have_just_stopped) {
+  static_cast<void>(subscriber(">"));  // keeps up, so no publisher waits for the others
+  client steady = subscriber("steady");
+  steady.on_wire().stalled = true;
+  publish("steady", 500);
+  around.advance(200ms);
+  steady.on_wire().stalled = false;
+  publish("steady", 1);
+  steady.on_wire().stalled = true;
+  publish("steady", 2500);
+  for (const char* const subject : {"a", "b", "c", "d", "e", "f"}) {
+    subscriber(subject).on_wire().stalled = true;
+    publish(subject, 500);
+  }
+  EXPECT_GT(around.counts().slow_consumers_output_limit.value(), 0U);
+  EXPECT_TRUE(steady.is_open());
+}
+
 TEST_F(backlog, half_messages_and_lines_have_limits_of_their_own) {
   std::vector<client> half;
   for (int i = 0; i < 8; ++i) {

@@ -1,5 +1,6 @@
 #include "dataplane/broker/flow/memory/eviction.hh"
 
+#include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/subscriber.hh"
 #include "dataplane/broker/limits.hh"
 
@@ -17,6 +18,14 @@ bool is_stuck(const subscriber& one, instant now) noexcept {
   return now - one.waits_since() >= eviction_wait_min;
 }
 
+/// Fast sources can fill a small share before their readers count as stuck. A subscriber that is
+/// known to work off its backlog must not pay for those, even if it has the largest one.
+bool is_unproven(subscriber& one, std::size_t share) {
+  constexpr std::size_t burst_fraction = 64;  // any healthy reader may get a smaller burst
+  return one.output().size() >= std::max<std::size_t>(share / burst_fraction, backlog_bytes_min) &&
+         one.overflow().known_rate() == 0;
+}
+
 }  // namespace
 
 slow_consumer_eviction::slow_consumer_eviction(arena& memory, std::size_t share) noexcept
@@ -30,6 +39,8 @@ bool slow_consumer_eviction::make_room(instant now, const account_state* only) {
   if (last_failed_at_ == now) return false;
   std::size_t worst = 0;
   std::size_t worst_stuck = 0;
+  std::size_t worst_unproven = 0;
+  std::size_t unproven_bytes = 0;
   intrusive_list<subscriber, waiting_tag> looked_at;
   intrusive_list<subscriber, waiting_tag> spared;
   subscriber* engine = nullptr;  // the stuck link to the storage engine with the most output
@@ -46,6 +57,9 @@ bool slow_consumer_eviction::make_room(instant now, const account_state* only) {
     const std::size_t pinned = one.output().pinned_bytes();
     worst = std::max(worst, pinned);
     if (is_stuck(one, now)) worst_stuck = std::max(worst_stuck, pinned);
+    if (!is_unproven(one, share_)) continue;
+    worst_unproven = std::max(worst_unproven, pinned);
+    unproven_bytes += pinned;
   }
   waiting_.splice_back(spared);
   // Only traffic that may neither wait nor be dropped takes it this far. Clients must not pay.
@@ -55,6 +69,8 @@ bool slow_consumer_eviction::make_room(instant now, const account_state* only) {
     return true;
   }
   const bool only_stuck = worst_stuck > 0;
+  const bool only_unproven = !only_stuck && unproven_bytes >= share_ / eviction_fraction;
+  if (only_unproven) worst = worst_unproven;
   // A subscriber that reads and has little output waiting is not the reason.
   const bool has_victims = only_stuck || worst >= backlog_bytes_min;
   const std::size_t least = (only_stuck ? worst_stuck : worst) / 2;
@@ -66,7 +82,8 @@ bool slow_consumer_eviction::make_room(instant now, const account_state* only) {
     waiting_.push_back(one);
     const bool is_enough = before - memory_.used_bytes() >= wanted;
     if (is_enough || !has_victims || (only_stuck && !is_stuck(one, now))) continue;
-    if (one.output().pinned_bytes() < least) continue;
+    if (one.output().pinned_bytes() < least || (only_unproven && !is_unproven(one, share_)))
+      continue;
     one.evict(now);
     any = true;
   }
