@@ -15,6 +15,8 @@
 #include "control/server/workers/prefault.hh"
 #include "dataplane/worker/worker.hh"
 
+#include <cstdint>
+#include <cstdlib>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -34,6 +36,18 @@ std::string most_privileged_nic(const config::options& options) {
 /// Call it after the privileges are gone: a kernel may reserve io_uring for administrators.
 void open_send_rings(const worker_pool& workers) {
   for (worker::worker* const each : workers.all()) each->sockets->ring_for_sends().open();
+}
+
+/// The engine's garbage collector does not know a container's limit, and lets the heap grow to
+/// about 400 MiB for a few stuck readers. Our own output can take another quarter of the container.
+/// An operator who sets memory_limit or GOMEMLIMIT has divided the memory already.
+/// requires: the process has one thread.
+void limit_engine_heap(const config::options& options) {
+  constexpr std::uint64_t small_container_max = std::uint64_t{1} << 30U;
+  const free_memory found = read_free_memory();
+  if (options.memory_limit == 0 && found.bytes <= small_container_max &&
+      found.bound_by.find("cgroup") != std::string::npos)
+    setenv("GOMEMLIMIT", std::to_string(found.bytes / 2).c_str(), 0);
 }
 
 }  // namespace
@@ -58,6 +72,8 @@ int server::run(bool tries_io_uring) {
   budget_ = budget_of(options_, placed.workers.size(), open_files, read_free_memory());
   log_.info(text_of(budget_));
   for (const std::string& note : fit(budget_, first.rules)) log_.warning(note);
+  if (const auto warning = jetstream_window_warning(budget_); warning && options_.jetstream.is_on)
+    log_.warning(*warning);
   make_room_for_open_files(first.rules.max_connections, open_files);
   if (const std::string why_not = open(placed); !why_not.empty()) return fail(why_not);
   if (const std::string why_not = privileges_.become_user(nic, options_.config_file);
@@ -221,6 +237,7 @@ std::function<std::string()> server::ports_file_writer() {
 }
 
 int run_server(config::options options, std::function<config::command()> read_again) {
+  limit_engine_heap(options);
   const bool tries_io_uring = !options.no_io_uring && may_try_io_uring();
   server made(std::move(options), std::move(read_again));
   try {

@@ -1,16 +1,21 @@
 #!/usr/bin/env python3
 """JetStream readers on a server with the memory of a small pod."""
 
+import contextlib
+import os
+import pathlib
+import re
+
 from tests.engine import engines
 from tests.engine.engines import Node, add_stream, call, store_message
-from tests.harness import expect, wait_for
+from tests.harness import Server, Skipped, cleanup, expect, folder, wait_for
 
 CHUNK = 'x' * 128_000
 CHUNKS = 250  # as much as the engine's flow control allows in flight
 
 
 def start_download(node, name):
-    """Returns a client that has not read anything, once the server holds the whole stream for it."""
+    """Returns a client that has read nothing, once the server holds the whole stream for it."""
     reader = node.client().subscribe(name)
     call(node.client(), 'CONSUMER.CREATE.S', stream_name='S',
          config={'deliver_subject': name, 'ack_policy': 'none'})
@@ -34,6 +39,38 @@ def test_a_reader_may_fall_a_whole_window_behind_also_beside_stuck_readers():
         for _ in range(CHUNKS):
             expect(len(reader.take().body), len(CHUNK))
         expect(node.json_of('/varz')['slow_consumers'] > 0, stuck > 0)
+
+
+def memory_group(limit):
+    """Returns a new cgroup below that of the test."""
+    own = pathlib.Path('/proc/self/cgroup').read_text()
+    for pattern, root, file in ((':memory:(.*)', '/memory', 'memory.limit_in_bytes'),
+                                ('(?m)^0::(.*)', '', 'memory.max')):
+        for name in re.findall(pattern, own):
+            parent = pathlib.Path(f'/sys/fs/cgroup{root}{name}')
+            with contextlib.suppress(OSError):
+                (parent / file).stat()
+                (group := parent / f'wirebird-{os.getpid()}').mkdir()
+                cleanup.callback(group.rmdir)
+                cleanup.callback(wait_for, 'an empty cgroup',
+                                 lambda: not (group / 'cgroup.procs').read_text())
+                (group / file).write_text(str(limit))
+                return group
+    raise Skipped('no cgroup with a memory limit can be created')
+
+
+def test_the_engines_heap_follows_a_small_container_unless_the_operator_decides():
+    group = memory_group(1 << 30)
+
+    def limits(more='', **variables):
+        with Server(config=engines.settings(folder()) + more, workers=1, env=os.environ | variables,
+                    preexec_fn=lambda: (group / 'cgroup.procs').write_text('0')) as server:
+            engine = server.child_named('storage-engine', server.child_named('wirebird-keeper'))
+            return re.findall(r'GOMEMLIMIT=(\w+)',
+                              pathlib.Path(f'/proc/{engine}/environ').read_text())
+    assert 256 << 20 < int(limits()[0]) <= 512 << 20
+    expect(limits(GOMEMLIMIT='900MiB'), ['900MiB'])
+    expect(limits('dataplane { memory_limit: 200MB }'), [])
 
 
 if __name__ == '__main__':

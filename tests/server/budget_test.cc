@@ -122,6 +122,12 @@ TEST(budgets, the_default_max_pending_is_capped_like_one_that_is_set) {
   }
 }
 
+TEST(budgets, too_little_memory_for_the_window_of_jetstream_causes_a_warning) {
+  EXPECT_FALSE(jetstream_window_warning(budget_of({}, 2, many_files, {512 * mebi, ""})));
+  EXPECT_THAT(jetstream_window_warning(budget_of({}, 3, many_files, {512 * mebi, ""})),
+              testing::Optional(HasSubstr("fewer workers")));
+}
+
 TEST(budgets, too_little_memory_is_said) {
   broker::options rules = defaults();
   EXPECT_THAT(fit(budget_of({}, 16, many_files, {256 * mebi, ""}), rules),

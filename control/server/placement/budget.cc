@@ -82,6 +82,15 @@ std::vector<std::string> fit(const budget& there, broker::options& rules) {
   return notes;
 }
 
+std::optional<std::string> jetstream_window_warning(const budget& there) {
+  constexpr std::uint64_t window = 32 * mebibyte;  // of nats-server's flow control
+  if (there.memory.pending_max() >= window) return std::nullopt;
+  return "JetStream sends a reader up to " + in_mebi(window) +
+         " at once, but there is memory for " + in_mebi(there.memory.pending_max()) +
+         ", so slow downloads can fail: add memory" +
+         (there.workers > 1 ? " or use fewer workers" : "");
+}
+
 sockets::options limits_of_sockets(const budget& there, std::uint32_t max_connections) {
   sockets::options limits;
   // A reload may raise max_connections; tables do not grow.

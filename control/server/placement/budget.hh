@@ -9,6 +9,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,9 @@ struct budget {
 /// Lowers the limits that exceed these resources. returns: one sentence for the log on each of
 /// them.
 std::vector<std::string> fit(const budget&, broker::options&);
+
+/// returns: nothing if the memory holds what JetStream keeps in flight to one reader.
+[[nodiscard]] std::optional<std::string> jetstream_window_warning(const budget&);
 
 /// The limits of each worker. `max_connections`: the value at the start, after fit().
 [[nodiscard]] sockets::options limits_of_sockets(const budget&, std::uint32_t max_connections);

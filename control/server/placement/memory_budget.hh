@@ -19,8 +19,7 @@ struct memory_budget {
 
   /// Number of clients for which there is memory.
   [[nodiscard]] std::uint32_t connections_max() const noexcept;
-  /// The largest max_pending: three quarters of the memory for output. The default gets no less,
-  /// because the storage engine keeps up to 32 MiB in flight to one reader.
+  /// The largest max_pending, set or default: three quarters of the memory for output.
   [[nodiscard]] std::uint64_t pending_max() const noexcept;
   /// Sizes of the kernel's buffers for one connection: some thousand clients that do not read, and
   /// some hundred that we do not read, fit at the same time.
