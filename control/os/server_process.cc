@@ -49,7 +49,7 @@ bool is_engine_or_keeper(const std::filesystem::path& process) {
 bool runs_wirebird(const std::filesystem::path& process) {
   if (link_target(process / "exe").ends_with("/wirebird")) return true;
   if (!content_of(process / "comm").starts_with("nats-server")) return false;
-  // The file may be a copy under that name, or hidden from us. Anybody may read names of threads.
+  // The file may be a copy under that name, or hidden from us. Thread names are public.
   std::error_code gone;
   for (std::filesystem::directory_iterator each(process / "task", gone), end; each != end;
        each.increment(gone))

@@ -227,8 +227,11 @@ class reader {
       copy.is_variable = false;
       return copy;
     }
+    // What follows a second `$` is likely the hash of a password.
+    const std::size_t hash = name.find('$');
+    const std::string shown = hash == name.npos ? name : name.substr(0, hash) + "$...";
     const std::string start =
-        "variable reference for '" + name + "' on line " + std::to_string(line) + " ";
+        "variable reference for '" + shown + "' on line " + std::to_string(line) + " ";
     const auto text = all_.from.environment(name);
     if (!text) throw syntax_error(start + "can not be found");
     try {

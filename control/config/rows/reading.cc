@@ -63,10 +63,13 @@ std::optional<T> copy_of(const T* found) {
 
 /// If a key or credentials file is read as a configuration, its lines become the names of fields.
 bool may_be_encoded_secret(std::string_view name) {
-  // Names that people write have a separator after fewer letters, and are shorter than an NKey.
-  constexpr std::size_t word_max = 19;
-  constexpr std::size_t name_max = 55;
-  return name.size() > (name.find_first_of("_-. ") == name.npos ? word_max : name_max);
+  // Few names that people write are this long and also have several digits or no separator.
+  constexpr std::size_t secret_min = 16;
+  const auto digits =
+      std::ranges::count_if(name, [](char one) { return one >= '0' && one <= '9'; });
+  const bool is_one_word = name.find_first_of("_-. ") == name.npos;
+  return name.size() >= secret_min &&
+         (digits > 2 || (is_one_word && lower_case(std::string(name)) != name));
 }
 
 }  // namespace

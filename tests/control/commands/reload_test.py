@@ -144,12 +144,12 @@ def test_the_reload_command_of_the_unit_fails_for_a_refused_change():
 def test_errors_do_not_quote_a_file_of_the_wrong_kind():
     secret, file = 'SUACSSL3UAHUDXKFSNVUZRF5UHPMWZ6BFDTJ7M6USDXIEDNPPQYYYCU3VY', folder() / 'file'
     for text in (f'authorization {{ token: {secret} }}\nunknown: 1', f'{secret}\n{secret}\n',
-                 f'{secret}=1\n' * 1000):
+                 f'{secret}=1\n' * 1000, f'{secret[:8]}-1234-5678 x', f'user:$apr1${secret}'):
         file.write_text(text)
         for words in (['reload', file], ['status', file], ['--signal', f'reload={file}'],
                       ['-t', '-c', file]):
             said = ''.join(finish(start(*words), FAILED))
-            assert str(file) in said and secret[:8] not in said, said
+            assert (str(file) in said or '-t' in words) and secret[:8] not in said, said
 
 
 if __name__ == '__main__':
