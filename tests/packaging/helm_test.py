@@ -17,6 +17,8 @@ from tests.packaging.stack_test import FILES, HOST, NODES, add_network
 
 # The image's engine also plays the official image, which runs it as root.
 NATS_SERVER = '/usr/local/libexec/wirebird/nats-server'
+UNLESS_WITHOUT_VOLUME = ('{{ $js := .Values.config.jetstream }} {{- or (not $js.enabled) '
+                         '(and $js.fileStore.enabled $js.fileStore.pvc.enabled) }}')
 NAMES = [f'nats-{number}.nats-headless' for number in range(len(NODES))]
 
 
@@ -36,7 +38,7 @@ def member(values, path):
     return values
 
 
-def revision(is_ours, jetstream):
+def revision(is_ours, jetstream, has_volume=True):
     """What chart 2.14.2 renders with our values or its own, except for a shorter grace period."""
     values = yaml.safe_load((FILES / 'helm-values.yaml').read_text()) if is_ours else {}
     options = {'port': 4222, 'http_port': 8222, 'pid_file': '/var/run/nats/nats.pid',
@@ -45,10 +47,12 @@ def revision(is_ours, jetstream):
                            'routes': [f'nats://{each}:6222' for each in NAMES]}}
     text = json.dumps(options | member(values, 'config.merge'), indent=1)
     flags = [each['value'] for each in member(values, 'container.patch')]
+    security = member(values, 'container.merge.securityContext')
+    if member(security, 'readOnlyRootFilesystem') == {'$tplYaml': UNLESS_WITHOUT_VOLUME}:
+        security['readOnlyRootFilesystem'] = has_volume
     return Revision(is_ours, text.replace('{', '{"server_name": $SERVER_NAME,', 1),
                     ['--config', '/etc/nats-config/nats.conf', *flags],
-                    member(values, 'podTemplate.merge.spec.securityContext'),
-                    member(values, 'container.merge.securityContext'))
+                    member(values, 'podTemplate.merge.spec.securityContext'), security)
 
 
 def apply_fs_group(volume, security):
@@ -166,8 +170,9 @@ def test_migration_eviction_rollback_and_second_migration():
 
 
 def test_pods_start_without_a_volume_and_pin_no_thread():
-    start_without_volume([revision(True, {'store_dir': '/data', 'max_memory_store': 0}),
-                          revision(True, {'max_file_store': 0, 'max_memory_store': 1 << 30})])
+    start_without_volume(revision(True, each, has_volume=False) for each in (
+        {'store_dir': '/data', 'max_memory_store': 0},
+        {'max_file_store': 0, 'max_memory_store': 1 << 30}))
 
 
 if __name__ == '__main__':

@@ -29,6 +29,11 @@ container:
     securityContext:
       runAsNonRoot: true
       allowPrivilegeEscalation: false
+      # True, unless JetStream has no volume and so stores in the container.
+      readOnlyRootFilesystem:
+        $tplYaml: >-
+          {{ $js := .Values.config.jetstream }}
+          {{- or (not $js.enabled) (and $js.fileStore.enabled $js.fileStore.pvc.enabled) }}
       capabilities:
         drop: [ALL]
       seccompProfile:
