@@ -122,7 +122,8 @@ def test_a_filter_that_kills_leaves_the_server_running_and_no_core_dump():
 
 
 def test_an_idle_worker_sleeps_if_calls_that_only_add_speed_are_refused():
-    calls = 'epoll_pwait2', 'sched_getattr', 'sched_setattr', 'close_range', 'pidfd_open', *CALLS
+    calls = ('epoll_pwait2', 'sched_getattr', 'sched_setattr', 'close_range', 'pidfd_open', 'mbind',
+             'set_mempolicy', 'mlock', *CALLS)
     for action in EPERM, ENOSYS:
         with Server(workers=1, preexec_fn=outer_filter(action, *calls)) as server:
             fan_out(server)
