@@ -30,6 +30,16 @@ instant restart_if_old(const mqtt_store& store, const internal_message& message,
   return store.worker.now;
 }
 
+/// On a worker that is behind, announcements of room are outdated, and passing messages in circles
+/// would crowd out the acknowledgements. So a late round waits for a multiple of its delay.
+void schedule_round(worker_services& worker, const continuation& round) {
+  worker.after(pass_on_interval, [&worker, round, due = worker.now + pass_on_interval] {
+    const duration delay = worker.now - due;
+    if (delay <= pass_on_interval) return round();
+    worker.after(std::min<duration>(16 * delay, worker.rules.mqtt->ack_wait / 16), round);
+  });
+}
+
 duration age_in(std::string_view tag, std::uint64_t now_ms) noexcept {
   const std::size_t at = tag.find(time_separator);
   if (at == std::string_view::npos) return duration::max();
@@ -195,8 +205,9 @@ void group_member::on_message(const internal_message& message, std::string_view 
   store_.account.charge(waiting_bytes_, waiting_bytes_.bytes() +
                                             added.first->second.message.bytes() -
                                             (replaced ? replaced.mapped().message.bytes() : 0));
-  if (!std::exchange(will_pass_on_, true))
-    worker_.soon([self = shared_from_this()] { self->pass_on(); });
+  if (std::exchange(will_pass_on_, true)) return;
+  const auto round = [self = shared_from_this()] { self->pass_on(); };
+  is_pushed ? worker_.soon(round) : schedule_round(worker_, round);
 }
 
 void group_member::deliver(const internal_message& message, instant offered_at) {
@@ -236,7 +247,7 @@ void group_member::pass_on() {
          (!waiting.empty() && session_.deliveries.is_ending(waiting.begin()->second.offered_at))) {
     if (const auto next = take()) pass_to(idle, next->message.view(), next->offered_at);
   }
-  worker_.after(pass_on_interval, [self = shared_from_this()] { self->pass_on(); });
+  schedule_round(worker_, [self = shared_from_this()] { self->pass_on(); });
 }
 
 }  // namespace wirebird::mqtt
