@@ -38,6 +38,10 @@ void open_send_rings(const worker_pool& workers) {
   for (worker::worker* const each : workers.all()) each->sockets->ring_for_sends().open();
 }
 
+void warn_of_small_window(const budget& resources, log& sink) {
+  if (const auto warning = jetstream_window_warning(resources)) sink.warning(*warning);
+}
+
 /// The engine's garbage collector does not know a container's limit, and lets the heap grow to
 /// about 400 MiB for a few stuck readers. Our own output can take another quarter of the container.
 /// An operator who sets memory_limit or GOMEMLIMIT has divided the memory already.
@@ -72,8 +76,7 @@ int server::run(bool tries_io_uring) {
   budget_ = budget_of(options_, placed.workers.size(), open_files, read_free_memory());
   log_.info(text_of(budget_));
   for (const std::string& note : fit(budget_, first.rules)) log_.warning(note);
-  if (const auto warning = jetstream_window_warning(budget_); warning && options_.jetstream.is_on)
-    log_.warning(*warning);
+  if (options_.jetstream.is_on) warn_of_small_window(budget_, log_);
   make_room_for_open_files(first.rules.max_connections, open_files);
   if (const std::string why_not = open(placed); !why_not.empty()) return fail(why_not);
   if (const std::string why_not = privileges_.become_user(nic, options_.config_file);

@@ -228,8 +228,7 @@ class reader {
       return copy;
     }
     // What follows a second `$` is likely the hash of a password.
-    const std::size_t hash = name.find('$');
-    const std::string shown = hash == name.npos ? name : name.substr(0, hash) + "$...";
+    const std::string shown = name.substr(0, name.find('$'));
     const std::string start =
         "variable reference for '" + shown + "' on line " + std::to_string(line) + " ";
     const auto text = all_.from.environment(name);

@@ -4,7 +4,6 @@
 #include "control/config/rows/jetstream.hh"
 #include "control/keeper/engine_program.hh"
 #include "control/keeper/keeper.hh"
-#include "control/keeper/store_access.hh"
 #include "control/server/engine/reservations.hh"
 #include "protocol/credentials/nkey.hh"
 
@@ -60,7 +59,7 @@ void add_disk_warning(const config::options& run, std::vector<std::string>& all)
   for (const config::entry& field : run.jetstream.passed) {
     const auto* const limit = field.content.as<std::int64_t>();
     if (field.key != "max_file_store" || limit == nullptr) continue;
-    const std::uintmax_t size = disk_size_at(store_path(store_dir_of(run)));
+    const std::uintmax_t size = disk_size_at(store_dir_of(run) + "/jetstream");
     if (size > 0 && std::cmp_greater(*limit, size))
       all.push_back("on this machine, max_file_store of " + std::to_string(*limit) +
                     " bytes exceeds the disk of " + store_dir_of(run) + ", which has " +
