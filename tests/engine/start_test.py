@@ -151,9 +151,9 @@ def answer_to(port, text):
         with contextlib.suppress(ConnectionError), \
                 socket.create_connection(('127.0.0.1', port), server.PATIENCE) as connection:
             stream = connection.makefile('rb')
-            stream.readline()
             connection.sendall(text.encode())
-            answer = stream.readline().decode()
+            # A node without peers sends no INFO on the engine's route.
+            answer = next((line for line in stream if not line.startswith(b'INFO ')), b'').decode()
             return 'Timeout' not in answer and answer
         return None
     return server.wait_for('an answer', attempt)

@@ -50,7 +50,7 @@ def wait_for_tiers(client, *names):
 
 def signal_engine(node, number):
     keeper = node.child_named('wirebird-keeper')
-    os.kill(node.child_named(os.path.basename(newest()), keeper), number)
+    os.kill(node.child_named('storage-engine', keeper), number)
 
 
 def kill_engine(node):
