@@ -7,8 +7,6 @@ import json
 import os
 import urllib.request
 
-import yaml
-
 from tests.engine import engines
 from tests.harness import PATIENCE, cleanup, connect, expect, main, wait_for
 from tests.packaging import container, shipped
@@ -32,6 +30,12 @@ class Revision:
     container_security: dict
 
 
+def our_values():
+    """Only Debian's own Python is sure to see the package python3-yaml."""
+    script = 'import json, sys, yaml; print(json.dumps(yaml.safe_load(open(sys.argv[1]))))'
+    return json.loads(output('/usr/bin/python3', '-c', script, FILES / 'helm-values.yaml'))
+
+
 def member(values, path):
     for key in path.split('.'):
         values = values.get(key, {})
@@ -40,7 +44,7 @@ def member(values, path):
 
 def revision(is_ours, jetstream, has_volume=True):
     """What chart 2.14.2 renders with our values or its own, except for a shorter grace period."""
-    values = yaml.safe_load((FILES / 'helm-values.yaml').read_text()) if is_ours else {}
+    values = our_values() if is_ours else {}
     options = {'port': 4222, 'http_port': 8222, 'pid_file': '/var/run/nats/nats.pid',
                'lame_duck_duration': '30s', 'lame_duck_grace_period': '1s', 'jetstream': jetstream,
                'cluster': {'name': 'nats', 'no_advertise': True, 'port': 6222,
