@@ -277,13 +277,10 @@ class reader {
         at_.take();
         at_.fail("Unexpected array value terminator ','.");
       }
-      const bool is_variable = at_.peek() == '$';
-      value element = read_value();
-      if (is_variable && is_url_list(element))
-        for (const value& each : *element.as<array>())
-          elements.push_back({each.content, element.where});
+      if (at_.peek() == '$')
+        append_variable(elements, read_value());
       else
-        elements.push_back(std::move(element));
+        elements.push_back(read_value());
       if (end_value(']', "an array")) break;
     }
     at_.take();

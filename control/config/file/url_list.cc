@@ -20,9 +20,11 @@ bool is_whole_url(const value& candidate) {
 
 }  // namespace
 
-bool is_url_list(const value& candidate) {
-  const array* const elements = candidate.as<array>();
-  return elements != nullptr && !elements->empty() && std::ranges::all_of(*elements, is_whole_url);
+void append_variable(array& list, value variable) {
+  const array* const urls = variable.as<array>();
+  if (urls == nullptr || urls->empty() || !std::ranges::all_of(*urls, is_whole_url))
+    return list.push_back(std::move(variable));
+  for (const value& each : *urls) list.push_back({each.content, variable.where});
 }
 
 std::optional<value> read_url_list(text_cursor from) {

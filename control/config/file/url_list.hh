@@ -8,8 +8,8 @@
 /// Environment variables that hold several URLs, as in `ROUTES=nats://a:6222,nats://b:6222`.
 namespace wirebird::config {
 
-/// Whether the value is a list that is not empty and has only valid URLs with a scheme.
-[[nodiscard]] bool is_url_list(const value&);
+/// Appends the value of a variable to a list. A list of URLs adds each of them as an element.
+void append_variable(array& list, value variable);
 
 /// Reads URLs that are separated by commas, semicolons or white space, up to the end of the text.
 /// returns: nothing if any part is not a URL, because the separator may then belong to a password.
