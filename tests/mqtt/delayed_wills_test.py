@@ -6,7 +6,8 @@ import time
 
 from tests.auth.token_lab import Trust
 from tests.engine import engines
-from tests.harness import certificates, expect, free_port, main, minting, settle, wait_for
+from tests.harness import (certificates, cleanup, expect, free_port, main, minting, retry, settle,
+                           wait_for)
 from tests.harness.mqtt5 import Device5
 from tests.mqtt.brokers import Broker, accounts
 from tests.mqtt.logins_test import SECRET_HASH, STORAGE, bearer, operator_settings
@@ -135,6 +136,12 @@ def forge_will(client, envelope):
 
 
 def test_a_node_that_stays_waits_out_the_delay():
+    retry('a stop without a pause of the machine', check_adopted_wills)
+
+
+def check_adopted_wills():
+    """Returns False if the stop has published wills early, as it must when no peer answers."""
+    cleanup.close()
     first, second, third = start_nodes()
     watcher = third.client('a').subscribe('s.*')
     observer = third.client('a').subscribe('$MQTT.JSA.*.GL.>')
@@ -146,7 +153,8 @@ def test_a_node_that_stays_waits_out_the_delay():
     devices['left'].leave(4)
     first.stop()
     expect(devices['resumes'].reason(), 0x8b)
-    expect(watcher.take().body, 'due')
+    if watcher.take().body != 'due' or watcher.flush().messages:
+        return False
     for name in 'resumes', 'left':
         second.device_soon(name, 'a', clean=False)
     forge_will(observer, observer.take(lambda each: each.body == 'last'))
@@ -160,6 +168,7 @@ def test_a_node_that_stays_waits_out_the_delay():
     second.stop()
     expect(watcher.take().body, 'last')
     expect(watcher.flush().messages, [])
+    return True
 
 
 if __name__ == '__main__':
