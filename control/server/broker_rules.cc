@@ -52,6 +52,10 @@ void add_mqtt_rules(broker::options& rules, const config::options& options,
   made->domain = from.js_domain;
   made->own_domain = options.jetstream.domain;
   made->account_domains = options.jetstream.default_domains;
+  for (const config::entry& field : options.jetstream.passed)
+    if (const auto* const bytes = field.content.as<std::int64_t>();
+        field.key == "max_file_store" && bytes != nullptr && *bytes > 0)
+      made->max_file_store = static_cast<std::uint64_t>(*bytes);
   made->sha256 = sha256;
   const auto settings_of = [](const auto& block) { return block ? block->rules : tls::settings(); };
   made->admits_certificate =

@@ -19,6 +19,16 @@ constexpr std::uint64_t unchecked_bytes_max = 64 * 1024;
 /// The servers of a cluster report their usage to each other within this time.
 constexpr duration usage_report_time = 2s;
 
+/// returns: the limit that holds for an account without one of its own; 0 if there is none.
+std::uint64_t server_limit_of(const mqtt_store& store) noexcept {
+  return store.is_local() ? store.rules().max_file_store : 0;
+}
+
+std::uint64_t free_for_imports(std::uint64_t limit, std::uint64_t used) noexcept {
+  const std::uint64_t usable = limit - limit / 4;
+  return usable - std::min(usable, used);
+}
+
 }  // namespace
 
 import_quota::decision import_quota::take(const kept_message& copy, bool is_settled) {
@@ -53,7 +63,7 @@ void import_quota::request_usage() {
 void import_quota::on_account(const api_response& account) {
   if (account.is_outage() && (has_api() || account.error != api_error::no_responders)) return;
   has_api_ = !account.is_outage();
-  if (number_at(account.json, "limits", "max_storage") == 0 &&
+  if (number_at(account.json, "limits", "max_storage") == 0 && server_limit_of(store_) == 0 &&
       !split_object(account.json).contains("tiers"))
     return set_free(unlimited);
   if (free_.value_or(unlimited) == unlimited &&
@@ -75,17 +85,19 @@ void import_quota::on_usage(std::string_view account, std::string_view stream) {
   if (!tier.empty()) account = tier;
   const std::uint64_t limit =
       number_at(account, "limits", "max_storage") / (tier.empty() ? replicas : 1);
-  if (limit == 0) return set_free(unlimited);
+  const std::uint64_t server_limit = server_limit_of(store_);
+  if (limit == 0 && server_limit == 0) return set_free(unlimited);
   // The write will show that the account has no stream.
-  if (!split_object(stream).contains("state")) return set_free(limit);
+  if (!split_object(stream).contains("state")) return set_free(limit > 0 ? limit : server_limit);
   // In a cluster, the usage of the account lags behind a burst, but the size of the stream does
   // not.
   const std::uint64_t reported = number_in(split_object(account)["storage"]) / replicas;
   const std::uint64_t own = number_at(stream, "state", "bytes");
   const std::uint64_t used =
       std::max(reported, own + usage_beside_stream(reported - std::min(reported, own)));
-  const std::uint64_t usable = limit - limit / 4;
-  set_free(usable - std::min(usable, used));
+  if (limit > 0) return set_free(free_for_imports(limit, used));
+  // In a cluster, the account's other streams may lie on other servers.
+  set_free(free_for_imports(server_limit, store_.worker.rules.is_standalone ? used : own));
 }
 
 /// The reported value is too low while the stream grows, so one from before the burst counts too.

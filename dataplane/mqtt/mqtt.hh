@@ -98,6 +98,7 @@ struct mqtt_rules : protocol::broker_mqtt_options {
   duration ack_wait = std::chrono::seconds(30);
   duration api_timeout = std::chrono::seconds(5);
   std::size_t max_ack_pending = 1024;
+  std::uint64_t max_file_store = 0;  ///< of this server's JetStream; 0: it is not set
   std::size_t stream_replicas = 1;
   bool are_replicas_estimated = false;  ///< from DNS or discovery, so two may have to do
   std::string domain;                   ///< `js_domain`

@@ -129,8 +129,16 @@ def move_leader(client):
 
 
 def test_a_feed_leaves_the_importer_a_part_of_its_quota():
-    server = Broker(mqtt=OPTIONS, more=imports('stream', 't.>').replace(
-        'B { jetstream: true', 'B { jetstream: {max_file: 400KB}'))
+    check_feed_within_400_kb(Broker(mqtt=OPTIONS, more=imports('stream', 't.>').replace(
+        'B { jetstream: true', 'B { jetstream: {max_file: 400KB}')))
+
+
+def test_an_importer_without_a_quota_has_that_of_its_server():
+    check_feed_within_400_kb(
+        Broker(mqtt=OPTIONS, more=imports('stream', 't.>'), jetstream='max_file: 400KB'))
+
+
+def check_feed_within_400_kb(server):
     client, source = server.client('b'), server.device(user='a')
     engines.add_stream(client, 'OWN')
     server.device('absent', 'b', clean=False).subscribe('t/a', qos=1).disconnect()
