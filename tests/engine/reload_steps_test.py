@@ -33,7 +33,7 @@ class HeldEngine:
 @contextlib.contextmanager
 def frozen_engine(server):
     engine = wait_for('the engine', lambda: server.child_named(
-        os.path.basename(NEWEST), server.child_named('wirebird-keeper')))
+        'storage-engine', server.child_named('wirebird-keeper')))
     os.kill(engine, signal.SIGSTOP)
     wait_for('the engine to stop', lambda: status_of(engine)['State'][0] == 'T')
     try:
