@@ -32,8 +32,11 @@ class HeldEngine:
 
 @contextlib.contextmanager
 def frozen_engine(server):
-    engine = wait_for('the engine', lambda: server.child_named(
-        'storage-engine', server.child_named('wirebird-keeper')))
+    def child(name):
+        return server.child_named(name, server.child_named('wirebird-keeper'))
+    # An engine that a script has started keeps the name of its file.
+    engine = wait_for('the engine',
+                      lambda: child('storage-engine') or child(os.path.basename(NEWEST)))
     os.kill(engine, signal.SIGSTOP)
     wait_for('the engine to stop', lambda: status_of(engine)['State'][0] == 'T')
     try:
