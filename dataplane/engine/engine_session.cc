@@ -49,6 +49,7 @@ engine_session::engine_session(engine_links& owner, stream::connection& connecti
       port_(owner.port),
       gate_(owner.gate()),
       traces_(*this, port_, owner.timers),
+      provisional_(*this, owner.timers),
       link_(port_.open_link(connection, is_route(), *this, traces_, now)) {}
 
 stream::handler* engine_session::greet(const endpoint& local, instant now) {
@@ -106,7 +107,7 @@ void engine_session::on_connect(std::string_view json, instant now) {
   is_admitted_ = true;
   system_account_ = port_.system_account().name;
   if (is_route()) {
-    link_->admit(nullptr, &owner_.servers(), nullptr);
+    link_->admit(nullptr, this, nullptr);
     return;
   }
   protocol::leaf_connect leaf;
@@ -132,7 +133,7 @@ void engine_session::admit_leaf(const std::string& account_name, const std::stri
     for (const char* const key : {"import", "export"}) permissions.add_json(key, "{}");
     link_->reply("INFO " + std::move(permissions).finish() + "\r\n", now);
   }
-  if (!link_->admit(account_, hides_system_ ? nullptr : &owner_.servers(),
+  if (!link_->admit(account_, hides_system_ ? nullptr : this,
                     hides_system_ ? nullptr : &owner_.api()))
     return;
   if (hides_system_)
@@ -183,7 +184,7 @@ bool engine_session::on_message(const engine_message& message, instant now) {
 
 [[gnu::noinline]] bool engine_session::take_system_message(const engine_message& message,
                                                            instant now) {
-  const bool is_statsz = server_table::is_event(message.subject);
+  const bool is_statsz = is_event(message.subject);
   if (!is_statsz && !is_end_event(message.subject))
     return stays_in_engine(message.subject) || is_claims_update(message.subject);
   std::string pieces;
@@ -194,6 +195,23 @@ bool engine_session::on_message(const engine_message& message, instant now) {
   // get the event as it is.
   return link_->publish_event(message, protocol::engine_events_subject(gate_.server_id), event,
                               now);
+}
+
+bool engine_session::admits(std::string_view subject, std::string_view reply) noexcept {
+  return owner_.servers().admits(subject, reply);
+}
+
+std::optional<std::string> engine_session::edited(std::string_view event, instant now) {
+  return owner_.servers().edited(event, now);
+}
+
+void engine_session::on_routed_request(std::string_view account, std::string_view reply,
+                                       instant now) {
+  if (!is_route()) return;
+  std::string lines;
+  append_account_load(lines, account);
+  provisional_.add(lines, account, reply, now);
+  link_->write(lines);
 }
 
 bool engine_session::is_source_reply(std::string_view account, std::string_view subject) const {
@@ -283,6 +301,7 @@ bool engine_session::on_announce(std::string& lines, std::string_view account,
       found->second.on_reachable(subject);
   if (subject.starts_with(loop_detection_prefix) || is_hidden(subject)) return false;
   if (is_route() && is_wanted) append_account_load(lines, account);
+  if (!is_wanted) provisional_.withdraw_matching(lines, account, subject);
   return true;
 }
 

@@ -3,6 +3,7 @@
 #include "dataplane/broker/api/engine_port.hh"
 #include "dataplane/engine/engine_gate.hh"
 #include "dataplane/engine/engine_traces.hh"
+#include "dataplane/engine/provisional_interest.hh"
 #include "dataplane/engine/source_requests.hh"
 
 #include <cstdint>
@@ -26,7 +27,7 @@ class engine_links;
 /// campaign alone, and its higher terms would depose the cluster's leaders later. So the INFO waits
 /// for the node's first route or gateway. Until then the link carries messages, such as health
 /// checks, but the engine announces no interest.
-class engine_session final : private broker::engine_handler {
+class engine_session final : private broker::engine_handler, private broker::system_editor {
  public:
   engine_session(engine_links&, stream::connection&, instant now);
 
@@ -80,6 +81,11 @@ class engine_session final : private broker::engine_handler {
   void on_closed() override;
   void on_finished(instant closed_at) override;
 
+  // broker::system_editor.
+  [[nodiscard]] bool admits(std::string_view subject, std::string_view reply) noexcept override;
+  [[nodiscard]] std::optional<std::string> edited(std::string_view event, instant now) override;
+  void on_routed_request(std::string_view account, std::string_view reply, instant now) override;
+
   [[nodiscard]] bool accepts_interest(std::string_view subject) const;
   /// Sets the interest that the node needs before the engine has its INFO.
   void assume_system_interest();
@@ -103,6 +109,7 @@ class engine_session final : private broker::engine_handler {
   broker::engine_port& port_;
   engine_gate& gate_;
   engine_traces traces_;
+  provisional_interest provisional_;
   std::unique_ptr<broker::engine_link> link_;
   const broker::account_summary* account_ = nullptr;             ///< null on a route
   std::string system_account_;                                   ///< its name at the login

@@ -36,7 +36,7 @@ bool server_table::admits(std::string_view subject, std::string_view reply) noex
   if (subject.starts_with("$SYS.REQ.")) return reply.starts_with(control_inbox_);
   if (subject.ends_with(".SHUTDOWN") || subject.ends_with(".LAMEDUCK")) leaving_.on_end(subject);
   // After a LAMEDUCK or SHUTDOWN event with its name, the engine would list itself as offline.
-  return !subject.starts_with(own_events_) || is_event(subject);
+  return !subject.starts_with(own_events_) || broker::system_editor::is_event(subject);
 }
 
 void server_table::on_route(const std::string& engine_id) {

@@ -23,7 +23,7 @@ namespace wirebird::engine {
 /// prevents any reduction, until the first server without storage appears. From then on the entry
 /// represents that server, and both counts are exact. In a new cluster, the entry also fills the
 /// place of an expected server that does not exist (protocol::one_too_many_key).
-class server_table final : public broker::system_editor {
+class server_table {
  public:
   explicit server_table(const engine_gate&);
 
@@ -36,8 +36,9 @@ class server_table final : public broker::system_editor {
   /// enforces no connection limit, and would add their senders to its table.
   [[nodiscard]] static bool is_for_connection_counts(std::string_view subject) noexcept;
 
-  [[nodiscard]] bool admits(std::string_view subject, std::string_view reply) noexcept override;
-  [[nodiscard]] std::optional<std::string> edited(std::string_view event, instant now) override;
+  // See broker::system_editor for these two.
+  [[nodiscard]] bool admits(std::string_view subject, std::string_view reply) noexcept;
+  [[nodiscard]] std::optional<std::string> edited(std::string_view event, instant now);
   /// It has seen the events of the other servers with JetStream.
   [[nodiscard]] const leaving_statsz& leaving() const noexcept { return leaving_; }
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """Storage engines behind gateways and leaf connections."""
 
+import contextlib
 import itertools
 import json
 
@@ -9,6 +10,7 @@ from tests.engine import engines
 from tests.engine.engines import NEWEST, Node, add_stream, call, read_stream, store_when_heard
 from tests.harness import Client, nodes
 from tests.harness.nodes import SYSTEM
+from tests.links.relay import Relay
 
 ACCOUNTS = f'''accounts {{
   A {{ jetstream: true, users: [{{user: a, password: a}}] }}
@@ -148,6 +150,39 @@ def test_the_log_says_that_jetstream_cannot_be_extended():
     engines.plain_server(NEWEST, engines.folder(), more=remote)
     hub.wait_for_line(NOT_EXTENDED)
     Node(remote, name='edge', cluster='edge', is_healthy=False).wait_for_line(NOT_EXTENDED)
+
+
+def test_a_request_that_overtakes_its_inbox_at_a_gateway_gets_its_response():
+    ports = [server.free_port() for _ in range(2)]
+    relays = [Relay(each) for each in ports]
+
+    def start(own):
+        route_port = server.free_port()
+        return Node(ACCOUNTS % '' + f'''gateway {{ name: c{own}, listen: "127.0.0.1:{ports[own]}"
+            advertise: "127.0.0.1:{relays[own].port}"
+            gateways: [{{name: c{1 - own}, url: "nats://127.0.0.1:{relays[1 - own].port}"}}] }}''',
+                    name=f'n{own}', cluster=f'c{own}', route_port=route_port, routes=[route_port],
+                    is_healthy=False)
+    storing, far = start(0), start(1)
+    engines.insist(near := Client(storing, 'a'), 'STREAM.CREATE.S', name='S')
+    store_when_heard(client := Client(far, 'a'), 'S')
+
+    def is_answered():
+        """After a pause of the machine, the response is too late to be routed without interest."""
+        with contextlib.suppress(server.Failure):
+            return server.repeat(client, 'S', lambda each: '"seq"' in each.body, most=8)
+        return None
+
+    # Interest returns on the connection that the storing server has dialled.
+    with relays[1].locks['down']:
+        server.retry('a request with a new inbox', is_answered)
+    # The engine's interest in such an inbox ends, so an abandoned pull takes no message.
+    engines.insist(near, 'CONSUMER.DURABLE.CREATE.S.C', stream_name='S', config={
+        'durable_name': 'C', 'ack_policy': 'explicit', 'deliver_policy': 'new'})
+    server.wait_for('the pull', lambda: client.send_request('$JS.API.CONSUMER.MSG.NEXT.S.C')
+                    and call(near, 'CONSUMER.INFO.S.C').get('num_waiting'), pause=0.1)
+    client.close()
+    server.wait_for('its end', lambda: call(near, 'CONSUMER.INFO.S.C')['num_waiting'] == 0)
 
 
 if __name__ == '__main__':

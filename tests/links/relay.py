@@ -33,6 +33,7 @@ class Relay:
         self.target_port, self.respond, self.delay = target_port, respond, delay
         self.port, self.requests, self.counts = free_port(), [], {'up': 0, 'down': 0}
         self.corrupts = None  # the direction whose next long piece is damaged
+        self.locks = {'up': threading.Lock(), 'down': threading.Lock()}  # each holds its direction
         self.listener = socket.create_server(('127.0.0.1', self.port))
         cleanup.callback(self.listener.shutdown, socket.SHUT_RDWR)
         threading.Thread(target=self.accept, daemon=True).start()
@@ -77,6 +78,7 @@ class Relay:
                     self.corrupts, piece = None, piece[:500] + b'\x7f' * 100 + piece[600:]
                 if self.delay:
                     time.sleep(self.delay)
-                sink.sendall(piece)
+                with self.locks[direction]:
+                    sink.sendall(piece)
         with contextlib.suppress(OSError):
             sink.shutdown(socket.SHUT_WR)

@@ -33,9 +33,13 @@ class api_observer {
   ~api_observer() = default;
 };
 
-/// Sees the messages with the prefix `$SYS.` that go to the storage engine in the system account.
+/// Sees the messages with the prefix `$SYS.` that go to the storage engine in the system account,
+/// and the requests of all accounts whose reply subject may be unknown to the engine.
 class system_editor {
  public:
+  /// The broker ignores this queue group in the messages of the engine.
+  static constexpr std::string_view provisional_queue = "$PROVISIONAL";
+
   [[nodiscard]] static bool is_event(std::string_view subject) noexcept {
     return subject.starts_with("$SYS.SERVER.") && subject.ends_with(".STATSZ");
   }
@@ -43,6 +47,8 @@ class system_editor {
   [[nodiscard]] virtual bool admits(std::string_view subject, std::string_view reply) noexcept = 0;
   /// returns: the payload that the engine gets instead, or nothing if the event stays as it is.
   [[nodiscard]] virtual std::optional<std::string> edited(std::string_view event, instant now) = 0;
+  /// Precedes a request from another cluster, which may have overtaken the interest in its reply.
+  virtual void on_routed_request(std::string_view account, std::string_view reply, instant now) = 0;
 
  protected:
   ~system_editor() = default;

@@ -59,6 +59,7 @@ bool inner_link::admit(const account_summary* only, system_editor* system, api_o
 }
 
 void inner_link::publish(publication& message, std::string_view queues, instant now) {
+  if (queues == system_editor::provisional_queue) queues = {};
   if (message.from.account == &flow_.tenants.system() ||
       has_fixed_prefix(message.item.subject, engine_message::trace_prefix) ||
       has_fixed_prefix(message.item.reply, engine_message::source_prefix))

@@ -168,6 +168,8 @@ bool link_delivery::write(const target& at, const publication& message) {
   if (!make_room(link)) return false;
   if (paced_link* const pacing = link.pacing()) pacing->before_messages(with_.batch.from);
   const protocol::route_message_op line = line_for(at, message);
+  if (at.link.system != nullptr && protocol::is_routed_reply(item.reply))
+    at.link.system->on_routed_request(at.account.name, line.reply, now);
   char* const front = writer_.new_front(protocol::size_of_front(line) + at.refusals);
   std::fill_n(protocol::write_front(front, line), at.refusals, '0');
   std::uint32_t done = 0;
