@@ -199,9 +199,14 @@ class slow_line : public testing::TestWithParam<std::string> {
     return {near, far};
   }
   duration ask(nats_client& caller, std::size_t node) {
-    const std::size_t before = caller.received;
+    // The result of run_until() is up to a 64th too long, because it advances in growing steps.
+    const instant asked_at = sim.now();
+    instant answered_at = never;
+    caller.on_message = [&](const delivery&) { answered_at = sim.now(); };
     caller.request("work." + std::to_string(node));
-    return sim.run_until([&] { return caller.received > before; }, 10s);
+    sim.run_until([&] { return answered_at != never; }, 10s);
+    caller.on_message = nullptr;
+    return answered_at - asked_at;
   }
   void start_burst(unsigned worker) {
     sim.connect(0, {.worker = worker}).flood("bulk", answer_bytes, burst_messages);
