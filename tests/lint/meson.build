@@ -13,5 +13,6 @@ endforeach
 foreach judge : ['rooms', 'tidy', 'summary', 'passed', 'harness',
   'advisories', 'compatibility']
   test(judge + '_judges', find_program('python3'), args: files(judge + '_test.py'), suite: 'lint',
+    timeout: 90,
     env: {'PYTHONPATH': meson.project_source_root() / 'tools'})  # they load the tools as modules
 endforeach

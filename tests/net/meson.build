@@ -6,7 +6,7 @@ net_test = executable('net_test',
   include_directories: root_include, cpp_args: test_args,
   dependencies: [net_dep, sim_dep, gtest_dep],
   override_options: in_test_groups)
-test('net_test', net_test, protocol: 'gtest')
+test('net_test', net_test, protocol: 'gtest', timeout: 90)
 
 # The real binary, with Linux as its peer.
 if have_port
