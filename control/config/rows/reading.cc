@@ -63,6 +63,9 @@ std::optional<T> copy_of(const T* found) {
 
 /// If a key or credentials file is read as a configuration, its lines become the names of fields.
 bool may_be_encoded_secret(std::string_view name) {
+  // A name such as `connection_limit_100` is numbered, and not encoded.
+  const std::string_view stem = name.substr(0, name.find_last_not_of("0123456789") + 1);
+  if (stem.ends_with('_')) name = stem;
   // Few names that people write are this long and also have several digits or no separator.
   constexpr std::size_t secret_min = 16;
   const auto digits =
