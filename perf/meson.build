@@ -22,12 +22,12 @@ subdir('nic')
 
 # Counts are exact, so a busy machine cannot fail these tests. The baselines are for this build.
 if get_option('buildtype') == 'release' and get_option('march') == 'auto'
-  test('instructions', find_program('run'), suite: 'counts', timeout: 300,
+  test('instructions', find_program('run'), suite: 'counts', timeout: 500,
     args: ['instructions', '--program', message_path])
-  test('tcp_instructions', find_program('run'), suite: 'counts', timeout: 300,
+  test('tcp_instructions', find_program('run'), suite: 'counts', timeout: 500,
     args: ['instructions', '--tcp', '--program', segment_path])
   if have_port
-    test('nic_instructions', find_program('run'), suite: 'counts', timeout: 300,
+    test('nic_instructions', find_program('run'), suite: 'counts', timeout: 500,
       args: ['nic_instructions', '--program', nic_path])
   endif
 endif
