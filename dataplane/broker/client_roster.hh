@@ -36,11 +36,11 @@ class client_roster {
 
   /// Appends unused entries to `spare`. They belong to the calling worker from now on.
   void lend_entries(std::vector<entry*>& spare) {
-    auto* const made = new page;
-    made->next = pages_.load(std::memory_order_relaxed);
-    while (!pages_.compare_exchange_weak(made->next, made, std::memory_order_acq_rel)) {
+    auto* const new_page = new page;
+    new_page->next = pages_.load(std::memory_order_relaxed);
+    while (!pages_.compare_exchange_weak(new_page->next, new_page, std::memory_order_acq_rel)) {
     }
-    for (entry& each : made->entries) spare.push_back(&each);
+    for (entry& each : new_page->entries) spare.push_back(&each);
   }
   /// Calls `visit(id, account)` for each client.
   void for_each(const auto& visit) const {

@@ -23,9 +23,9 @@ stream::acceptor& engine_links::admit_by(engine_gate& gate) noexcept {
 stream::handler* engine_links::on_accepted(stream::connection& connection, instant now) {
   if (api_ == nullptr) api_ = std::make_unique<engine_api>(port, timers, *gate_);
   if (servers_ == nullptr) servers_ = std::make_unique<server_table>(*gate_);
-  auto made = std::make_unique<engine_session>(*this, connection, now);
-  stream::handler* const handler = made->greet(connection.local(), now);
-  if (handler != nullptr) sessions_.push_back(std::move(made));
+  auto leaf = std::make_unique<engine_session>(*this, connection, now);
+  stream::handler* const handler = leaf->greet(connection.local(), now);
+  if (handler != nullptr) sessions_.push_back(std::move(leaf));
   return handler;
 }
 

@@ -26,7 +26,7 @@ bool rules_allow_storing(worker_services& worker, std::string_view published,
 
 std::string imported_headers(const mqtt_store& importer, const mqtt::message& content,
                              std::string_view id) {
-  const broker::server_facts server = importer.worker.server();
+  const broker::server_description server = importer.worker.server();
   const std::string_view site = server.cluster.empty() ? server.name : server.cluster;
   std::string line(imported_header);
   line.append(":-");

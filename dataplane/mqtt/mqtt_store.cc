@@ -117,7 +117,7 @@ void mqtt_store::watch_deadlines() {
 
 void mqtt_store::finish(std::uint64_t number, const api_response& response) {
   const auto found = requests_.find(number);
-  if (found == requests_.end() || is_from_stranger(found->second.serves, response)) return;
+  if (found == requests_.end() || is_from_other_responder(found->second.serves, response)) return;
   if (found->second.serves == purpose::session && !response.failed())
     storing_domain_ = response.domain;
   // Later requests have waited behind this one, so their time starts now. Only the deadline of the
@@ -135,7 +135,7 @@ void mqtt_store::finish(std::uint64_t number, const api_response& response) {
 }
 
 /// A service with a wide subscription may answer too, so only a sequence proves storage.
-bool mqtt_store::is_from_stranger(purpose serves, const api_response& response) const {
+bool mqtt_store::is_from_other_responder(purpose serves, const api_response& response) const {
   if (serves == purpose::acknowledgement) return false;
   if (response.failed()) return response.error == api_error::other && response.json.empty();
   if (serves == purpose::api) return false;

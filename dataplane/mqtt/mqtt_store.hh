@@ -144,7 +144,7 @@ class mqtt_store final : broker::local_client::listener {
   [[nodiscard]] const std::string& origin() const noexcept { return origin_; }
   /// returns: a hash of the name of the cluster, or else of the ID of this server.
   [[nodiscard]] std::string cluster_tag() const {
-    const broker::server_facts server = worker.server();
+    const broker::server_description server = worker.server();
     return rules().short_hash(server.cluster.empty() ? server.id : server.cluster);
   }
   /// Unique among all stores of all servers.
@@ -199,7 +199,7 @@ class mqtt_store final : broker::local_client::listener {
   void watch_deadlines();
   void serve_waiting();
   [[nodiscard]] bool is_full() const noexcept;
-  [[nodiscard]] bool is_from_stranger(purpose, const api_response&) const;
+  [[nodiscard]] bool is_from_other_responder(purpose, const api_response&) const;
 
   broker::local_client::listener no_listener_;
   const std::unique_ptr<broker::local_client> client_ = account.make_client(*this);

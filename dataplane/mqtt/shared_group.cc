@@ -126,8 +126,8 @@ void shared_group::find_member(const std::string& subject, std::uint64_t from,
     if (!subject.empty() &&
         (marker.drains_until != 0 || std::ranges::any_of(marker.denied, denies)))
       return self.find_member(subject, next, done);
-    verify_marker(*self.store_, found.message, [=](const api_response& verdict) {
-      if (verdict.error != api_error::message_not_found) return done(verdict);
+    verify_marker(*self.store_, found.message, [=](const api_response& response) {
+      if (response.error != api_error::message_not_found) return done(response);
       self.find_member(subject, next, done);
     });
   };
@@ -244,8 +244,8 @@ void shared_group::remove_orphans(mqtt_store& store, std::uint64_t from) {
       remove_orphans(store, next);
     };
     if (store.worker.unix_ms() < marker.drains_until) return go_on(found);
-    verify_marker(store, found.message, [group, go_on](const api_response& verdict) {
-      if (verdict.error != api_error::message_not_found) return go_on(verdict);
+    verify_marker(store, found.message, [group, go_on](const api_response& response) {
+      if (response.error != api_error::message_not_found) return go_on(response);
       group.drain(go_on);
     });
   });

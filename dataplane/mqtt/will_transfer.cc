@@ -169,7 +169,7 @@ void will_transfer::search(mqtt_store& store) {
 }
 
 void will_transfer::call_peers(mqtt_store& store, bool is_storage_ending) {
-  const broker::server_facts self = worker_.server();
+  const broker::server_description self = worker_.server();
   const std::string call =
       object_of("account", store.account.name(), "server", self.id, "cluster", self.cluster,
                 "domain", store.domain(), "storage_ends", is_storage_ending);
@@ -214,11 +214,11 @@ void will_transfer::send_wills(mqtt_store& store) {
       next.done(false);
       continue;
     }
-    protocol::json_object_writer facts = will.describe(store);
-    add_members(facts, "session", next.hash, "record", next.sequence, "inbox", inbox_, "ms_left",
-                std::max<duration>(next.will.due - worker_.now, 0s) / 1ms);
+    protocol::json_object_writer will_json = will.describe(store);
+    add_members(will_json, "session", next.hash, "record", next.sequence, "inbox", inbox_,
+                "ms_left", std::max<duration>(next.will.due - worker_.now, 0s) / 1ms);
     // As a part of the envelope's subject, these do not count against `max_payload`.
-    const std::string encoded = protocol::to_base64(std::move(facts).finish());
+    const std::string encoded = protocol::to_base64(std::move(will_json).finish());
     const std::string headers = block_of(will.content.properties);
     const internal_message sent{will.content.subject, will.content.payload, headers, encoded};
     store.post(
@@ -253,21 +253,21 @@ void will_transfer::on_will(mqtt_store& store, const internal_message& received,
   if (rules.sha256(signature) !=
       rules.sha256(signature_of(rules, offers_.at(store.account.id()).key, received)))
     return;
-  const std::string facts = protocol::from_base64(received.reply);
+  const std::string will_json = protocol::from_base64(received.reply);
   std::string hash, inbox;
   std::uint64_t sequence = 0;
   std::int64_t left = 0;
   const std::array wanted{json_member{"session", &hash}, json_member{"record", &sequence},
                           json_member{"inbox", &inbox}, json_member{"ms_left", &left}};
-  if (facts.empty() || !protocol::read_json_object(facts, wanted) || !is_unique_name(hash) ||
-      !is_unique_name(inbox))
+  if (will_json.empty() || !protocol::read_json_object(will_json, wanted) ||
+      !is_unique_name(hash) || !is_unique_name(inbox))
     return;
   ++worker_.shutdown_holds;
   const auto confirm = [&store, inbox, sequence](bool is_adopted) {
     store.send({confirmation_subject(inbox), object_of("record", sequence, "adopted", is_adopted)});
     --store.worker.shutdown_holds;
   };
-  const auto will = inbox_.empty() ? last_will::adopt(store, received, facts) : nullptr;
+  const auto will = inbox_.empty() ? last_will::adopt(store, received, will_json) : nullptr;
   if (will == nullptr) return confirm(false);
   const instant due =
       worker_.now + std::clamp<std::int64_t>(left, 0, std::int64_t{UINT32_MAX} * 1000) * 1ms;

@@ -118,9 +118,9 @@ tunnel_stage::tunnel_stage(timer_wheel& timers) : timers_(timers) {}
 tunnel_stage::~tunnel_stage() = default;
 
 stream::dial_user& tunnel_stage::wrap(const tunnel_request& request, stream::dial_user& inside) {
-  auto made = std::make_unique<attempt>(*this, request, inside);
-  attempt& added = *made;
-  attempts_.emplace(&added, std::move(made));
+  auto new_attempt = std::make_unique<attempt>(*this, request, inside);
+  attempt& added = *new_attempt;
+  attempts_.emplace(&added, std::move(new_attempt));
   return added;
 }
 

@@ -61,7 +61,7 @@ class dialled_connection final : public stream::translating_filter,
   dial_stage& stage_;
   stream::dial_user* user_;  ///< until it has heard of dial_
   std::uint64_t dial_;
-  upgrade::request_terms terms_;
+  upgrade::request_terms parameters_;
   std::string response_;  ///< as far as it has arrived
   stream::websocket_link link_;
   frame_reader frames_;
@@ -73,11 +73,12 @@ class dialled_connection final : public stream::translating_filter,
   bool masks_ = true;
 };
 
-void dialled_connection::ask(upgrade::request_terms terms, instant now) {
-  terms_ = std::move(terms);
-  terms_.key = std::bit_cast<decltype(terms_.key)>(std::array{stage_.draw(), stage_.draw()});
+void dialled_connection::ask(upgrade::request_terms parameters, instant now) {
+  parameters_ = std::move(parameters);
+  parameters_.key =
+      std::bit_cast<decltype(parameters_.key)>(std::array{stage_.draw(), stage_.draw()});
   stage_.timers_.arm(*this, now + usual_handshake_timeout);
-  if (!below().output().append_copy(as_bytes(upgrade::request_for(terms_))))
+  if (!below().output().append_copy(as_bytes(upgrade::request_for(parameters_))))
     return give_up("no memory", now);
   below().flush(now);
 }
@@ -95,7 +96,7 @@ void dialled_connection::read_response(slice_queue& wire, instant now) {
   if (state == stream::head_state::incomplete) return;
   if (state == stream::head_state::too_long) return give_up("response too long", now);
   const upgrade::response_outcome outcome =
-      upgrade::read_response(std::exchange(response_, {}), terms_);
+      upgrade::read_response(std::exchange(response_, {}), parameters_);
   if (!outcome.fault.empty()) return give_up(outcome.fault, now);
   disarm();
   masks_ = !outcome.has_no_masking;
@@ -250,9 +251,9 @@ std::uint64_t dial_stage::draw() noexcept {
   return siphash(secret_, bytes);
 }
 
-stream::dial_user& dial_stage::wrap(std::uint64_t dial, upgrade::request_terms terms,
+stream::dial_user& dial_stage::wrap(std::uint64_t dial, upgrade::request_terms parameters,
                                     stream::dial_user& inside) {
-  dials_.insert_or_assign(dial, expected_dial{std::move(terms), &inside});
+  dials_.insert_or_assign(dial, expected_dial{std::move(parameters), &inside});
   return *this;
 }
 
@@ -260,10 +261,10 @@ stream::handler* dial_stage::on_dialled(std::uint64_t dial, stream::connection& 
                                         instant now) {
   auto found = dials_.extract(dial);
   if (!found) return nullptr;
-  dialled_connection& made = connections_.add(
+  dialled_connection& dialled = connections_.add(
       std::make_unique<dialled_connection>(*this, below, dial, *found.mapped().user));
-  made.ask(std::move(found.mapped().terms), now);
-  return &made;
+  dialled.ask(std::move(found.mapped().parameters), now);
+  return &dialled;
 }
 
 void dial_stage::on_dial_failed(std::uint64_t dial, std::string_view reason, instant now) {

@@ -44,7 +44,7 @@ class dial_stage final : public stream::filter_stage, private stream::dial_user 
  private:
   friend class dialled_connection;
   struct expected_dial {
-    upgrade::request_terms terms;
+    upgrade::request_terms parameters;
     stream::dial_user* user;
   };
 

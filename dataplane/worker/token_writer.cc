@@ -31,10 +31,10 @@ std::string user_token_of(const broker::session_summary& client) {
   // A bearer token is a complete login, and so may be whatever a client gives to a callout.
   const bool shows_jwt =
       !token.is_bearer && !token.is_from_callout && client.jwt.size() < bytes_max;
-  std::string made = describe(shows_jwt ? client.jwt : "", token.tags);
-  if (made.size() > bytes_max) made = describe("", token.tags);
-  if (made.size() > bytes_max) made = describe("", {});
-  return made;
+  std::string user_token = describe(shows_jwt ? client.jwt : "", token.tags);
+  if (user_token.size() > bytes_max) user_token = describe("", token.tags);
+  if (user_token.size() > bytes_max) user_token = describe("", {});
+  return user_token;
 }
 
 void token_writer::add_open(const broker::session_summary& client) noexcept {

@@ -28,7 +28,7 @@ class work_handle {
   std::shared_ptr<char> token_ = std::make_shared<char>();
 };
 
-struct server_facts {
+struct server_description {
   std::string_view id;  ///< changes with each start
   std::string_view name;
   std::string_view cluster;  ///< empty unless other servers can share it
@@ -76,7 +76,7 @@ class worker_services : public worker_state {
 
   /// The result lives as long as this object.
   [[nodiscard]] virtual account_port& account(accounts::account_id) = 0;
-  [[nodiscard]] virtual server_facts server() const noexcept = 0;
+  [[nodiscard]] virtual server_description server() const noexcept = 0;
   /// Whether routes, gateways or leaf connections are configured.
   [[nodiscard]] virtual bool has_links() const noexcept = 0;
   /// The lowest `max_payload` of the hubs that this process has dialled.

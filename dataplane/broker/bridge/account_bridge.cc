@@ -157,12 +157,12 @@ std::optional<bool> account_bridge::forward(const publication& message,
       return std::nullopt;
   }
 
-  std::optional<publication> made = make_request(step->builder, message, subject, service, way);
-  if (!made) {
+  std::optional<publication> rebuilt = make_request(step->builder, message, subject, service, way);
+  if (!rebuilt) {
     with_.counts.import_messages_lost.add();
     return std::nullopt;
   }
-  publication& request = *made;
+  publication& request = *rebuilt;
   request.from.account = &with_.tenants[service.exporter];
   request.from.link = source_in(service.exporter, way);
   request.from.trace = trace;

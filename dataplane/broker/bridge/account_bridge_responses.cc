@@ -75,14 +75,14 @@ bool account_bridge::return_response(const publication& responses, account_state
       replies_.append_subject(reply_, *back);
     }
   }
-  std::optional<publication> made = headers
-                                        ? step->builder.rebuild(responses, reply, reply_, *headers)
-                                        : step->builder.rename(responses, reply, reply_);
-  if (!made) {
+  std::optional<publication> rebuilt =
+      headers ? step->builder.rebuild(responses, reply, reply_, *headers)
+              : step->builder.rename(responses, reply, reply_);
+  if (!rebuilt) {
     with_.counts.import_messages_lost.add();
     return true;  // the requester is still there
   }
-  publication& response = *made;
+  publication& response = *rebuilt;
   response.from.account = &requester;
   response.from.link = nullptr;  // only this server has the mapping, so it may go anywhere
   response.from.trace = nullptr;

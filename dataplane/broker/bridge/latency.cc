@@ -89,15 +89,15 @@ std::unique_ptr<latency_sample> latency_tracker::begin(const service_target& ser
   std::string sampled = tracking->sampling == 0 ? sampled_trace_headers(headers) : std::string();
   if (sampled.empty() && !with_.choices.chance(tracking->sampling, 100)) return nullptr;
   subscribe_to_reports();
-  auto made = std::make_unique<latency_sample>();
-  made->exporter = &with_.tenants[service.exporter];
-  made->subject = tracking->subject;
-  append_json(made->requester,
+  auto sample = std::make_unique<latency_sample>();
+  sample->exporter = &with_.tenants[service.exporter];
+  sample->subject = tracking->subject;
+  append_json(sample->requester,
               {requester, with_.names, with_.rules.wall_clock_offset, service.rule->shares});
-  made->headers = std::move(sampled);
-  made->round_trip = requester.round_trip;
-  made->asked = now;
-  return made;
+  sample->headers = std::move(sampled);
+  sample->round_trip = requester.round_trip;
+  sample->asked = now;
+  return sample;
 }
 
 std::optional<responder_report> latency_tracker::read_report(std::string_view json,
@@ -162,10 +162,10 @@ void latency_tracker::note_arrivals(const publication& requests, instant now) {
 
 responder_report latency_tracker::measure(const session_summary& responder, instant asked,
                                           instant now) const {
-  responder_report made{
+  responder_report measurement{
       {}, responder.round_trip, std::max(now - asked - responder.round_trip, duration::zero())};
-  append_json(made.client, {responder, with_.names, with_.rules.wall_clock_offset, true});
-  return made;
+  append_json(measurement.client, {responder, with_.names, with_.rules.wall_clock_offset, true});
+  return measurement;
 }
 
 void latency_tracker::on_published(account_state& account, std::string_view subject,

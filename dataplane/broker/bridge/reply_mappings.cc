@@ -74,25 +74,25 @@ reply_mapping* reply_mappings::open(account_state& payer, std::string_view subje
     close(*owed.oldest());
   }
   if (freed < bytes && !has_room()) return nullptr;
-  auto made = std::make_unique<reply_mapping>(*this);
+  auto mapping = std::make_unique<reply_mapping>(*this);
   // A client of the exporter that did not get the request cannot guess its reply subject.
   const std::array<std::uint64_t, 2> words{id_context, ++opened_};
-  made->id =
+  mapping->id =
       siphash(secret_, {reinterpret_cast<const std::uint8_t*>(words.data()), sizeof words}) >>
       (64 - id_letters * bits_per_letter);
-  made->number = opened_;
-  made->payer = &payer;
+  mapping->number = opened_;
+  mapping->payer = &payer;
   const std::size_t names_bytes = reply.size() + subject.size();
-  if (names_bytes > made->short_names.size())
-    made->long_names = std::make_unique_for_overwrite<char[]>(names_bytes);
-  char* const names = made->long_names ? made->long_names.get() : made->short_names.data();
-  made->names = {names, protocol::put(protocol::put(names, reply), subject)};
-  made->reply = {names, reply.size()};
-  by_id_.insert(made->id, *made);
-  owed.mappings.push_back(*made);
+  if (names_bytes > mapping->short_names.size())
+    mapping->long_names = std::make_unique_for_overwrite<char[]>(names_bytes);
+  char* const names = mapping->long_names ? mapping->long_names.get() : mapping->short_names.data();
+  mapping->names = {names, protocol::put(protocol::put(names, reply), subject)};
+  mapping->reply = {names, reply.size()};
+  by_id_.insert(mapping->id, *mapping);
+  owed.mappings.push_back(*mapping);
   owed.bytes += bytes;
   ++payer.open_responses;
-  return made.release();
+  return mapping.release();
 }
 
 void reply_mappings::renew(reply_mapping& mapping, instant now) noexcept {

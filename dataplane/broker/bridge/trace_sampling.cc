@@ -21,14 +21,14 @@ constexpr std::size_t kept_bytes_max = 1024;
 using trace_headers = std::map<std::string, std::vector<std::string>>;
 
 std::string canonical_name(std::string_view name) {
-  std::string made(name);
+  std::string canonical(name);
   bool is_first = true;
-  for (char& letter : made) {
+  for (char& letter : canonical) {
     if (is_first && letter >= 'a' && letter <= 'z') letter = static_cast<char>(letter - 'a' + 'A');
     if (!is_first && letter >= 'A' && letter <= 'Z') letter = static_cast<char>(letter - 'A' + 'a');
     is_first = letter == '-';
   }
-  return made;
+  return canonical;
 }
 
 bool is_about_tracing(std::string_view name) noexcept {

@@ -47,9 +47,9 @@ void client_session::end_flow_rules(instant now) {
 }
 
 flow_summary client_session::describe_flow() const noexcept {
-  flow_summary made{.policy = policy(), .dropped = dropped()};
-  if (limiter_ != nullptr) limiter_->describe(made);
-  return made;
+  flow_summary summary{.policy = policy(), .dropped = dropped()};
+  if (limiter_ != nullptr) limiter_->describe(summary);
+  return summary;
 }
 
 }  // namespace wirebird::broker

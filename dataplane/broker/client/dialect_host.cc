@@ -49,15 +49,15 @@ class hosted_account final : public account_port {
     return plan->routes().size() + gateways.size();
   }
   void deliver_to_hooked(const internal_message& message) override {
-    std::optional<publication> made = host_.publication_of(message);
-    if (!made) return;
-    made->from.account = &own_;
-    made->received = host_.now;
-    const match_ref plan = made->match(host_.with.interest);
+    std::optional<publication> rebuilt = host_.publication_of(message);
+    if (!rebuilt) return;
+    rebuilt->from.account = &own_;
+    rebuilt->received = host_.now;
+    const match_ref plan = rebuilt->match(host_.with.interest);
     batch_output& output = host_.with.output;
-    output.enter(*made, host_.now);
+    output.enter(*rebuilt, host_.now);
     for (subscription* const each : plan->plain())
-      if (each->is_offered) output.clients.to(*each, *made);
+      if (each->is_offered) output.clients.to(*each, *rebuilt);
     output.end();
   }
 
@@ -127,7 +127,7 @@ account_port& dialect_host::account(account_id id) {
   return *known;
 }
 
-server_facts dialect_host::server() const noexcept {
+server_description dialect_host::server() const noexcept {
   return {with.identity->server_id, with.names.server,
           with.names.is_clustered() ? with.names.cluster : std::string_view(),
           with.identity->jetstream, with.peers.workers()};
@@ -154,9 +154,9 @@ std::optional<publication> dialect_host::publication_of(const internal_message& 
   bare.item.body = message.payload.data();
   bare.item.total_size = static_cast<std::uint32_t>(message.payload.size());
   bare.item.body_bytes = bare.item.total_size + 2;
-  auto made = with.builder.rebuild(bare, message.subject, message.reply, message.headers);
-  if (!made) counts.deliveries_no_memory.add();
-  return made;
+  auto rebuilt = with.builder.rebuild(bare, message.subject, message.reply, message.headers);
+  if (!rebuilt) counts.deliveries_no_memory.add();
+  return rebuilt;
 }
 
 }  // namespace wirebird::broker

@@ -37,7 +37,7 @@ class dialect_host final : public worker_services, private timer, private stream
     return with.flow.heap.may_take(held, more);
   }
   account_port& account(account_id) override;
-  server_facts server() const noexcept override;
+  server_description server() const noexcept override;
   bool has_links() const noexcept override;
   std::int64_t hub_max_payload() const noexcept override { return with.ids.hub_max_payload(); }
   std::string unique_text() override;

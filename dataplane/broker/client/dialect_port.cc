@@ -85,7 +85,8 @@ class dialect_port final : public session_port {
   }
 
   void publish(const internal_message& message, const std::optional<std::string>& queues) override {
-    if (auto made = host_.publication_of(message)) owner_.publish_checked(*made, {queues}, now());
+    if (auto outgoing = host_.publication_of(message))
+      owner_.publish_checked(*outgoing, {queues}, now());
   }
   std::size_t publish_batch(const internal_message&, std::string_view, std::size_t) override;
   void end_batch() override { host_.with.output.end(); }

@@ -39,8 +39,8 @@ class internal_client final : public local_client, private stream::connection {
     return true;
   }
   void publish(const internal_message& message, const std::optional<std::string>& queues) override {
-    if (auto made = connect() ? host_.publication_of(message) : std::nullopt)
-      session_->publish_checked(*made, {queues}, host_.now);
+    if (auto outgoing = connect() ? host_.publication_of(message) : std::nullopt)
+      session_->publish_checked(*outgoing, {queues}, host_.now);
   }
   void send(const internal_message& message) override {
     if (!connect()) return;

@@ -43,11 +43,12 @@ void stream_shadows::update(subscription& original, std::span<const stream_sourc
     }
     // No message can have a longer subject, and a peer would close the route for such a line.
     if (exported.empty() || exported.size() + group.size() > control_line_bytes_max) return;
-    subscription& made = make_shadow({&original, source.rule.get()});
-    made.weight = original.weight;
-    interest_.add(made, table_subject(exported, source.exporter, key), group);
-    after.push_back({&made, source,
-                     sizeof(shadow) + subscription_bytes(exported, group, made.text(), copies_)});
+    subscription& new_subscription = make_shadow({&original, source.rule.get()});
+    new_subscription.weight = original.weight;
+    interest_.add(new_subscription, table_subject(exported, source.exporter, key), group);
+    after.push_back(
+        {&new_subscription, source,
+         sizeof(shadow) + subscription_bytes(exported, group, new_subscription.text(), copies_)});
     heap_bytes += after.back().heap_bytes;
   };
   // The first shadow of a member has the name of its subgroup.

@@ -10,11 +10,11 @@ namespace wirebird::broker {
 
 client_roster::entry& surplus_clients::enrol(std::uint64_t id) {
   if (spare_.empty()) with_.ids.roster().lend_entries(spare_);
-  client_roster::entry& made = *spare_.back();
+  client_roster::entry& new_entry = *spare_.back();
   spare_.pop_back();
-  made.account.store(client_roster::no_account, std::memory_order_relaxed);
-  made.id.store(id, std::memory_order_release);
-  return made;
+  new_entry.account.store(client_roster::no_account, std::memory_order_relaxed);
+  new_entry.id.store(id, std::memory_order_release);
+  return new_entry;
 }
 
 void surplus_clients::remove(client_roster::entry& leaving) {

@@ -47,31 +47,31 @@ drop_totals held_messages::add(const offered_message& message, const hold_limits
   // The last message may exceed the limits. Otherwise small ones would pass where large ones fail.
   if (rule_.policy == protocol::slow_consumer_policy::drop_newest && exceeds(most))
     return {1, line.total_size};
-  entry made{.text = std::move(spare_),
-             .shared = message.shared != nullptr ? share(*message.shared) : nullptr,
-             .shared_from = message.shared_from,
-             .size = line.total_size,
-             .key_begin = static_cast<std::uint16_t>(line.has_headers ? 5 : 4)};
-  write_held_text(made.text, message);
-  if (message.hides_line) made.hidden = static_cast<std::uint32_t>(protocol::size_of(line));
-  count_in(made);
+  entry new_entry{.text = std::move(spare_),
+                  .shared = message.shared != nullptr ? share(*message.shared) : nullptr,
+                  .shared_from = message.shared_from,
+                  .size = line.total_size,
+                  .key_begin = static_cast<std::uint16_t>(line.has_headers ? 5 : 4)};
+  write_held_text(new_entry.text, message);
+  if (message.hides_line) new_entry.hidden = static_cast<std::uint32_t>(protocol::size_of(line));
+  count_in(new_entry);
   if (rule_.policy != protocol::slow_consumer_policy::keep_last) {
-    entries_.push_back(std::move(made));
+    entries_.push_back(std::move(new_entry));
     return {};
   }
-  made.key_size = static_cast<std::uint16_t>(line.subject.size() + 1 + line.sid.size());
-  made.hash = static_cast<std::uint32_t>(hash_(made.key()));
-  entry* const earlier =
-      by_key_.find(made.hash, [&made](const entry& one) { return one.key() == made.key(); });
+  new_entry.key_size = static_cast<std::uint16_t>(line.subject.size() + 1 + line.sid.size());
+  new_entry.hash = static_cast<std::uint32_t>(hash_(new_entry.key()));
+  entry* const earlier = by_key_.find(
+      new_entry.hash, [&new_entry](const entry& one) { return one.key() == new_entry.key(); });
   if (earlier == nullptr) {
-    entry& added = entries_.emplace_back(std::move(made));
+    entry& added = entries_.emplace_back(std::move(new_entry));
     by_key_.insert(added.hash, added);
     return {};
   }
-  std::swap(*earlier, made);
-  count_out(made);
-  spare_ = std::move(made.text);
-  return {1, made.size};
+  std::swap(*earlier, new_entry);
+  count_out(new_entry);
+  spare_ = std::move(new_entry.text);
+  return {1, new_entry.size};
 }
 
 void held_messages::add_reply(std::string_view reply) {

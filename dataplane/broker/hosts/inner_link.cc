@@ -135,9 +135,9 @@ bool inner_link::lets_out(std::string_view subject, std::string_view) const {
 }
 
 void inner_link::append_interest_line(std::string& lines, std::string_view account,
-                                      const announcement& told) const {
-  if (!user_.on_announce(lines, account, told.subject, told.members > 0)) return;
-  announcement plain = told;
+                                      const announcement& announced) const {
+  if (!user_.on_announce(lines, account, announced.subject, announced.members > 0)) return;
+  announcement plain = announced;
   plain.origin = {};
   append_route_interest(lines, output_form_.names_account ? account : std::string_view(), plain);
 }

@@ -86,7 +86,7 @@ bool accepted_leaf::greet(instant now) {
   return true;
 }
 
-void accepted_leaf::tell_urls() {
+void accepted_leaf::announce_urls() {
   if (is_open() && is_registered()) write(line_of(own_info()));
 }
 

@@ -27,7 +27,7 @@ class accepted_leaf final : public leaf_session, private login_party {
   /// Sends INFO. returns: false when there is no memory for it.
   [[nodiscard]] bool greet(instant now);
   /// The URLs of the cluster's listeners have changed.
-  void tell_urls();
+  void announce_urls();
   /// Two connections of one leaf node between the same accounts have equal ones; empty: unknown.
   [[nodiscard]] const std::string& duplicate_key() const noexcept { return duplicate_key_; }
   void close_as_duplicate(instant now);

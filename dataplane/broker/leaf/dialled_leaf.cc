@@ -68,7 +68,7 @@ void dialled_leaf::on_info(std::string_view json, instant now) {
   if (!is_registered() && first_ == nullptr) return on_first_info(json, now);
   protocol::leaf_info info;
   if (!protocol::read_info(json, info)) return refuse("Protocol Violation: malformed INFO", now);
-  if (is_registered()) return tell_urls(info, now);
+  if (is_registered()) return report_urls(info, now);
   if (!info.connect_info) return;
   terms_.knows_subgroups = protocol::mqtt::offers_subgroups(json);
   finish_handshake(info, now);
@@ -151,10 +151,10 @@ void dialled_leaf::finish_handshake(const protocol::leaf_info& confirmation, ins
         .checks_envelopes = confirmation.checks_envelopes,
         .offers = {offers_back_pressure_, confirmation.back_pressure}},
        now);
-  tell_urls(confirmation.connect_info ? confirmation : *first, now);
+  report_urls(confirmation.connect_info ? confirmation : *first, now);
 }
 
-void dialled_leaf::tell_urls(const protocol::leaf_info& info, instant now) {
+void dialled_leaf::report_urls(const protocol::leaf_info& info, instant now) {
   protocol::leaf_info urls;
   urls.leafnode_urls = remote_rules_.is_websocket ? info.ws_connect_urls : info.leafnode_urls;
   if (!urls.leafnode_urls.empty() && !leaves_.sink->on_route_info(name(), protocol::to_json(urls)))

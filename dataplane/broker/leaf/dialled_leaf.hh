@@ -43,7 +43,7 @@ class dialled_leaf final : public leaf_session, private timer {
   }
   void on_first_info(std::string_view json, instant now);
   void finish_handshake(const protocol::leaf_info& confirmation, instant now);
-  void tell_urls(const protocol::leaf_info&, instant now);
+  void report_urls(const protocol::leaf_info&, instant now);
 
   std::uint64_t dial_;
   std::string key_;

@@ -86,11 +86,11 @@ void allow_mqtt_subjects(auth::permissions& may, mqtt_subjects which) {
 
 protocol::subject_rules as_subject_rules(const auth::permission& rules) {
   const auto texts = [](const std::vector<auth::subject_rule>& list) {
-    std::vector<std::string> made;
-    made.reserve(list.size());
+    std::vector<std::string> subject_rules;
+    subject_rules.reserve(list.size());
     for (const auth::subject_rule& one : list)
-      made.push_back(one.queue.empty() ? one.subject : one.subject + " " + one.queue);
-    return made;
+      subject_rules.push_back(one.queue.empty() ? one.subject : one.subject + " " + one.queue);
+    return subject_rules;
   };
   return {texts(rules.allow), texts(rules.deny)};
 }
@@ -177,26 +177,26 @@ bool leaf_permissions::needs_literal_interest(std::string_view subject,
   return subject.starts_with("$MQTT.") && !permits_all(configured_subscribe_, subject, queue);
 }
 
-leaf_permissions::verdict leaf_permissions::lets_in(std::string_view subject) const {
+leaf_permissions::decision leaf_permissions::lets_in(std::string_view subject) const {
   subject = without_gateway_prefix(subject);
-  if (is_server_reply(subject)) return verdict::passes;
-  if (subject.starts_with('$') && !permits_carried(subject, false)) return verdict::dropped;
+  if (is_server_reply(subject)) return decision::passes;
+  if (subject.starts_with('$') && !permits_carried(subject, false)) return decision::dropped;
   if (is_behind_border(subject) ||
       (!incoming_.deny.empty() && !auth::may_deliver(incoming_, subject, {})))
-    return verdict::dropped;
-  return user_ == nullptr || auth::may_publish(*user_, subject) ? verdict::passes
-                                                                : verdict::violation;
+    return decision::dropped;
+  return user_ == nullptr || auth::may_publish(*user_, subject) ? decision::passes
+                                                                : decision::violation;
 }
 
-leaf_permissions::verdict leaf_permissions::takes_interest(std::string_view subject,
-                                                           std::string_view queue) const {
-  if (is_server_interest(subject) || is_server_reply(subject)) return verdict::passes;
-  if (is_behind_border(subject)) return verdict::dropped;
+leaf_permissions::decision leaf_permissions::takes_interest(std::string_view subject,
+                                                            std::string_view queue) const {
+  if (is_server_interest(subject) || is_server_reply(subject)) return decision::passes;
+  if (is_behind_border(subject)) return decision::dropped;
   if (user_ != nullptr && !permits_some(user_->subscribe, subject, queue))
-    return protocol::has_wildcard(subject) ? verdict::dropped : verdict::violation;
+    return protocol::has_wildcard(subject) ? decision::dropped : decision::violation;
   return permits_some(outgoing_, subject, queue) && permits_some(learnt_.publish, subject, {})
-             ? verdict::passes
-             : verdict::dropped;
+             ? decision::passes
+             : decision::dropped;
 }
 
 bool leaf_permissions::may_announce(std::string_view subject, std::string_view queue) const {

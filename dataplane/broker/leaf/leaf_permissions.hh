@@ -34,7 +34,7 @@ enum class mqtt_subjects : std::uint8_t {
 /// Deny lists and the border of JetStream drop messages silently. Lives in the session.
 class leaf_permissions {
  public:
-  enum class verdict : std::uint8_t {
+  enum class decision : std::uint8_t {
     passes,
     dropped,    ///< by a deny list or the border
     violation,  ///< of the user's permissions
@@ -56,9 +56,9 @@ class leaf_permissions {
   /// session. The peer must then name it, so that a wildcard cannot read other sites' sessions.
   [[nodiscard]] bool needs_literal_interest(std::string_view subject, std::string_view queue) const;
   /// For a message of the peer.
-  [[nodiscard]] verdict lets_in(std::string_view subject) const;
+  [[nodiscard]] decision lets_in(std::string_view subject) const;
   /// For interest of the peer. A wildcard is no violation: its messages are filtered.
-  [[nodiscard]] verdict takes_interest(std::string_view subject, std::string_view queue) const;
+  [[nodiscard]] decision takes_interest(std::string_view subject, std::string_view queue) const;
   /// Whether the peer may send some message for this interest.
   [[nodiscard]] bool may_announce(std::string_view subject, std::string_view queue) const;
   /// Whether the lists permit a message with this subject that travels under another one.

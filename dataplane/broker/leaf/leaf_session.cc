@@ -218,13 +218,13 @@ bool leaf_session::report_if_mqtt(std::string_view subject) {
 
 void leaf_session::on_subscribe(const protocol::route_subscribe_op& op, instant now) {
   if (op.queue.empty() && !loops_.on_subscribe(op.subject, now)) return;
-  const leaf_permissions::verdict verdict =
+  const leaf_permissions::decision permission =
       permissions_.takes_interest(op.subject, protocol::mqtt::parent_queue(op.queue));
-  if (verdict != leaf_permissions::verdict::passes && report_if_mqtt(op.subject)) return;
-  switch (verdict) {
-    case leaf_permissions::verdict::passes: return link_session::on_subscribe(op, now);
-    case leaf_permissions::verdict::dropped: return;
-    case leaf_permissions::verdict::violation:
+  if (permission != leaf_permissions::decision::passes && report_if_mqtt(op.subject)) return;
+  switch (permission) {
+    case leaf_permissions::decision::passes: return link_session::on_subscribe(op, now);
+    case leaf_permissions::decision::dropped: return;
+    case leaf_permissions::decision::violation:
       flow_.counts.subscriptions_refused.add();
       return refuse("Permissions Violation for Subscription to " + quoted(op.subject), now,
                     "Permissions Violation");
@@ -233,12 +233,12 @@ void leaf_session::on_subscribe(const protocol::route_subscribe_op& op, instant 
 
 void leaf_session::publish(publication& message, std::string_view queues, instant now) {
   const std::string_view subject = message.item.subject;
-  const leaf_permissions::verdict verdict = permissions_.lets_in(subject);
-  const bool is_violation = verdict == leaf_permissions::verdict::violation;
+  const leaf_permissions::decision permission = permissions_.lets_in(subject);
+  const bool is_violation = permission == leaf_permissions::decision::violation;
   reply_permits* const replies = terms_.replies;
   // A permitted reply may be published a limited number of times.
   if (is_violation && replies != nullptr) message.item.count = 1;
-  if (verdict == leaf_permissions::verdict::passes ||
+  if (permission == leaf_permissions::decision::passes ||
       (is_violation && replies != nullptr && replies->use(subject, now)))
     return link_session::publish(message, queues, now);
   flow_.counts.publishes_refused.add(message.item.count);
@@ -271,15 +271,15 @@ bool leaf_session::leads_to_origin(const guarded_copy& copy, direction way) cons
 }
 
 bool leaf_session::may_trace_to(std::string_view destination) const {
-  return permissions_.lets_in(destination) == leaf_permissions::verdict::passes &&
+  return permissions_.lets_in(destination) == leaf_permissions::decision::passes &&
          !destination.starts_with("_GR_.") && !destination.starts_with("$GR.") &&
          !destination.starts_with("$NRG.") && !destination.starts_with("$JS.ACK.");
 }
 
 void leaf_session::append_interest_line(std::string& lines, std::string_view /*account*/,
-                                        const announcement& told) const {
-  if (permissions_.may_announce(told.subject, protocol::mqtt::parent_queue(told.queue)))
-    append_route_interest(lines, {}, told);
+                                        const announcement& announced) const {
+  if (permissions_.may_announce(announced.subject, protocol::mqtt::parent_queue(announced.queue)))
+    append_route_interest(lines, {}, announced);
 }
 
 }  // namespace wirebird::broker

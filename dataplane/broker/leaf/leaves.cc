@@ -32,9 +32,9 @@ leaves::~leaves() {
   with_.arrivals.leaf_joins = nullptr;
 }
 
-leaf_session& leaves::add(std::unique_ptr<leaf_session> made) {
-  made->position = sessions_.size();
-  return *sessions_.emplace_back(std::move(made));
+leaf_session& leaves::add(std::unique_ptr<leaf_session> leaf) {
+  leaf->position = sessions_.size();
+  return *sessions_.emplace_back(std::move(leaf));
 }
 
 void leaves::destroy(leaf_session& gone) {
@@ -53,8 +53,8 @@ leaf_session* leaves::find(std::uint64_t link) const noexcept {
 stream::handler* leaves::on_accepted(stream::connection& connection, instant now) {
   if (with_.rules.leaf == nullptr || with_.is_shut_down) return nullptr;
   if (!with_.heap.is_full()) {
-    auto made = with_.make_accepted(*this, connection, now);
-    if (made->greet(now)) return &add(std::move(made));
+    auto leaf = with_.make_accepted(*this, connection, now);
+    if (leaf->greet(now)) return &add(std::move(leaf));
   }
   with_.counts.connections_no_memory.add();
   return nullptr;
@@ -89,12 +89,12 @@ void leaves::set_info(std::string_view json, instant /*now*/) {
   protocol::leaf_info info;
   if (!protocol::read_info(json, info) || info.leafnode_urls == urls_) return;
   urls_ = std::move(info.leafnode_urls);
-  tell_urls(false);
+  announce_urls(false);
 }
 
 void leaves::follow_snapshot(bool has_other_accounts, instant now) {
   const std::vector<std::string>& current = with_.identity->websocket.connect_urls;
-  if (std::exchange(websocket_urls_, current) != current) tell_urls(true);
+  if (std::exchange(websocket_urls_, current) != current) announce_urls(true);
   // A resolver loads thousands of accounts one by one, and most concern no open connection.
   const bool has_other_rules = std::exchange(reviewed_rules_, with_.rules.leaf) != with_.rules.leaf;
   const std::string& cluster = with_.identity->cluster;
@@ -111,10 +111,10 @@ void leaves::review_later(const auth::user_mapping& successors) noexcept {
   with_.tasks.wake(*this);
 }
 
-void leaves::tell_urls(bool over_websocket_only) {
+void leaves::announce_urls(bool over_websocket_only) {
   for (const auto& each : sessions_)
     if (accepted_leaf* const accepted = as_accepted(*each))
-      if (!over_websocket_only || accepted->terms().is_websocket) accepted->tell_urls();
+      if (!over_websocket_only || accepted->terms().is_websocket) accepted->announce_urls();
 }
 
 const leaf_remote* leaves::find_remote(std::string_view key) const noexcept {
@@ -148,10 +148,10 @@ stream::handler* leaves::on_dialled(std::uint64_t dial, stream::connection& conn
     return reader.get();
   }
   expected_dial expected = std::move(dials_.extract(found).mapped());
-  auto made = with_.make_dialled(*this, connection, dial, std::move(expected.remote), *remote,
+  auto leaf = with_.make_dialled(*this, connection, dial, std::move(expected.remote), *remote,
                                  std::move(expected.login), now);
-  dialled_leaf& session = *made;
-  add(std::move(made));
+  dialled_leaf& session = *leaf;
+  add(std::move(leaf));
   if (expected.first_info.empty()) return &session;
   return &session.begin_with(expected.first_info, now);
 }

@@ -126,7 +126,7 @@ class leaves final : public link_host, private leaf_join_listener, private strea
   leaf_session& add(std::unique_ptr<leaf_session>);
   void step(instant now) override { review(std::exchange(successors_, nullptr), now); }
   void review(const auth::user_mapping* successors, instant now);
-  void tell_urls(bool over_websocket_only);
+  void announce_urls(bool over_websocket_only);
 
   collaborators with_;
   const auth::user_mapping* successors_ = nullptr;

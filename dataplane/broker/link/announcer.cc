@@ -142,16 +142,16 @@ void announcer::remove(link_session& link) noexcept {
 }
 
 void announcer::on_share(const share_change& changed) {
-  if (changed.of == link_class::leaf) tell_origin(everywhere_, changed);
+  if (changed.of == link_class::leaf) announce_origin_share(everywhere_, changed);
   if (is_saturated(interest_.table(), changed)) return;
   bool is_counted = false;
-  tell(everywhere_, changed, is_counted);
+  announce_change(everywhere_, changed, is_counted);
   if (by_account_.empty()) return;
   const auto found = by_account_.find(account_of(changed.subject));
-  if (found != by_account_.end()) tell(found->second, changed, is_counted);
+  if (found != by_account_.end()) announce_change(found->second, changed, is_counted);
 }
 
-void announcer::tell(const audience& to, const share_change& changed, bool& is_counted) {
+void announcer::announce_change(const audience& to, const share_change& changed, bool& is_counted) {
   if (!contains(to.shown, changed.of)) return;
   const std::string_view subject = plain_subject(changed.subject);
   const subject_role role = role_of(subject);
@@ -181,13 +181,13 @@ void announcer::tell(const audience& to, const share_change& changed, bool& is_c
 }
 
 /// For routes that keep the interest of each cluster of leaf nodes apart.
-void announcer::tell_origin(const audience& to, const share_change& changed) {
+void announcer::announce_origin_share(const audience& to, const share_change& changed) {
   const std::string_view subject = plain_subject(changed.subject);
   const subject_role role = role_of(subject);
-  const auto is_told = [role](const interest_view& view) {
+  const auto wants_origin = [role](const interest_view& view) {
     return names_origins(view, role) && contains(shown_for(view, role), link_class::leaf);
   };
-  if (std::ranges::none_of(to.views, is_told)) return;
+  if (std::ranges::none_of(to.views, wants_origin)) return;
   std::uint64_t after = 0;
   if (const auto* const group = interest_.table().find_group(changed.subject, changed.queue))
     for (const subscription* const entry : group->remotes.items())
@@ -196,7 +196,7 @@ void announcer::tell_origin(const audience& to, const share_change& changed) {
         after += changed.queue.empty() ? 1 : entry->weight;
   if (changed.queue.empty() && after != changed.after) return;  // another connection has it too
   for (const interest_view& view : to.views)
-    if (is_told(view))
+    if (wants_origin(view))
       view.link->announce(
           account_of(changed.subject),
           {subject, changed.queue, weight_for(view, changed.queue, after), changed.origin_name});

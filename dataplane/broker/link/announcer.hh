@@ -73,8 +73,8 @@ class announcer final : private share_listener, private stream::task {
   /// Continues the shared walk.
   void step(instant now) override;
   void on_share(const share_change&) override;
-  void tell(const audience&, const share_change&, bool& is_counted);
-  void tell_origin(const audience&, const share_change&);
+  void announce_change(const audience&, const share_change&, bool& is_counted);
+  void announce_origin_share(const audience&, const share_change&);
   void listen(link_session&);
   void update_listening() noexcept;
   void begin_shared_walk();

@@ -178,12 +178,12 @@ void link_session::publish_empty_delivery(const publication& refused, std::strin
   std::string buffer;
   const std::optional<guarded_copy> copy = guarded_copy_of(message, buffer);
   if (copy) message.from.needs_checks = true;
-  const admission verdict = copy ? admission_of(message, *copy) : admission::unchanged;
-  if (verdict == admission::unchanged)
+  const admission decision = copy ? admission_of(message, *copy) : admission::unchanged;
+  if (decision == admission::unchanged)
     return is_account_edge(terms_.link) ? publish_at_edge(message, queues, now)
                                         : publish_in_account(message, queues, now);
   message.item.count = 1;
-  if (verdict == admission::refused) {
+  if (decision == admission::refused) {
     flow_.counts.publishes_refused.add();
     if (queues == members_queue) return with_.output.links.answer_refused_copy(message);
     if (copy->kind == copy_form::delivery) publish_empty_delivery(message, copy->reply, now);
@@ -193,7 +193,7 @@ void link_session::publish_empty_delivery(const publication& refused, std::strin
   std::string pieces;
   std::optional<publication> marked = builder.with_headers(
       message, protocol::mqtt::with_confinement(headers_of(message, pieces),
-                                                verdict == admission::confined));
+                                                decision == admission::confined));
   if (!marked) return flow_.counts.deliveries_no_memory.add();
   publish_in_account(*marked, queues, now);
 }

@@ -113,30 +113,31 @@ void link_session::on_unsubscribe(const protocol::route_unsubscribe_op& op, inst
 }
 
 void link_session::on_interest_line(std::string_view account, std::string_view origin,
-                                    const interest_change& told) {
+                                    const interest_change& change) {
   if (account_state* const known = find_account(account)) {
-    set_interest(*known, origin, told);
+    set_interest(*known, origin, change);
   } else {
     const auto waiting = unknown_accounts_.try_emplace(std::string(account)).first;
-    waiting_interest::key_type key(told.subject, told.queue, origin);
-    if (told.members == 0)
+    waiting_interest::key_type key(change.subject, change.queue, origin);
+    if (change.members == 0)
       waiting->second.erase(key);
-    else if (charges_.admits_unknown(waiting->second.size(), told.subject, told.queue))
-      waiting->second.insert_or_assign(std::move(key), told.members);
+    else if (charges_.admits_unknown(waiting->second.size(), change.subject, change.queue))
+      waiting->second.insert_or_assign(std::move(key), change.members);
     if (waiting->second.empty()) unknown_accounts_.erase(waiting);
   }
-  yield_if_late(table_work_of(told.subject), upkeep_);
+  yield_if_late(table_work_of(change.subject), upkeep_);
   wait_for_full_lanes();
 }
 
 void link_session::set_interest(account_state& account, std::string_view origin,
-                                interest_change told) {
-  const bool is_wanted = told.members > 0;
-  if (!wanted_.is_open() || (is_wanted && !charges_.admits(account, told.subject, told.queue)))
+                                interest_change change) {
+  const bool is_wanted = change.members > 0;
+  if (!wanted_.is_open() || (is_wanted && !charges_.admits(account, change.subject, change.queue)))
     return;
-  if (wanted_.set(account, origin, told))
-    charges_.on_change(account, told.subject, told.queue, is_wanted);
-  if (!is_wanted && told.queue.empty()) with_.bridge.pulls().on_unsubscribed(id(), told.subject);
+  if (wanted_.set(account, origin, change))
+    charges_.on_change(account, change.subject, change.queue, is_wanted);
+  if (!is_wanted && change.queue.empty())
+    with_.bridge.pulls().on_unsubscribed(id(), change.subject);
 }
 
 void link_session::wait_for_full_lanes() {

@@ -23,13 +23,15 @@ void append_operation(std::string& lines, const Op& op) {
 
 }  // namespace
 
-void append_route_interest(std::string& lines, std::string_view account, const announcement& told) {
-  if (told.members > 0 || told.has_standby)
-    append_operation(lines, protocol::route_subscribe_op{told.origin, account, told.subject,
-                                                         told.queue, told.members});
+void append_route_interest(std::string& lines, std::string_view account,
+                           const announcement& announced) {
+  if (announced.members > 0 || announced.has_standby)
+    append_operation(lines,
+                     protocol::route_subscribe_op{announced.origin, account, announced.subject,
+                                                  announced.queue, announced.members});
   else
-    append_operation(
-        lines, protocol::route_unsubscribe_op{account, told.subject, told.queue, told.origin});
+    append_operation(lines, protocol::route_unsubscribe_op{account, announced.subject,
+                                                           announced.queue, announced.origin});
 }
 
 link_session::link_session(links& all, const collaborators& with, stream::connection& connection,
@@ -128,21 +130,21 @@ void link_session::write(std::string_view lines) noexcept {
   if (append(lines)) flow_.flushes.add(*this);
 }
 
-void link_session::announce(account_id account, const announcement& told) {
+void link_session::announce(account_id account, const announcement& announced) {
   const accounts::account_table& table = flow_.tenants.table();
   if (account >= table.size()) {
     has_skipped_interest_ = true;
     return;
   }
-  if (protocol::mqtt::is_subgroup(told.queue) && !terms_.knows_subgroups) return;
+  if (protocol::mqtt::is_subgroup(announced.queue) && !terms_.knows_subgroups) return;
   // The peer would close the link. Only the subject of a mapping or an import can be so long.
-  if (told.subject.size() + told.queue.size() > control_line_bytes_max) return;
-  if (may_be_guarded(told.subject) &&
-      !passes_copy_interest(told.subject, told.queue, direction::in))
+  if (announced.subject.size() + announced.queue.size() > control_line_bytes_max) return;
+  if (may_be_guarded(announced.subject) &&
+      !passes_copy_interest(announced.subject, announced.queue, direction::in))
     return;
   std::string& line = links_.line();
   line.clear();
-  append_interest_line(line, table.record(account).name, told);
+  append_interest_line(line, table.record(account).name, announced);
   if (number_) with_.routes.on_announced(*number_);
   // Output must not wait while its memory is short.
   if (!is_leaf_connection(terms_.link) || flow_.memory_use.output_is_full()) return write(line);

@@ -25,19 +25,19 @@ void peer_interest::open(link_peer own, std::optional<unsigned> route) {
   own_ = &with_.linked.add(std::move(own));
 }
 
-bool peer_interest::set(account_state& account, std::string_view origin, interest_change told) {
-  const std::string_view subject = told.subject;
-  told.subject = table_subject(subject, account.id, key_);
+bool peer_interest::set(account_state& account, std::string_view origin, interest_change change) {
+  const std::string_view subject = change.subject;
+  change.subject = table_subject(subject, account.id, key_);
   if (route_) {
-    if (!set_behind_route(origin, told)) return false;
+    if (!set_behind_route(origin, change)) return false;
   } else {
-    const std::uint32_t before = with_.linked.set(*own_, told);
-    if (before != told.members && is_account_edge(own_->of))
+    const std::uint32_t before = with_.linked.set(*own_, change);
+    if (before != change.members && is_account_edge(own_->of))
       for (const stream_source& source : account.streams)
-        change_import(account, source, subject, told.queue, told.weight() - active_of(before));
-    if ((before > 0) == (told.members > 0)) return false;
+        change_import(account, source, subject, change.queue, change.weight() - active_of(before));
+    if ((before > 0) == (change.members > 0)) return false;
   }
-  const std::size_t step = told.members > 0 ? 1 : std::size_t(-1);
+  const std::size_t step = change.members > 0 ? 1 : std::size_t(-1);
   size_ += step;
   account.subscriptions += step;
   if (is_leaf_connection(own_->of)) with_.leaf_subscriptions += step;
@@ -59,25 +59,25 @@ void peer_interest::add_hidden(std::string_view subject, std::string_view queue)
     with_.linked.set(*own_, {subject, queue, 1});
 }
 
-bool peer_interest::set_behind_route(std::string_view origin, const interest_change& told) {
+bool peer_interest::set_behind_route(std::string_view origin, const interest_change& change) {
   if (origin.empty())
-    return with_.interest.set_route_interest(route_.value_or(0), told.subject, told.queue,
-                                             told.members);
+    return with_.interest.set_route_interest(route_.value_or(0), change.subject, change.queue,
+                                             change.members);
   auto found = origins_.find(origin);
   if (found == origins_.end()) {
-    link_peer& made = with_.linked.add({.link = own_->link,
-                                        .of = link_class::routed_leaf,
-                                        .route = route_.value_or(0),
-                                        .origin_name = std::string(origin),
-                                        .output = own_->output});
-    found = origins_.emplace(origin, &made).first;
+    link_peer& new_peer = with_.linked.add({.link = own_->link,
+                                            .of = link_class::routed_leaf,
+                                            .route = route_.value_or(0),
+                                            .origin_name = std::string(origin),
+                                            .output = own_->output});
+    found = origins_.emplace(origin, &new_peer).first;
   }
-  const std::uint32_t before = with_.linked.set(*found->second, told);
+  const std::uint32_t before = with_.linked.set(*found->second, change);
   if (found->second->entries.empty()) {
     with_.linked.remove(*found->second);
     origins_.erase(found);
   }
-  return (before > 0) != (told.members > 0);
+  return (before > 0) != (change.members > 0);
 }
 
 std::string peer_interest::origin_with(const account_state& account, std::string_view subject) {

@@ -33,10 +33,10 @@ class peer_interest {
   [[nodiscard]] bool is_open() const noexcept { return own_ != nullptr; }
   void set_rank(std::uint32_t rank) { with_.linked.set_rank(*own_, rank); }
 
-  /// `origin`: on a route, the cluster of leaf nodes; empty for the peer's own clients. `told`:
+  /// `origin`: on a route, the cluster of leaf nodes; empty for the peer's own clients. `change`:
   /// with the subject as peers know it. returns: whether the interest began or ended. requires:
   /// is_open().
-  bool set(account_state&, std::string_view origin, interest_change told);
+  bool set(account_state&, std::string_view origin, interest_change change);
   /// returns: an origin for which the route has plain interest in the subject; empty if none.
   [[nodiscard]] std::string origin_with(const account_state&, std::string_view subject);
   /// requires: it is not a route.

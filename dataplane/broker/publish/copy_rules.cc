@@ -47,14 +47,14 @@ bool permits_everything(const auth::permission& rules, std::string_view queue) n
 }
 
 [[gnu::noinline]] bool client_may_get_copy(const subscription& by, const publication& message) {
-  const delivery_terms& terms = by.owner->terms();
+  const delivery_terms& conditions = by.owner->terms();
   // The server's own MQTT sessions acknowledge what their devices may not get.
-  if (terms.is_control && by.group == nullptr) return true;
+  if (conditions.is_control && by.group == nullptr) return true;
   std::string buffer;
   const std::optional<guarded_copy> copy = guarded_copy_of(message, buffer);
   if (!copy) return true;
-  if (copy->is_confined || terms.may == nullptr) return !copy->is_confined;
-  const auth::permission& rules = terms.may->subscribe;
+  if (copy->is_confined || conditions.may == nullptr) return !copy->is_confined;
+  const auth::permission& rules = conditions.may->subscribe;
   const std::string_view queue = by.group == nullptr ? "" : by.group->text();
   // These may have crossed a link that denies their subject, and no client has a use for them.
   if (copy->kind == guarded_copy::form::job || copy->kind == guarded_copy::form::loaded)

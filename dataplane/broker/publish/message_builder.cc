@@ -56,60 +56,62 @@ std::string_view payload_of(const publication& message, std::string& buffer) {
 std::optional<publication> message_builder::rename(const publication& source,
                                                    std::string_view subject,
                                                    std::string_view reply) {
-  std::optional<publication> made = source.view();
-  if (!set_names(*made, subject, reply, 0)) made.reset();
-  return made;
+  std::optional<publication> rebuilt = source.view();
+  if (!set_names(*rebuilt, subject, reply, 0)) rebuilt.reset();
+  return rebuilt;
 }
 
 [[gnu::flatten]] std::optional<publication> message_builder::rebuild(const publication& source,
                                                                      std::string_view subject,
                                                                      std::string_view reply,
                                                                      std::string_view headers) {
-  std::optional<publication> made = publication{.from = source.from, .received = source.received};
+  std::optional<publication> rebuilt =
+      publication{.from = source.from, .received = source.received};
   const std::size_t payload = source.item.total_size - source.item.header_size;
-  if (begin(*made, subject, reply, headers.size(), headers.size() + payload) &&
-      append(*made, headers) &&
+  if (begin(*rebuilt, subject, reply, headers.size(), headers.size() + payload) &&
+      append(*rebuilt, headers) &&
       visit_content(source, source.item.header_size, payload,
-                    [&](std::string_view part) { return append(*made, part); }))
-    finish(*made);
+                    [&](std::string_view part) { return append(*rebuilt, part); }))
+    finish(*rebuilt);
   else
-    made.reset();
-  return made;
+    rebuilt.reset();
+  return rebuilt;
 }
 
 std::optional<publication> message_builder::make(std::string_view subject,
                                                  std::string_view payload) {
-  publication made;
-  if (!begin(made, subject, {}, 0, payload.size()) || !append(made, payload)) return std::nullopt;
-  finish(made);
-  return made;
+  publication outgoing;
+  if (!begin(outgoing, subject, {}, 0, payload.size()) || !append(outgoing, payload))
+    return std::nullopt;
+  finish(outgoing);
+  return outgoing;
 }
 
-bool message_builder::set_names(publication& made, std::string_view subject, std::string_view reply,
-                                std::size_t more) {
+bool message_builder::set_names(publication& outgoing, std::string_view subject,
+                                std::string_view reply, std::size_t more) {
   const std::size_t bytes = subject.size() + reply.size();
   if (subject.empty() || bytes > control_line_bytes_max) return false;
   if (text_.size() < bytes + more) text_.resize(bytes + more);
   char* const middle = protocol::put(text_.data(), subject);
   end_ = protocol::put(middle, reply);
-  made.item.subject = {text_.data(), middle};
-  made.item.reply = {middle, end_};
+  outgoing.item.subject = {text_.data(), middle};
+  outgoing.item.reply = {middle, end_};
   return true;
 }
 
-bool message_builder::begin(publication& made, std::string_view subject, std::string_view reply,
+bool message_builder::begin(publication& outgoing, std::string_view subject, std::string_view reply,
                             std::size_t header_size, std::size_t total_size) {
-  protocol::batch_item& item = made.item;
+  protocol::batch_item& item = outgoing.item;
   item.header_size = static_cast<std::uint32_t>(header_size);
   item.total_size = static_cast<std::uint32_t>(total_size);
   const std::size_t body_bytes_max = 2 * size_digits_max + 1 + 2 + total_size + 2;
-  if (!set_names(made, subject, reply, item.is_large() ? 0 : body_bytes_max)) return false;
+  if (!set_names(outgoing, subject, reply, item.is_large() ? 0 : body_bytes_max)) return false;
   if (item.is_large()) {
-    made.stored = messages_.take();
-    made.stored->begin({.subject = subject,
-                        .reply = reply,
-                        .header_size = item.header_size,
-                        .total_size = item.total_size});
+    outgoing.stored = messages_.take();
+    outgoing.stored->begin({.subject = subject,
+                            .reply = reply,
+                            .header_size = item.header_size,
+                            .total_size = item.total_size});
     return true;
   }
   const auto put_size = [this](std::uint32_t size, std::string_view separator) {
@@ -121,12 +123,12 @@ bool message_builder::begin(publication& made, std::string_view subject, std::st
   return true;
 }
 
-bool message_builder::append(publication& made, std::string_view content) {
-  if (made.stored == nullptr) {
+bool message_builder::append(publication& outgoing, std::string_view content) {
+  if (outgoing.stored == nullptr) {
     end_ = protocol::put(end_, content);
     return true;
   }
-  stored_message& large = *made.stored;
+  stored_message& large = *outgoing.stored;
   while (!content.empty()) {
     if (large.needs_block() && !large.grow(messages_.memory(), large.missing())) return false;
     const std::string_view part = content.substr(0, large.room());
@@ -136,13 +138,14 @@ bool message_builder::append(publication& made, std::string_view content) {
   return true;
 }
 
-void message_builder::finish(publication& made) noexcept {
-  if (made.stored == nullptr) {
-    made.item.body_bytes = static_cast<std::uint32_t>(protocol::put(end_, "\r\n") - made.item.body);
+void message_builder::finish(publication& outgoing) noexcept {
+  if (outgoing.stored == nullptr) {
+    outgoing.item.body_bytes =
+        static_cast<std::uint32_t>(protocol::put(end_, "\r\n") - outgoing.item.body);
     return;
   }
-  made.stored->finish();
-  made.item = made.stored->item();
+  outgoing.stored->finish();
+  outgoing.item = outgoing.stored->item();
 }
 
 }  // namespace wirebird::broker

@@ -32,10 +32,10 @@ class message_builder {
                                                    std::string_view headers);
   [[nodiscard]] std::optional<publication> with_headers(const publication& source,
                                                         std::string_view headers) {
-    std::optional<publication> made =
+    std::optional<publication> rebuilt =
         rebuild(source, source.item.subject, source.item.reply, headers);
-    if (made) made->hash = source.hash;
-    return made;
+    if (rebuilt) rebuilt->hash = source.hash;
+    return rebuilt;
   }
   /// Makes a message that the server itself publishes.
   [[nodiscard]] std::optional<publication> make(std::string_view subject, std::string_view payload);

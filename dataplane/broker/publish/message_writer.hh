@@ -47,9 +47,9 @@ class message_writer {
                                      std::size_t bytes) const {
     if (!target.is_open()) return false;
     const std::size_t open_bytes = target.output().open_bytes();
-    const delivery_terms& terms = target.terms();
-    return (terms.headers || !has_headers) && terms.replies == nullptr &&
-           !target.would_lag(bytes) && (!with_.taps.is_any || !is_tapped(terms)) &&
+    const delivery_terms& conditions = target.terms();
+    return (conditions.headers || !has_headers) && conditions.replies == nullptr &&
+           !target.would_lag(bytes) && (!with_.taps.is_any || !is_tapped(conditions)) &&
            (bytes < open_bytes || !with_.memory_use.output_is_full());
   }
 
@@ -78,9 +78,9 @@ class message_writer {
   }
 
  private:
-  [[nodiscard]] bool is_tapped(const delivery_terms& terms) const noexcept {
-    return with_.rules.trace || terms.link == link_class::leaf ||
-           (terms.link == link_class::none && !terms.is_mqtt);
+  [[nodiscard]] bool is_tapped(const delivery_terms& conditions) const noexcept {
+    return with_.rules.trace || conditions.link == link_class::leaf ||
+           (conditions.link == link_class::none && !conditions.is_mqtt);
   }
   void throttle(subscriber& target, std::size_t messages, std::size_t bytes) const;
 

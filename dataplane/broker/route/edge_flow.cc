@@ -5,15 +5,15 @@
 
 namespace wirebird::broker {
 
-edge_flow::edge_flow(link_session& link, offers made, std::unique_ptr<leaf_mask> mask)
+edge_flow::edge_flow(link_session& link, offers edge_offers, std::unique_ptr<leaf_mask> mask)
     : link_(link),
-      offers_(made),
+      offers_(edge_offers),
       mask_(std::move(mask)),
       outbound_(link, link.flow().worker,
                 static_cast<unsigned>(routes_max + link.id() % (wait_peers_max - routes_max)),
                 link.output_form().requests, mask_.get()),
       inbound_(link, mask_.get()) {
-  if (made.is_peers) link.write(protocol::flow_line({protocol::flow_word::go, {0}}).text());
+  if (edge_offers.is_peers) link.write(protocol::flow_line({protocol::flow_word::go, {0}}).text());
 }
 
 void edge_flow::after_messages(const publisher_ref& from, instant now) {

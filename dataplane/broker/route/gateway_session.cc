@@ -119,12 +119,12 @@ void gateway_session::on_pong(instant now) {
 }
 
 void gateway_session::append_interest_line(std::string& lines, std::string_view account,
-                                           const announcement& told) const {
+                                           const announcement& announced) const {
   if (!announced_accounts_.contains(account)) {
     announced_accounts_.emplace(account);
     lines += protocol::interest_only_lines(flow_.rules.gateway.name, account);
   }
-  append_route_interest(lines, account, told);
+  append_route_interest(lines, account, announced);
 }
 
 }  // namespace wirebird::broker

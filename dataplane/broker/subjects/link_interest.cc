@@ -73,10 +73,10 @@ std::uint32_t link_interest::members(const link_peer& peer, std::string_view sub
 
 subscription& link_interest::make_entry(link_peer& peer) {
   const void* const address = &peer;
-  subscription& made =
+  subscription& new_subscription =
       subscription::make({reinterpret_cast<const char*>(&address), sizeof address});
-  made.kind = subscriber_kind::link;
-  return made;
+  new_subscription.kind = subscriber_kind::link;
+  return new_subscription;
 }
 
 /// Only a peer without entries may begin, so that each entry is removed in the way it was added.
@@ -89,15 +89,15 @@ void link_interest::begin_sharing(link_peer& peer) {
   others_->on_link_interest(peer, {});
 }
 
-void link_interest::insert(link_peer& peer, const interest_change& told) {
+void link_interest::insert(link_peer& peer, const interest_change& change) {
   if (peer.entries.empty()) begin_sharing(peer);
-  subscription& made = make_entry(peer);
-  made.weight = told.weight();
-  made.max = told.members;
-  made.delivered = peer.entries.size();  // unused otherwise: its place there
-  peer.entries.push_back(&made);
-  interest_.add_remote(made, told.subject, told.queue);
-  entries_.insert(hash_of(peer, *made.group), made);
+  subscription& new_subscription = make_entry(peer);
+  new_subscription.weight = change.weight();
+  new_subscription.max = change.members;
+  new_subscription.delivered = peer.entries.size();  // unused otherwise: its place there
+  peer.entries.push_back(&new_subscription);
+  interest_.add_remote(new_subscription, change.subject, change.queue);
+  entries_.insert(hash_of(peer, *new_subscription.group), new_subscription);
 }
 
 void link_interest::erase(link_peer& peer, subscription& gone) {
@@ -109,33 +109,33 @@ void link_interest::erase(link_peer& peer, subscription& gone) {
   interest_.take_out(gone);
 }
 
-std::uint32_t link_interest::set(link_peer& peer, const interest_change& told) {
-  subscription* const known = find(peer, told.subject, told.queue);
+std::uint32_t link_interest::set(link_peer& peer, const interest_change& change) {
+  subscription* const known = find(peer, change.subject, change.queue);
   const std::uint32_t before = known == nullptr ? 0 : members(*known);
-  if (before == told.members) return before;
-  if (told.members > before && peer.is_here && is_account_edge(peer.of))
-    interest_.note_recent(told.subject);
+  if (before == change.members) return before;
+  if (change.members > before && peer.is_here && is_account_edge(peer.of))
+    interest_.note_recent(change.subject);
   const std::uint32_t weight_before = known == nullptr ? 0 : known->weight;
   if (known == nullptr) {
-    insert(peer, told);
-  } else if (told.members == 0) {
+    insert(peer, change);
+  } else if (change.members == 0) {
     erase(peer, *known);
   } else {
-    known->max = told.members;
+    known->max = change.members;
     // What this server has put on standby stays there.
     if (peer.is_here && known->is_standby() && before != standby_only) return before;
-    known->weight = told.weight();
+    known->weight = change.weight();
   }
   // The weight of plain interest only counts its reasons.
-  const auto share = [&told](std::uint32_t members) {
-    return told.queue.empty() && members > 0 ? 1 : members;
+  const auto share = [&change](std::uint32_t members) {
+    return change.queue.empty() && members > 0 ? 1 : members;
   };
-  if (share(before) == share(told.members)) return before;
+  if (share(before) == share(change.members)) return before;
   if (others_ != nullptr && peer.is_here && peer.of != link_class::fixed)
-    others_->on_link_interest(peer, told);
-  if (weight_before == told.weight()) return before;
-  interest_.tell_links({told.subject, told.queue, peer.of, share(weight_before),
-                        share(told.weight()), peer.origin, peer.origin_name});
+    others_->on_link_interest(peer, change);
+  if (weight_before == change.weight()) return before;
+  interest_.tell_links({change.subject, change.queue, peer.of, share(weight_before),
+                        share(change.weight()), peer.origin, peer.origin_name});
   return before;
 }
 
@@ -161,7 +161,7 @@ bool link_interest::forget_some(link_peer& peer, std::uint32_t& count) {
   return peer.entries.empty();
 }
 
-void link_interest::apply(link_peer described, const interest_change& told) {
+void link_interest::apply(link_peer described, const interest_change& change) {
   const std::uint32_t rank = described.rank;
   const std::uint64_t number = described.number;
   const bool is_shared = std::exchange(described.is_shared, false);
@@ -171,7 +171,7 @@ void link_interest::apply(link_peer described, const interest_change& told) {
   if (std::exchange(peer.is_shared, is_shared) != is_shared)
     interest_.set_stand_in(number, is_shared ? &make_entry(peer) : nullptr);
   peer.rank = rank;
-  if (!told.subject.empty()) set(peer, told);
+  if (!change.subject.empty()) set(peer, change);
   if (peer.entries.empty() && !is_shared) remove(peer);
 }
 

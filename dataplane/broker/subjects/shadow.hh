@@ -19,13 +19,14 @@ struct shadow_source {
 };
 
 [[nodiscard]] inline subscription& make_shadow(const shadow_source& source) {
-  subscription& made = subscription::make({reinterpret_cast<const char*>(&source), sizeof source});
-  made.is_shadow = true;
-  made.owner = source.original->owner;
-  made.filtered = source.original->filtered;
+  subscription& new_subscription =
+      subscription::make({reinterpret_cast<const char*>(&source), sizeof source});
+  new_subscription.is_shadow = true;
+  new_subscription.owner = source.original->owner;
+  new_subscription.filtered = source.original->filtered;
   // Deliveries check a subscription with a maximum closely, so the others need no test for shadows.
-  made.max = std::numeric_limits<std::uint32_t>::max();
-  return made;
+  new_subscription.max = std::numeric_limits<std::uint32_t>::max();
+  return new_subscription;
 }
 
 /// requires: shadow.is_shadow.

@@ -126,11 +126,11 @@ account_state& local_accounts::make(account_id id) {
   if (id == nameless_.id) return nameless_;
   if (id >= by_id_.size()) by_id_.resize(std::size_t{id} + 1);
   by_id_[id] = std::make_unique<account_state>();
-  account_state& made = *by_id_[id];
-  made.id = id;
-  used_.push_back(&made);
-  resolve(made);
-  return made;
+  account_state& state = *by_id_[id];
+  state.id = id;
+  used_.push_back(&state);
+  resolve(state);
+  return state;
 }
 
 account_state* local_accounts::find(std::string_view name) {

@@ -16,12 +16,12 @@ system_import service(std::string_view local, std::string_view subject, response
   std::string error;
   const auto unchanged = protocol::subject_transform::reversible(local, local, error);
   check(unchanged.has_value(), "a built-in import has an invalid subject");
-  system_import made;
-  made.rule.subject = made.offer.subject = subject;
-  made.rule.to_exporter = unchanged.value_or(protocol::subject_transform());
-  made.rule.shares = shares;
-  made.offer.responses = responses;
-  return made;
+  system_import service_import;
+  service_import.rule.subject = service_import.offer.subject = subject;
+  service_import.rule.to_exporter = unchanged.value_or(protocol::subject_transform());
+  service_import.rule.shares = shares;
+  service_import.offer.responses = responses;
+  return service_import;
 }
 
 }  // namespace

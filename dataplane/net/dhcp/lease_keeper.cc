@@ -8,7 +8,7 @@ namespace wirebird::net {
 lease_keeper::lease_keeper(const dhcp_client& bound, lease_status& status, transmitter& out,
                            packet_queue& queue, timer_wheel& timers, counters& counts) noexcept
     : client_(bound),
-      terms_in_use_(bound.lease().terms),
+      lease_in_use_(bound.lease().terms),
       status_(status),
       out_(out),
       queue_(queue),
@@ -22,7 +22,7 @@ void lease_keeper::on_packet(const ipv4_view& packet, const frame_marks& marks,
   const auto reply = parse_dhcp_reply(packet, marks);
   if (!reply || !client_.on_reply(*reply, now)) return counts_.dhcp_ignored.add();
   counts_.dhcp_accepted.add();
-  status_.has_other_terms.store(client_.lease().terms != terms_in_use_, std::memory_order_relaxed);
+  status_.has_other_terms.store(client_.lease().terms != lease_in_use_, std::memory_order_relaxed);
   on_timer(now);
 }
 

@@ -30,7 +30,7 @@ class lease_keeper final : private timer {
   void send(const dhcp_request&, instant now) noexcept;
 
   dhcp_client client_;
-  const lease_terms terms_in_use_;
+  const lease_terms lease_in_use_;
   lease_status& status_;
   transmitter& out_;
   packet_queue& queue_;

@@ -42,11 +42,11 @@ std::uint16_t ask_for_short_timeout(std::uint16_t, std::uint16_t, rte_mbuf** pac
 std::optional<std::uint16_t> make_bond(bond_mode mode, std::span<const ethdev> members) {
   const bool is_lacp = mode == bond_mode::lacp;
   const auto node = static_cast<std::uint8_t>(std::max(rte_eth_dev_socket_id(members[0].id), 0));
-  const int made =
+  const int bond_port =
       rte_eth_bond_create(unused_device_name("net_bonding").c_str(),
                           is_lacp ? BONDING_MODE_8023AD : BONDING_MODE_ACTIVE_BACKUP, node);
-  if (made < 0) return std::nullopt;
-  const auto bond = static_cast<std::uint16_t>(made);
+  if (bond_port < 0) return std::nullopt;
+  const auto bond = static_cast<std::uint16_t>(bond_port);
   const auto add = [bond](const ethdev& each) { return add_bond_member(bond, each.id) == 0; };
   // By addresses and ports, so that the clients behind one router use all links.
   if (std::ranges::all_of(members, add) &&

@@ -17,31 +17,32 @@ owned_descriptor unix_socket(int (*action)(int, const sockaddr*, socklen_t),
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
   path.copy(address.sun_path, sizeof address.sun_path - 1);
-  owned_descriptor made(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
-  if (made && action(made.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
-    made.reset();
-  return made;
+  owned_descriptor descriptor(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
+  if (descriptor &&
+      action(descriptor.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
+    descriptor.reset();
+  return descriptor;
 }
 
 }  // namespace
 
 result<std::unique_ptr<peer_socket>> peer_socket::open(const std::string& path, bool listens) {
-  std::unique_ptr<peer_socket> made(new peer_socket(path));
+  std::unique_ptr<peer_socket> new_socket(new peer_socket(path));
   // A back end would give its port to whichever server connected last.
-  made->claim_ = unix_socket(::bind, std::string(1, '\0') + "wirebird-vhost-" +
-                                         std::to_string(std::hash<std::string>()(path)));
-  if (!made->claim_)
+  new_socket->claim_ = unix_socket(::bind, std::string(1, '\0') + "wirebird-vhost-" +
+                                               std::to_string(std::hash<std::string>()(path)));
+  if (!new_socket->claim_)
     return error_result(errno == EADDRINUSE ? "it is in use by another server"
                                             : std::strerror(errno));
   struct stat found {};
   const bool exists = stat(path.c_str(), &found) == 0;
   if (exists && !S_ISSOCK(found.st_mode)) return error_result("that file is not a socket");
-  if (!listens) return {std::move(made)};
+  if (!listens) return {std::move(new_socket)};
   if (exists && !unix_socket(::connect, path) && errno == ECONNREFUSED) unlink(path.c_str());
-  made->listener_ = unix_socket(::bind, path);
-  if (!made->listener_ || listen(made->listener_.get(), 1) != 0)
+  new_socket->listener_ = unix_socket(::bind, path);
+  if (!new_socket->listener_ || listen(new_socket->listener_.get(), 1) != 0)
     return error_result(std::string("it cannot be created: ") + std::strerror(errno));
-  return {std::move(made)};
+  return {std::move(new_socket)};
 }
 
 peer_socket::~peer_socket() {
@@ -49,10 +50,10 @@ peer_socket::~peer_socket() {
 }
 
 result<owned_descriptor> peer_socket::next_connection() const {
-  owned_descriptor made =
+  owned_descriptor descriptor =
       listener_ ? owned_descriptor(accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC))
                 : unix_socket(::connect, path_);
-  if (made) return {std::move(made)};
+  if (descriptor) return {std::move(descriptor)};
   if (listener_ && errno == EAGAIN) return error_result("no peer has connected");
   return error_result(std::string("cannot connect to the peer: ") + std::strerror(errno));
 }

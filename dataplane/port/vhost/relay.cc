@@ -38,17 +38,17 @@ relay::relay(unsigned queue_pairs)
 
 result<std::unique_ptr<relay>> relay::open(const std::string& path, bool listens,
                                            unsigned queue_pairs) {
-  std::unique_ptr<relay> made(new relay(queue_pairs));
-  if (!made->wake_ || !made->give_up_) return error_result(std::strerror(errno));
+  std::unique_ptr<relay> new_relay(new relay(queue_pairs));
+  if (!new_relay->wake_ || !new_relay->give_up_) return error_result(std::strerror(errno));
   auto opened = peer_socket::open(path, listens);
   if (!opened) return error_result(opened.error);
-  made->peer_socket_ = std::move(opened.value);
-  result<> done = made->wait_for_first_peer();
-  if (done) done = made->listen_for_driver();
+  new_relay->peer_socket_ = std::move(opened.value);
+  result<> done = new_relay->wait_for_first_peer();
+  if (done) done = new_relay->listen_for_driver();
   if (!done) return error_result(done.error);
-  const signals_blocked around;
-  made->thread_ = std::thread([self = made.get()] { self->run(); });
-  return {std::move(made)};
+  const signals_blocked blocked_signals;
+  new_relay->thread_ = std::thread([self = new_relay.get()] { self->run(); });
+  return {std::move(new_relay)};
 }
 
 relay::~relay() {

@@ -37,30 +37,31 @@ result<std::unique_ptr<xdp_device>> xdp_device::take_over(const nic_spec& spec,
                                                           const own_traffic& ours,
                                                           const xdp_descriptors& opened,
                                                           std::uint32_t frame_bytes,
-                                                          device_facts& facts) {
+                                                          device_facts& properties) {
   auto link = xdp_link::take_over(spec.name, ours, opened.maps.empty() ? -1 : opened.maps.back());
   if (!link) return error_result(std::move(link.error));
-  std::unique_ptr<xdp_device> made(new xdp_device);
-  made->link_ = std::move(link.value);
-  made->sockets_ = opened.sockets;
-  const bool zero_copy = !made->sockets_.empty() && is_zero_copy(made->sockets_.front());
-  facts.path = std::string("AF_XDP, ") + (made->link_->is_native() ? "native" : "generic") +
-               (zero_copy ? ", zero copy" : ", copied") +
-               (spec.busy_budget > 0 ? ", busy budget " + std::to_string(spec.busy_budget) : "");
+  std::unique_ptr<xdp_device> device(new xdp_device);
+  device->link_ = std::move(link.value);
+  device->sockets_ = opened.sockets;
+  const bool zero_copy = !device->sockets_.empty() && is_zero_copy(device->sockets_.front());
+  properties.path =
+      std::string("AF_XDP, ") + (device->link_->is_native() ? "native" : "generic") +
+      (zero_copy ? ", zero copy" : ", copied") +
+      (spec.busy_budget > 0 ? ", busy budget " + std::to_string(spec.busy_budget) : "");
   const auto interface = facts_of_interface(spec.name);
   const std::uint32_t mtu = interface ? interface->mtu : mtu_default;
   const std::uint32_t fits = frame_bytes - headroom_bytes - ethernet_bytes;
-  facts.capabilities.mtu = std::min(mtu, facts.capabilities.mtu);
-  if (!spec.queues_chosen) facts.rss = rss_of_interface(spec.name);
+  properties.capabilities.mtu = std::min(mtu, properties.capabilities.mtu);
+  if (!spec.queues_chosen) properties.rss = rss_of_interface(spec.name);
   if (spec.zero_copy && !zero_copy)
-    facts.add_notice(shown(spec) + " is read with copies: zero copy takes " +
-                     (may_zero_copy(spec) ? "a driver that has it" : "huge pages"));
+    properties.add_notice(shown(spec) + " is read with copies: zero copy takes " +
+                          (may_zero_copy(spec) ? "a driver that has it" : "huge pages"));
   if (mtu > fits)
-    facts.add_notice(shown(spec) + " has an MTU of " + std::to_string(mtu) +
-                     "; packets longer than " + std::to_string(fits) +
-                     " bytes do not fit a frame and are lost: ip link set " + spec.name + " mtu " +
-                     std::to_string(facts.capabilities.mtu));
-  return {std::move(made)};
+    properties.add_notice(shown(spec) + " has an MTU of " + std::to_string(mtu) +
+                          "; packets longer than " + std::to_string(fits) +
+                          " bytes do not fit a frame and are lost: ip link set " + spec.name +
+                          " mtu " + std::to_string(properties.capabilities.mtu));
+  return {std::move(device)};
 }
 
 std::string xdp_device::mtu_remedy(const nic_spec& spec) {

@@ -29,12 +29,12 @@ class xdp_device {
   /// What to append to the error of a failed start if the interface has jumbo frames; else empty.
   /// They are not refused beforehand, because the limit depends on the driver.
   [[nodiscard]] static std::string mtu_remedy(const nic_spec&);
-  /// Call it once the driver runs, with frames of `frame_bytes`. It completes `facts`.
+  /// Call it once the driver runs, with frames of `frame_bytes`. It completes `properties`.
   [[nodiscard]] static result<std::unique_ptr<xdp_device>> take_over(const nic_spec&,
                                                                      const own_traffic&,
                                                                      const xdp_descriptors&,
                                                                      std::uint32_t frame_bytes,
-                                                                     device_facts& facts);
+                                                                     device_facts& properties);
 
   /// returns: the driver's socket of this queue, or -1.
   [[nodiscard]] int descriptor(unsigned queue) const noexcept {

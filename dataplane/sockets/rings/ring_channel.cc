@@ -33,15 +33,15 @@ result<std::unique_ptr<ring_channel>> ring_channel::open(std::string_view reques
   if (shared.ring_memory == nullptr) return error_result("Shared Memory Is Disabled");
   if (request != shm::request_line) return error_result("Unsupported Shared Memory Version");
   if (!shared.ring_memory->take()) return error_result("Shared Memory Budget Exceeded");
-  auto made = std::make_unique<ring_channel>(owner, shared, socket);
+  auto mapping = std::make_unique<ring_channel>(owner, shared, socket);
   const owned_descriptor memory(shm::create_memory(shared.ring_memory->ring_bytes()));
-  if (!memory || made->memory_.map(memory.get()) != 0 || !owner.output().empty() ||
+  if (!memory || mapping->memory_.map(memory.get()) != 0 || !owner.output().empty() ||
       !send_descriptors(socket, shm::grant_line, std::array{memory.get()}))
     return error_result("No Memory Or File Descriptor For Shared Memory");
-  made->in_ = shm::consumer(made->memory_.to_server());
-  made->out_ = shm::producer(made->memory_.to_client());
-  made->keep_polling(shared.tasks.now());
-  return {std::move(made)};
+  mapping->in_ = shm::consumer(mapping->memory_.to_server());
+  mapping->out_ = shm::producer(mapping->memory_.to_client());
+  mapping->keep_polling(shared.tasks.now());
+  return {std::move(mapping)};
 }
 
 ring_channel::~ring_channel() {

@@ -102,7 +102,9 @@ class fake_worker final : worker_data, public worker_services, public broker::ac
   bool was_stalled_at(instant) const noexcept override { return false; }
   bool may_take(std::size_t, std::size_t) const noexcept override { return true; }
   account_port& account(accounts::account_id) override { return *this; }
-  broker::server_facts server() const noexcept override { return {"ID", "name", {}, true, 1}; }
+  broker::server_description server() const noexcept override {
+    return {"ID", "name", {}, true, 1};
+  }
   bool has_links() const noexcept override { return false; }
   std::int64_t hub_max_payload() const noexcept override { return INT64_MAX; }
   std::string unique_text() override { return std::to_string(++texts_); }
