@@ -28,16 +28,16 @@ std::optional<char> read_percent_escape(std::string_view text) noexcept {
 }
 
 std::string percent_unescaped(std::string_view text) {
-  std::string made;
+  std::string unescaped;
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (const auto byte = read_percent_escape(text.substr(i))) {
-      made += *byte;
+      unescaped += *byte;
       i += 2;
     } else {
-      made += text[i];
+      unescaped += text[i];
     }
   }
-  return made;
+  return unescaped;
 }
 
 }  // namespace wirebird::protocol

@@ -75,10 +75,11 @@ bool matches_bcrypt(std::string_view hash, std::string_view password) {
   const std::string setting = "$2b$" + std::string(hash.substr(4));
   std::string key(password);
   const auto work = std::make_unique<crypt_data>();
-  const char* const made =
+  const char* const computed_hash =
       crypt_rn(key.c_str(), setting.c_str(), work.get(), static_cast<int>(sizeof(crypt_data)));
-  const bool is_equal = made != nullptr && std::strlen(made) == bcrypt_hash_size &&
-                        sodium_memcmp(made, setting.data(), bcrypt_hash_size) == 0;
+  const bool is_equal = computed_hash != nullptr &&
+                        std::strlen(computed_hash) == bcrypt_hash_size &&
+                        sodium_memcmp(computed_hash, setting.data(), bcrypt_hash_size) == 0;
   sodium_memzero(work.get(), sizeof(crypt_data));
   sodium_memzero(key.data(), key.size());
   // crypt() ignores everything behind a NUL.

@@ -19,12 +19,13 @@ std::string subject_mapping::add(std::string_view destination, std::uint8_t weig
   if (total > 100) return "total weight needs to be <= 100";
   if (!is_valid_subscription(destination)) return "invalid mapping destination: invalid transform";
   std::string error;
-  std::optional<subject_transform> made = subject_transform::compile(source_, destination, error);
-  if (!made) return error;
+  std::optional<subject_transform> transform =
+      subject_transform::compile(source_, destination, error);
+  if (!transform) return error;
   drops_remainder_ = drops_remainder_ || destination == source_;
-  is_random_ = is_random_ || made->is_random() || (weight != 100 && weight != 0);
+  is_random_ = is_random_ || transform->is_random() || (weight != 100 && weight != 0);
   has_clusters_ = has_clusters_ || !cluster.empty();
-  destinations_.push_back({std::move(*made), weight, std::string(cluster)});
+  destinations_.push_back({std::move(*transform), weight, std::string(cluster)});
   return {};
 }
 
@@ -89,10 +90,10 @@ struct subject_mappings::index {
 
 subject_mappings::subject_mappings(std::vector<subject_mapping> mappings) {
   if (mappings.empty()) return;
-  auto made = std::make_shared<index>();
-  made->mappings = std::move(mappings);
-  for (const subject_mapping& each : made->mappings) made->insert(each);
-  index_ = std::move(made);
+  auto new_index = std::make_shared<index>();
+  new_index->mappings = std::move(mappings);
+  for (const subject_mapping& each : new_index->mappings) new_index->insert(each);
+  index_ = std::move(new_index);
 }
 
 std::span<const subject_mapping> subject_mappings::all() const noexcept {

@@ -189,42 +189,42 @@ bool changes_nothing(std::span<const destination_token> steps, std::string_view 
 std::optional<subject_transform> subject_transform::compile(std::string_view source,
                                                             std::string_view destination,
                                                             std::string& error) {
-  subject_transform made;
-  made.source_ = source;
-  made.destination_ = destination;
-  error = made.parse(false);
-  return error.empty() ? std::optional(std::move(made)) : std::nullopt;
+  subject_transform transform;
+  transform.source_ = source;
+  transform.destination_ = destination;
+  error = transform.parse(false);
+  return error.empty() ? std::optional(std::move(transform)) : std::nullopt;
 }
 
 std::optional<subject_transform> subject_transform::reversible(std::string_view source,
                                                                std::string_view destination,
                                                                std::string& error) {
-  subject_transform made;
-  made.source_ = source;
-  made.destination_ = destination;
-  error = made.parse(true);
-  return error.empty() ? std::optional(std::move(made)) : std::nullopt;
+  subject_transform transform;
+  transform.source_ = source;
+  transform.destination_ = destination;
+  error = transform.parse(true);
+  return error.empty() ? std::optional(std::move(transform)) : std::nullopt;
 }
 
 subject_transform subject_transform::in_order(std::string_view source,
                                               std::string_view destination) {
-  subject_transform made;
-  made.source_ = source;
-  made.destination_ = destination;
-  if (source == destination) return made;
+  subject_transform transform;
+  transform.source_ = source;
+  transform.destination_ = destination;
+  if (source == destination) return transform;
   const std::vector<std::int32_t> positions = wildcard_positions(source);
   const auto last = static_cast<std::int32_t>(count_tokens(source) - 1);
   std::size_t stars = 0;
-  made.steps_.reserve(count_tokens(destination));
+  transform.steps_.reserve(count_tokens(destination));
   for (const std::string_view token : tokens(destination)) {
     if (token == "*")
-      made.steps_.push_back({token_function::wildcard, 0, {positions[stars++]}, {}});
+      transform.steps_.push_back({token_function::wildcard, 0, {positions[stars++]}, {}});
     else if (token == ">")
-      made.steps_.push_back({token_function::rest, 0, {last}, {}});
+      transform.steps_.push_back({token_function::rest, 0, {last}, {}});
     else
-      made.steps_.push_back({token_function::literal, 0, {}, std::string(token)});
+      transform.steps_.push_back({token_function::literal, 0, {}, std::string(token)});
   }
-  return made;
+  return transform;
 }
 
 std::string subject_transform::parse(bool must_be_reversible) {
