@@ -85,28 +85,28 @@ answer ask_name_service(const std::string& host) {
   addrinfo wanted{};
   wanted.ai_socktype = SOCK_STREAM;
   addrinfo* list = nullptr;
-  answer made;
+  answer resolved;
   if (const int error = getaddrinfo(host.c_str(), nullptr, &wanted, &list); error != 0) {
-    made.is_temporary = error != EAI_NONAME && error != EAI_NODATA;
-    return made;
+    resolved.is_temporary = error != EAI_NONAME && error != EAI_NODATA;
+    return resolved;
   }
   for (const addrinfo* each = list; each != nullptr; each = each->ai_next) {
     std::array<char, NI_MAXHOST> text{};
     if (getnameinfo(each->ai_addr, each->ai_addrlen, text.data(), text.size(), nullptr, 0,
                     NI_NUMERICHOST) == 0)
-      add_once(made, {text.data(), 0});
+      add_once(resolved, {text.data(), 0});
   }
   freeaddrinfo(list);
-  return made;
+  return resolved;
 }
 
-answer with_error(answer made, const char* wanted) {
-  made.is_temporary = made.is_temporary && made.found.empty();
-  if (made.is_temporary)
-    made.error = "the DNS server failed or did not answer";
-  else if (made.found.empty())
-    made.error = std::string("the name has no ") + wanted;
-  return made;
+answer with_error(answer resolved, const char* wanted) {
+  resolved.is_temporary = resolved.is_temporary && resolved.found.empty();
+  if (resolved.is_temporary)
+    resolved.error = "the DNS server failed or did not answer";
+  else if (resolved.found.empty())
+    resolved.error = std::string("the name has no ") + wanted;
+  return resolved;
 }
 
 }  // namespace
@@ -116,18 +116,18 @@ answer addresses_of(const std::string& host, const std::string& server) {
     return with_error(ask_name_service(host), "address");
   // getaddrinfo() may go to a caching daemon, which knows nothing of this server.
   use_server(server);
-  answer made;
-  add_records(host, ns_t_a, made);
-  add_records(host, ns_t_aaaa, made);
-  if (made.found.empty()) made.found = ask_name_service(host).found;  // for the hosts file
-  return with_error(std::move(made), "address");
+  answer resolved;
+  add_records(host, ns_t_a, resolved);
+  add_records(host, ns_t_aaaa, resolved);
+  if (resolved.found.empty()) resolved.found = ask_name_service(host).found;  // for the hosts file
+  return with_error(std::move(resolved), "address");
 }
 
 answer targets_of(const std::string& name, const std::string& server) {
   if (!server.empty()) use_server(server);
-  answer made;
-  add_records(name, ns_t_srv, made);
-  return with_error(std::move(made), "SRV record with a target");
+  answer resolved;
+  add_records(name, ns_t_srv, resolved);
+  return with_error(std::move(resolved), "SRV record with a target");
 }
 
 }  // namespace wirebird::control::dns

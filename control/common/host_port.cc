@@ -17,10 +17,10 @@ host_port host_port::parse(std::string_view text) {
   std::string_view host = text.substr(0, colon);
   const std::string_view digits = text.substr(colon + 1);
   if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
-  host_port made{.host = std::string(host)};
-  const auto parsed = std::from_chars(digits.data(), digits.data() + digits.size(), made.port);
+  host_port endpoint{.host = std::string(host)};
+  const auto parsed = std::from_chars(digits.data(), digits.data() + digits.size(), endpoint.port);
   if (parsed.ec != std::errc{} || parsed.ptr != digits.data() + digits.size()) return {};
-  return made;
+  return endpoint;
 }
 
 std::string join_host_port(std::string_view host, std::uint16_t port) {

@@ -24,21 +24,21 @@ jetstream_limits read_jetstream_limits(const field& from) {
 }
 
 account_limits read_account_limits(const field& from) {
-  account_limits made;
-  made.subscriptions = from["subs"].number();
-  made.data = from["data"].number();
-  made.payload = from["payload"].number();
-  made.imports = from["imports"].number();
-  made.exports = from["exports"].number();
-  made.connections = from["conn"].number();
-  made.leaf_nodes = from["leaf"].number();
-  made.wildcard_exports = from["wildcards"].flag();
+  account_limits limits;
+  limits.subscriptions = from["subs"].number();
+  limits.data = from["data"].number();
+  limits.payload = from["payload"].number();
+  limits.imports = from["imports"].number();
+  limits.exports = from["exports"].number();
+  limits.connections = from["conn"].number();
+  limits.leaf_nodes = from["leaf"].number();
+  limits.wildcard_exports = from["wildcards"].flag();
   for (const field& tier : from["tiered_limits"].members()) {
     require(!tier.name().empty(), "a tier of the JetStream limits has no name");
-    made.tiers.emplace_back(tier.name(), read_jetstream_limits(tier));
+    limits.tiers.emplace_back(tier.name(), read_jetstream_limits(tier));
   }
-  if (made.tiers.empty()) made.jetstream = read_jetstream_limits(from);
-  return made;
+  if (limits.tiers.empty()) limits.jetstream = read_jetstream_limits(from);
+  return limits;
 }
 
 void check_counts(const account_claims& of) {
@@ -53,9 +53,9 @@ void check_counts(const account_claims& of) {
 }
 
 mapping_claim read_mapping(const field& from) {
-  mapping_claim made{std::string(from.name()), {}};
-  require(has_subject_form(made.source) && protocol::is_valid_subscription(made.source),
-          "invalid source of a mapping:", made.source);
+  mapping_claim mapping{std::string(from.name()), {}};
+  require(has_subject_form(mapping.source) && protocol::is_valid_subscription(mapping.source),
+          "invalid source of a mapping:", mapping.source);
   std::map<std::string, std::int64_t> totals;
   for (const field& each : from.elements()) {
     const std::int64_t given = each["weight"].number();
@@ -64,10 +64,10 @@ mapping_claim read_mapping(const field& from) {
                            each["cluster"].text()};
     require(has_subject_form(to.subject), "invalid destination of a mapping:", to.subject);
     require(weight > 0 && weight <= 100 && (totals[to.cluster] += weight) <= 100,
-            "the weights are negative or exceed 100 in the mapping of", made.source);
-    made.destinations.push_back(std::move(to));
+            "the weights are negative or exceed 100 in the mapping of", mapping.source);
+    mapping.destinations.push_back(std::move(to));
   }
-  return made;
+  return mapping;
 }
 
 void read_trace(const field& from, account_claims& into) {
@@ -101,36 +101,36 @@ std::vector<auth::signing_key> read_signing_keys(const field& from) {
 }
 
 std::shared_ptr<const auth::account_callout> read_callout(const field& from) {
-  auth::account_callout made;
+  auth::account_callout callout;
   for (const field& each : from["auth_users"].elements())
-    made.auth_users.push_back(each.key(auth::key_role::user));
+    callout.auth_users.push_back(each.key(auth::key_role::user));
   const std::vector<field> allowed = from["allowed_accounts"].elements();
   for (const field& each : allowed)
-    made.allowed_accounts.push_back(
+    callout.allowed_accounts.push_back(
         allowed.size() == 1 && each.text() == "*" ? "*" : each.key(auth::key_role::account));
-  made.xkey =
+  callout.xkey =
       auth::read_nkey(auth::key_role::curve, from["xkey"].optional_key(auth::key_role::curve));
-  if (!made.auth_users.empty())
-    return std::make_shared<const auth::account_callout>(std::move(made));
+  if (!callout.auth_users.empty())
+    return std::make_shared<const auth::account_callout>(std::move(callout));
   require(allowed.empty(), "authorization has allowed_accounts without auth_users");
   return nullptr;
 }
 
 std::shared_ptr<const auth::account_logins> read_logins(const field& nats, const claims& of) {
-  auth::account_logins made;
-  made.key = of.subject;
-  made.name = of.name;
-  made.tags = of.tags;
-  made.expires = of.expires;
-  made.disallows_bearer = nats["limits"]["disallow_bearer"].flag();
-  made.signing_keys = read_signing_keys(nats["signing_keys"]);
-  made.revocations = read_revocations(nats["revocations"]);
+  auth::account_logins logins;
+  logins.key = of.subject;
+  logins.name = of.name;
+  logins.tags = of.tags;
+  logins.expires = of.expires;
+  logins.disallows_bearer = nats["limits"]["disallow_bearer"].flag();
+  logins.signing_keys = read_signing_keys(nats["signing_keys"]);
+  logins.revocations = read_revocations(nats["revocations"]);
   const auth::permission_lists usual = read_user_terms(nats["default_permissions"], 0).may;
   check_permissions(usual);
   if (auto may = permissions_of(usual))
-    made.default_permissions = std::make_shared<const auth::permissions>(std::move(*may));
-  made.callout = read_callout(nats["authorization"]);
-  return std::make_shared<const auth::account_logins>(std::move(made));
+    logins.default_permissions = std::make_shared<const auth::permissions>(std::move(*may));
+  logins.callout = read_callout(nats["authorization"]);
+  return std::make_shared<const auth::account_logins>(std::move(logins));
 }
 
 }  // namespace

@@ -28,13 +28,13 @@ std::optional<auth::subject_rule> rule_of(std::string_view entry, bool may_name_
 
 auth::permission permission_of(const entry_list& allow, const entry_list& deny,
                                bool may_name_queue) {
-  auth::permission made;
+  auth::permission rules;
   for (const std::string& entry : allow)
-    if (auto rule = rule_of(entry, may_name_queue)) made.allow.push_back(std::move(*rule));
+    if (auto rule = rule_of(entry, may_name_queue)) rules.allow.push_back(std::move(*rule));
   for (const std::string& entry : deny)
-    if (auto rule = rule_of(entry, may_name_queue)) made.deny.push_back(std::move(*rule));
-  if (!allow.empty() && made.allow.empty()) made.deny.push_back({">", {}});
-  return made;
+    if (auto rule = rule_of(entry, may_name_queue)) rules.deny.push_back(std::move(*rule));
+  if (!allow.empty() && rules.allow.empty()) rules.deny.push_back({">", {}});
+  return rules;
 }
 
 /// Expands the lists of one scope for one user.

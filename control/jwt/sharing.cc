@@ -53,9 +53,9 @@ service_latency read_latency(const field& from) {
   const bool by_headers = sampling.is_text() && equals_ignoring_case(sampling.text(), "headers");
   const std::int64_t percent = by_headers ? 0 : sampling.number();
   require(percent >= 0 && percent <= 100, "sampling percentage needs to be between 1-100");
-  service_latency made{static_cast<std::uint8_t>(percent), from["results"].subject()};
-  require(protocol::is_literal(made.results), "results subject has wildcards:", made.results);
-  return made;
+  service_latency latency{static_cast<std::uint8_t>(percent), from["results"].subject()};
+  require(protocol::is_literal(latency.results), "results subject has wildcards:", latency.results);
+  return latency;
 }
 
 std::uint32_t read_token_position(const field& from, std::string_view subject) {
@@ -69,24 +69,27 @@ std::uint32_t read_token_position(const field& from, std::string_view subject) {
 
 export_claim read_export(const field& from) {
   require(from.is_set(), "null export is not allowed");
-  export_claim made;
-  made.name = from["name"].text();
-  made.subject = from["subject"].subject();
-  made.kind = read_kind(from["type"]);
-  made.requires_token = from["token_req"].flag();
-  made.revocations = read_revocations(from["revocations"]);
-  made.responses = read_response_kind(from["response_type"]);
-  made.response_threshold = duration(from["response_threshold"].number());
-  require(made.response_threshold >= duration::zero(), "negative response threshold is invalid");
-  if (from["service_latency"].is_set()) made.latency = read_latency(from["service_latency"]);
-  made.account_token_position = read_token_position(from["account_token_position"], made.subject);
-  made.is_advertised = from["advertise"].flag();
-  made.allows_trace = from["allow_trace"].flag();
-  const bool has_service_fields = !from["response_type"].text().empty() || made.latency ||
-                                  made.response_threshold != duration::zero() || made.allows_trace;
-  require(made.kind == export_kind::service || !has_service_fields,
-          "a stream export has fields that only a service may have:", made.subject);
-  return made;
+  export_claim exported;
+  exported.name = from["name"].text();
+  exported.subject = from["subject"].subject();
+  exported.kind = read_kind(from["type"]);
+  exported.requires_token = from["token_req"].flag();
+  exported.revocations = read_revocations(from["revocations"]);
+  exported.responses = read_response_kind(from["response_type"]);
+  exported.response_threshold = duration(from["response_threshold"].number());
+  require(exported.response_threshold >= duration::zero(),
+          "negative response threshold is invalid");
+  if (from["service_latency"].is_set()) exported.latency = read_latency(from["service_latency"]);
+  exported.account_token_position =
+      read_token_position(from["account_token_position"], exported.subject);
+  exported.is_advertised = from["advertise"].flag();
+  exported.allows_trace = from["allow_trace"].flag();
+  const bool has_service_fields = !from["response_type"].text().empty() || exported.latency ||
+                                  exported.response_threshold != duration::zero() ||
+                                  exported.allows_trace;
+  require(exported.kind == export_kind::service || !has_service_fields,
+          "a stream export has fields that only a service may have:", exported.subject);
+  return exported;
 }
 
 /// returns: N for the token `$N`.
@@ -133,31 +136,32 @@ activation_claims read_activation(const std::string& token, const import_claim& 
 
 import_claim read_import(const field& from, std::string_view importer) {
   require(from.is_set(), "null import is not allowed");
-  import_claim made;
-  made.name = from["name"].text();
-  made.account = from["account"].key(auth::key_role::account);
-  made.kind = read_kind(from["type"]);
-  made.subject = from["subject"].subject();
-  made.shares = from["share"].flag();
-  made.allows_trace = from["allow_trace"].flag();
-  const bool is_service = made.kind == export_kind::service;
-  require(is_service || !made.shares, "share is only valid for a service import:", made.subject);
-  require(!is_service || !made.allows_trace,
-          "allow_trace is only valid for a stream import:", made.subject);
+  import_claim imported;
+  imported.name = from["name"].text();
+  imported.account = from["account"].key(auth::key_role::account);
+  imported.kind = read_kind(from["type"]);
+  imported.subject = from["subject"].subject();
+  imported.shares = from["share"].flag();
+  imported.allows_trace = from["allow_trace"].flag();
+  const bool is_service = imported.kind == export_kind::service;
+  require(is_service || !imported.shares,
+          "share is only valid for a service import:", imported.subject);
+  require(!is_service || !imported.allows_trace,
+          "allow_trace is only valid for a stream import:", imported.subject);
   const bool has_to = !from["to"].text().empty();
   if (!from["local_subject"].text().empty()) {
-    require(!has_to, "an import has both local_subject and to:", made.subject);
-    made.local_subject = from["local_subject"].subject();
-    check_renaming(made.local_subject, made.subject);
+    require(!has_to, "an import has both local_subject and to:", imported.subject);
+    imported.local_subject = from["local_subject"].subject();
+    check_renaming(imported.local_subject, imported.subject);
   } else if (has_to && is_service) {
-    made.local_subject = std::exchange(made.subject, from["to"].subject());
+    imported.local_subject = std::exchange(imported.subject, from["to"].subject());
   } else if (has_to) {
-    made.prefix = from["to"].subject();
+    imported.prefix = from["to"].subject();
   }
   if (const std::string token = from["token"].text(); !token.empty())
-    made.activation =
-        std::make_shared<const activation_claims>(read_activation(token, made, importer));
-  return made;
+    imported.activation =
+        std::make_shared<const activation_claims>(read_activation(token, imported, importer));
+  return imported;
 }
 
 /// returns: the exporter's key, then the tokens of the pattern in the importer's account.
@@ -183,8 +187,9 @@ std::vector<export_claim> read_exports(const field& from) {
   std::vector<export_claim> all;
   std::vector<std::string> subjects;
   for (const field& each : from.elements()) {
-    const export_claim& made = all.emplace_back(read_export(each));
-    subjects.push_back((made.kind == export_kind::stream ? "stream." : "service.") + made.subject);
+    const export_claim& exported = all.emplace_back(read_export(each));
+    subjects.push_back((exported.kind == export_kind::stream ? "stream." : "service.") +
+                       exported.subject);
   }
   refuse_included(std::move(subjects), "another export already includes");
   return all;
@@ -194,8 +199,8 @@ std::vector<import_claim> read_imports(const field& from, std::string_view impor
   std::vector<import_claim> all;
   std::vector<std::string> services;
   for (const field& each : from.elements()) {
-    const import_claim& made = all.emplace_back(read_import(each, importer));
-    if (made.kind == export_kind::service) services.push_back(local_pattern(made));
+    const import_claim& imported = all.emplace_back(read_import(each, importer));
+    if (imported.kind == export_kind::service) services.push_back(local_pattern(imported));
   }
   refuse_included(std::move(services), "another service import already includes");
   return all;

@@ -32,18 +32,18 @@ std::optional<cctz::time_zone> find_zone(const std::string& name) {
 
 }  // namespace
 
-result<unix_seconds> end_of_time_window(const auth::user_terms& terms, unix_seconds now) {
-  if (terms.times.empty() && terms.time_zone.empty()) return {0};
-  const std::optional<cctz::time_zone> zone = find_zone(terms.time_zone);
-  if (!zone) return {std::nullopt, "Unknown time zone " + excerpt(terms.time_zone)};
-  if (terms.times.empty()) return {0};
+result<unix_seconds> end_of_time_window(const auth::user_terms& restrictions, unix_seconds now) {
+  if (restrictions.times.empty() && restrictions.time_zone.empty()) return {0};
+  const std::optional<cctz::time_zone> zone = find_zone(restrictions.time_zone);
+  if (!zone) return {std::nullopt, "Unknown time zone " + excerpt(restrictions.time_zone)};
+  if (restrictions.times.empty()) return {0};
 
   const cctz::civil_second local =
       cctz::convert(cctz::time_point<cctz::seconds>(cctz::seconds(now)), *zone);
   const cctz::civil_day today(local);
   const auto time_of_day = local - cctz::civil_second(today);
   unix_seconds latest = 0;
-  for (const auth::time_window& window : terms.times) {
+  for (const auth::time_window& window : restrictions.times) {
     const bool has_begun = time_of_day >= window.start;
     const bool ends_today = time_of_day < window.end;
     if (window.start <= window.end ? !(has_begun && ends_today) : !(has_begun || ends_today))

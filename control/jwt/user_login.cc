@@ -43,9 +43,9 @@ auth::signing_key apply_signer(user_claims& user, const auth::account_logins& ac
   return *signer;
 }
 
-void check_connection(const auth::user_terms& terms, const auth::login_question& asked) {
-  require(!terms.requires_proxy || asked.proxy != nullptr, auth::token_proxy_refusal);
-  require((terms.connection_kinds.value_or(asked.kind) & asked.kind) != 0,
+void check_connection(const auth::user_terms& restrictions, const auth::login_question& asked) {
+  require(!restrictions.requires_proxy || asked.proxy != nullptr, auth::token_proxy_refusal);
+  require((restrictions.connection_kinds.value_or(asked.kind) & asked.kind) != 0,
           "Connection type not allowed");
 }
 
@@ -72,7 +72,7 @@ unix_seconds check_place_and_time(const user_claims& user, const ip_address& fro
 
 /// Runs the checks in nats-server's order, and fills in everything but the user's name and account.
 void admit(user_claims& user, const auth::account_logins* account, bool is_from_callout,
-           const auth::login_question& asked, const login_time& time, auth::user& made) {
+           const auth::login_question& asked, const login_time& time, auth::user& admitted) {
   auth::token_login token;
   if (account != nullptr) {
     token.signer = apply_signer(user, *account);
@@ -100,10 +100,10 @@ void admit(user_claims& user, const auth::account_logins* account, bool is_from_
   token.issued_at = user.issued_at;
   token.clock_offset = time.clock_offset;
   token.is_from_callout = is_from_callout;
-  made.may = permissions_of(user.terms.may);
-  token.has_default_permissions = account != nullptr && !made.may;
-  if (account != nullptr) made.may = auth::permissions_in(*account, std::move(made.may));
-  made.token = std::make_shared<const auth::token_login>(std::move(token));
+  admitted.may = permissions_of(user.terms.may);
+  token.has_default_permissions = account != nullptr && !admitted.may;
+  if (account != nullptr) admitted.may = auth::permissions_in(*account, std::move(admitted.may));
+  admitted.token = std::make_shared<const auth::token_login>(std::move(token));
 }
 
 }  // namespace
@@ -122,21 +122,21 @@ result<user_claims> check_user_token(std::string_view token, std::string_view se
 
 result<auth::user> admit_user(user_claims user, const auth::account_logins& account,
                               const auth::login_question& asked, const login_time& time) {
-  return decode_with<auth::user>([&](auth::user& made) {
-    admit(user, &account, false, asked, time, made);
-    made.name = user.subject;
-    made.key = auth::read_nkey(auth::key_role::user, user.subject);
-    made.account = account.key;
+  return decode_with<auth::user>([&](auth::user& admitted) {
+    admit(user, &account, false, asked, time, admitted);
+    admitted.name = user.subject;
+    admitted.key = auth::read_nkey(auth::key_role::user, user.subject);
+    admitted.account = account.key;
   });
 }
 
 result<auth::user> admit_callout_user(user_claims user, const auth::account_logins* account,
                                       const auth::login_question& asked, const login_time& time) {
-  return decode_with<auth::user>([&](auth::user& made) {
-    admit(user, account, true, asked, time, made);
-    made.name = user.name;
-    made.account = account != nullptr ? account->key : user.audience;
-    require(!made.account.empty(), "The user JWT of the auth callout names no account in aud");
+  return decode_with<auth::user>([&](auth::user& admitted) {
+    admit(user, account, true, asked, time, admitted);
+    admitted.name = user.name;
+    admitted.account = account != nullptr ? account->key : user.audience;
+    require(!admitted.account.empty(), "The user JWT of the auth callout names no account in aud");
   });
 }
 

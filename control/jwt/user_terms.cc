@@ -16,9 +16,10 @@ auth::permission_lists read_permission_lists(const field& from) {
                                from["sub"]["allow"].texts(), from["sub"]["deny"].texts(),
                                std::nullopt};
   if (const field responses = from["resp"]; responses.is_set()) {
-    auth::response_permission& made = lists.responses.emplace();
-    if (const std::int64_t max = responses["max"].number(); max != 0) made.max = max;
-    if (const std::int64_t ttl = responses["ttl"].number(); ttl != 0) made.expires = duration(ttl);
+    auth::response_permission& response_limits = lists.responses.emplace();
+    if (const std::int64_t max = responses["max"].number(); max != 0) response_limits.max = max;
+    if (const std::int64_t ttl = responses["ttl"].number(); ttl != 0)
+      response_limits.expires = duration(ttl);
   }
   return lists;
 }
@@ -81,19 +82,20 @@ std::optional<std::uint8_t> read_connection_types(const field& from) {
 }  // namespace
 
 auth::user_terms read_user_terms(const field& from, std::int64_t absent_limit) {
-  auth::user_terms terms;
-  terms.may = read_permission_lists(from);
-  terms.subscriptions = from["subs"].number(absent_limit);
-  terms.data = from["data"].number(absent_limit);
-  terms.payload = from["payload"].number(absent_limit);
-  terms.sources = read_networks(from["src"]);
+  auth::user_terms restrictions;
+  restrictions.may = read_permission_lists(from);
+  restrictions.subscriptions = from["subs"].number(absent_limit);
+  restrictions.data = from["data"].number(absent_limit);
+  restrictions.payload = from["payload"].number(absent_limit);
+  restrictions.sources = read_networks(from["src"]);
   for (const field& window : from["times"].elements())
-    terms.times.push_back({read_time_of_day(window["start"]), read_time_of_day(window["end"])});
-  terms.time_zone = from["times_location"].text();
-  terms.is_bearer = from["bearer_token"].flag();
-  terms.requires_proxy = from["proxy_required"].flag();
-  terms.connection_kinds = read_connection_types(from["allowed_connection_types"]);
-  return terms;
+    restrictions.times.push_back(
+        {read_time_of_day(window["start"]), read_time_of_day(window["end"])});
+  restrictions.time_zone = from["times_location"].text();
+  restrictions.is_bearer = from["bearer_token"].flag();
+  restrictions.requires_proxy = from["proxy_required"].flag();
+  restrictions.connection_kinds = read_connection_types(from["allowed_connection_types"]);
+  return restrictions;
 }
 
 void check_permissions(const auth::permission_lists& lists) {

@@ -38,10 +38,10 @@ bool is_disk_full(int directory, bool was_full) noexcept {
 bool refuses_new_files(int directory) noexcept {
   std::array<owned_descriptor, 16> files;
   for (owned_descriptor& each : files) {
-    const int made = openat(directory, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
-    if (made < 0) return errno == ENOSPC;
-    each = owned_descriptor(made);
-    if (write(made, "x", 1) < 0) return errno == ENOSPC;
+    const int descriptor = openat(directory, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+    if (descriptor < 0) return errno == ENOSPC;
+    each = owned_descriptor(descriptor);
+    if (write(descriptor, "x", 1) < 0) return errno == ENOSPC;
   }
   return false;
 }

@@ -52,24 +52,25 @@ bool is_noise(std::string_view text, keeper_report level) noexcept {
 }  // namespace
 
 engine_line read_engine_line(std::string_view line) noexcept {
-  engine_line made{.text = line};
+  engine_line parsed{.text = line};
   const std::string_view after_pid = line.substr(std::min(line.find(']'), line.size()));
   const auto level = std::ranges::find_if(
       engine_levels, [after_pid](const auto& each) { return after_pid.starts_with(each.first); });
-  if (level == engine_levels.end()) return made;
-  if (line.starts_with('[')) std::from_chars(line.data() + 1, after_pid.data(), made.pid);
-  made.level = level->second;
-  made.text = after_pid.substr(level->first.size());
-  made.text.remove_prefix(std::min(made.text.find_first_not_of(' '), made.text.size()));
+  if (level == engine_levels.end()) return parsed;
+  if (line.starts_with('[')) std::from_chars(line.data() + 1, after_pid.data(), parsed.pid);
+  parsed.level = level->second;
+  parsed.text = after_pid.substr(level->first.size());
+  parsed.text.remove_prefix(std::min(parsed.text.find_first_not_of(' '), parsed.text.size()));
   for (const auto& [begin, what] : state_lines)
-    if (made.text.starts_with(begin)) made.what = what;
-  if (made.level == keeper_report::warning && made.text.starts_with("Account [") &&
-      made.text.find("] lookup for ") != made.text.npos)
-    made.what = meaning::missed_account;
-  if (made.what == meaning::id) made.text.remove_prefix(made.text.rfind(' ') + 1);
-  if (made.what == meaning::client_port) made.text.remove_prefix(made.text.rfind(':') + 1);
-  if (made.what == meaning::other && is_noise(made.text, made.level)) made.what = meaning::noise;
-  return made;
+    if (parsed.text.starts_with(begin)) parsed.what = what;
+  if (parsed.level == keeper_report::warning && parsed.text.starts_with("Account [") &&
+      parsed.text.find("] lookup for ") != parsed.text.npos)
+    parsed.what = meaning::missed_account;
+  if (parsed.what == meaning::id) parsed.text.remove_prefix(parsed.text.rfind(' ') + 1);
+  if (parsed.what == meaning::client_port) parsed.text.remove_prefix(parsed.text.rfind(':') + 1);
+  if (parsed.what == meaning::other && is_noise(parsed.text, parsed.level))
+    parsed.what = meaning::noise;
+  return parsed;
 }
 
 }  // namespace wirebird::agent

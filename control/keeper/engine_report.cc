@@ -19,8 +19,8 @@ result<std::string> request_jsz(const engine_access& engine, std::string_view op
 /// The origin sends a heartbeat every second. throws: if the value has another form.
 bool is_silent_source(json_ref source) {
   constexpr std::int64_t silence_ns = 3'000'000'000;
-  const std::int64_t last_heard_ns = source.at("active").as_int64();
-  return last_heard_ns < 0 || last_heard_ns > silence_ns || source.as_object().contains("error");
+  const std::int64_t inactive_ns = source.at("active").as_int64();
+  return inactive_ns < 0 || inactive_ns > silence_ns || source.as_object().contains("error");
 }
 
 /// JSZ has limits as unsigned numbers, and always 0 in old releases. throws: for another type.

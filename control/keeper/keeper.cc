@@ -62,7 +62,7 @@ struct running_engine {
   bool is_ending = false;  ///< because the keeper has told it to
   instant kill_at = never;
   instant restart_at = never;  ///< after a change that it cannot reload, or a full disk
-  bool has_told_postponement = false;
+  bool has_logged_postponement = false;
   bool has_lacked_space = false;  ///< a stream then refuses to write until the next start
   bool has_room_again = false;
 };
@@ -211,7 +211,7 @@ class keeper {
     } else if (next == engine_updater::action::restart) {
       if (engine.updater.refuses_links()) links_ = engine_updater::link_mode::at_start;
       if (!engine.updater.has_links()) return end(now);
-      engine.has_told_postponement = false;
+      engine.has_logged_postponement = false;
       restart_if_harmless(now);
     }
   }
@@ -268,7 +268,7 @@ class keeper {
       return end(now);
     }
     engine_->restart_at = worker::read_clock() + postponement;
-    if (std::exchange(engine_->has_told_postponement, true)) return;
+    if (std::exchange(engine_->has_logged_postponement, true)) return;
     const std::string cause =
         " storage engine needs a restart, which would lose its memory streams: that waits until "
         "there are none, or until Wirebird is restarted" +
@@ -332,12 +332,12 @@ class keeper {
   void on_exit() {
     const instant now = worker::read_clock();
     const std::string how = engine_->process.finish();
-    const bool was_told = engine_->is_ending;
-    if (was_told) backoff_.reset();
-    start_at_ = was_told ? now : backoff_.on_failure(now);
+    const bool was_asked_to_stop = engine_->is_ending;
+    if (was_asked_to_stop) backoff_.reset();
+    start_at_ = was_asked_to_stop ? now : backoff_.on_failure(now);
     engine_.reset();
     send_report(keeper_report::ended);
-    if (was_told) return;
+    if (was_asked_to_stop) return;
     const std::string cause = how.empty() ? "" : " (" + how + ")";
     if (has_started_)
       send_report(keeper_report::error,

@@ -16,9 +16,9 @@ namespace {
 
 /// Knows no signing key, so it admits only users that the account's own key has signed.
 std::shared_ptr<const auth::account_logins> logins_without_token(const std::string& key) {
-  auto made = std::make_shared<auth::account_logins>();
-  made->key = key;
-  return made;
+  auto logins = std::make_shared<auth::account_logins>();
+  logins->key = key;
+  return logins;
 }
 
 }  // namespace
@@ -78,8 +78,8 @@ void account_service::start() {
   if (!removed.empty()) publish(removed);
   apply(resolver_->first_round(*workers_.all().front(), snapshots_.now().identity));
   workers_.wait_for_confirmation();
-  resolver_->start([this](resolver_news news) {
-    loop_.post([this, next = std::move(news)]() mutable { apply(std::move(next)); });
+  resolver_->start([this](resolver_update update) {
+    loop_.post([this, next = std::move(update)]() mutable { apply(std::move(next)); });
   });
 }
 
@@ -144,36 +144,37 @@ void account_service::publish(std::vector<accounts::account_change>& changes) {
     config::add_domain_mappings(*mapped, jetstream_, mapped->claims->limits.enables_jetstream());
     each.defined = std::move(mapped);
   }
-  auto made = snapshots_.copy();
-  auto table = std::make_shared<const accounts::account_table>(*made->rules.account_table, changes,
-                                                               resolver_.get());
-  made->rules.account_table = std::move(table);
-  snapshots_.publish(std::move(made), workers_);
+  auto next_snapshot = snapshots_.copy();
+  auto table = std::make_shared<const accounts::account_table>(*next_snapshot->rules.account_table,
+                                                               changes, resolver_.get());
+  next_snapshot->rules.account_table = std::move(table);
+  snapshots_.publish(std::move(next_snapshot), workers_);
   control_.show_accounts();
   is_started_ = true;
 }
 
-void account_service::apply(resolver_news news) {
-  for (const auto& [level, text] : news.lines) log_.about_client(level, text);
+void account_service::apply(resolver_update update) {
+  for (const auto& [level, text] : update.lines) log_.about_client(level, text);
   // The first update also tells the workers where to ask for accounts.
-  if (news.changes.empty() && is_started_) return conclude(news);
-  publish(news.changes);
-  workers_.when_confirmed([this, applied = std::move(news)]() mutable { conclude(applied); });
+  if (update.changes.empty() && is_started_) return conclude(update);
+  publish(update.changes);
+  workers_.when_confirmed([this, applied = std::move(update)]() mutable { conclude(applied); });
 }
 
-void account_service::conclude(resolver_news& news) {
-  if (news.jetstream) engine_.set_accounts(std::move(*news.jetstream), news.jetstream_version);
-  for (const accounts::account_change& each : news.changes) engine_.tokens().add(each.name);
-  open_reloads_ -= news.reloads;
-  if (news.reloads > 0) reload_error_ = std::move(news.reload_error);
+void account_service::conclude(resolver_update& update) {
+  if (update.jetstream)
+    engine_.set_accounts(std::move(*update.jetstream), update.jetstream_version);
+  for (const accounts::account_change& each : update.changes) engine_.tokens().add(each.name);
+  open_reloads_ -= update.reloads;
+  if (update.reloads > 0) reload_error_ = std::move(update.reload_error);
 
   const accounts::account_table& table = *snapshots_.now().rules.account_table;
   std::vector<std::pair<std::function<void(account_lookup)>, account_lookup>> answers;
   std::unique_lock guard(mutex_);
-  for (const accounts::account_change& each : news.changes)
+  for (const accounts::account_change& each : update.changes)
     if (usable_.erase(each.name) > 0 && each.defined != nullptr)
       usable_.emplace(each.defined->logins->key, each.defined->logins);
-  for (const auto& [key, error] : news.answers) {
+  for (const auto& [key, error] : update.answers) {
     account_lookup result{nullptr, error};
     if (const auto id = table.id_of(key); id && error.empty()) {
       result.logins = table.find(*id)->logins;

@@ -24,7 +24,7 @@ class resolver_thread;
 class snapshots;
 class storage_engine;
 class worker_pool;
-struct resolver_news;
+struct resolver_update;
 
 /// The accounts of operator mode. It passes the resolver's changes to the workers, to
 /// wirebird-control and to the storage engine, and only then to logins. Without an operator it does
@@ -59,9 +59,9 @@ class account_service final : public account_source {
 
  private:
   void pin(const config::options&);
-  void apply(resolver_news);
+  void apply(resolver_update);
   /// The part of apply() that needs the changes in all workers.
-  void conclude(resolver_news&);
+  void conclude(resolver_update&);
   void publish(std::vector<accounts::account_change>&);
 
   event_loop& loop_;

@@ -99,7 +99,7 @@ result<> server::check_reload(prepared_reload& reload) {
   dhcp_.apply_to(reload.next);
   reload.plan = config::plan_reload(options_, reload.next);
   if (!reload.plan.refusal.empty()) return error_result(reload.plan.refusal);
-  if (result<> made = make_snapshot(reload); !made) return made;
+  if (result<> checked = make_snapshot(reload); !checked) return checked;
   if (const auto settings = control_.describe(reload.next, *reload.snapshot); !settings)
     return error_result(settings.error);
   try {
@@ -114,13 +114,13 @@ result<> server::check_reload(prepared_reload& reload) {
 result<> server::make_snapshot(prepared_reload& reload) {
   reload.snapshot = snapshots_.copy();
   reload.snapshot_base = snapshots_.count();
-  worker::snapshot& made = *reload.snapshot;
-  made.rules = rules_of(reload.next, &made.rules);
-  set_mqtt_replicas(reload.next, made.rules);
-  reload.budget_warnings = fit(budget_, made.rules);
-  update_identity(reload.next, made.identity);
-  add_tls(reload.next, made);
-  const std::string error = advertise(reload.next, transport_.port(), made.identity);
+  worker::snapshot& next_snapshot = *reload.snapshot;
+  next_snapshot.rules = rules_of(reload.next, &next_snapshot.rules);
+  set_mqtt_replicas(reload.next, next_snapshot.rules);
+  reload.budget_warnings = fit(budget_, next_snapshot.rules);
+  update_identity(reload.next, next_snapshot.identity);
+  add_tls(reload.next, next_snapshot);
+  const std::string error = advertise(reload.next, transport_.port(), next_snapshot.identity);
   return {error.empty(), error};
 }
 
@@ -182,14 +182,14 @@ void server::add_commit(const std::shared_ptr<prepared_reload>& reload) {
 void server::commit_to_workers(prepared_reload& reload) {
   // Accounts, routes or lame duck mode may have changed the snapshot while the reload was waiting.
   if (reload.snapshot_base != snapshots_.count()) check(make_snapshot(reload).succeeded);
-  worker::snapshot& made = *reload.snapshot;
+  worker::snapshot& next_snapshot = *reload.snapshot;
   if (reload.next.jetstream.is_on != options_.jetstream.is_on)
-    engine_.describe(reload.next, made.identity);
+    engine_.describe(reload.next, next_snapshot.identity);
   workers_.show_debug(reload.next.log.debug);
   ocsp_.commit();
   accounts_.reload(reload.next);
-  made.successors = auth_service_.judge_by(reload.next, made.identity);
-  const bool tells_clients = says_else(snapshots_.now(), made);
+  next_snapshot.successors = auth_service_.judge_by(reload.next, next_snapshot.identity);
+  const bool tells_clients = says_else(snapshots_.now(), next_snapshot);
   is_committing_ = true;
   publish(std::move(reload.snapshot), {.tells_clients = tells_clients});
   control_.show_accounts();

@@ -36,16 +36,17 @@ server_orders server::orders() {
   };
   const auto set_urls = [this](const protocol::plane::client_urls& urls) {
     cluster_.set_client_urls(urls);
-    auto made = snapshots_.copy();
-    if (cluster_.describe(made->identity)) publish(std::move(made), {.tells_clients = true});
+    auto next_snapshot = snapshots_.copy();
+    if (cluster_.describe(next_snapshot->identity))
+      publish(std::move(next_snapshot), {.tells_clients = true});
   };
   const auto table = [this]() -> const auto& { return *snapshots_.now().rules.account_table; };
   return {leave, [this] { is_reload_wanted_ = true; }, set_urls, table,
           [this] { engine_.examine(); }};
 }
 
-void server::publish(std::unique_ptr<worker::snapshot> made, worker::order order) {
-  snapshots_.publish(std::move(made), workers_, order);
+void server::publish(std::unique_ptr<worker::snapshot> next_snapshot, worker::order order) {
+  snapshots_.publish(std::move(next_snapshot), workers_, order);
   auth_service_.describe_server(snapshots_.now().identity);
   accounts_.describe_server();
   show_settings();
@@ -80,9 +81,9 @@ void server::follow_route_addresses() {
   if (links == nullptr || is_committing_ ||
       !route_addresses_.serve(options_, links->registered_routes(), worker::read_clock()))
     return;
-  auto made = snapshots_.copy();
-  set_mqtt_replicas(options_, made->rules);
-  publish(std::move(made));
+  auto next_snapshot = snapshots_.copy();
+  set_mqtt_replicas(options_, next_snapshot->rules);
+  publish(std::move(next_snapshot));
 }
 
 bool server::serve_ocsp() {
@@ -99,15 +100,15 @@ void server::enter_lame_duck() {
   socket_file_.remove();
   log_.info("Entering lame duck mode, stop accepting new clients");
   manager_.on_lame_duck(options_.leave.length);
-  auto made = snapshots_.copy();
-  made->identity.ldm = true;
-  cluster_.describe(made->identity);
+  auto next_snapshot = snapshots_.copy();
+  next_snapshot->identity.ldm = true;
+  cluster_.describe(next_snapshot->identity);
   const duration grace = options_.leave.grace;
   const instant begin = worker::read_clock() - iteration_time_max;
-  publish(std::move(made), {.tells_clients = true,
-                            .leaves = true,
-                            .grace = grace,
-                            .length = options_.leave.length - grace});
+  publish(std::move(next_snapshot), {.tells_clients = true,
+                                     .leaves = true,
+                                     .grace = grace,
+                                     .length = options_.leave.length - grace});
   control_.events().on_lame_duck();
   engine_.on_lame_duck();
   next_progress_line_ = begin + first_progress_line_delay;
@@ -182,7 +183,7 @@ std::optional<int> server::run_turn() {
     log_.fatal(fault);
     return exit_after_lost_device;
   }
-  for (const std::string& news : transport_.news(worker::read_clock())) log_.warning(news);
+  for (const std::string& notice : transport_.news(worker::read_clock())) log_.warning(notice);
   if (!serve_ocsp()) return exit_after_revocation;
   workers_.write_events();
   if (route_registry* const routes = cluster_.routes()) routes->take_events();

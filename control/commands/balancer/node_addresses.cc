@@ -72,7 +72,7 @@ std::optional<std::string> greeting_at(const client::server_url& to) {
 contact contact_client_port(const host_port& at) {
   constexpr std::string_view verb = "INFO ";
   client::server_url url{.host = at.host, .port = std::to_string(at.port)};
-  contact made;
+  contact attempt;
   try {
     for (const std::string& address : client::look_up(url)) try {
         url.address = address;
@@ -80,12 +80,12 @@ contact contact_client_port(const host_port& at) {
         if (line.starts_with(verb)) return {.server_id = server_id_in(line.substr(verb.size()))};
         return {.error = line.empty() ? "" : at.text() + " does not speak NATS"};
       } catch (const client::failure& why) {
-        made.error = why.what();
+        attempt.error = why.what();
       }
   } catch (const client::failure& why) {
-    made.error = why.what();
+    attempt.error = why.what();
   }
-  return made;
+  return attempt;
 }
 
 /// Unlike /varz, this endpoint does not wait for a storage engine.
@@ -199,13 +199,14 @@ node_addresses address_search::find(const node_report& node) const {
   const std::uint16_t listen_port = port_in(member_in(entry_varz, "wirebird"), "listen_port");
   const std::vector<address_candidate> clients =
       client_candidates(node, varz, listen_port != 0 ? listen_port : port_in(entry_varz, "port"));
-  node_addresses made{.client = clients.empty() ? host_port() : clients.front().address};
+  node_addresses addresses{.client = clients.empty() ? host_port() : clients.front().address};
   if (wants_clients)
-    made.client = choose_address(node, clients, "client", made.warnings, contact_client_port);
+    addresses.client =
+        choose_address(node, clients, "client", addresses.warnings, contact_client_port);
 
   std::vector<address_candidate> monitors;
   const std::uint16_t own_port = port_in(varz, entry.is_secure ? "https_port" : "http_port");
-  for (const std::string& host : {made.client.host, node.seen_host})
+  for (const std::string& host : {addresses.client.host, node.seen_host})
     for (const std::uint16_t port : {own_port, entry.port}) add_candidate(monitors, {host, port});
   add_candidate(monitors, {text_in(varz, "http_host"), own_port}, true);
   for (const address_candidate& each : clients)
@@ -216,10 +217,11 @@ node_addresses address_search::find(const node_report& node) const {
     return is_known ? contact{.server_id = node.id} : contact_monitoring_port(entry.at(at), tls);
   };
   if (node.is_entry && !wants_clients)
-    made.monitor = static_cast<const host_port&>(entry);
+    addresses.monitor = static_cast<const host_port&>(entry);
   else
-    made.monitor = choose_address(node, monitors, "monitoring", made.warnings, try_monitoring);
-  return made;
+    addresses.monitor =
+        choose_address(node, monitors, "monitoring", addresses.warnings, try_monitoring);
+  return addresses;
 }
 
 }  // namespace wirebird::commands

@@ -63,22 +63,22 @@ bundled_configuration read_for_bundle(const std::string& path, redactor& secrets
   if (!read.run) return {.error = read.fault.substr(0, read.fault.find_last_not_of('\n') + 1)};
   for (auto& header : read.run->websocket.headers) header.second = redacted;
   const config::monitoring& monitor = read.run->monitor;
-  bundled_configuration made{.effective = config::effective(*read.run),
-                             .log_file = read.run->log.file};
+  bundled_configuration bundled{.effective = config::effective(*read.run),
+                                .log_file = read.run->log.file};
   control::host_port where{monitor.host.empty() ? read.run->host : monitor.host,
                            monitor.http_port.value_or(0)};
   if (where.is_unspecified()) where.host = "localhost";
-  if (where.port != 0) made.monitor_url = (monitor.tls ? "https://" : "http://") + where.text();
+  if (where.port != 0) bundled.monitor_url = (monitor.tls ? "https://" : "http://") + where.text();
   if (const auto& tls = monitor.tls ? monitor.tls : read.run->tls)
-    made.monitor_ca_file = tls->ca_file;
+    bundled.monitor_ca_file = tls->ca_file;
   for (const config::monitor_login& each : read.run->control.logins)
     if (!protocol::is_bcrypt_hash(each.secret.reveal()) &&
         !protocol::is_unverifiable_hash(each.secret.reveal()))
-      made.monitor_login = each.user + ':' + std::string(each.secret.reveal());
+      bundled.monitor_login = each.user + ':' + std::string(each.secret.reveal());
   const std::string& base = monitor.base_path;
   if (const std::size_t first = base.find_first_not_of('/'); first != base.npos)
-    made.monitor_base_path = '/' + base.substr(first, base.find_last_not_of('/') + 1 - first);
-  return made;
+    bundled.monitor_base_path = '/' + base.substr(first, base.find_last_not_of('/') + 1 - first);
+  return bundled;
 }
 
 }  // namespace wirebird::commands

@@ -98,59 +98,61 @@ bool connect_options::names_server() const {
 }
 
 connect_settings connect_options::settings() const {
-  connect_settings made = given_;
+  connect_settings connection = given_;
   for (const std::string& each : urls_)
-    std::ranges::move(server_url::parse_list(each), std::back_inserter(made.servers));
-  client::share_tls_demand(made.servers);
-  if (made.servers.empty() && !urls_.empty()) throw failure("--server is empty", exit_usage);
-  if (made.servers.empty()) made.servers = server_url::parse_list(environment_text("NATS_URL"));
-  made.complete_from({.login = {environment_text("NATS_USER"), environment_text("NATS_PASSWORD"),
-                                environment_text("NATS_TOKEN"), environment_text("NATS_CREDS"),
-                                environment_text("NATS_NKEY")},
-                      .tls = tls_of_environment()});
+    std::ranges::move(server_url::parse_list(each), std::back_inserter(connection.servers));
+  client::share_tls_demand(connection.servers);
+  if (connection.servers.empty() && !urls_.empty()) throw failure("--server is empty", exit_usage);
+  if (connection.servers.empty())
+    connection.servers = server_url::parse_list(environment_text("NATS_URL"));
+  connection.complete_from(
+      {.login = {environment_text("NATS_USER"), environment_text("NATS_PASSWORD"),
+                 environment_text("NATS_TOKEN"), environment_text("NATS_CREDS"),
+                 environment_text("NATS_NKEY")},
+       .tls = tls_of_environment()});
   // The login of a context that is merely selected must not reach a server that it does not name.
   const std::string context =
       ignores_context_ || names_server() ? named_context() : selected_context();
-  if (!context.empty()) made.complete_from(read_context(context));
-  made.complete_from({.servers = {server_url{.host = "127.0.0.1", .port = "4222"}},
-                      .inbox_prefix = "_INBOX",
-                      .name = "wirebird-client"});
-  check_tls_files(made.tls);
-  if (!made.login.creds_file.empty() && !made.login.nkey_file.empty())
+  if (!context.empty()) connection.complete_from(read_context(context));
+  connection.complete_from({.servers = {server_url{.host = "127.0.0.1", .port = "4222"}},
+                            .inbox_prefix = "_INBOX",
+                            .name = "wirebird-client"});
+  check_tls_files(connection.tls);
+  if (!connection.login.creds_file.empty() && !connection.login.nkey_file.empty())
     throw failure("use either --creds or --nkey", exit_usage);
-  if (!control::is_service_prefix(made.inbox_prefix))
-    throw wrong_value("--inbox-prefix takes a subject without wildcards", made.inbox_prefix);
-  client::first_usable(made.servers);
-  return made;
+  if (!control::is_service_prefix(connection.inbox_prefix))
+    throw wrong_value("--inbox-prefix takes a subject without wildcards", connection.inbox_prefix);
+  client::first_usable(connection.servers);
+  return connection;
 }
 
 control::http_endpoint connect_options::monitor_endpoint(const std::string& url,
                                                          const std::string& fallback_login) const {
   const std::string text = without_login(url);
-  control::http_endpoint made = control::http_endpoint::parse(text);
-  if (made.port == 0)
+  control::http_endpoint monitor = control::http_endpoint::parse(text);
+  if (monitor.port == 0)
     throw failure(text + " is not of the form [http://|https://]HOST:PORT", exit_usage);
   // $NATS_USER and contexts hold logins for another port, which may be the only one with TLS.
   for (const std::string& each : {login_in_url(url), monitor_login_, login_of_flags(given_.login),
                                   environment_text("WIREBIRD_MONITOR_LOGIN"), fallback_login})
-    if (made.authorization.empty() && !each.empty())
-      made.authorization =
+    if (monitor.authorization.empty() && !each.empty())
+      monitor.authorization =
           "Basic " + protocol::to_base64(each.find(':') == each.npos ? ':' + each : each);
-  if (given_.tls == tls_files{} || made.is_secure) return made;
+  if (given_.tls == tls_files{} || monitor.is_secure) return monitor;
   if (text.find("://") != text.npos)
     throw failure("TLS options need https://, not " + text, exit_usage);
-  made.is_secure = true;
-  return made;
+  monitor.is_secure = true;
+  return monitor;
 }
 
 tls_files connect_options::monitor_tls() const {
-  connect_settings made{.tls = given_.tls};
-  made.complete_from({.tls = tls_of_environment()});
+  connect_settings connection{.tls = given_.tls};
+  connection.complete_from({.tls = tls_of_environment()});
   if (const std::string context = named_context(); !context.empty())
-    made.complete_from(read_context(context));
-  check_tls_files(made.tls);
-  made.tls.prepare_https = client::prepare_https;
-  return made.tls;
+    connection.complete_from(read_context(context));
+  check_tls_files(connection.tls);
+  connection.tls.prepare_https = client::prepare_https;
+  return connection.tls;
 }
 
 std::string without_login(std::string url) {

@@ -42,13 +42,13 @@ void print_status(const server_status& of) {
 }
 
 void print_status_json(const server_status& of) {
-  boost::json::object made{{"server", of.name},
-                           {"version", of.version},
-                           {"state", of.state},
-                           {"last_reload_failed", of.has_reload_failed}};
-  if (!of.health_error.empty()) made["health_error"] = of.health_error;
-  if (!of.reload_error.empty()) made["reload_error"] = of.reload_error;
-  std::printf("%s\n", boost::json::serialize(made).c_str());
+  boost::json::object document{{"server", of.name},
+                               {"version", of.version},
+                               {"state", of.state},
+                               {"last_reload_failed", of.has_reload_failed}};
+  if (!of.health_error.empty()) document["health_error"] = of.health_error;
+  if (!of.reload_error.empty()) document["reload_error"] = of.reload_error;
+  std::printf("%s\n", boost::json::serialize(document).c_str());
 }
 
 bool is_transient(const server_status& of) {

@@ -19,15 +19,15 @@ boost::json::value json_or_null(const std::string& text) {
 server_status status_of(const boost::json::value& varz, const boost::json::value& healthz) {
   if (text_in(varz, "server_id").empty()) throw failure("the response does not describe a server");
   const boost::json::value own = member_in(varz, "wirebird");
-  server_status made{.name = text_in(varz, "server_name"),
-                     .version = text_in(own.is_object() ? own : varz, "version"),
-                     .state = text_in(healthz, "status") == "ok" ? "ready" : "not_ready",
-                     .has_reload_failed = flag_in(own, "last_reload_failed")};
+  server_status status{.name = text_in(varz, "server_name"),
+                       .version = text_in(own.is_object() ? own : varz, "version"),
+                       .state = text_in(healthz, "status") == "ok" ? "ready" : "not_ready",
+                       .has_reload_failed = flag_in(own, "last_reload_failed")};
   if (flag_in(own, "lame_duck"))
-    made.state = "lame_duck";
+    status.state = "lame_duck";
   else
-    made.health_error = text_in(healthz, "error");
-  return made;
+    status.health_error = text_in(healthz, "error");
+  return status;
 }
 
 class server_by_system_account final : public managed_server {

@@ -13,7 +13,7 @@
 namespace wirebird::config {
 
 struct account_draft {
-  written_account made;
+  written_account account;
   user_list members{};
   std::optional<auth::permissions> usual{};
   // For printing only.
@@ -125,15 +125,15 @@ void read_account_key(reading& to, const entry& one, std::string& into) {
 /// With `ignore_unsupported`, a field with an error is left out whole. Without one of its exports,
 /// a wider export of the account would decide which accounts may import those subjects.
 void ignore_faulty_field(reading& to, std::size_t first_error, const std::string& key,
-                         written_account& made) {
+                         written_account& account) {
   const auto is_ignored = [&](std::string_view names, const std::string& what) {
     return is_named(names, key) &&
-           to.ignore_errors_from(first_error,
-                                 "ignoring " + what + " of account " + quoted(made.settings.name));
+           to.ignore_errors_from(
+               first_error, "ignoring " + what + " of account " + quoted(account.settings.name));
   };
-  if (is_ignored("exports", "all exports")) made.exports.clear();
-  if (is_ignored("imports", "all imports")) made.imports.clear();
-  if (is_ignored("mappings maps", "all mappings")) made.settings.mappings = {};
+  if (is_ignored("exports", "all exports")) account.exports.clear();
+  if (is_ignored("imports", "all imports")) account.imports.clear();
+  if (is_ignored("mappings maps", "all mappings")) account.settings.mappings = {};
   static_cast<void>(is_ignored("limits nkey", "this setting"));
 }
 
@@ -153,7 +153,7 @@ value members_value(const account_draft& of) {
 }
 
 void defer_storage(reading& to, const entry& one, account_draft& into) {
-  to.for_engine.accounts.push_back({into.made.settings.name, one.content});
+  to.for_engine.accounts.push_back({into.account.settings.name, one.content});
 }
 
 std::optional<value> storage_value(const account_draft& of) {
@@ -161,7 +161,7 @@ std::optional<value> storage_value(const account_draft& of) {
 }
 
 constexpr auto account_rows =
-    rows_for<account_draft, &account_draft::made, &written_account::settings>({
+    rows_for<account_draft, &account_draft::account, &written_account::settings>({
         {"nkey", read_by<read_account_key, &accounts::account::nkey>("text"),
          "Public key of the account", omit_default},
         {"users", custom<read_members, members_value>("list of blocks"), "Users of the account",
@@ -169,11 +169,11 @@ constexpr auto account_rows =
         {"default_permissions", as_permissions<&account_draft::usual>,
          "Permissions of its users that have none of their own"},
         {"exports",
-         custom<read_exports, export_value, &account_draft::made, &written_account::exports>(
+         custom<read_exports, export_value, &account_draft::account, &written_account::exports>(
              "list of blocks"),
          "Streams and services that others may import", export_fields, omit_default},
         {"imports",
-         custom<read_imports, import_value, &account_draft::made, &written_account::imports>(
+         custom<read_imports, import_value, &account_draft::account, &written_account::imports>(
              "list of blocks"),
          "Streams and services of other accounts", import_fields, omit_default},
         {"mappings maps",
@@ -208,23 +208,23 @@ written_account read_account_block(reading& to, const std::string& name, const m
     const std::size_t first_error = to.errors.size();
     if (!account_fields.read_field(to, field, draft))
       to.unknown(field, spelling_hint(account_fields.rows, field.key));
-    ignore_faulty_field(to, first_error, field.key, draft.made);
+    ignore_faulty_field(to, first_error, field.key, draft.account);
   }
   for (auth::user& each : draft.members.users) {
     each.account = name;
     if (!each.may) each.may = draft.usual;
   }
   if (!draft.members.users.empty()) to.account_users.push_back(std::move(draft.members));
-  return std::move(draft.made);
+  return std::move(draft.account);
 }
 
 value account_value(const accounts::account& of, numbered_users users,
                     const jetstream_limits* storage) {
-  account_draft draft{.made = {of}, .users = std::move(users), .storage = storage};
-  for (const auto& each : of.stream_exports) draft.made.exports.push_back({each, false, {}});
-  for (const auto& each : of.service_exports) draft.made.exports.push_back({each, true, {}});
-  for (const auto& each : of.stream_imports) draft.made.imports.push_back({each, false, {}});
-  for (const auto& each : of.service_imports) draft.made.imports.push_back({each, true, {}});
+  account_draft draft{.account = {of}, .users = std::move(users), .storage = storage};
+  for (const auto& each : of.stream_exports) draft.account.exports.push_back({each, false, {}});
+  for (const auto& each : of.service_exports) draft.account.exports.push_back({each, true, {}});
+  for (const auto& each : of.stream_imports) draft.account.imports.push_back({each, false, {}});
+  for (const auto& each : of.service_imports) draft.account.imports.push_back({each, true, {}});
   return account_fields.print(draft);
 }
 

@@ -9,7 +9,7 @@
 namespace wirebird::config {
 
 struct export_draft {
-  written_export made{{}, true, {}};  ///< a service, whose defaults the manual shows
+  written_export exported{{}, true, {}};  ///< a service, whose defaults the manual shows
   bool has_subject = false;
   bool has_response_type = false;
   bool has_threshold = false;
@@ -23,7 +23,7 @@ using accounts::latency_tracking;
 /// Reports an option of services in the export of a stream.
 bool is_for_service(reading& to, const entry& one, const export_draft& of,
                     const std::string& name) {
-  if (of.made.is_service || !of.has_subject) return true;
+  if (of.exported.is_service || !of.has_subject) return true;
   to.error(one.content.where, "Detected " + name + " directive on non-service");
   return false;
 }
@@ -36,9 +36,9 @@ void read_response_type(reading& to, const entry& one, export_draft& into) {
       to.expect<std::string>(one.content, "Expected response type to be string");
   if (name == nullptr || is_named("single singleton", *name)) return;
   if (is_named("stream", *name))
-    into.made.rule.responses = accounts::response_type::streamed;
+    into.exported.rule.responses = accounts::response_type::streamed;
   else if (is_named("chunk chunked", *name))
-    into.made.rule.responses = accounts::response_type::chunked;
+    into.exported.rule.responses = accounts::response_type::chunked;
   else
     to.error(one.content.where, "Unknown response type: " + quoted(*name));
 }
@@ -56,7 +56,7 @@ void read_response_threshold(reading& to, const entry& one, export_draft& into) 
   else if (*parsed < duration::zero())
     to.error(one.content.where, "the response threshold needs to be positive");
   else if (*parsed != duration::zero())
-    into.made.rule.response_threshold = *parsed;
+    into.exported.rule.response_threshold = *parsed;
 }
 
 std::uint8_t read_latency_sampling(reading& to, const entry& one) {
@@ -92,14 +92,14 @@ constexpr block_of<latency_tracking> latency_fields("Latency", latency_rows);
 
 void read_latency(reading& to, const entry& one, export_draft& into) {
   if (!is_for_service(to, one, into, "latency")) return;
-  latency_tracking made;
+  latency_tracking tracking;
   std::string hint;
   const value* subject = &one.content;
   if (subject->as<std::string>() == nullptr) {
     const map* const fields =
         to.expect<map>(one.content, "Expected latency entry to be a map/struct or string");
     if (fields == nullptr) return;
-    hint = latency_fields.read_leniently(to, "latency", *fields, made);
+    hint = latency_fields.read_leniently(to, "latency", *fields, tracking);
     subject = find_field(one.content, "subject");
   }
   if (subject == nullptr)
@@ -107,8 +107,8 @@ void read_latency(reading& to, const entry& one, export_draft& into) {
   const auto* const text =
       to.expect<std::string>(*subject, "Expected latency subject to be a string");
   if (text == nullptr) return;
-  made.subject = *text;
-  into.made.rule.latency = std::move(made);
+  tracking.subject = *text;
+  into.exported.rule.latency = std::move(tracking);
 }
 
 /// An empty list restricts nothing, as in nats-server.
@@ -123,14 +123,14 @@ void read_export_subject(reading& to, const entry& field, export_draft& into) {
   const auto* const subject =
       to.expect<std::string>(field.content, "Expected " + kind + " name to be string");
   if (subject == nullptr) return;
-  if (into.has_subject && is_service != into.made.is_service)
+  if (into.has_subject && is_service != into.exported.is_service)
     return to.error(field.content.where, "Detected " + kind + " " + quoted(*subject) +
                                              " but already saw a " +
                                              (is_service ? "stream" : "service"));
   into.has_subject = true;
-  into.made.is_service = is_service;
-  into.made.rule.subject = *subject;
-  into.made.where = field.content.where;
+  into.exported.is_service = is_service;
+  into.exported.rule.subject = *subject;
+  into.exported.where = field.content.where;
 }
 
 std::uint32_t read_token_position(reading& to, const entry& one) {
@@ -140,45 +140,49 @@ std::uint32_t read_token_position(reading& to, const entry& one) {
 
 void read_export_trace(reading& to, const entry& one, export_draft& into) {
   if (is_for_service(to, one, into, "allow_trace"))
-    read_boolean(to, one, into.made.rule.allows_trace);
+    read_boolean(to, one, into.exported.rule.allows_trace);
 }
 
 /// Prints a member in the exports of one kind only.
 template <bool IsService, auto Member, auto Print = true>
 std::optional<value> export_member(const export_draft& of) {
-  return of.made.is_service == IsService ? print_with<Print>(of.made.rule.*Member) : std::nullopt;
+  return of.exported.is_service == IsService ? print_with<Print>(of.exported.rule.*Member)
+                                             : std::nullopt;
 }
 
 value response_type_value(const export_draft& of) {
   constexpr std::array names{"singleton", "stream", "chunked"};
-  return {std::string(names[static_cast<std::size_t>(of.made.rule.responses)])};
+  return {std::string(names[static_cast<std::size_t>(of.exported.rule.responses)])};
 }
 
-constexpr auto export_rows = rows_for<export_draft, &export_draft::made, &written_export::rule>({
-    {"stream", custom<read_export_subject, export_member<false, &export_rule::subject>>("subject"),
-     "Messages that other accounts may import"},
-    {"service", custom<read_export_subject, export_member<true, &export_rule::subject>>("subject"),
-     "A service that other accounts may import"},
-    {"accounts", read_by<read_importers, &export_rule::importers>("list"),
-     "Accounts that may import it (default: all)", omit_default},
-    {"account_token_position",
-     read_by<read_token_position, &export_rule::account_token_position>("number"),
-     "Token of the subject that must be the importer's name", omit_default},
-    {"response_type response",
-     custom<read_response_type, response_type_value>("singleton, stream or chunked"),
-     "Whether a service sends one response or several", omit_default},
-    {"response_threshold threshold response_max_time response_time",
-     custom<read_response_threshold, export_member<true, &export_rule::response_threshold>>(
-         "duration"),
-     "Time for the responses of a service"},
-    {"latency",
-     custom<read_latency, export_member<true, &export_rule::latency, &latency_fields>>(
-         "subject or block"),
-     "Measure the latency of a service", latency_fields},
-    {"allow_trace",
-     custom<read_export_trace, export_member<true, &export_rule::allows_trace>>("boolean"),
-     "Message traces follow requests into this account", omit_default},
-});
+constexpr auto export_rows =
+    rows_for<export_draft, &export_draft::exported, &written_export::rule>({
+        {"stream",
+         custom<read_export_subject, export_member<false, &export_rule::subject>>("subject"),
+         "Messages that other accounts may import"},
+        {"service",
+         custom<read_export_subject, export_member<true, &export_rule::subject>>("subject"),
+         "A service that other accounts may import"},
+        {"accounts", read_by<read_importers, &export_rule::importers>("list"),
+         "Accounts that may import it (default: all)", omit_default},
+        {"account_token_position",
+         read_by<read_token_position, &export_rule::account_token_position>("number"),
+         "Token of the subject that must be the importer's name", omit_default},
+        {"response_type response",
+         custom<read_response_type, response_type_value>("singleton, stream or chunked"),
+         "Whether a service sends one response or several", omit_default},
+        {"response_threshold threshold response_max_time response_time",
+         custom<read_response_threshold, export_member<true, &export_rule::response_threshold>>(
+             "duration"),
+         "Time for the responses of a service"},
+        {"latency",
+         custom<read_latency, export_member<true, &export_rule::latency, &latency_fields>>(
+             "subject or block"),
+         "Measure the latency of a service", latency_fields},
+        {"allow_trace",
+         custom<read_export_trace, export_member<true, &export_rule::allows_trace>>("boolean"),
+         "Message traces follow requests into this account", omit_default},
+    });
 
 }  // namespace
 
@@ -202,7 +206,7 @@ std::vector<written_export> read_exports(reading& to, const entry& one) {
       for (const entry& field : *fields)
         if (is_named("stream service", field.key) == reads_kind)
           export_fields.read(to, {&field, 1}, draft);
-    if (draft.has_subject) all.push_back(std::move(draft.made));
+    if (draft.has_subject) all.push_back(std::move(draft.exported));
   }
   return all;
 }

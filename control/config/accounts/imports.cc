@@ -12,7 +12,7 @@ namespace wirebird::config {
 
 /// An import as it is written, with the options that decide its local subject.
 struct import_draft {
-  written_import made;
+  written_import imported;
   std::string prefix;
   std::string local;  ///< the value of `to`
 };
@@ -51,10 +51,11 @@ std::optional<value> source_value(const written_import& of) {
   return of.is_service == IsService ? print_with<&import_source_fields>(of.rule) : std::nullopt;
 }
 
-constexpr auto import_rows = rows_for<import_draft, &import_draft::made, &written_import::rule>({
-    {"stream", custom<read_import_source, source_value<false>, &import_draft::made>("block"),
+constexpr auto import_rows = rows_for<import_draft, &import_draft::imported,
+                                      &written_import::rule>({
+    {"stream", custom<read_import_source, source_value<false>, &import_draft::imported>("block"),
      "Messages of another account", import_source_fields},
-    {"service", custom<read_import_source, source_value<true>, &import_draft::made>("block"),
+    {"service", custom<read_import_source, source_value<true>, &import_draft::imported>("block"),
      "A service of another account", import_source_fields},
     {"prefix", as_text<&import_draft::prefix>, "Prefix of a stream's local subjects", omit_default},
     {"to", as_text<&import_draft::local>, "Local subject (default: that of the exporter)"},
@@ -104,22 +105,23 @@ std::optional<written_import> read_import(reading& to, const value& block) {
   if (fields == nullptr) return std::nullopt;
   import_draft found;
   import_fields.read(to, *fields, found);
-  written_import& made = found.made;
-  if (made.rule.subject.empty()) return std::nullopt;
+  written_import& parsed_import = found.imported;
+  if (parsed_import.rule.subject.empty()) return std::nullopt;
   if (const value* const trace = find_field(block, "allow_trace");
-      made.is_service && trace != nullptr)
+      parsed_import.is_service && trace != nullptr)
     to.error(trace->where, "Detected allow_trace directive on a non-stream");
-  const bool has_prefix = !made.is_service && !found.prefix.empty();
+  const bool has_prefix = !parsed_import.is_service && !found.prefix.empty();
   if (has_prefix && !found.local.empty())
-    to.error(made.where, "Stream import can not have a 'prefix' and a 'to' property");
-  made.rule.shares = made.rule.shares && made.is_service;
+    to.error(parsed_import.where, "Stream import can not have a 'prefix' and a 'to' property");
+  parsed_import.rule.shares = parsed_import.rule.shares && parsed_import.is_service;
   std::string reason;
-  if (!protocol::is_valid_pattern(made.rule.subject))
-    reason = made.is_service ? "sublist: invalid subject" : "stream import not authorized";
+  if (!protocol::is_valid_pattern(parsed_import.rule.subject))
+    reason = parsed_import.is_service ? "sublist: invalid subject" : "stream import not authorized";
   else
-    reason = has_prefix ? apply_prefix(made, found.prefix) : apply_renaming(made, found.local);
-  if (reason.empty()) return std::move(made);
-  refuse_import(to, made, reason);
+    reason = has_prefix ? apply_prefix(parsed_import, found.prefix)
+                        : apply_renaming(parsed_import, found.local);
+  if (reason.empty()) return std::move(parsed_import);
+  refuse_import(to, parsed_import, reason);
   return std::nullopt;
 }
 
@@ -163,7 +165,7 @@ std::vector<written_import> read_imports(reading& to, const entry& one) {
   const auto* const list = to.expect<array>(one.content, "Imports should be an array");
   if (list == nullptr) return all;
   for (const value& element : *list)
-    if (auto made = read_import(to, element)) all.push_back(std::move(*made));
+    if (auto parsed_import = read_import(to, element)) all.push_back(std::move(*parsed_import));
   refuse_duplicate_imports(to, all);
   return all;
 }

@@ -33,37 +33,37 @@ std::optional<weighted_destination> read_destination(reading& to, const value& f
     to.error(from.where, "Expected an entry for the mapping destination");
     return std::nullopt;
   }
-  weighted_destination made;
+  weighted_destination destination;
   for (const entry& field : *fields) {
-    if (!destination_fields.read_field(to, field, made)) {
+    if (!destination_fields.read_field(to, field, destination)) {
       to.error(field.content.where, "Unknown field " + quoted(field.key) +
                                         " for mapping destination" +
                                         spelling_hint(destination_fields.rows, field.key));
       return std::nullopt;
     }
-    if (is_named("weight", field.key) && !made.weight) return std::nullopt;
+    if (is_named("weight", field.key) && !destination.weight) return std::nullopt;
   }
-  if (made.weight) return made;
-  to.error(from.where, "Missing weight for mapping destination " + quoted(made.subject));
+  if (destination.weight) return destination;
+  to.error(from.where, "Missing weight for mapping destination " + quoted(destination.subject));
   return std::nullopt;
 }
 
 /// The value is one subject, one weighted destination, or a list of those.
 protocol::subject_mapping read_mapping(reading& to, const entry& one) {
-  protocol::subject_mapping made(one.key);
+  protocol::subject_mapping mapping(one.key);
   const auto report = [&](const std::string& context, const std::string& reason) {
     if (reason.empty()) return;
     to.error(one.content.where,
              "Error adding mapping for " + quoted(one.key) + context + " : " + reason);
   };
   if (const auto* const subject = one.content.as<std::string>()) {
-    report(" to " + quoted(*subject), made.add(*subject, 100, ""));
-    return made;
+    report(" to " + quoted(*subject), mapping.add(*subject, 100, ""));
+    return mapping;
   }
   for (const value& element : elements_of(one.content))
     if (const auto found = read_destination(to, element); found && found->weight)
-      report("", made.add(found->subject, *found->weight, found->cluster));
-  return made;
+      report("", mapping.add(found->subject, *found->weight, found->cluster));
+  return mapping;
 }
 
 constexpr auto destination_rows = rows_for<weighted_destination>({

@@ -55,11 +55,11 @@ value engine_user(std::string name, std::string password, const char* connection
   return {std::move(fields)};
 }
 
-map account_blocks(const options& run, const engine_terms& terms, engine_users& users) {
+map account_blocks(const options& run, const engine_inputs& inputs, engine_users& users) {
   std::map<std::string, map> all;
-  for (const std::string& name : terms.former) all.try_emplace(name);
+  for (const std::string& name : inputs.former) all.try_emplace(name);
   for (const auto& one : run.accounts) all.try_emplace(one->name);
-  for (const engine_account& one : terms.accounts)
+  for (const engine_account& one : inputs.accounts)
     all[one.name].push_back({"jetstream", limits_value(one.limits)});
   for (auto& [name, list] : users)
     if (!name.empty()) put(all[name], "users", std::move(list));
@@ -70,23 +70,23 @@ map account_blocks(const options& run, const engine_terms& terms, engine_users& 
 }
 
 /// Adds accounts and users such that the client port admits only the supervisor.
-void add_logins(map& file, const options& run, const engine_terms& terms) {
-  if (!terms.operator_token.empty()) {
-    put(file, "operator", terms.operator_token);
-    put(file, "resolver", "URL(" + terms.resolver_url + ")");
-    return put(file, "system_account", terms.system_key);
+void add_logins(map& file, const options& run, const engine_inputs& inputs) {
+  if (!inputs.operator_token.empty()) {
+    put(file, "operator", inputs.operator_token);
+    put(file, "resolver", "URL(" + inputs.resolver_url + ")");
+    return put(file, "system_account", inputs.system_key);
   }
   map authorization;
   engine_users users;
   const auth::permission nothing{.allow = {}, .deny = {{">", ""}}};
-  users[""].push_back(engine_user(locked_user, terms.secret, "WEBSOCKET",
+  users[""].push_back(engine_user(locked_user, inputs.secret, "WEBSOCKET",
                                   auth::permissions{nothing, nothing, std::nullopt}));
   users[run.system_account].push_back(
-      engine_user(std::string(engine_supervisor_user), terms.secret, "STANDARD"));
-  map blocks = account_blocks(run, terms, users);
+      engine_user(std::string(engine_supervisor_user), inputs.secret, "STANDARD"));
+  map blocks = account_blocks(run, inputs, users);
   // If there is only the system account, these releases admit everybody to `$G` unless
   // `no_auth_user` is set (CVE-2023-47090).
-  if (blocks.size() == 1 && terms.version < engine_version{2, 10, 2})
+  if (blocks.size() == 1 && inputs.version < engine_version{2, 10, 2})
     put(file, "no_auth_user", std::string(locked_user));
   put(authorization, "users", std::move(users[""]));
   put(file, "authorization", std::move(authorization));
@@ -121,12 +121,12 @@ std::size_t expected_servers(const options& run) {
   return std::max<std::size_t>(count, run.discovery.is_on() ? 3 : 1);
 }
 
-map engine_cluster_block(const options& run, const engine_terms& terms) {
+map engine_cluster_block(const options& run, const engine_inputs& inputs) {
   map login;
   put(login, "user", std::string(locked_user));
-  put(login, "password", terms.secret);
+  put(login, "password", inputs.secret);
   // nats-server takes the size of a new cluster from the number of routes. Port 0 leads nowhere.
-  std::vector<std::string> routes{link_url("engine", terms.secret, terms.link_port)};
+  std::vector<std::string> routes{link_url("engine", inputs.secret, inputs.link_port)};
   while (routes.size() < expected_servers(run))
     routes.push_back("nats://peer" + std::to_string(routes.size()) + "@127.0.0.1:0");
   map fields;
@@ -135,7 +135,7 @@ map engine_cluster_block(const options& run, const engine_terms& terms) {
   put(fields, "authorization", std::move(login));
   put(fields, "no_advertise", true);
   put(fields, "routes", list_of(routes));
-  if (terms.version >= engine_version{2, 10, 0}) {
+  if (inputs.version >= engine_version{2, 10, 0}) {
     put(fields, "pool_size", std::int64_t{-1});
     put(fields, "compression", std::string("off"));
   }
@@ -157,33 +157,36 @@ std::vector<std::string> denied_system_imports() {
 
 /// In other accounts Wirebird keeps `$SYS.REQ` off the link itself. With any permission on a link,
 /// the engine would check and cache the subject of every acknowledgement.
-value leaf_remote(const std::string& account, bool is_later, const engine_link_options& terms) {
-  const bool is_system = account == terms.system_account;
+value leaf_remote(const std::string& account, bool is_later,
+                  const engine_link_options& link_options) {
+  const bool is_system = account == link_options.system_account;
   map fields;
   put(fields, "url",
-      link_url(account, terms.secret + std::string(is_later ? later_link_suffix : ""), terms.port));
-  put(fields, "account", is_system ? terms.system_account_in_engine : account);
+      link_url(account, link_options.secret + std::string(is_later ? later_link_suffix : ""),
+               link_options.port));
+  put(fields, "account", is_system ? link_options.system_account_in_engine : account);
   // The first links wait until the workers run.
-  if (terms.version.reloads_remotes()) put(fields, "first_info_timeout", std::string("30s"));
+  if (link_options.version.reloads_remotes()) put(fields, "first_info_timeout", std::string("30s"));
   if (is_system) {
     put(fields, "deny_imports", list_of(denied_system_imports()));
     put(fields, "deny_exports", list_of({"$SYS.SERVER.>", "$SYS.ACCOUNT.>", "$SYS.REQ.>"}));
   }
-  if (terms.version >= engine_version{2, 10, 0}) put(fields, "compression", std::string("off"));
+  if (link_options.version >= engine_version{2, 10, 0})
+    put(fields, "compression", std::string("off"));
   return {std::move(fields)};
 }
 
 }  // namespace
 
-std::string derive_engine_links(const engine_link_options& terms,
+std::string derive_engine_links(const engine_link_options& link_options,
                                 const std::set<std::string>& first,
                                 const std::optional<std::set<std::string>>& linked) {
   map leafnodes;
-  if (terms.version.reloads_remotes()) put(leafnodes, "reconnect", std::string("100ms"));
+  if (link_options.version.reloads_remotes()) put(leafnodes, "reconnect", std::string("100ms"));
   if (linked) {
-    array remotes{leaf_remote(terms.system_account, false, terms)};
+    array remotes{leaf_remote(link_options.system_account, false, link_options)};
     for (const std::string& name : *linked)
-      remotes.push_back(leaf_remote(name, !first.contains(name), terms));
+      remotes.push_back(leaf_remote(name, !first.contains(name), link_options));
     put(leafnodes, "remotes", std::move(remotes));
   }
   map domains;  // without an entry here, nats-server keeps JetStream off a leaf connection
@@ -224,15 +227,15 @@ std::vector<engine_account> jetstream_accounts(const options& run) {
   return {{std::string(accounts::global_name)}};
 }
 
-engine_configuration derive_engine_configuration(const options& run, const engine_terms& terms) {
+engine_configuration derive_engine_configuration(const options& run, const engine_inputs& inputs) {
   map file;
   put(file, "listen", std::string(any_loopback_port));
   if (!run.server_name.empty()) put(file, "server_name", run.server_name);
   std::vector<std::string> tags = run.server_tags;
   tags.emplace_back(protocol::engine_tag);
-  if (!terms.operator_token.empty()) tags.emplace_back(protocol::token_engine_tag);
+  if (!inputs.operator_token.empty()) tags.emplace_back(protocol::token_engine_tag);
   put(file, "server_tags", list_of(tags));
-  if (!run.jetstream.feature_flags.empty() && terms.version.has_feature_flags())
+  if (!run.jetstream.feature_flags.empty() && inputs.version.has_feature_flags())
     put(file, "feature_flags", run.jetstream.feature_flags);
   put(file, "logtime", false);
   put(file, "debug", run.log.debug);
@@ -241,11 +244,11 @@ engine_configuration derive_engine_configuration(const options& run, const engin
   put(file, "disable_sublist_cache", true);
   const std::int64_t pending = add_engine_limits(file, run);
   map jetstream = run.jetstream.passed;
-  put(jetstream, "store_dir", terms.store_dir);
+  put(jetstream, "store_dir", inputs.store_dir);
   if (!run.jetstream.domain.empty()) put(jetstream, "domain", run.jetstream.domain);
   put(file, "jetstream", std::move(jetstream));
-  add_logins(file, run, terms);
-  if (has_clustered_engine(run)) put(file, "cluster", engine_cluster_block(run, terms));
+  add_logins(file, run, inputs);
+  if (has_clustered_engine(run)) put(file, "cluster", engine_cluster_block(run, inputs));
   return {file_text(file), std::min(pending, engine_payload_max)};
 }
 

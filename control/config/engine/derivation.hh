@@ -21,7 +21,7 @@ inline constexpr std::string_view engine_supervisor_user = "wirebird-supervisor"
 inline constexpr std::string_view later_link_suffix = "-later";
 
 /// What the derivation needs besides the options.
-struct engine_terms {
+struct engine_inputs {
   engine_version version;
   std::string store_dir;
   std::uint16_t link_port = 0;  ///< Wirebird's listener for the engine
@@ -52,7 +52,8 @@ struct engine_link_options {
 /// is no other account but the system account.
 [[nodiscard]] std::vector<engine_account> jetstream_accounts(const options&);
 
-[[nodiscard]] engine_configuration derive_engine_configuration(const options&, const engine_terms&);
+[[nodiscard]] engine_configuration derive_engine_configuration(const options&,
+                                                               const engine_inputs&);
 
 /// The rest of a standalone engine's file. `first`: the accounts that it knew at its start, which
 /// no reload may change. `linked`: the accounts with a link besides the system account; nothing:

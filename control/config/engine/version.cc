@@ -5,16 +5,16 @@
 namespace wirebird::config {
 
 std::optional<engine_version> engine_version::parse(std::string_view text) noexcept {
-  engine_version made;
+  engine_version version;
   const char* at = text.data();
   const char* const end = at + text.size();
-  for (unsigned* const part : {&made.major, &made.minor, &made.patch}) {
-    if (part != &made.major && (at == end || *at++ != '.')) return std::nullopt;
+  for (unsigned* const part : {&version.major, &version.minor, &version.patch}) {
+    if (part != &version.major && (at == end || *at++ != '.')) return std::nullopt;
     const auto parsed = std::from_chars(at, end, *part);
     if (parsed.ec != std::errc{}) return std::nullopt;
     at = parsed.ptr;
   }
-  return made;
+  return version;
 }
 
 std::string engine_version::text() const {

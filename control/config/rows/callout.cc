@@ -92,16 +92,16 @@ std::optional<auth::callout_rules> read_callout(reading& to, const entry& block)
   const map* const fields = to.fields(block.content);
   if (fields == nullptr) return std::nullopt;
   const std::size_t errors_before = to.errors.size();
-  auth::callout_rules made;
-  callout_fields.read(to, *fields, made);
-  if (made.account.empty()) made.account = accounts::global_name;
-  if (to.errors.size() > errors_before) return made;
-  if (made.issuer.empty())
+  auth::callout_rules callout;
+  callout_fields.read(to, *fields, callout);
+  if (callout.account.empty()) callout.account = accounts::global_name;
+  if (to.errors.size() > errors_before) return callout;
+  if (callout.issuer.empty())
     to.error(block.content.where, "Authorization callouts require an issuer to be specified");
-  else if (made.auth_users.empty())
+  else if (callout.auth_users.empty())
     to.error(block.content.where,
              "Authorization callouts require authorized users to be specified");
-  return made;
+  return callout;
 }
 
 result<> settle_token_logins(reading& to) {

@@ -9,7 +9,7 @@
 namespace wirebird::config {
 
 struct compression_draft {
-  protocol::compression_settings made;
+  protocol::compression_settings settings;
   protocol::compression_mode when_true{};
   const entry* thresholds = nullptr;
 };
@@ -19,7 +19,7 @@ namespace {
 using protocol::compression_mode;
 
 void read_compression_mode(reading& to, const entry& one, compression_draft& draft) {
-  compression_mode& into = draft.made.mode;
+  compression_mode& into = draft.settings.mode;
   if (const auto* const truth = one.content.as<bool>()) {
     into = *truth ? draft.when_true : compression_mode::off;
     return;
@@ -66,7 +66,7 @@ void read_rtt_thresholds(reading& to, const entry& one, protocol::compression_se
 }
 
 value compression_mode_value(const compression_draft& of) {
-  return {std::string(compression_name(of.made.mode))};
+  return {std::string(compression_name(of.settings.mode))};
 }
 
 void keep_thresholds(reading&, const entry& one, compression_draft& into) {
@@ -75,8 +75,8 @@ void keep_thresholds(reading&, const entry& one, compression_draft& into) {
 
 value thresholds_value(const compression_draft& of) {
   array list;
-  for (std::size_t i = 0; i < of.made.threshold_count(); ++i)
-    list.push_back(*as_value(of.made.thresholds[i]));
+  for (std::size_t i = 0; i < of.settings.threshold_count(); ++i)
+    list.push_back(*as_value(of.settings.thresholds[i]));
   return {std::move(list)};
 }
 
@@ -100,11 +100,11 @@ void read_compression(reading& to, const entry& one, compression_mode when_true,
     compression_fields.read(to, *fields, draft);
   else
     read_compression_mode(to, one, draft);
-  if (draft.thresholds != nullptr && draft.made.mode == compression_mode::automatic)
-    read_rtt_thresholds(to, *draft.thresholds, draft.made);
+  if (draft.thresholds != nullptr && draft.settings.mode == compression_mode::automatic)
+    read_rtt_thresholds(to, *draft.thresholds, draft.settings);
   else if (draft.thresholds != nullptr)
     to.without_effect(*draft.thresholds, "the mode of compression is not s2_auto");
-  if (to.errors.size() == first_error) into = draft.made;
+  if (to.errors.size() == first_error) into = draft.settings;
 }
 
 value compression_value(const protocol::compression_settings& settings) {

@@ -77,25 +77,25 @@ duration read_publisher_wait(reading& to, const entry& one) {
 }
 
 auth::rate_limit read_rate_limit(reading& to, const entry& one) {
-  auth::rate_limit made;
+  auth::rate_limit limit;
   if (const map* const fields = one.content.as<map>())
-    rate_limit_fields.read(to, *fields, made);
+    rate_limit_fields.read(to, *fields, limit);
   else
     to.error(one.content.where,
              "rate_limit needs to be a block with msgs_per_sec, bytes_per_sec or both");
-  return made;
+  return limit;
 }
 
 auth::slow_consumer_rule read_slow_consumer(reading& to, const entry& one) {
-  auth::slow_consumer_rule made;
-  if (const map* const fields = one.content.as<map>()) slow_consumer_fields.read(to, *fields, made);
+  auth::slow_consumer_rule rule;
+  if (const map* const fields = one.content.as<map>()) slow_consumer_fields.read(to, *fields, rule);
   const value* const name = find_field(one.content, "policy");
   const auto policy = read_policy_name(to, name != nullptr ? *name : one.content);
-  if (policy == slow_consumer_policy::disconnect && made.max_pending != 0)
+  if (policy == slow_consumer_policy::disconnect && rule.max_pending != 0)
     to.error(one.content.where,
              "the policy disconnect takes no max_pending: that of the server applies");
-  made.policy = policy.value_or(slow_consumer_policy::disconnect);
-  return made;
+  rule.policy = policy.value_or(slow_consumer_policy::disconnect);
+  return rule;
 }
 
 }  // namespace wirebird::config

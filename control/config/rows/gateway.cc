@@ -43,7 +43,7 @@ std::optional<value> gateway_login(const options& of) {
                      from.user.empty() ? auth::secret() : from.password);
 }
 
-void judge_gateway_login(reload_plan& plan, const options& now, const options& next) {
+void check_gateway_login_change(reload_plan& plan, const options& now, const options& next) {
   const gateway_options& before = now.gateways;
   const gateway_options& after = next.gateways;
   if (!before.user.empty() && after.user.empty())
@@ -55,17 +55,17 @@ void judge_gateway_login(reload_plan& plan, const options& now, const options& n
     plan.add_change("Reloaded: gateway");
 }
 
-void judge_gateway_tls(reload_plan& plan, const options& now, const options& next) {
+void check_gateway_tls_change(reload_plan& plan, const options& now, const options& next) {
   judge_tls_block(plan, "gateway tls", now.gateways.tls, next.gateways.tls);
 }
 
 void read_gateway_urls(reading& to, const entry& one, std::vector<route_url>& into) {
   for (const value& each : elements_of(one.content)) {
     const auto text = to.text(each);
-    auto made = text ? read_link_url(to, each.where, *text, "gateway") : std::nullopt;
-    if (!made) continue;
-    if (made->port == 0) to.note("gateway URL " + made->text + " is not dialled: it has no port");
-    into.push_back(std::move(*made));
+    auto url = text ? read_link_url(to, each.where, *text, "gateway") : std::nullopt;
+    if (!url) continue;
+    if (url->port == 0) to.note("gateway URL " + url->text + " is not dialled: it has no port");
+    into.push_back(std::move(*url));
   }
 }
 
@@ -91,16 +91,16 @@ void read_remote_gateways(reading& to, const entry& one) {
   for (const value& each : *list) {
     const map* const fields = to.fields(each);
     if (fields == nullptr) continue;
-    remote_gateway made;
-    remote_gateway_fields.read(to, *fields, made);
-    if (made.name.empty())
+    remote_gateway gateway;
+    remote_gateway_fields.read(to, *fields, gateway);
+    if (gateway.name.empty())
       to.error(each.where,
                "gateway in the list " + std::to_string(remotes.size()) + " has no name");
-    else if (made.urls.empty())
-      to.error(each.where, "gateway " + quoted(made.name) + " has no URL");
-    else if (std::ranges::count(remotes, made.name, &remote_gateway::name) > 0)
-      to.error(each.where, "gateway " + quoted(made.name) + " is in the list twice");
-    remotes.push_back(std::move(made));
+    else if (gateway.urls.empty())
+      to.error(each.where, "gateway " + quoted(gateway.name) + " has no URL");
+    else if (std::ranges::count(remotes, gateway.name, &remote_gateway::name) > 0)
+      to.error(each.where, "gateway " + quoted(gateway.name) + " is in the list twice");
+    remotes.push_back(std::move(gateway));
   }
   if (remotes.size() > protocol::gateways_max)
     to.error(one.content.where,
@@ -111,7 +111,7 @@ value remote_gateways(const options& of) {
   return with_numbered_secrets(*print_with<&remote_gateway_fields>(of.gateways.remotes));
 }
 
-void judge_remote_gateways(reload_plan& plan, const options& now, const options& next) {
+void check_remote_gateways_change(reload_plan& plan, const options& now, const options& next) {
   const auto is_same = [](const remote_gateway& one, const remote_gateway& other) {
     return one.name == other.name && std::ranges::equal(one.urls, other.urls, is_same_url);
   };
@@ -136,12 +136,12 @@ constexpr auto gateway_rows = rows_for<options, &options::gateways>({
     {"advertise", as_text<&gateway_options::advertise>, "host[:port] that other clusters dial"},
     {"authorization", custom<read_gateway_login, gateway_login>("block: user, password, timeout"),
      "The user that other clusters need; also sent where a URL has none",
-     judged_by(judge_gateway_login, "changes"), authorization_fields},
+     judged_by(check_gateway_login_change, "changes"), authorization_fields},
     {"tls", as_tls<tls_use::cluster, &listener_options::tls>,
-     "TLS on gateways, with certificates on both sides", judged_by(judge_gateway_tls, "changes"),
-     tls_fields},
+     "TLS on gateways, with certificates on both sides",
+     judged_by(check_gateway_tls_change, "changes"), tls_fields},
     {"gateways", custom<read_remote_gateways, remote_gateways>("list of blocks"),
-     "Other clusters to connect to", judged_by(judge_remote_gateways, "changes"),
+     "Other clusters to connect to", judged_by(check_remote_gateways_change, "changes"),
      remote_gateway_fields},
     {"reject_unknown_cluster reject_unknown", as_boolean<&gateway_options::rejects_unknown>,
      "Connect only with the clusters in that list"},

@@ -22,7 +22,7 @@ constexpr unprinted<read_passed<passed_type::size>> passed_size("bytes");
 constexpr unprinted<read_passed<passed_type::number>> passed_number("number");
 constexpr unprinted<read_passed<passed_type::boolean>> passed_boolean("boolean");
 constexpr unprinted<read_passed<passed_type::text>> passed_text("text");
-/// judge_jetstream() refuses a change of any other field that is passed to the engine.
+/// check_jetstream_change() refuses a change of any other field that is passed to the engine.
 constexpr reload_rule applied_by_engine = judged_by(nullptr, "changes");
 
 void read_extension_hint(reading& to, const entry& one) {
@@ -239,7 +239,7 @@ std::optional<value> jetstream_value(const options& of) {
   return value{std::move(fields)};
 }
 
-void judge_feature_flags(reload_plan& plan, const options& now, const options& next) {
+void check_feature_flags_change(reload_plan& plan, const options& now, const options& next) {
   if (now.jetstream.is_on && next.jetstream.is_on)
     plan.refuse_change("FeatureFlags", printed({now.jetstream.feature_flags}),
                        printed({next.jetstream.feature_flags}));
@@ -272,7 +272,7 @@ std::string meaning_of_field(const map& fields, const std::string& name) {
   return is_default ? "" : text;
 }
 
-void judge_jetstream(reload_plan& plan, const options& now, const options& next) {
+void check_jetstream_change(reload_plan& plan, const options& now, const options& next) {
   const jetstream_options& before = now.jetstream;
   const jetstream_options& after = next.jetstream;
   plan.refuse_change("JetStreamDomain", before.domain, after.domain);
@@ -292,7 +292,7 @@ void judge_jetstream(reload_plan& plan, const options& now, const options& next)
   }
 }
 
-void judge_engine_program(reload_plan& plan, const options& now, const options& next) {
+void check_engine_program_change(reload_plan& plan, const options& now, const options& next) {
   const auto program = [](const options& of) {
     const std::string name = of.jetstream.engine.empty() ? "nats-server" : of.jetstream.engine;
     return name.find('/') == name.npos ? name : canonical_path(name);
@@ -316,14 +316,14 @@ constexpr auto jetstream_rows = rows_for<options, &options::jetstream>({
      custom<defer<&deferred::jetstream>, jetstream_value>("boolean, or block", flag_kind::boolean),
      "Enable JetStream functionality",
      judged_by(
-         judge_jetstream,
+         check_jetstream_change,
          "added or removed; otherwise only the storage limits and meta_compact fields change"),
      engine_fields, with_flag("js jetstream")},
     {"store_dir storedir", unprinted<defer<&deferred::store_dirs>>("path"),
      "Set the storage directory", with_flag("sd store_dir", "dir")},
     {"jetstream_engine", named("path", as_text<&jetstream_options::engine>),
      "The nats-server that stores streams (default: the installed one)",
-     judged_by(judge_engine_program, "refused while JetStream stays enabled"),
+     judged_by(check_engine_program_change, "refused while JetStream stays enabled"),
      with_flag("jetstream_engine", "program")},
     {"default_js_domain",
      read_by<read_default_domains, &jetstream_options::default_domains>("block of texts"),
@@ -332,10 +332,10 @@ constexpr auto jetstream_rows = rows_for<options, &options::jetstream>({
     {"feature_flags",
      custom<defer<&deferred::feature_flags>, feature_flags_value>("block of booleans"),
      "Feature flags of the storage engine, from its release 2.14 on",
-     judged_by(judge_feature_flags, "refused")},
+     judged_by(check_feature_flags_change, "refused")},
     {"mqtt", custom<defer<&deferred::mqtt>, mqtt_value>("block"),
      "Listener for MQTT clients; needs JetStream here or on a linked server",
-     judged_by(judge_mqtt, "all but the listener and its logins"), mqtt_fields},
+     judged_by(check_mqtt_change, "all but the listener and its logins"), mqtt_fields},
 });
 
 }  // namespace

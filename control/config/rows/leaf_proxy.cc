@@ -10,7 +10,7 @@
 namespace wirebird::config {
 
 struct proxy_draft {
-  http_proxy made;
+  http_proxy proxy;
   std::optional<route_url> url;  ///< its login applies if the block has none
 };
 
@@ -28,12 +28,13 @@ std::optional<route_url> read_proxy_url(reading& to, const entry& one) {
     to.error(one.content.where, "invalid proxy URL: write http://HOST:PORT");
     return std::nullopt;
   }
-  std::optional<route_url> made = read_link_url(to, one.content.where, text, "proxy");
-  if (!made) return std::nullopt;
-  if (address->port.value_or("").empty()) made->port = is_https ? 443 : 80;
-  if (made->port == 0) to.error(one.content.where, "proxy URL has an invalid port");
-  if (is_https) to.note("the proxy " + made->text + " is dialled without TLS, as by nats-server");
-  return made;
+  std::optional<route_url> parsed_url = read_link_url(to, one.content.where, text, "proxy");
+  if (!parsed_url) return std::nullopt;
+  if (address->port.value_or("").empty()) parsed_url->port = is_https ? 443 : 80;
+  if (parsed_url->port == 0) to.error(one.content.where, "proxy URL has an invalid port");
+  if (is_https)
+    to.note("the proxy " + parsed_url->text + " is dialled without TLS, as by nats-server");
+  return parsed_url;
 }
 
 value proxy_url_value(const route_url& of) {
@@ -44,7 +45,7 @@ value proxy_password_value(const auth::secret& of) {
   return secret_value(of, "LEAF_PROXY_PASSWORD_");
 }
 
-constexpr auto leaf_proxy_rows = rows_for<proxy_draft, &proxy_draft::made>({
+constexpr auto leaf_proxy_rows = rows_for<proxy_draft, &proxy_draft::proxy>({
     {"url", custom<read_proxy_url, proxy_url_value, &proxy_draft::url>("URL"),
      "The proxy, as http://host[:port]"},
     {"username", as_text<&http_proxy::address, &route_url::user>, "User for Basic authentication"},
@@ -68,20 +69,20 @@ std::optional<http_proxy> read_leaf_proxy(reading& to, const entry& one) {
   }
   proxy_draft draft;
   leaf_proxy_fields.read(to, *fields, draft);
-  auto& [made, address] = draft;
+  auto& [proxy, address] = draft;
   if (!address) {
     to.without_effect(one, "it has no url, so the hub is dialled directly");
     return std::nullopt;
   }
-  if (!made.address.user.empty() || !made.address.password.empty()) {
-    address->user = made.address.user;
-    address->password = made.address.password;
+  if (!proxy.address.user.empty() || !proxy.address.password.empty()) {
+    address->user = proxy.address.user;
+    address->password = proxy.address.password;
   }
-  made.address = std::move(*address);
-  if (made.address.user.empty() != made.address.password.empty())
+  proxy.address = std::move(*address);
+  if (proxy.address.user.empty() != proxy.address.password.empty())
     to.error(one.content.where,
              "proxy username and password must both be specified or both be empty");
-  return made;
+  return proxy;
 }
 
 value leaf_proxy_value(const http_proxy& proxy) {

@@ -34,9 +34,9 @@ std::string path_of_url(std::string_view text) {
 
 void read_remote_url(reading& to, const position& where, const std::string& text,
                      remote_hub& into) {
-  std::optional<route_url> made = read_link_url(to, where, text, "leafnode");
-  if (!made) return;
-  const url parts = parse_url(made->text);
+  std::optional<route_url> parsed_url = read_link_url(to, where, text, "leafnode");
+  if (!parsed_url) return;
+  const url parts = parse_url(parsed_url->text);
   if (parts.host.empty())
     return to.error(where, "leafnode url has no host: write nats://HOST:PORT");
   const bool is_websocket = parts.scheme == "ws" || parts.scheme == "wss";
@@ -46,13 +46,14 @@ void read_remote_url(reading& to, const position& where, const std::string& text
              "non-websocket urls");
   if (const auto address = split_host_port(parts.host);
       address && address->port.value_or("").empty())
-    made->port = protocol::default_leaf_port;
-  if (made->port == 0) to.error(where, "leafnode url " + made->text + " has an invalid port");
+    parsed_url->port = protocol::default_leaf_port;
+  if (parsed_url->port == 0)
+    to.error(where, "leafnode url " + parsed_url->text + " has an invalid port");
   const std::string path = is_websocket ? path_of_url(text) : "";
   if (path.find_first_of(" \t") != path.npos) to.error(where, "leafnode url has a blank");
   into.is_websocket = is_websocket;
   into.has_secure_url = into.has_secure_url || parts.scheme == "tls" || parts.scheme == "wss";
-  into.urls.push_back(std::move(*made));
+  into.urls.push_back(std::move(*parsed_url));
   into.paths.push_back(path);
 }
 
@@ -183,14 +184,14 @@ void read_leaf_remotes(reading& to, const entry& one) {
       to.error(each.where, "a remote must be a block: write { url: \"nats://HOST:PORT\" }");
       continue;
     }
-    remote_hub& made = remotes.emplace_back();
+    remote_hub& hub = remotes.emplace_back();
     const std::size_t errors = to.errors.size();
-    leaf_remote_fields.read(to, *fields, made);
-    if (made.urls.empty() && errors == to.errors.size())
+    leaf_remote_fields.read(to, *fields, hub);
+    if (hub.urls.empty() && errors == to.errors.size())
       to.error(each.where, "remote leaf node has no url");
-    if (made.account.empty()) made.account = accounts::global_name;
-    const std::string identity = identity_of(made);
-    made.key = identity + "." + std::to_string(++occurrences[identity]);
+    if (hub.account.empty()) hub.account = accounts::global_name;
+    const std::string identity = identity_of(hub);
+    hub.key = identity + "." + std::to_string(++occurrences[identity]);
   }
 }
 
@@ -198,7 +199,7 @@ std::optional<value> leaf_remotes_value(const options& of) {
   return with_numbered_secrets(*print_with<&leaf_remote_fields>(of.leaf.remotes));
 }
 
-void judge_leaf_remotes(reload_plan& plan, const options& now, const options& next) {
+void check_leaf_remotes_change(reload_plan& plan, const options& now, const options& next) {
   const auto is_same = [](const remote_hub& one, const remote_hub& other) {
     return one.key == other.key && std::ranges::equal(one.urls, other.urls, is_same_url) &&
            (!one.proxy || !other.proxy || is_same_url(one.proxy->address, other.proxy->address));

@@ -114,7 +114,7 @@ void read_leaf_login(reading& to, const entry& one) {
   for (auth::user& each : into.users) each.requires_proxy = each.requires_proxy || requires_proxy;
 }
 
-void judge_leaf_login(reload_plan& plan, const options& now, const options& next) {
+void check_leaf_login_change(reload_plan& plan, const options& now, const options& next) {
   if (!now.leaf.users.empty() && next.leaf.users.empty())
     plan.refuse(
         "leaf nodes would have no users of their own any more: is an included file empty? If you "
@@ -135,7 +135,7 @@ void read_leaf_tls(reading& to, const entry& one) {
     to.error(one.content.where, "tls of leafnodes needs cert_file and key_file");
 }
 
-void judge_leaf_tls(reload_plan& plan, const options& now, const options& next) {
+void check_leaf_tls_change(reload_plan& plan, const options& now, const options& next) {
   judge_tls_block(plan, "LeafNode TLS", now.leaf.tls, next.leaf.tls);
   if (next.leaf.tls && (!now.leaf.tls || now.leaf.tls->maps_users != next.leaf.tls->maps_users))
     plan.logins_change = true;
@@ -171,20 +171,21 @@ constexpr auto leaf_rows = rows_for<options, &options::leaf>({
      "Do not tell leaf nodes the addresses of this server and its cluster"},
     {"authorization authentication",
      custom<read_leaf_login, &leaf_login_fields, &options::leaf>("block"),
-     "Users of leaf nodes (default: those of clients)", judged_by(judge_leaf_login, "changes")},
+     "Users of leaf nodes (default: those of clients)",
+     judged_by(check_leaf_login_change, "changes")},
     {"allow_no_auth_user",
      as_boolean<&options::authorization, &auth::rules::allows_leaf_no_auth_user>,
      "A leaf node without credentials logs in as no_auth_user", refused},
     {"allow_mqtt_subjects", as_boolean<&leaf_options::allows_mqtt_subjects>,
      "All $MQTT subjects pass the allow lists of leaf connections", refused},
     {"tls", custom<read_leaf_tls, tls_value, &leaf_options::tls>("block"),
-     "TLS on the port for leaf nodes", judged_by(judge_leaf_tls, "changes"), tls_fields},
+     "TLS on the port for leaf nodes", judged_by(check_leaf_tls_change, "changes"), tls_fields},
     {"min_version minimum_version", read_by<read_leaf_version, &leaf_options::min_version>("text"),
      "Oldest nats-server release that may connect"},
     {"isolate_leafnode_interest isolate", as_boolean<&leaf_options::isolates>,
      "Leaf nodes that connect do not learn each other's subscriptions"},
     {"remotes", custom<read_leaf_remotes, leaf_remotes_value>("list of blocks"),
-     "Hubs to connect to", judged_by(judge_leaf_remotes, "changes"), leaf_remote_fields},
+     "Hubs to connect to", judged_by(check_leaf_remotes_change, "changes"), leaf_remote_fields},
     {"reconnect reconnect_delay reconnect_interval",
      read_by<read_leaf_reconnect, &leaf_options::reconnect>("seconds or duration"),
      "Pause between attempts to connect to a remote"},

@@ -18,7 +18,7 @@ result<> settle_leaf_nodes(reading&);
 extern const block_of<remote_hub> leaf_remote_fields;
 void read_leaf_remotes(reading&, const entry&);
 [[nodiscard]] std::optional<value> leaf_remotes_value(const options&);
-void judge_leaf_remotes(reload_plan&, const options& now, const options& next);
+void check_leaf_remotes_change(reload_plan&, const options& now, const options& next);
 
 // leaf_proxy.cc
 [[nodiscard]] std::optional<http_proxy> read_leaf_proxy(reading&, const entry&);

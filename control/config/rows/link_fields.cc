@@ -20,15 +20,15 @@ std::optional<route_url> read_link_url(reading& to, const position& where, std::
                         (has_scheme || kind == "route" ? "" : ": write nats://HOST:PORT"));
     return std::nullopt;
   }
-  route_url made;
-  made.text = read.has_user ? read.scheme + "://" + read.host : written;
-  made.user = read.user;
-  made.password = auth::secret(read.password.value_or(""));
+  route_url parsed_url;
+  parsed_url.text = read.has_user ? read.scheme + "://" + read.host : written;
+  parsed_url.user = read.user;
+  parsed_url.password = auth::secret(read.password.value_or(""));
   const auto parts = split_host_port(read.host);
-  if (!parts) return made;
-  made.host = parts->host;
-  made.port = parse_number<std::uint16_t>(parts->port.value_or("")).value_or(0);
-  return made;
+  if (!parts) return parsed_url;
+  parsed_url.host = parts->host;
+  parsed_url.port = parse_number<std::uint16_t>(parts->port.value_or("")).value_or(0);
+  return parsed_url;
 }
 
 value link_url_value(const route_url& of, std::string variable) {

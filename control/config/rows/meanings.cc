@@ -16,11 +16,11 @@ std::string canonical_path(const std::string& path) {
   std::error_code error;
   const std::filesystem::path absolute = std::filesystem::absolute(path, error);
   if (error) return path;
-  std::filesystem::path made;
+  std::filesystem::path canonical;
   // `..` stays, because its meaning depends on symbolic links.
   for (const std::filesystem::path& part : absolute)
-    if (!part.empty() && part != ".") made /= part;
-  return made.string();
+    if (!part.empty() && part != ".") canonical /= part;
+  return canonical.string();
 }
 
 std::set<std::string> canonical_networks(const std::vector<std::string>& networks) {

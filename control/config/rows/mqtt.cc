@@ -68,7 +68,7 @@ std::optional<value> mqtt_address(const mqtt_options& of) {
   return of.port ? as_value(join_address(of.host, *of.port)) : std::nullopt;
 }
 
-void judge_mqtt_listener(reload_plan& plan, const options& now, const options& next) {
+void check_mqtt_listener_change(reload_plan& plan, const options& now, const options& next) {
   const auto listener = [](const mqtt_options& of) {
     return of.port
                ? (of.tls ? "tls://" : "mqtt://") + join_address(canonical_host(of.host), *of.port)
@@ -83,7 +83,7 @@ constexpr auto mqtt_rows = rows_for<mqtt_options>({
     {"port", unprinted<read_optional_port, &mqtt_options::port>("port; 0: none; -1: any free one"),
      "Port for MQTT clients"},
     {"listen", custom<read_listen, mqtt_address>("host:port or port"), "Host and port in one",
-     judged_by(judge_mqtt_listener, "refused")},
+     judged_by(check_mqtt_listener_change, "refused")},
     {"js_domain", verbatim<passed_type::text, read_mqtt_domain, &mqtt_options::js_domain>("text"),
      "JetStream domain that stores sessions and messages", refused_as("MQTT js_domain")},
     {"no_auth_user", as_text<&mqtt_options::logins, &auth::listener_logins::no_auth_user>,
@@ -177,7 +177,7 @@ std::optional<value> mqtt_value(const options& of) {
   return value{std::move(fields)};
 }
 
-void judge_mqtt(reload_plan& plan, const options& now, const options& next) {
+void check_mqtt_change(reload_plan& plan, const options& now, const options& next) {
   const auto logins = [](const mqtt_options& of) {
     return std::tuple(of.logins.holder.name, of.logins.holder.password.reveal(),
                       of.logins.token.reveal(), of.logins.no_auth_user,

@@ -15,6 +15,6 @@ result<> check_mqtt(const options&);
 
 /// The block as a file has it, but a variable stands for each secret.
 [[nodiscard]] std::optional<value> mqtt_value(const options&);
-void judge_mqtt(reload_plan&, const options& now, const options& next);
+void check_mqtt_change(reload_plan&, const options& now, const options& next);
 
 }  // namespace wirebird::config

@@ -100,7 +100,7 @@ bool asks_for_staples(const options& of) {
   return of.ocsp.mode.value_or(ocsp_mode::off) != ocsp_mode::off;
 }
 
-void judge_ocsp(reload_plan& plan, const options& now, const options& next) {
+void check_ocsp_change(reload_plan& plan, const options& now, const options& next) {
   if (now.ocsp.mode != next.ocsp.mode || now.ocsp.urls != next.ocsp.urls)
     plan.add_change("Reloaded: OCSP");
   const bool checks_links = asks_for_staples(now) && (now.cluster.tls || now.gateways.tls);
@@ -136,17 +136,17 @@ constexpr block_of<ocsp_cache_options> ocsp_cache_fields("OCSP Cache", ocsp_cach
 
 void read_ocsp_cache(reading& to, const entry& one) {
   const std::size_t first_error = to.errors.size();
-  ocsp_cache_options made;
-  ocsp_cache_fields.read(to, ocsp_fields(to, one, made.is_on), made);
-  if (made.directory.empty()) made.directory = ocsp_cache_options().directory;
-  made.save_interval = std::max<duration>(made.save_interval, std::chrono::seconds(1));
-  if (!to.ignore_errors_from(first_error, "ocsp_cache is ignored")) to.into.ocsp.cache = made;
+  ocsp_cache_options cache;
+  ocsp_cache_fields.read(to, ocsp_fields(to, one, cache.is_on), cache);
+  if (cache.directory.empty()) cache.directory = ocsp_cache_options().directory;
+  cache.save_interval = std::max<duration>(cache.save_interval, std::chrono::seconds(1));
+  if (!to.ignore_errors_from(first_error, "ocsp_cache is ignored")) to.into.ocsp.cache = cache;
 }
 
 constexpr auto ocsp_rows = rows_for<options, &options::ocsp>({
     {"ocsp", custom<read_ocsp, &stapling_fields, &options::ocsp>("boolean or block"),
      "Staple the status of our certificates, and check that of routes and gateways",
-     judged_by(judge_ocsp, "changes"), omit_default},
+     judged_by(check_ocsp_change, "changes"), omit_default},
     {"ocsp_cache",
      custom<read_ocsp_cache, &ocsp_cache_fields, &ocsp_options::cache>("boolean or block"),
      "Keep the responses about peers' certificates (default: true)",
@@ -175,17 +175,17 @@ constexpr block_of<ocsp_peer_options> ocsp_peer_fields("OCSP Peer", ocsp_peer_ro
 constexpr option_table ocsp_table{"OCSP Options", "", ocsp_rows};
 
 ocsp_peer_options read_ocsp_peer(reading& to, const entry& one) {
-  ocsp_peer_options made;
+  ocsp_peer_options peer_options;
   // An empty variable must not turn the check off.
   if (one.content.as<bool>() == nullptr && one.content.as<map>() == nullptr) {
     to.error(one.content.where, one.key + " must be a boolean or a block");
-    return made;
+    return peer_options;
   }
-  ocsp_peer_fields.read(to, ocsp_fields(to, one, made.verifies), made);
+  ocsp_peer_fields.read(to, ocsp_fields(to, one, peer_options.verifies), peer_options);
   if (one.content.as<map>() != nullptr && find_field(one.content, "verify") == nullptr)
     to.without_effect(one, "the block lacks verify: true");
-  if (made.timeout == duration::zero()) made.timeout = ocsp_peer_options().timeout;
-  return made;
+  if (peer_options.timeout == duration::zero()) peer_options.timeout = ocsp_peer_options().timeout;
+  return peer_options;
 }
 
 void settle_ocsp(reading& to) {

@@ -71,15 +71,15 @@ std::optional<std::string> resolver_url_in(std::string_view text) {
 }
 
 void read_resolver_text(reading& to, const value& from, const std::string& text) {
-  resolver_options& made = to.into.operators.resolver;
+  resolver_options& resolver = to.into.operators.resolver;
   if (const auto address = resolver_url_in(text)) {
     const url parsed = parse_url(*address);
     if (!parsed.error.empty() || parsed.host.empty() || !is_named("http https", parsed.scheme))
       to.error(from.where, "error parsing account resolver: the URL needs http:// or https://");
-    made.kind = resolver_kind::url;
-    made.url = *address;
+    resolver.kind = resolver_kind::url;
+    resolver.url = *address;
   } else if (is_named("mem memory", text)) {
-    made.kind = resolver_kind::memory;
+    resolver.kind = resolver_kind::memory;
   }
 }
 
@@ -155,18 +155,18 @@ result<> check_resolver(const resolver_options& of) {
 
 void read_resolver(reading& to, const entry& one) {
   if (is_switched_off(one) || (one.content.is_variable && !is_named("resolver", one.key))) return;
-  resolver_options& made = to.into.operators.resolver = {};
+  resolver_options& resolver = to.into.operators.resolver = {};
   if (const auto* const text = one.content.as<std::string>())
     read_resolver_text(to, one.content, *text);
   std::string hint;
   if (const auto* const fields = one.content.as<map>())
-    hint = resolver_fields.read_leniently(to, "resolver", *fields, made);
-  if (made.kind == resolver_kind::none)
+    hint = resolver_fields.read_leniently(to, "resolver", *fields, resolver);
+  if (resolver.kind == resolver_kind::none)
     to.error(one.content.where,
              "error parsing account resolver, should be MEM or URL(\"url\") or a map containing "
              "dir and type state=[FULL|CACHE]" +
                  hint);
-  else if (const auto checked = check_resolver(made); !checked)
+  else if (const auto checked = check_resolver(resolver); !checked)
     to.error(one.content.where, checked.error + hint);
 }
 
@@ -179,12 +179,12 @@ void read_resolver_tls(reading& to, const entry& one) {
     to.note(
         "pinned_certs has no effect in resolver_tls: to trust only the account server, name an "
         "authority that signs nothing else in ca_file");
-  resolver_tls& made = to.into.operators.tls;
-  made.ca_file = block->ca_file;
-  made.is_insecure = !block->rules.verifies_servers;
+  resolver_tls& tls_settings = to.into.operators.tls;
+  tls_settings.ca_file = block->ca_file;
+  tls_settings.is_insecure = !block->rules.verifies_servers;
   if (block->certificates.empty()) return;
-  made.cert_file = block->certificates.front().cert_file;
-  made.key_file = block->certificates.front().key_file;
+  tls_settings.cert_file = block->certificates.front().cert_file;
+  tls_settings.key_file = block->certificates.front().key_file;
 }
 
 void read_preload(reading& to, const entry& one) {
@@ -243,7 +243,7 @@ std::optional<value> preload_value(const options& of) {
   return value{std::move(block)};
 }
 
-void judge_operators(reload_plan& plan, const options& now, const options& next) {
+void check_operators_change(reload_plan& plan, const options& now, const options& next) {
   const auto tokens = [](const options& of) {
     std::set<std::string_view> all;
     for (const trusted_operator& each : of.operators.trusted) all.insert(each.token);
@@ -254,7 +254,7 @@ void judge_operators(reload_plan& plan, const options& now, const options& next)
 }
 
 /// Another store would not know which tokens are outdated, so revoked users could return.
-void judge_resolver(reload_plan& plan, const options& now, const options& next) {
+void check_resolver_change(reload_plan& plan, const options& now, const options& next) {
   const resolver_options& before = now.operators.resolver;
   const resolver_options& after = next.operators.resolver;
   if (before == after) return;
@@ -264,7 +264,7 @@ void judge_resolver(reload_plan& plan, const options& now, const options& next) 
     plan.refuse("config reload not supported for resolver: its type or dir has changed");
 }
 
-void judge_resolver_tls(reload_plan& plan, const options& now, const options& next) {
+void check_resolver_tls_change(reload_plan& plan, const options& now, const options& next) {
   const resolver_tls& after = next.operators.tls;
   if (now.operators.tls == after) return;
   plan.add_change("Reloaded: resolver_tls");
@@ -279,7 +279,7 @@ void judge_resolver_tls(reload_plan& plan, const options& now, const options& ne
       plan.refusal = "resolver_tls: cannot read " + *path;
 }
 
-void judge_preload(reload_plan& plan, const options& now, const options& next) {
+void check_preload_change(reload_plan& plan, const options& now, const options& next) {
   const auto& before = now.operators.preloaded;
   const auto& after = next.operators.preloaded;
   if (before == nullptr || after == nullptr ? before != after : *before != *after)
@@ -290,7 +290,7 @@ constexpr auto operator_rows = rows_for<options, &options::operators>({
     {"operator operators root roots root_operator root_operators",
      read_by<read_operators, &operator_options::sources>("file or token, or a list of them"),
      "Operators whose keys sign accounts; turns operator mode on",
-     judged_by(judge_operators, "refused"), omit_default},
+     judged_by(check_operators_change, "refused"), omit_default},
     {"trusted trusted_keys",
      read_by<read_trusted_keys, &operator_options::trusted_keys>("key, or a list of keys"),
      "Public keys that sign accounts, in place of operator tokens", refused_as("TrustedKeys"),
@@ -298,12 +298,13 @@ constexpr auto operator_rows = rows_for<options, &options::operators>({
     {"resolver account_resolver accounts_resolver",
      custom<read_resolver, resolver_value>("MEMORY, URL(address) or a block"),
      "Where account tokens come from (default: the operator's account_server_url)",
-     judged_by(judge_resolver, "changes, except type and dir"), resolver_fields},
+     judged_by(check_resolver_change, "changes, except type and dir"), resolver_fields},
     {"resolver_preload", custom<read_preload, preload_value>("block of keys and tokens"),
-     "Account tokens that the resolver has from the start", judged_by(judge_preload, "changes")},
+     "Account tokens that the resolver has from the start",
+     judged_by(check_preload_change, "changes")},
     {"resolver_tls", custom<read_resolver_tls, resolver_tls_value>("block"),
      "ca_file, cert_file, key_file and insecure for a resolver with an https URL",
-     judged_by(judge_resolver_tls, "changes"), tls_fields},
+     judged_by(check_resolver_tls_change, "changes"), tls_fields},
     {"resolver_pinned_accounts",
      read_by<read_pinned_accounts, &operator_options::pinned_accounts>("key, or a list of keys"),
      "The only accounts whose users may log in, besides the system account", applied, omit_default},

@@ -16,14 +16,14 @@ constexpr block_of<auth::trusted_proxy> trusted_proxy_fields("Trusted Proxy", tr
 void read_trusted_proxy(reading& to, const value& from) {
   const map* const fields = to.fields(from);
   if (fields == nullptr) return;
-  auth::trusted_proxy made{};
-  trusted_proxy_fields.read(to, *fields, made);
+  auth::trusted_proxy proxy{};
+  trusted_proxy_fields.read(to, *fields, proxy);
   using auth::key_role;
   for (const key_role role :
        {key_role::user, key_role::account, key_role::server, key_role::cluster, key_role::op})
-    if (const auto key = auth::read_nkey(role, made.text)) {
-      made.key = *key;
-      return to.into.authorization.proxies.push_back(std::make_shared<auth::trusted_proxy>(made));
+    if (const auto key = auth::read_nkey(role, proxy.text)) {
+      proxy.key = *key;
+      return to.into.authorization.proxies.push_back(std::make_shared<auth::trusted_proxy>(proxy));
     }
   // The text is not shown, because it may be a seed.
   to.error(from.where, "invalid proxy key: a public nkey is needed");

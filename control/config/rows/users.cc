@@ -10,7 +10,7 @@
 namespace wirebird::config {
 
 struct user_draft {
-  auth::user made;
+  auth::user user;
   std::string nkey;
 };
 
@@ -75,11 +75,11 @@ std::optional<user> read_user(reading& to, const value& from) {
   }
   user_draft draft;
   user_fields.read(to, *fields, draft);
-  auto& [made, nkey] = draft;
-  made.key = auth::read_nkey(auth::key_role::user, nkey);
-  if (!nkey.empty() && made.name.empty()) made.name = nkey;
-  check_user(to, from.where, made, nkey);
-  return std::move(made);
+  auto& [user, nkey] = draft;
+  user.key = auth::read_nkey(auth::key_role::user, nkey);
+  if (!nkey.empty() && user.name.empty()) user.name = nkey;
+  check_user(to, from.where, user, nkey);
+  return std::move(user);
 }
 
 std::optional<value> connection_kinds_value(std::uint8_t mask) {
@@ -106,12 +106,12 @@ std::optional<value> user_password_value(const user& of) {
   return of.key ? std::nullopt : std::optional(secret_value(of.password, "PASSWORD_"));
 }
 
-constexpr auto user_rows = rows_for<user_draft, &user_draft::made>({
-    {"user username", custom<read_user_name, user_name_value, &user_draft::made>("text"),
+constexpr auto user_rows = rows_for<user_draft, &user_draft::user>({
+    {"user username", custom<read_user_name, user_name_value, &user_draft::user>("text"),
      "Name of the user"},
     {"nkey", as_text<&user_draft::nkey>, "Public key of the user, in place of name and password",
      omit_default},
-    {"password pass", custom<read_user_password, user_password_value, &user_draft::made>("text"),
+    {"password pass", custom<read_user_password, user_password_value, &user_draft::user>("text"),
      "Password, in clear or as a bcrypt hash"},
     {"permissions permission authorization", as_permissions<&user::may>,
      "What the user may do (default: default_permissions, or everything)"},
@@ -143,7 +143,7 @@ std::vector<user> read_users(reading& to, const entry& one) {
     to.error(one.content.where, "Expected users field to be an array, got " + shown(one.content));
   else
     for (const value& element : *list)
-      if (auto made = read_user(to, element)) users.push_back(std::move(*made));
+      if (auto parsed_user = read_user(to, element)) users.push_back(std::move(*parsed_user));
   return users;
 }
 

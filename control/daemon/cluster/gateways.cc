@@ -72,16 +72,16 @@ void gateways::plan(const std::string& cluster, instant now, bool was_connected)
   connect.tls_required = settings_.has_tls;
   connect.name = server_.server_id;
   connect.gateway = settings_.name;
-  remote_settings made{.connect = protocol::to_json(connect),
-                       .label = "gateway " + cluster_label(cluster),
-                       .backoff_max = settings_.backoff_max,
-                       .reconnect_reports = is_configured ? 1U : 60U};
+  remote_settings remote{.connect = protocol::to_json(connect),
+                         .label = "gateway " + cluster_label(cluster),
+                         .backoff_max = settings_.backoff_max,
+                         .reconnect_reports = is_configured ? 1U : 60U};
   if (is_configured)
-    made.urls = configured->second;
+    remote.urls = configured->second;
   else if (!has_connection(cluster, false))
-    made.attempts_max =
+    remote.attempts_max =
         std::uint64_t{settings_.connect_retries} + (was_connected ? attempts_after_loss : 1);
-  dialer_.configure(cluster, std::move(made), now);
+  dialer_.configure(cluster, std::move(remote), now);
 }
 
 void gateways::learn(const std::string& cluster, const std::vector<std::string>& urls,

@@ -15,15 +15,15 @@ void leaf_nodes::configure(const std::string& settings, instant now) {
     if (std::ranges::count(settings_.remotes, each.key, &leaf_settings::remote::key) == 0)
       dialer_.remove(each.key);
   for (const leaf_settings::remote& each : settings_.remotes) {
-    remote_settings made{.connect = "{}",
-                         .label = "the leafnode remote of account \"" + each.account + "\"",
-                         .randomize = std::ranges::count(each.flags, "no_randomize") == 0,
-                         .pause = settings_.reconnect,
-                         .connect_reports = server.connect_reports,
-                         .reconnect_reports = server.reconnect_reports};
-    for (const std::string& url : each.urls) made.urls.push_back(host_port::parse(url));
-    if (!each.proxies.empty()) made.proxy = host_port::parse(each.proxies.front());
-    dialer_.configure(each.key, std::move(made), now);
+    remote_settings remote{.connect = "{}",
+                           .label = "the leafnode remote of account \"" + each.account + "\"",
+                           .randomize = std::ranges::count(each.flags, "no_randomize") == 0,
+                           .pause = settings_.reconnect,
+                           .connect_reports = server.connect_reports,
+                           .reconnect_reports = server.reconnect_reports};
+    for (const std::string& url : each.urls) remote.urls.push_back(host_port::parse(url));
+    if (!each.proxies.empty()) remote.proxy = host_port::parse(each.proxies.front());
+    dialer_.configure(each.key, std::move(remote), now);
   }
   announce_urls();
 }

@@ -133,9 +133,9 @@ instant link_table::next_time() const {
 }
 
 cluster_view link_table::view() const {
-  cluster_view made;
-  for_each_decider([&](link_decider& each) { each.show(made); });
-  return made;
+  cluster_view cluster;
+  for_each_decider([&](link_decider& each) { each.show(cluster); });
+  return cluster;
 }
 
 void link_table::set_info(protocol::link_kind kind, std::string_view json) {

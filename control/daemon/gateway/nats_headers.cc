@@ -24,16 +24,16 @@ std::string canonical_name(std::string_view name) {
   for (const std::string_view each : {"traceparent", "tracestate", "baggage"})
     if (is_same_name(name, each)) return std::string(each);
   constexpr char case_offset = 'a' - 'A';
-  std::string made(name);
+  std::string canonical(name);
   bool begins_word = true;
-  for (char& letter : made) {
+  for (char& letter : canonical) {
     if (begins_word && letter >= 'a' && letter <= 'z')
       letter = static_cast<char>(letter - case_offset);
     else if (!begins_word && letter >= 'A' && letter <= 'Z')
       letter = static_cast<char>(letter + case_offset);
     begins_word = letter == '-';
   }
-  return made;
+  return canonical;
 }
 
 }  // namespace
@@ -43,20 +43,20 @@ std::optional<std::string> nats_headers_of(std::string_view fields,
   if (!is_utf8(fields)) return std::nullopt;
   const bool wants_canonical = settings.header_names != "original";
   const bool wants_original = settings.header_names != "canonical";
-  std::string made = "NATS/1.0\r\n";
+  std::string header_block = "NATS/1.0\r\n";
   for_each_field(fields, [&](std::string_view name, std::string_view value) {
     const auto append_as = [&](std::string_view spelling) {
-      if (settings.utf8_headers) return append_field(made, spelling, value);
-      made.append(spelling).append(": ").append(
+      if (settings.utf8_headers) return append_field(header_block, spelling, value);
+      header_block.append(spelling).append(": ").append(
           protocol::percent_encoded(value, protocol::unescaped_bytes::ascii));
-      made += "\r\n";
+      header_block += "\r\n";
     };
     const std::string first = wants_canonical ? canonical_name(name) : std::string(name);
     append_as(first);
     if (wants_original && first != name) append_as(name);
   });
-  made += "\r\n";
-  return made;
+  header_block += "\r\n";
+  return header_block;
 }
 
 }  // namespace wirebird::control::gateway

@@ -50,8 +50,8 @@ std::string outer_location(std::string_view location, const proxied_request& of)
 }
 
 std::string outer_cookie(std::string_view cookie, std::string_view prefix) {
-  std::string made(cookie.substr(0, cookie.find(';')));
-  for (std::string_view rest = cookie.substr(made.size()); !rest.empty();) {
+  std::string rewritten(cookie.substr(0, cookie.find(';')));
+  for (std::string_view rest = cookie.substr(rewritten.size()); !rest.empty();) {
     const std::string_view attribute = rest.substr(0, rest.find(';', 1));  // begins with `;`
     rest.remove_prefix(attribute.size());
     const std::size_t equals = attribute.find('=');
@@ -59,11 +59,11 @@ std::string outer_cookie(std::string_view cookie, std::string_view prefix) {
                          is_same_name(without_blanks(attribute.substr(1, equals - 1)), "Path");
     const std::string_view path = is_path ? without_blanks(attribute.substr(equals + 1)) : "";
     if (path.starts_with('/') && path != "/")
-      made.append("; Path=").append(with_prefix(path, prefix));
+      rewritten.append("; Path=").append(with_prefix(path, prefix));
     else
-      made += attribute;
+      rewritten += attribute;
   }
-  return made;
+  return rewritten;
 }
 
 }  // namespace wirebird::control::gateway

@@ -134,10 +134,10 @@ std::shared_ptr<engine_query> engine_jsz_query(const query& asked) {
   // Their sum has overflowed in nats-server.
   for (const char* const name : {"offset", "limit"})
     options.add_unless_zero(name, std::clamp<std::int64_t>(asked.integer(name), 0, INT32_MAX / 2));
-  auto made = make_engine_query("JSZ", std::move(options).finish(), 10s);
+  auto jsz_query = make_engine_query("JSZ", std::move(options).finish(), 10s);
   // A follower would not answer the option `leader_only` at all, just like an engine that hangs.
-  made->is_for_leader = asked.boolean("leader-only");
-  return made;
+  jsz_query->is_for_leader = asked.boolean("leader-only");
+  return jsz_query;
 }
 
 bool is_engine_leader(const engine_query& jsz) {
@@ -175,18 +175,18 @@ std::shared_ptr<engine_query> engine_raftz_query(const query& asked) {
   protocol::json_object_writer options;
   options.add_if_set("account", asked.text("acc"));
   options.add_if_set("group", asked.text("group"));
-  auto made = make_engine_query("RAFTZ", std::move(options).finish(), 2s);
-  made->is_optional = true;
-  return made;
+  auto raftz_query = make_engine_query("RAFTZ", std::move(options).finish(), 2s);
+  raftz_query->is_optional = true;
+  return raftz_query;
 }
 
 std::shared_ptr<engine_query> engine_ipqueuesz_query(const query& asked) {
   protocol::json_object_writer options;
   options.add("all", asked.boolean("all"));
   options.add_if_set("filter", asked.text("queues"));
-  auto made = make_engine_query("IPQUEUESZ", std::move(options).finish(), 2s);
-  made->is_optional = true;
-  return made;
+  auto queues_query = make_engine_query("IPQUEUESZ", std::move(options).finish(), 2s);
+  queues_query->is_optional = true;
+  return queues_query;
 }
 
 page render_engine_data(const engine_query& asked) {
@@ -194,9 +194,9 @@ page render_engine_data(const engine_query& asked) {
 }
 
 std::shared_ptr<engine_query> engine_varz_query() {
-  auto made = make_engine_query("VARZ", "", 2s);
-  made->is_optional = true;
-  return made;
+  auto varz_query = make_engine_query("VARZ", "", 2s);
+  varz_query->is_optional = true;
+  return varz_query;
 }
 
 void add_engine_object(json_text& out, const char* key, const engine_query& asked) {

@@ -81,14 +81,14 @@ bool connection_limits::on_message(std::string_view subject, std::string_view bo
     std::ranges::for_each(list->get_array(), note);
   else
     note(said);
-  tell_wirebird();
+  send_remote_counts();
   return true;
 }
 
 void connection_limits::on_leaving(std::string_view server_id) {
   numbers_.forget(server_id);
   leaves_.forget(server_id);
-  tell_wirebird();
+  send_remote_counts();
 }
 
 void connection_limits::tick() {
@@ -113,7 +113,7 @@ void connection_limits::tick() {
       numbers_.changed().insert(id);
       if (accounts->all()[id].max_leafnodes) leaves_.changed().insert(id);
     }
-  tell_wirebird();
+  send_remote_counts();
   timer_.expires_after(limits_tick);
   timer_.async_wait([this](boost::system::error_code error) {
     if (!error) tick();
@@ -139,13 +139,13 @@ void connection_limits::ask() {
   if (!names.empty()) send();
 }
 
-void connection_limits::tell_wirebird() {
-  tell_wirebird(numbers_, false);
-  tell_wirebird(leaves_, true);
+void connection_limits::send_remote_counts() {
+  send_remote_counts(numbers_, false);
+  send_remote_counts(leaves_, true);
 }
 
 /// What the link does not take waits for the next tick.
-void connection_limits::tell_wirebird(remote_clients& numbers, bool of_leaf_nodes) {
+void connection_limits::send_remote_counts(remote_clients& numbers, bool of_leaf_nodes) {
   using message = protocol::plane::remote_connections;
   std::set<std::uint32_t>& changed = numbers.changed();
   while (!changed.empty()) {

@@ -37,8 +37,8 @@ class connection_limits {
  private:
   void tick();
   void ask();
-  void tell_wirebird();
-  void tell_wirebird(remote_clients&, bool of_leaf_nodes);
+  void send_remote_counts();
+  void send_remote_counts(remote_clients&, bool of_leaf_nodes);
 
   std::string server_id_;
   std::string inbox_;

@@ -21,7 +21,7 @@ engine_reports::event_kind engine_reports::on_event(std::string_view json, std::
   server_ = boost::json::serialize(server);
   statistics_ = statistics.is_object() ? boost::json::serialize(statistics) : "";
   restarts_ = restarts;
-  heard_at_ = now;
+  reported_at_ = now;
   if (statistics_.empty()) return event_kind::end;
   return is_first ? event_kind::first_statistics : event_kind::statistics;
 }
@@ -32,7 +32,7 @@ engine_reports::engine_state engine_reports::state(const protocol::plane::engine
   if (!has_reported()) return engine.restarts == 0 ? engine_state::starting : engine_state::down;
   // An engine sends its first events before the settings have its ID.
   const bool has_exited = engine.id.empty() && engine.restarts != restarts_;
-  return has_exited || statistics_.empty() || now - heard_at_ > silence_max
+  return has_exited || statistics_.empty() || now - reported_at_ > silence_max
              ? engine_state::down
              : engine_state::reported;
 }

@@ -40,7 +40,7 @@ class engine_reports {
   std::string server_;
   std::string statistics_;  ///< empty after the engine has announced its end
   std::uint64_t restarts_ = 0;
-  clock::time_point heard_at_{};
+  clock::time_point reported_at_{};
 };
 
 }  // namespace wirebird::control

@@ -29,7 +29,7 @@ void remote_clients::keep_only(std::span<const std::string> server_ids, clock::t
   for (auto server = servers_.begin(); server != servers_.end();) {
     const bool is_gone = std::ranges::find(server_ids, server->first) == server_ids.end();
     std::erase_if(server->second, [&](const auto& each) {
-      const bool is_stale = is_gone || now - each.second.heard > age_max;
+      const bool is_stale = is_gone || now - each.second.reported_at > age_max;
       if (is_stale) changed_.insert(each.first);
       return is_stale;
     });

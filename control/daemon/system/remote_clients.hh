@@ -39,7 +39,7 @@ class remote_clients {
  private:
   struct number {
     std::uint32_t clients;
-    clock::time_point heard;
+    clock::time_point reported_at;
   };
   /// By server and account; no number is zero.
   std::map<std::string, std::map<std::uint32_t, number>, std::less<>> servers_;

@@ -21,8 +21,8 @@ constexpr std::uint64_t listing_bytes_per_asset = 4096;
 
 }  // namespace
 
-stream_watch::stream_watch(boost::asio::io_context& loop, surroundings around)
-    : loop_(loop), around_(std::move(around)), timer_(loop) {
+stream_watch::stream_watch(boost::asio::io_context& loop, surroundings dependencies)
+    : loop_(loop), dependencies_(std::move(dependencies)), timer_(loop) {
   begin_round_after(sample_retry_pause);
 }
 
@@ -34,7 +34,7 @@ void stream_watch::begin_round_after(clock::duration pause) {
 }
 
 void stream_watch::ask_for_totals() {
-  engine_requests* const engine = around_.engine();
+  engine_requests* const engine = dependencies_.engine();
   if (engine == nullptr) {
     latest_ = nullptr;
     answered_at_ = clock::now();
@@ -50,17 +50,17 @@ void stream_watch::ask_for_totals() {
 
 void stream_watch::on_no_answer() {
   // While the engine starts, a request fails at once.
-  if (clock::now() - answered_at_ >= sample_interval + totals_timeout) around_.on_silence();
+  if (clock::now() - answered_at_ >= sample_interval + totals_timeout) dependencies_.on_silence();
   begin_round_after(sample_retry_pause);
 }
 
 void stream_watch::on_totals(const std::shared_ptr<engine_query>& answered) {
   answered_at_ = clock::now();
-  engine_requests* const engine = around_.engine();
+  engine_requests* const engine = dependencies_.engine();
   if (engine == nullptr || answered_at_ < next_list_at_) return begin_round_after(sample_interval);
   const streams::sample totals = streams::read_sample(answered->response, {}, 0);
-  const auto most =
-      std::min<std::uint64_t>(streams::assets_max, around_.max_pending() / listing_bytes_per_asset);
+  const auto most = std::min<std::uint64_t>(streams::assets_max,
+                                            dependencies_.max_pending() / listing_bytes_per_asset);
   // One failure may be the engine's. After more, the list is too large: metadata can make it so.
   if (answered_at_ - failed_at_ > failed_listing_pause) failed_listings_ = 0;
   const bool is_partial =
@@ -81,15 +81,15 @@ void stream_watch::read(const std::shared_ptr<engine_query>& answered, bool is_p
   if (!is_partial) failed_listings_ = 0;
   next_list_at_ =
       clock::now() + std::chrono::milliseconds(answered->response.size() / listing_bytes_per_ms);
-  around_.run_off_loop([this, answered, is_partial, previous = latest_] {
+  dependencies_.run_off_loop([this, answered, is_partial, previous = latest_] {
     const auto now = std::chrono::duration_cast<std::chrono::milliseconds>(
         std::chrono::system_clock::now().time_since_epoch());
     const streams::sample none;
-    const auto made = std::make_shared<streams::sample>(
+    const auto new_sample = std::make_shared<streams::sample>(
         streams::read_sample(answered->response, previous ? *previous : none, now.count()));
-    made->is_partial = is_partial;
-    boost::asio::post(loop_, [this, made] {
-      latest_ = made;
+    new_sample->is_partial = is_partial;
+    boost::asio::post(loop_, [this, new_sample] {
+      latest_ = new_sample;
       begin_round_after(sample_interval);
     });
   });

@@ -44,7 +44,7 @@ class stream_watch {
   void read(const std::shared_ptr<engine_query>&, bool is_partial);
 
   boost::asio::io_context& loop_;
-  surroundings around_;
+  surroundings dependencies_;
   boost::asio::steady_timer timer_;
   std::shared_ptr<const streams::sample> latest_;
   clock::time_point answered_at_ = clock::now();

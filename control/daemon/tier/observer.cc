@@ -24,8 +24,9 @@ page refusal(unsigned status, std::string text) {
 
 }  // namespace
 
-observer::observer(boost::asio::io_context& loop, const std::string& server_id, surroundings around)
-    : around_(std::move(around)),
+observer::observer(boost::asio::io_context& loop, const std::string& server_id,
+                   surroundings dependencies)
+    : dependencies_(std::move(dependencies)),
       inbox_("$SYS._TIER." + server_id + "."),
       roster_(server_id, read_clocks()),
       round_timer_(loop),
@@ -37,7 +38,7 @@ observer::observer(boost::asio::io_context& loop, const std::string& server_id, 
 
 void observer::tick() {
   const moment now = read_clocks();
-  roster_.review(around_.cluster(), now);
+  roster_.review(dependencies_.cluster(), now);
   while (!open_.empty() && open_.begin()->second.deadline <= now.steady)
     open_.extract(open_.begin())
         .mapped()
@@ -74,7 +75,7 @@ void observer::begin_round() {
   const moment now = read_clocks();
   round_at_ = now.steady;
   awaited_ = 1;
-  roster_.review(around_.cluster(), now);
+  roster_.review(dependencies_.cluster(), now);
   // A server's name must be known before the links to it are read.
   ask_all("STATSZ");
   ask_all("NODEZ");
@@ -90,25 +91,25 @@ void observer::begin_round() {
 
 void observer::ask_all(const std::string& kind, std::string_view body) {
   const node_request asked{"$SYS.REQ.SERVER.PING." + kind, std::string(body)};
-  const bool is_sent = around_.publish(asked.subject, asked.body, inbox_ + kind);
+  const bool is_sent = dependencies_.publish(asked.subject, asked.body, inbox_ + kind);
   if (is_sent && kind == "STATSZ") roster_.on_asked(read_clocks());
   ++awaited_;
-  ask_self(asked, [this, kind](const page& made) {
-    read_report(roster_, kind, made.body, read_clocks());
+  ask_self(asked, [this, kind](const page& response) {
+    read_report(roster_, kind, response.body, read_clocks());
     advance_round();
   });
 }
 
 void observer::ask_self(const node_request& asked, respond user) {
   if (auto plan = plan_answer(asked.subject, asked.body, context_))
-    around_.show(std::move(*plan), std::move(user));
+    dependencies_.show(std::move(*plan), std::move(user));
   else
     user({});
 }
 
 void observer::advance_round() {
   if (--awaited_ > 0) return;
-  roster_.review(around_.cluster(), read_clocks());
+  roster_.review(dependencies_.cluster(), read_clocks());
   for (const auto& each : std::exchange(waiting_, {})) each();
 }
 
@@ -140,11 +141,13 @@ void observer::ask_node(const query& asked, const viewer& asking, const respond&
     return user(refusal(503, "too many requests wait for other nodes"));
   const std::uint64_t number = ++last_number_;
   const bool is_self = target->id == roster_.own_id();
-  if (!is_self && !around_.publish(request.subject, request.body, inbox_ + std::to_string(number)))
+  if (!is_self &&
+      !dependencies_.publish(request.subject, request.body, inbox_ + std::to_string(number)))
     return user(refusal(503, "this server cannot send requests in the system account now"));
   open_[number] = {target->id, clock::now() + node_timeout, user, std::move(listing)};
   if (is_self)
-    ask_self(request, [this, number](const page& made) { on_node_answer(number, made.body); });
+    ask_self(request,
+             [this, number](const page& response) { on_node_answer(number, response.body); });
 }
 
 void observer::on_node_answer(std::uint64_t number, std::string_view json) {

@@ -76,7 +76,7 @@ class observer {
   [[nodiscard]] std::string list_streams(const open_request&, std::string_view jsz);
   void tick();
 
-  surroundings around_;
+  surroundings dependencies_;
   std::string inbox_;
   roster roster_;
   message_context context_{.number = 0, .active_servers = 1};

@@ -58,12 +58,12 @@ traffic_counts::counts counts_in(const json::value& of, const std::string& recei
 traffic_counts counts_of_statsz(const json::value& statsz, moment now) {
   if (member(statsz, "received_from_clients").is_object())
     return {counts_in(statsz, "received_from_clients", "sent_to_clients"), {}, now};
-  traffic_counts made{counts_in(statsz), {}, now};
+  traffic_counts counts{counts_in(statsz), {}, now};
   for (const auto& [list, id] : {std::pair("routes", "rid"), std::pair("gateways", "gwid")})
     for (const json::value& each : elements(member(statsz, list)))
-      if (made.links.size() < counted_links_max)
-        made.links[id + std::to_string(number(member(each, id)))] = counts_in(each);
-  return made;
+      if (counts.links.size() < counted_links_max)
+        counts.links[id + std::to_string(number(member(each, id)))] = counts_in(each);
+  return counts;
 }
 
 void add_point(node& of, const json::value& statsz, moment now) {
@@ -247,7 +247,7 @@ void read_report(roster& all, std::string_view kind, std::string_view document, 
   for (const json::value& tag : elements(member(server, "tags")))
     if (text(tag) == protocol::engine_tag) return;
   node* const from =
-      all.on_heard(id, text(member(server, "name")), text(member(server, "cluster")), now);
+      all.on_server_message(id, text(member(server, "name")), text(member(server, "cluster")), now);
   if (from == nullptr) return;
   if (is_end) from->is_leaving = true;
   if (member(whole, "statsz").is_object()) read_statsz(*from, member(whole, "statsz"), now);

@@ -36,8 +36,8 @@ const node* roster::find(std::string_view id) const noexcept {
   return found != nodes_.end() ? &found->second : nullptr;
 }
 
-node* roster::add(node made, bool is_news, moment now) {
-  const bool is_back = made.reporter.empty() && remove_predecessors(made);
+node* roster::add(node new_node, bool has_just_joined, moment now) {
+  const bool is_back = new_node.reporter.empty() && remove_predecessors(new_node);
   if (nodes_.size() == nodes_max) {
     const auto oldest = std::ranges::min_element(nodes_, {}, [](const auto& each) {
       return std::pair(!each.second.is_gone(), each.second.since_ns);
@@ -45,13 +45,13 @@ node* roster::add(node made, bool is_news, moment now) {
     if (!oldest->second.is_gone()) return nullptr;
     nodes_.erase(oldest);
   }
-  made.since_ns = now.wall_ns;
+  new_node.since_ns = now.wall_ns;
   if (is_back)
-    add_event(made, "node_back", "it has restarted", now);
-  else if (is_news)
-    add_event(made, "node_joined", "", now);
-  const std::string id = made.id;
-  return &nodes_.emplace(id, std::move(made)).first->second;
+    add_event(new_node, "node_back", "it has restarted", now);
+  else if (has_just_joined)
+    add_event(new_node, "node_joined", "", now);
+  const std::string id = new_node.id;
+  return &nodes_.emplace(id, std::move(new_node)).first->second;
 }
 
 bool roster::remove_predecessors(const node& server) {
@@ -68,8 +68,8 @@ bool roster::remove_predecessors(const node& server) {
   return was_gone;
 }
 
-node* roster::on_heard(const std::string& id, const std::string& name, const std::string& cluster,
-                       moment now) {
+node* roster::on_server_message(const std::string& id, const std::string& name,
+                                const std::string& cluster, moment now) {
   const auto known = nodes_.find(id);
   node* const one = known != nodes_.end()
                         ? &known->second

@@ -33,11 +33,11 @@ class roster {
   roster(std::string own_id, moment now);
 
   /// A server has sent a message. returns: its node, or null if the roster is full.
-  [[nodiscard]] node* on_heard(const std::string& id, const std::string& name,
-                               const std::string& cluster, moment now);
-  /// Adds a node with a new id, if need be in place of one that is gone. `is_news`: it has joined
-  /// just now, and gets an event. returns: the node, or null if the roster is full.
-  [[nodiscard]] node* add(node made, bool is_news, moment now);
+  [[nodiscard]] node* on_server_message(const std::string& id, const std::string& name,
+                                        const std::string& cluster, moment now);
+  /// Adds a node with a new id, if need be in place of one that is gone. `has_just_joined`: it has
+  /// joined just now, and gets an event. returns: the node, or null if the roster is full.
+  [[nodiscard]] node* add(node new_node, bool has_just_joined, moment now);
   /// Requests have been sent to all servers.
   void on_asked(moment now);
   /// Updates the states from this server's routes and the links that others have reported.

@@ -30,20 +30,20 @@ std::string routed_reply_prefix(const config::options& options, std::string_view
 protocol::plane::gateway_settings gateway_settings_of(const config::options& options,
                                                       std::uint16_t port) {
   const config::gateway_options& from = options.gateways;
-  protocol::plane::gateway_settings made;
-  protocol::assign_part<protocol::plane::gateway_block>(made, from);
+  protocol::plane::gateway_settings settings;
+  protocol::assign_part<protocol::plane::gateway_block>(settings, from);
   for (const config::remote_gateway& each : from.remotes)
     for (const config::route_url& one : each.urls)
-      made.remote_urls.insert(made.remote_urls.end(),
-                              {each.name, config::join_host_port(one.host, one.port)});
-  made.host = from.host;
-  made.port = port;
-  made.url = own_gateway_url(options, port);
-  made.auth_required = !from.user.empty();
-  made.auth_timeout = from.login_time();
-  made.has_tls = from.tls.has_value();
-  if (from.tls) made.tls_timeout = from.tls->rules.timeout;
-  return made;
+      settings.remote_urls.insert(settings.remote_urls.end(),
+                                  {each.name, config::join_host_port(one.host, one.port)});
+  settings.host = from.host;
+  settings.port = port;
+  settings.url = own_gateway_url(options, port);
+  settings.auth_required = !from.user.empty();
+  settings.auth_timeout = from.login_time();
+  settings.has_tls = from.tls.has_value();
+  if (from.tls) settings.tls_timeout = from.tls->rules.timeout;
+  return settings;
 }
 
 void gateway_policy::use(const config::gateway_options& next) {
@@ -70,11 +70,11 @@ dial_terms gateway_policy::dial(const protocol::plane::dial_route& order) const 
   const config::route_url* url = dialled_url(order, urls);
   if (url == nullptr && !urls.empty()) url = &urls.front();
   const bool has_login = url != nullptr && !url->user.empty();
-  dial_terms made = with_server_names(order, urls);
-  made.connect =
+  dial_terms parameters = with_server_names(order, urls);
+  parameters.connect =
       with_login(order.connect, has_login ? link_login{url->user, url->password}
                                           : link_login{options_.user, options_.password});
-  return made;
+  return parameters;
 }
 
 bool gateway_policy::keeps_info(std::string_view json) const {

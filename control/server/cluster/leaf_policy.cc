@@ -37,19 +37,19 @@ bool sign_leaf_login(protocol::leaf_connect& said, std::string_view nonce) {
 }
 
 broker::leaf_remote leaf_remote_of(const config::remote_hub& from, duration dial_timeout) {
-  broker::leaf_remote made;
-  protocol::assign_part<protocol::broker_remote_options>(made, from);
-  made.needs_tls = from.has_secure_url || from.tls.has_value();
-  made.has_tls_first = from.tls && from.tls->rules.greeting_delay != duration::zero();
+  broker::leaf_remote remote;
+  protocol::assign_part<protocol::broker_remote_options>(remote, from);
+  remote.needs_tls = from.has_secure_url || from.tls.has_value();
+  remote.has_tls_first = from.tls && from.tls->rules.greeting_delay != duration::zero();
   if (from.dial_timeout > duration::zero()) dial_timeout = from.dial_timeout;
-  made.dial_timeout = std::min(dial_timeout, leaf_attempt_max);
-  if (!from.proxy) return made;
+  remote.dial_timeout = std::min(dial_timeout, leaf_attempt_max);
+  if (!from.proxy) return remote;
   const config::route_url& address = from.proxy->address;
-  made.has_proxy = true;
+  remote.has_proxy = true;
   if (!address.user.empty())
-    made.proxy_login = (address.user + ":").append(address.password.reveal());
-  made.proxy_timeout = std::min(from.proxy->timeout, leaf_attempt_max);
-  return made;
+    remote.proxy_login = (address.user + ":").append(address.password.reveal());
+  remote.proxy_timeout = std::min(from.proxy->timeout, leaf_attempt_max);
+  return remote;
 }
 
 }  // namespace
@@ -57,61 +57,62 @@ broker::leaf_remote leaf_remote_of(const config::remote_hub& from, duration dial
 std::shared_ptr<const broker::leaf_rules> leaf_rules_of(const config::options& options,
                                                         const broker::login_rules& of_clients) {
   const config::leaf_options& from = options.leaf;
-  auto made = std::make_shared<broker::leaf_rules>();
-  protocol::assign_part<protocol::broker_leaf_options>(*made, from);
-  made->login.required = !from.users.empty() || of_clients.required;
-  made->login.timeout = from.login_time();
+  auto rules = std::make_shared<broker::leaf_rules>();
+  protocol::assign_part<protocol::broker_leaf_options>(*rules, from);
+  rules->login.required = !from.users.empty() || of_clients.required;
+  rules->login.timeout = from.login_time();
   if (from.users.empty() && of_clients.verdict_timeout != duration::zero())
-    made->login.verdict_timeout = std::max(of_clients.verdict_timeout, made->login.timeout);
+    rules->login.verdict_timeout = std::max(of_clients.verdict_timeout, rules->login.timeout);
   const bool has_own_account = !from.account.empty() && options.authorization.is_open();
-  made->account = has_own_account ? from.account : std::string(accounts::global_name);
-  made->tls_required = from.tls.has_value();
-  made->tls_verify = from.tls && from.tls->rules.verifies_clients;
-  static_cast<void>(use_advertised(from.advertise, made->advertised_host, made->advertised_port));
-  made->no_advertise = from.no_advertise;
-  made->cluster = options.cluster.name;
+  rules->account = has_own_account ? from.account : std::string(accounts::global_name);
+  rules->tls_required = from.tls.has_value();
+  rules->tls_verify = from.tls && from.tls->rules.verifies_clients;
+  static_cast<void>(use_advertised(from.advertise, rules->advertised_host, rules->advertised_port));
+  rules->no_advertise = from.no_advertise;
+  rules->cluster = options.cluster.name;
   for (const config::remote_hub& each : from.remotes)
-    if (!each.is_disabled) made->remotes.emplace(each.key, leaf_remote_of(each, from.dial_timeout));
-  made->sign = sign_leaf_login;
-  made->has_jetstream = options.jetstream.is_on;
-  made->domain = options.jetstream.domain;
+    if (!each.is_disabled)
+      rules->remotes.emplace(each.key, leaf_remote_of(each, from.dial_timeout));
+  rules->sign = sign_leaf_login;
+  rules->has_jetstream = options.jetstream.is_on;
+  rules->domain = options.jetstream.domain;
   for (const auto& [account, domain] : options.jetstream.default_domains)
-    if (domain.empty()) made->accounts_without_domain.push_back(account);
-  return made;
+    if (domain.empty()) rules->accounts_without_domain.push_back(account);
+  return rules;
 }
 
 protocol::plane::leaf_settings leaf_settings_of(const config::options& options,
                                                 std::uint16_t port) {
   const config::leaf_options& from = options.leaf;
-  protocol::plane::leaf_settings made;
-  protocol::assign_part<protocol::plane::leaf_block>(made, from);
-  made.is_on = true;
+  protocol::plane::leaf_settings settings;
+  protocol::assign_part<protocol::plane::leaf_block>(settings, from);
+  settings.is_on = true;
   if (port != 0) {
-    made.host = from.host;
-    made.port = port;
-    made.auth_timeout = from.login_time();
-    made.tls_timeout = from.tls ? from.tls->rules.timeout : tls::default_timeout;
-    made.has_tls = from.tls.has_value();
-    made.tls_verifies = from.tls && from.tls->rules.verifies_clients;
-    if (!from.no_advertise) made.urls = std::vector{own_leaf_url(options, port)};
+    settings.host = from.host;
+    settings.port = port;
+    settings.auth_timeout = from.login_time();
+    settings.tls_timeout = from.tls ? from.tls->rules.timeout : tls::default_timeout;
+    settings.has_tls = from.tls.has_value();
+    settings.tls_verifies = from.tls && from.tls->rules.verifies_clients;
+    if (!from.no_advertise) settings.urls = std::vector{own_leaf_url(options, port)};
   }
   for (const config::remote_hub& each : from.remotes) {
     if (each.is_disabled) continue;
     const auto add = [&each](std::vector<std::string>& to, const std::string& value) {
       to.insert(to.end(), {each.key, value});
     };
-    add(made.remote_accounts, each.account);
+    add(settings.remote_accounts, each.account);
     for (const config::route_url& one : each.urls)
-      add(made.remote_urls, config::join_host_port(one.host, one.port));
-    for (const std::string& one : each.denied_imports) add(made.denied_imports, one);
-    for (const std::string& one : each.denied_exports) add(made.denied_exports, one);
-    if (each.is_ordered) add(made.remote_flags, "no_randomize");
-    if (each.ignores_gossip) add(made.remote_flags, "ignore_discovered_servers");
+      add(settings.remote_urls, config::join_host_port(one.host, one.port));
+    for (const std::string& one : each.denied_imports) add(settings.denied_imports, one);
+    for (const std::string& one : each.denied_exports) add(settings.denied_exports, one);
+    if (each.is_ordered) add(settings.remote_flags, "no_randomize");
+    if (each.ignores_gossip) add(settings.remote_flags, "ignore_discovered_servers");
     if (each.proxy)
-      add(made.remote_proxies,
+      add(settings.remote_proxies,
           config::join_host_port(each.proxy->address.host, each.proxy->address.port));
   }
-  return made;
+  return settings;
 }
 
 void leaf_policy::use(const config::options& next) {
@@ -150,10 +151,10 @@ dial_terms leaf_policy::dial(const protocol::plane::dial_route& order) const {
     // The worker reports it like any other invalid file.
     if (said.jwt.empty() || said.jwt.size() > credentials_bytes_max) said.jwt = "unreadable";
   }
-  dial_terms made = with_server_names(order, remote->urls);
-  made.connect = protocol::to_json(said);
-  if (uses_one_worker_) made.worker = 0;
-  return made;
+  dial_terms parameters = with_server_names(order, remote->urls);
+  parameters.connect = protocol::to_json(said);
+  if (uses_one_worker_) parameters.worker = 0;
+  return parameters;
 }
 
 }  // namespace wirebird::agent

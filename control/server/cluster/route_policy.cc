@@ -26,14 +26,14 @@ std::optional<link_login> route_policy::login() const {
 }
 
 dial_terms route_policy::dial(const protocol::plane::dial_route& order) const {
-  dial_terms made = with_server_names(order, cluster_.routes);
+  dial_terms parameters = with_server_names(order, cluster_.routes);
   link_login own;
   if (const config::route_url* const url = dialled_url(order, cluster_.routes))
     own = {url->user, url->password};
   else if (order.needs_login)
     own = {cluster_.user, cluster_.password};
-  made.connect = with_login(order.connect, own);
-  return made;
+  parameters.connect = with_login(order.connect, own);
+  return parameters;
 }
 
 bool route_policy::keeps_info(std::string_view json) const {

@@ -30,8 +30,8 @@ std::size_t route_registry::shared_worker(protocol::link_kind kind, const ip_add
 }
 
 std::size_t route_registry::dialling_worker(const protocol::plane::dial_route& order,
-                                            const dial_terms& terms) {
-  const std::size_t turn = terms.worker ? *terms.worker : next_worker_++;
+                                            const dial_terms& parameters) {
+  const std::size_t turn = parameters.worker ? *parameters.worker : next_worker_++;
   std::size_t chosen = turn % workers_.size();
   worker_loads::candidates among{.count = static_cast<unsigned>(workers_.size())};
   if (const auto peer = parse_ip(order.address); peer && nics_.size() > 1) {
@@ -43,9 +43,9 @@ std::size_t route_registry::dialling_worker(const protocol::plane::dial_route& o
         if (nic.has_worker(chosen))
           among = {nic.first_worker(), static_cast<unsigned>(nic.workers.size())};
     }
-    if (terms.worker) return shared_worker(order.kind, *peer, chosen);
+    if (parameters.worker) return shared_worker(order.kind, *peer, chosen);
   }
-  if (terms.worker || loads_ == nullptr) return chosen;
+  if (parameters.worker || loads_ == nullptr) return chosen;
   const auto preferred = static_cast<unsigned>(chosen);
   const instant now = clock_();
   const std::optional<unsigned> placed =

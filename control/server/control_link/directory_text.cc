@@ -33,7 +33,7 @@ void add_mappings(json_text& out, const protocol::subject_mappings& mappings) {
   out.end_object();
 }
 
-void add_service_terms(json_text& out, const accounts::export_rule& service) {
+void add_service_settings(json_text& out, const accounts::export_rule& service) {
   switch (service.responses) {
     case accounts::response_type::singleton: out.add("response_type", "Singleton"); break;
     case accounts::response_type::streamed: out.add("response_type", "Streamed"); break;
@@ -53,7 +53,7 @@ void add_export(json_text& out, const accounts::export_rule& one, bool is_servic
   out.begin_object();
   out.add("subject", one.subject);
   out.add("type", is_service ? "service" : "stream");
-  if (is_service) add_service_terms(out, one);
+  if (is_service) add_service_settings(out, one);
   if (one.importers && !one.importers->empty()) out.add("approved_accounts", *one.importers);
   out.end_object();
 }
@@ -71,7 +71,7 @@ void add_import(json_text& out, const accounts::import_rule& one, bool is_servic
   out.end_object();
 }
 
-void add_token_facts(json_text& out, const accounts::account& of) {
+void add_token_claims(json_text& out, const accounts::account& of) {
   const jwt::account_claims& claims = *of.claims;
   out.add("jwt", claims.token);
   out.add("issuer_key", claims.issuer);
@@ -118,7 +118,7 @@ std::string line_of(const accounts::account_table& table, accounts::account_id i
                     to, one, is_service,
                     !has_token || table.find_export(one, is_service, defined->name) != nullptr);
               });
-    if (has_token) add_token_facts(out, *defined);
+    if (has_token) add_token_claims(out, *defined);
   }
   return std::move(out).finish() + '\n';
 }

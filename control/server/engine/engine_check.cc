@@ -71,15 +71,15 @@ result<> check_engine_program(const config::options& run, const engine_program& 
   if (!program.error.empty()) return error_result(program.error);
   if (auto safe = check_advisories(run, program.version, program.path); !safe) return safe;
   if (auto fits = check_reservations(run, {}, nullptr); !fits) return fits;
-  config::engine_terms terms;
-  terms.version = program.version;
-  terms.store_dir = store_dir_of(run);
-  terms.link_port = 1;
-  terms.secret = "unused";
-  terms.accounts = config::jetstream_accounts(run);
-  if (auto fits = check_store(program, terms.store_dir, config::has_clustered_engine(run)); !fits)
+  config::engine_inputs inputs;
+  inputs.version = program.version;
+  inputs.store_dir = store_dir_of(run);
+  inputs.link_port = 1;
+  inputs.secret = "unused";
+  inputs.accounts = config::jetstream_accounts(run);
+  if (auto fits = check_store(program, inputs.store_dir, config::has_clustered_engine(run)); !fits)
     return fits;
-  return check_configuration(program, config::derive_engine_configuration(run, terms).body);
+  return check_configuration(program, config::derive_engine_configuration(run, inputs).body);
 }
 
 }  // namespace

@@ -15,20 +15,20 @@ namespace {
 
 configured_accounts as_configured(const jetstream_accounts& all) {
   const auto limit = [](std::int64_t claimed) { return std::max<std::int64_t>(claimed, -1); };
-  configured_accounts made;
+  configured_accounts configured;
   for (const auto& [key, claims] : all) {
     const jwt::jetstream_limits claimed = without_tiers(claims);
-    made.push_back({key,
-                    {.max_memory = limit(claimed.memory_storage),
-                     .max_file = limit(claimed.disk_storage),
-                     .max_streams = limit(claimed.streams),
-                     .max_consumers = limit(claimed.consumers),
-                     .max_ack_pending = limit(claimed.max_ack_pending),
-                     .memory_max_stream_bytes = limit(claimed.memory_max_stream_bytes),
-                     .disk_max_stream_bytes = limit(claimed.disk_max_stream_bytes),
-                     .max_bytes_required = claimed.max_bytes_required}});
+    configured.push_back({key,
+                          {.max_memory = limit(claimed.memory_storage),
+                           .max_file = limit(claimed.disk_storage),
+                           .max_streams = limit(claimed.streams),
+                           .max_consumers = limit(claimed.consumers),
+                           .max_ack_pending = limit(claimed.max_ack_pending),
+                           .memory_max_stream_bytes = limit(claimed.memory_max_stream_bytes),
+                           .disk_max_stream_bytes = limit(claimed.disk_max_stream_bytes),
+                           .max_bytes_required = claimed.max_bytes_required}});
   }
-  return made;
+  return configured;
 }
 
 bool is_global_only(const configured_accounts& all) {
@@ -49,30 +49,30 @@ extra_tiers reopening_tiers(extra_tiers opening, const extra_tiers& current) {
 }  // namespace
 
 result<> engine_plan::open(const config::options& run) {
-  terms.accounts.clear();
+  inputs.accounts.clear();
   setup_.body.clear();
   if (operator_) return {};
-  terms.former.clear();
+  inputs.former.clear();
   setup_.accounts.clear();
-  setup_.secret = terms.secret;
+  setup_.secret = inputs.secret;
   // An engine with an operator needs a key as the name of its system account. Only a leaf
   // connection can rename an account, so a cluster without such a key keeps configured accounts.
   const bool has_key = auth::read_nkey(auth::key_role::account, run.system_account).has_value();
   if (!run.operators.is_on() || (!has_key && config::has_clustered_engine(run))) return {};
-  const private_operator made;
+  const private_operator new_operator;
   // The engine logs the URL after an error, so its path is not the secret of the links.
   // nats-server takes any URL that contains MEM for the memory resolver.
   std::string path = random_account_key();
   std::ranges::replace(path, 'M', '0');
-  const auto url =
-      tokens_.open(path, [made](const std::string& key) { return made.copy_of(key, {}, 0); });
+  const auto url = tokens_.open(
+      path, [new_operator](const std::string& key) { return new_operator.copy_of(key, {}, 0); });
   if (!url) return error_result("cannot serve account JWTs to the storage engine: " + url.error);
-  operator_ = made;
-  terms.operator_token = made.token();
-  terms.resolver_url = *url;
-  terms.system_key = has_key ? run.system_account : random_account_key();
-  tokens_.add(terms.system_key);
-  setup_.secret = made.supervisor_in(terms.system_key);
+  operator_ = new_operator;
+  inputs.operator_token = new_operator.token();
+  inputs.resolver_url = *url;
+  inputs.system_key = has_key ? run.system_account : random_account_key();
+  tokens_.add(inputs.system_key);
+  setup_.secret = new_operator.supervisor_in(inputs.system_key);
   return {};
 }
 
@@ -85,13 +85,13 @@ bool engine_plan::update(const config::options& run) {
   else
     update_configured(run);
   setup_.known.erase(run.system_account);
-  config::engine_configuration made = config::derive_engine_configuration(run, terms);
-  setup_.body = std::move(made.body);
+  config::engine_configuration derived = config::derive_engine_configuration(run, inputs);
+  setup_.body = std::move(derived.body);
   // The name of an unnamed server is its ID. Monitoring tools compare it with a stream's leader.
   if (run.server_name.empty()) setup_.body += "server_name: \"" + server_id + "\"\n";
-  setup_.link_payload = made.payload_ceiling;
-  setup_.links = {terms.version, terms.link_port, terms.secret, run.system_account,
-                  operator_ ? terms.system_key : run.system_account};
+  setup_.link_payload = derived.payload_ceiling;
+  setup_.links = {inputs.version, inputs.link_port, inputs.secret, run.system_account,
+                  operator_ ? inputs.system_key : run.system_account};
   const auto old_migrating = std::exchange(setup_.migrating, {});
   for (const auto& [name, account] : setup_.accounts)
     if (!account.tiers.empty() && cut_off_accounts.contains(name)) setup_.migrating.insert(name);
@@ -106,28 +106,29 @@ bool engine_plan::update(const config::options& run) {
 void engine_plan::update_configured(const config::options& run) {
   configured_accounts wanted =
       run.operators.is_on() ? as_configured(token_accounts) : config::jetstream_accounts(run);
-  auto released = config::has_clustered_engine(run) ? std::nullopt
-                                                    : with_storage_released(terms.accounts, wanted);
+  auto released = config::has_clustered_engine(run)
+                      ? std::nullopt
+                      : with_storage_released(inputs.accounts, wanted);
   // `$G` needs the other accounts deleted, so they first have to close their streams.
-  if (is_global_only(wanted) && !terms.accounts.empty() && !is_global_only(terms.accounts) &&
-      terms.version.reloads_remotes())
+  if (is_global_only(wanted) && !inputs.accounts.empty() && !is_global_only(inputs.accounts) &&
+      inputs.version.reloads_remotes())
     released.emplace();
   is_first_step_ = released.has_value();
-  terms.accounts = released.value_or(std::move(wanted));
+  inputs.accounts = released.value_or(std::move(wanted));
   // The streams of a deleted account would live on, so it stays without JetStream. But `$G` has
   // JetStream only if there is no other account, and it cannot lose it.
-  if (is_global_only(terms.accounts)) {
-    terms.former.clear();
+  if (is_global_only(inputs.accounts)) {
+    inputs.former.clear();
     setup_.accounts.clear();
   }
   for (auto& [name, account] : setup_.accounts) account = {};
-  for (const auto& one : run.accounts) terms.former.insert(one->name);
-  for (const auto& [name, limits] : terms.accounts) {
-    terms.former.insert(name);
+  for (const auto& one : run.accounts) inputs.former.insert(one->name);
+  for (const auto& [name, limits] : inputs.accounts) {
+    inputs.former.insert(name);
     setup_.accounts[name].tiers[""] = {limits.max_memory, limits.max_file, limits.max_streams,
                                        limits.max_consumers};
   }
-  setup_.known = terms.former;
+  setup_.known = inputs.former;
 }
 
 void engine_plan::update_copies(bool is_clustered) {

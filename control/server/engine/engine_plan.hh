@@ -31,7 +31,7 @@ class engine_plan {
   /// One of these two events has made setup() outdated.
   [[nodiscard]] bool needs_update() const noexcept { return needs_update_; }
 
-  config::engine_terms terms;
+  config::engine_inputs inputs;
   std::string server_id;
   jetstream_accounts token_accounts;
   std::set<std::string> stored_accounts;   ///< keys that have data in the store

@@ -32,13 +32,13 @@ void storage_engine::commit(const protocol::server_info& identity) {
     begin_stop();
   } else if (is_prepared()) {
     status_ = {};
-    status_.version = plan_.terms.version.text();
+    status_.version = plan_.inputs.version.text();
     if (arguments_.is_clustered)
       status_.peer_name = options_.server_name + std::string(protocol::broker_name_suffix);
   }
   reload();
   if (!is_on() || !gate_.secret.empty()) return;  // a worker may be reading these
-  gate_.secret = plan_.terms.secret;
+  gate_.secret = plan_.inputs.secret;
   gate_.later_secret = gate_.secret + std::string(config::later_link_suffix);
   gate_.server_id = identity.server_id;
   gate_.server_name = arguments_.is_clustered ? status_.peer_name : identity.server_name;
@@ -54,8 +54,8 @@ void storage_engine::describe(const config::options& run, protocol::server_info&
   // Clients choose JetStream features by this number.
   identity.version = config::nats_version;
   if (identity.jetstream &&
-      plan_.terms.version < config::engine_version::parse(config::nats_version))
-    identity.version = plan_.terms.version.text();
+      plan_.inputs.version < config::engine_version::parse(config::nats_version))
+    identity.version = plan_.inputs.version.text();
 }
 
 void storage_engine::start_keeper() {
@@ -92,7 +92,7 @@ void storage_engine::update_progress() {
 }
 
 void storage_engine::follow_remotes(const std::set<std::string_view>& connected) {
-  if (!is_on() || !arguments_.is_clustered || !plan_.terms.version.ends_migration_by_reload())
+  if (!is_on() || !arguments_.is_clustered || !plan_.inputs.version.ends_migration_by_reload())
     return;
   const std::set<std::string> accounts =
       outages_.update(options_.leaf, connected, event_loop::now());
@@ -207,7 +207,7 @@ void storage_engine::on_report(const keeper_link::packet& report) {
   const std::string& text = report.text;
   switch (report.type) {
     case keeper_report::version:
-      plan_.terms.version = config::engine_version::parse(text).value_or(plan_.terms.version);
+      plan_.inputs.version = config::engine_version::parse(text).value_or(plan_.inputs.version);
       program_ = text.substr(text.find(' ') + 1);
       break;
     case keeper_report::api_level: std::istringstream(text) >> api_level_; break;
@@ -241,10 +241,10 @@ void storage_engine::on_report(const keeper_link::packet& report) {
     case keeper_report::disk:
       gate_.is_full = text == "full";
       if (text == "full")
-        log_.error("The disk of " + plan_.terms.store_dir +
+        log_.error("The disk of " + plan_.inputs.store_dir +
                    " is full: publishes to streams are refused");
       else
-        log_.info("The disk of " + plan_.terms.store_dir + " has room again");
+        log_.info("The disk of " + plan_.inputs.store_dir + " has room again");
       break;
     case keeper_report::debug:
       if (log_.debug_enabled()) log_.relay("engine", log_level::debug, text);

@@ -82,34 +82,34 @@ void storage_engine::add_wait(step_sequence& steps, std::function<bool()> condit
 }
 
 void storage_engine::add_opening(step_sequence& steps, const config::options& run) {
-  config::engine_terms& terms = plan_.terms;
+  config::engine_inputs& inputs = plan_.inputs;
   steps.wait([this] { return finish_stop(); });
-  steps.then([this, &run, &terms] {
-    terms.store_dir =
+  steps.then([this, &run, &inputs] {
+    inputs.store_dir =
         run.jetstream.store_dir.empty() ? default_store_dir() : run.jetstream.store_dir;
-    arguments_ = {terms.store_dir, run.jetstream.engine, run.user,
+    arguments_ = {inputs.store_dir, run.jetstream.engine, run.user,
                   config::has_clustered_engine(run), arguments_.cpus};
     start_keeper();
   });
   const auto is_checked = [this] { return !program_.empty(); };
   add_wait(steps, is_checked, store_check_warning_time);
-  steps.then([this, &terms] {
+  steps.then([this, &inputs] {
     if (program_.empty() && !keeper_->has_ended())
-      log_.warning("Still opening the store " + terms.store_dir +
+      log_.warning("Still opening the store " + inputs.store_dir +
                    ": its file system is slow or does not answer");
   });
   add_wait(steps, is_checked, store_check_time_max);
-  add_attempt(steps, run, [this, &terms]() -> result<> {
+  add_attempt(steps, run, [this, &inputs]() -> result<> {
     if (program_.empty())
       return error_result(failure_.empty() ? "the storage engine cannot be started" : failure_);
-    if (terms.link_port != 0) return {};
+    if (inputs.link_port != 0) return {};
     const auto link =
         sockets::bind_listener({ip_address::from_v4(INADDR_LOOPBACK), 0}, link_buffers_);
     link_listener_.reset(link.descriptor);
     if (const int error = link.error != 0 ? link.error : sockets::start_listening(link.descriptor))
       return error_result("cannot listen for the storage engine: " + cause_of(error));
-    terms.link_port = link.port;
-    terms.secret = new_link_secret();
+    inputs.link_port = link.port;
+    inputs.secret = new_link_secret();
     return {};
   });
 }
@@ -117,7 +117,7 @@ void storage_engine::add_opening(step_sequence& steps, const config::options& ru
 void storage_engine::add_start(step_sequence& steps, const config::options& run,
                                std::function<bool()> is_interrupted) {
   add_attempt(steps, run, [this, &run]() -> result<> {
-    const config::engine_version& version = plan_.terms.version;
+    const config::engine_version& version = plan_.inputs.version;
     if (result<> safe = check_advisories(run, version, program_); !safe) return safe;
     if (result<> fits = check_reservations(run, {}, nullptr); !fits) return fits;
     if (result<> opened = plan_.open(run); !opened) return opened;
@@ -154,8 +154,8 @@ void storage_engine::prepare_reload(step_sequence& steps, const config::options&
   if (!is_on()) return;
   if (!started_id_.empty() && version_of_file(program_) != started_program_)
     log_.warning(program_ + " has changed: restart the server to run it as the storage engine");
-  steps.attempt([this, &next] { return check_advisories(next, plan_.terms.version, program_); });
-  const configured_accounts before = plan_.terms.accounts;
+  steps.attempt([this, &next] { return check_advisories(next, plan_.inputs.version, program_); });
+  const configured_accounts before = plan_.inputs.accounts;
   if (const auto command = needed_measurement(options_, next, before)) {
     steps.then([this, command] { send_query(*command); });
     steps.wait([this] { return reply_ || started_id_.empty(); }, keeper_reply_time_max);
@@ -175,7 +175,7 @@ void storage_engine::add_field_check(step_sequence& steps, const config::options
   const auto text = [](const config::entry& one) { return one.key + ":" + printed(one.content); };
   if (std::ranges::equal(options_.jetstream.passed, next.jetstream.passed, {}, text, text)) return;
   steps.then([this, &next] {
-    send_query(keeper_command::check, config::derive_engine_configuration(next, plan_.terms).body);
+    send_query(keeper_command::check, config::derive_engine_configuration(next, plan_.inputs).body);
   });
   steps.wait([this] { return reply_.has_value(); }, keeper_reply_time_max);
   steps.attempt([this] {

@@ -22,8 +22,8 @@ callout_link::callout_link(worker::worker& first)
 
 void callout_link::request(std::string account, std::string id, jwt::callout_message message,
                            instant deadline, handler done) {
-  open_request made{std::move(account), std::move(message), deadline, std::move(done)};
-  loop_.post([this, key = std::move(id), next = std::move(made)]() mutable {
+  open_request opening{std::move(account), std::move(message), deadline, std::move(done)};
+  loop_.post([this, key = std::move(id), next = std::move(opening)]() mutable {
     on_due(requests_.emplace(std::move(key), std::move(next)).first);
   });
 }

@@ -95,8 +95,8 @@ void dhcp_session::log_lease(std::uint32_t device_mtu) {
 
 void dhcp_session::apply_to(config::nic_options& options) const {
   if (!client_ || !options.dhcp) return;
-  const net::lease_terms& terms = client_->lease().terms;
-  options.interface = {ip_address::from_v4(terms.address), terms.prefix_length};
+  const net::lease_terms& lease = client_->lease().terms;
+  options.interface = {ip_address::from_v4(lease.address), lease.prefix_length};
 }
 
 std::string dhcp_session::lease_name() const {

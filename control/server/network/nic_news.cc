@@ -9,15 +9,15 @@ namespace wirebird::agent {
 
 nic_report nic_news::tell(const port::nic_health& health, instant now) {
   nic_report report;
-  tell_errors(health.errors, now, report);
-  tell_reset(health, report);
-  tell_links(health.links, report);
-  tell_throttling(now, report);
+  report_errors(health.errors, now, report);
+  report_reset(health, report);
+  report_links(health.links, report);
+  report_throttling(now, report);
   report.metrics = metrics();
   return report;
 }
 
-void nic_news::tell_links(const std::vector<port::link_state>& links, nic_report& report) {
+void nic_news::report_links(const std::vector<port::link_state>& links, nic_report& report) {
   const bool is_bond = links.size() > 1;
   for (std::size_t i = 0; i < links.size(); ++i) {
     const port::link_state& link = links[i];
@@ -44,7 +44,7 @@ void nic_news::tell_links(const std::vector<port::link_state>& links, nic_report
   }
 }
 
-void nic_news::tell_reset(const port::nic_health& health, nic_report& report) {
+void nic_news::report_reset(const port::nic_health& health, nic_report& report) {
   if (std::exchange(resets_, health.resets) != health.resets) {
     report.warnings.push_back(device_ + " was reset, and its driver is recovering");
     is_resetting_ = true;
@@ -55,7 +55,7 @@ void nic_news::tell_reset(const port::nic_health& health, nic_report& report) {
   report.announces = true;
 }
 
-void nic_news::tell_errors(const port::driver_errors& errors, instant now, nic_report& report) {
+void nic_news::report_errors(const port::driver_errors& errors, instant now, nic_report& report) {
   error_count_ += errors.count;
   for (const std::string& line : errors.lines) {
     if (now >= errors_period_end_) {
@@ -72,7 +72,7 @@ void nic_news::tell_errors(const port::driver_errors& errors, instant now, nic_r
 }
 
 /// AWS shows in ENA's statistics, and nowhere else, that it delays or drops an instance's packets.
-void nic_news::tell_throttling(instant now, nic_report& report) {
+void nic_news::report_throttling(instant now, nic_report& report) {
   if (now < next_throttling_) return;
   std::string grown;
   for (const port::nic_statistic& each : statistics_) {

@@ -42,10 +42,10 @@ class nic_news {
     std::uint64_t changes = 0;
   };
 
-  void tell_links(const std::vector<port::link_state>&, nic_report&);
-  void tell_reset(const port::nic_health&, nic_report&);
-  void tell_errors(const port::driver_errors&, instant now, nic_report&);
-  void tell_throttling(instant now, nic_report&);
+  void report_links(const std::vector<port::link_state>&, nic_report&);
+  void report_reset(const port::nic_health&, nic_report&);
+  void report_errors(const port::driver_errors&, instant now, nic_report&);
+  void report_throttling(instant now, nic_report&);
   [[nodiscard]] std::string metrics() const;
 
   std::string device_;

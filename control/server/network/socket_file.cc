@@ -72,9 +72,9 @@ result<owned_descriptor> socket_file::listen(const config::unix_socket_options& 
   umask(usual_mask);
   if (bound != 0) return error_result(cause_of(errno));
   owned_descriptor file(open(address.sun_path, O_PATH | O_NOFOLLOW | O_CLOEXEC));
-  struct stat made {};
-  if (!file || fstat(file.get(), &made) != 0) return error_result(cause_of(errno));
-  if (!S_ISSOCK(made.st_mode) || made.st_nlink != 1)
+  struct stat socket_status {};
+  if (!file || fstat(file.get(), &socket_status) != 0) return error_result(cause_of(errno));
+  if (!S_ISSOCK(socket_status.st_mode) || socket_status.st_nlink != 1)
     return error_result("another process has replaced the file");
   path_ = wanted.path;
   file_ = std::move(file);

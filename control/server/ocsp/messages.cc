@@ -150,18 +150,18 @@ bool response::is_current(duration lifetime, duration clock_skew) const noexcept
 }
 
 std::string question::request() const {
-  const auto made = freed_by(OCSP_REQUEST_free, OCSP_REQUEST_new());
+  const auto ocsp_request = freed_by(OCSP_REQUEST_free, OCSP_REQUEST_new());
   OCSP_CERTID* const id = OCSP_cert_to_id(EVP_sha1(), subject.handle(), issuer.handle());
-  if (made && id != nullptr && OCSP_request_add0_id(made.get(), id) != nullptr)
-    return encoded_by(i2d_OCSP_REQUEST, made.get());
+  if (ocsp_request && id != nullptr && OCSP_request_add0_id(ocsp_request.get(), id) != nullptr)
+    return encoded_by(i2d_OCSP_REQUEST, ocsp_request.get());
   OCSP_CERTID_free(id);
   return "";
 }
 
 result<response> question::verify(std::string_view der) const {
-  result<response> made = read_response(*this, der);
+  result<response> verified = read_response(*this, der);
   ERR_clear_error();
-  return made;
+  return verified;
 }
 
 }  // namespace wirebird::agent::ocsp

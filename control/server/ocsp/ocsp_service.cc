@@ -46,14 +46,14 @@ result<> ocsp_service::start(const config::options& options, worker::worker& fir
 }
 
 result<> ocsp_service::prepare(const config::options& options) {
-  auto made = ocsp::setup::make(options, current_.get());
-  if (!made) return error_result(made.error);
+  auto new_setup = ocsp::setup::make(options, current_.get());
+  if (!new_setup) return error_result(new_setup.error);
   try {
-    if (made->is_needed() && !thread_) thread_ = std::make_unique<ocsp::ocsp_thread>(loop_);
+    if (new_setup->is_needed() && !thread_) thread_ = std::make_unique<ocsp::ocsp_thread>(loop_);
   } catch (const std::runtime_error& error) {
     return error_result(std::string("cannot start OCSP: ") + error.what());
   }
-  prepared_ = std::move(made.value);
+  prepared_ = std::move(new_setup.value);
   return {};
 }
 

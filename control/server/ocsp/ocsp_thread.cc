@@ -16,19 +16,19 @@ ocsp_thread::ocsp_thread(event_loop& main) {
 std::shared_ptr<const tls::revocation_verdict> ocsp_thread::check(const peer_policy& policy,
                                                                   tls::peer_evidence peer) {
   constexpr std::size_t queued_checks_max = 4096;  // reached only if the disk blocks the thread
-  auto verdict = std::make_shared<tls::revocation_verdict>();
+  auto outcome = std::make_shared<tls::revocation_verdict>();
   if (queued_checks_ >= queued_checks_max) {
-    verdict->reason = "too many handshakes wait for an OCSP check";
-    verdict->is_known = true;
-    return verdict;
+    outcome->reason = "too many handshakes wait for an OCSP check";
+    outcome->is_known = true;
+    return outcome;
   }
   ++queued_checks_;
   loop_.post(
-      [this, one = std::make_shared<peer_check>(peer_check{policy, std::move(peer), verdict})] {
+      [this, one = std::make_shared<peer_check>(peer_check{policy, std::move(peer), outcome})] {
         --queued_checks_;
         peers_.advance(one);
       });
-  return verdict;
+  return outcome;
 }
 
 void ocsp_thread::use(const std::vector<staple_plan>& plans,

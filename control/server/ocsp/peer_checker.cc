@@ -21,8 +21,8 @@ void peer_checker::advance(const std::shared_ptr<peer_check>& one) {
     return;
   for (; one->link + 1 < length; ++one->link)
     if (!check_link(one)) return;
-  one->verdict->is_admitted = true;
-  one->verdict->is_known = true;
+  one->outcome->is_admitted = true;
+  one->outcome->is_known = true;
 }
 
 bool peer_checker::check_link(const std::shared_ptr<peer_check>& one) {
@@ -75,19 +75,19 @@ bool peer_checker::on_status(peer_check& one, status says) {
 
 bool peer_checker::on_failure(peer_check& one, const std::string& reason, const std::string& detail,
                               const char* excuse) {
-  rejection made{one.policy.kind, one.peer.is_server, {}, one.link, reason};
-  for (const auto& each : one.peer.chain) made.chain.emplace_back(*each);
+  rejection rejected{one.policy.kind, one.peer.is_server, {}, one.link, reason};
+  for (const auto& each : one.peer.chain) rejected.chain.emplace_back(*each);
   std::string text = reason;
-  if (!made.chain.empty()) text += " for [" + made.chain[one.link].subject() + "]";
+  if (!rejected.chain.empty()) text += " for [" + rejected.chain[one.link].subject() + "]";
   if (!detail.empty()) text += ": " + detail;
   if (one.policy.rules.only_warns) excuse = "warn_only";
   if (excuse != nullptr) {
     if (!out_.is_full()) out_.peer_warnings.push_back(text + "; allowed by " + excuse);
     return true;
   }
-  one.verdict->reason = made.summary() + ": " + text;
-  one.verdict->is_known = true;
-  if (!made.chain.empty() && !out_.is_full()) out_.rejections.push_back(std::move(made));
+  one.outcome->reason = rejected.summary() + ": " + text;
+  one.outcome->is_known = true;
+  if (!rejected.chain.empty() && !out_.is_full()) out_.rejections.push_back(std::move(rejected));
   return false;
 }
 

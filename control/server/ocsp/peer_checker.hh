@@ -23,7 +23,7 @@ struct peer_policy {
 struct peer_check {
   peer_policy policy;
   tls::peer_evidence peer;
-  std::shared_ptr<tls::revocation_verdict> verdict;
+  std::shared_ptr<tls::revocation_verdict> outcome;
   std::size_t link = 0;  ///< the index of the certificate whose turn it is
 };
 

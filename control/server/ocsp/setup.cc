@@ -52,10 +52,11 @@ std::string staple_path(const config::options& options, const certificate& own) 
 }  // namespace
 
 result<std::unique_ptr<setup>> setup::make(const config::options& options, const setup* previous) {
-  auto made = std::make_unique<setup>();
+  auto new_setup = std::make_unique<setup>();
   result<> added;
   const auto visit = [&](const std::optional<config::tls_block>& block, const char* kind, role as) {
-    if (added && block && block->loaded) added = made->add(options, *block, kind, as, previous);
+    if (added && block && block->loaded)
+      added = new_setup->add(options, *block, kind, as, previous);
   };
   visit(options.tls, "Client", role::client);
   visit(options.monitor.tls, "Monitoring", role::client);
@@ -67,19 +68,19 @@ result<std::unique_ptr<setup>> setup::make(const config::options& options, const
   visit(options.leaf.tls, "Leafnode", role::leaf);
   for (const auto& each : options.leaf.remotes) visit(each.tls, "Leafnode", role::leaf);
   if (!added) return error_result(added.error);
-  if (options.ocsp.cache) made->cache_ = *options.ocsp.cache;
-  if (std::ranges::none_of(made->uses_, [](const use& each) {
+  if (options.ocsp.cache) new_setup->cache_ = *options.ocsp.cache;
+  if (std::ranges::none_of(new_setup->uses_, [](const use& each) {
         return each.policy.rules.verifies || each.policy.needs_status;
       }))
-    made->cache_.is_on = false;
-  return {std::move(made)};
+    new_setup->cache_.is_on = false;
+  return {std::move(new_setup)};
 }
 
 result<> setup::add(const config::options& options, const config::tls_block& block,
                     const char* kind, role as, const setup* previous) {
   using config::ocsp_mode;
   const ocsp_mode mode = options.ocsp.mode.value_or(ocsp_mode::automatic);
-  use made{block.loaded, {kind, block.ocsp_peer.value_or(config::ocsp_peer_options())}};
+  use new_use{block.loaded, {kind, block.ocsp_peer.value_or(config::ocsp_peer_options())}};
   for (std::size_t i = 0; as != role::leaf && i < block.certificates.size(); ++i) {
     const tls::identity& identity = block.loaded->identities()[i];
     const certificate own(*identity.certificate);
@@ -101,16 +102,16 @@ result<> setup::add(const config::options& options, const config::tls_block& blo
     const staple_plan* known = find(own);
     const bool is_first = known == nullptr;
     if (is_first && previous != nullptr) known = previous->find(own);
-    made.staples.push_back(
+    new_use.staples.push_back(
         {.asked = {own, certificate(*issuer)},
          .cert_file = file,
          .urls = options.ocsp.urls.empty() ? own.responders() : options.ocsp.urls,
          .stored_at = staple_path(options, own),
          .must_be_good = mode != ocsp_mode::automatic,
          .target = known != nullptr ? known->target : std::make_shared<staple>()});
-    if (is_first) staples_.push_back(made.staples.back());
+    if (is_first) staples_.push_back(new_use.staples.back());
   }
-  if (!made.staples.empty()) {
+  if (!new_use.staples.empty()) {
     lines_.push_back(
         {log_level::info, std::string("OCSP Stapling enabled for ") + kind + " connections"});
     if (as == role::link)
@@ -119,10 +120,11 @@ result<> setup::add(const config::options& options, const config::tls_block& blo
            std::string(kind) +
                " connections that this server dials carry no OCSP staple, because OpenSSL cannot "
                "staple a client certificate: a nats-server that staples refuses them"});
-    made.policy.needs_status = as == role::link && options.ocsp.mode.has_value();
-    made.policy.urls = options.ocsp.urls;
+    new_use.policy.needs_status = as == role::link && options.ocsp.mode.has_value();
+    new_use.policy.urls = options.ocsp.urls;
   }
-  if (!made.staples.empty() || made.policy.rules.verifies) uses_.push_back(std::move(made));
+  if (!new_use.staples.empty() || new_use.policy.rules.verifies)
+    uses_.push_back(std::move(new_use));
   return {};
 }
 

@@ -18,9 +18,10 @@ result<std::string> read_stored_file(const std::string& path, std::size_t bytes_
   // O_NONBLOCK: opening a FIFO must not wait.
   const owned_descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   if (!file && errno == ENOENT) return {std::string()};
-  struct stat facts {};
-  if (!file || fstat(file.get(), &facts) != 0) return error_result(path + ": " + cause_of(errno));
-  if (!S_ISREG(facts.st_mode) || static_cast<std::size_t>(facts.st_size) > bytes_max)
+  struct stat file_status {};
+  if (!file || fstat(file.get(), &file_status) != 0)
+    return error_result(path + ": " + cause_of(errno));
+  if (!S_ISREG(file_status.st_mode) || static_cast<std::size_t>(file_status.st_size) > bytes_max)
     return error_result(path + " is too large or not a regular file");
   return {whole_content(file)};
 }

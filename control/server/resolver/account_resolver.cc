@@ -101,8 +101,8 @@ void account_resolver::use(const config::resolver_options& next) {
 }
 
 void account_resolver::reload(const preload& tokens) {
-  ++news_.reloads;
-  news_.reload_error = apply_preload(tokens, false);
+  ++update_.reloads;
+  update_.reload_error = apply_preload(tokens, false);
   if (store_.directory() != nullptr) review_directory();
 }
 
@@ -127,7 +127,7 @@ void account_resolver::adopt_file(std::string_view key) {
   const token_directory::file found = store_.directory()->read(key);
   const std::string_view token = found.token;
   if (token.empty() || store_.has(key, token)) return;
-  if (const verdict result = offer(token, key, token_origin::edited); !result.error.empty())
+  if (const offer_outcome result = offer(token, key, token_origin::edited); !result.error.empty())
     report(log_level::warning,
            "Ignoring " + store_.directory()->path_of(key) + ": " + result.error);
 }
@@ -168,35 +168,36 @@ bool account_resolver::awaits_first_token(const std::string& key) const {
          find_preloaded(preloaded_, key) == nullptr && store_.directory()->lacks(key);
 }
 
-account_resolver::verdict account_resolver::offer(std::string_view token, std::string_view key,
-                                                  token_origin origin) {
+account_resolver::offer_outcome account_resolver::offer(std::string_view token,
+                                                        std::string_view key, token_origin origin) {
   return admit(std::make_shared<const std::string>(token), key, origin);
 }
 
-account_resolver::verdict account_resolver::admit(std::shared_ptr<const std::string> token,
-                                                  std::string_view key, token_origin origin) {
-  verdict made;
-  auto claims = trust_.verify(*token, key, &made.account);
-  made.error = claims.error;
-  if (!claims) return made;
-  made.is_skipped = origin == token_origin::pushed && options_.kind != resolver_kind::full &&
-                    !is_needed(made.account) && !store_.knows(made.account);
-  if (made.is_skipped) return made;
+account_resolver::offer_outcome account_resolver::admit(std::shared_ptr<const std::string> token,
+                                                        std::string_view key, token_origin origin) {
+  offer_outcome outcome;
+  auto claims = trust_.verify(*token, key, &outcome.account);
+  outcome.error = claims.error;
+  if (!claims) return outcome;
+  outcome.is_skipped = origin == token_origin::pushed && options_.kind != resolver_kind::full &&
+                       !is_needed(outcome.account) && !store_.knows(outcome.account);
+  if (outcome.is_skipped) return outcome;
   const token_store::outcome stored =
       store_.put(*claims, std::move(token), origin, clock_.wall_time());
-  made.error = stored.error;
-  made.is_new = stored.is_new;
-  if (!made.error.empty()) return made;
-  made.concerns_jetstream = claims->limits.enables_jetstream() || jetstream_.contains(made.account);
+  outcome.error = stored.error;
+  outcome.is_new = stored.is_new;
+  if (!outcome.error.empty()) return outcome;
+  outcome.concerns_jetstream =
+      claims->limits.enables_jetstream() || jetstream_.contains(outcome.account);
   note_jetstream(*claims);
-  const jwt::account_claims* const current = loaded_.find(made.account);
+  const jwt::account_claims* const current = loaded_.find(outcome.account);
   if (!stored.is_new && current != nullptr && current->not_before == claims->not_before) {
-    lookups_.erase(made.account);
-    forget_retry(made.account);
-  } else if (is_needed(made.account)) {
+    lookups_.erase(outcome.account);
+    forget_retry(outcome.account);
+  } else if (is_needed(outcome.account)) {
     activate(std::move(*claims));
   }
-  return made;
+  return outcome;
 }
 
 std::string account_resolver::remove(const std::string& key) {
@@ -340,12 +341,12 @@ void account_resolver::answer_logins(instant now) {
       continue;
     }
     if (waiting.error.empty()) waiting.error = "fetching jwt timed out";
-    news_.answers.emplace_back(key, is_loaded || awaits_first_token(key) ? "" : waiting.error);
+    update_.answers.emplace_back(key, is_loaded || awaits_first_token(key) ? "" : waiting.error);
     next = logins_.erase(next);
   }
 }
 
-resolver_news account_resolver::run() {
+resolver_update account_resolver::run() {
   const instant now = clock_.now();
   for (auto next = lookups_.begin(); next != lookups_.end();) {
     const auto open = next++;
@@ -367,16 +368,16 @@ resolver_news account_resolver::run() {
       if (loaded_.find(key) == nullptr) resolve(key);
   answer_logins(now);
   if (std::exchange(has_jetstream_changed_, false)) {
-    std::erase_if(news_.jetstream.emplace(jetstream_),
+    std::erase_if(update_.jetstream.emplace(jetstream_),
                   [this](const auto& one) { return loaded_.find(one.first) == nullptr; });
-    news_.jetstream_version = ++jetstream_version_;
+    update_.jetstream_version = ++jetstream_version_;
     if (withholds_cluster_traffic_)
-      for (auto& [key, claims] : *news_.jetstream) claims.owns_cluster_traffic = false;
+      for (auto& [key, claims] : *update_.jetstream) claims.owns_cluster_traffic = false;
   }
   std::vector<std::string> warnings;
-  news_.changes = loaded_.take_changes(clock_.wall_seconds(), warnings);
+  update_.changes = loaded_.take_changes(clock_.wall_seconds(), warnings);
   for (std::string& each : warnings) report(log_level::warning, std::move(each));
-  return std::exchange(news_, {});
+  return std::exchange(update_, {});
 }
 
 instant account_resolver::next_time() const {

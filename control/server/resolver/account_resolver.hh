@@ -22,7 +22,7 @@
 namespace wirebird::agent {
 
 /// What the main thread has to apply, in the order of the members.
-struct resolver_news {
+struct resolver_update {
   std::vector<std::pair<log_level, std::string>> lines;
   std::vector<accounts::account_change> changes;
   /// Accounts that logins have asked for, each with an error or an empty text. Only the system
@@ -59,12 +59,12 @@ class account_resolver {
   /// Reports the account as changed if it is loaded, so that it gets new options of the server.
   void republish(const std::string& key);
 
-  /// A login needs the account. An entry of resolver_news::answers follows within the timeout.
+  /// A login needs the account. An entry of resolver_update::answers follows within the timeout.
   void fetch(const std::string& key);
   /// Loads the account in the background, and tries again until it succeeds.
   void want(const std::string& key);
 
-  struct verdict {
+  struct offer_outcome {
     std::string account{};  ///< empty if the token cannot be decoded
     std::string error{};
     bool is_skipped = false;  ///< this resolver keeps only accounts that it needs
@@ -73,7 +73,7 @@ class account_resolver {
   };
   /// Verifies a token, stores it, and applies it if the account is in use. `key`: the account that
   /// it must describe; empty: any.
-  verdict offer(std::string_view token, std::string_view key, token_origin);
+  offer_outcome offer(std::string_view token, std::string_view key, token_origin);
   /// returns: why the account could not be deleted, or an empty text.
   [[nodiscard]] std::string remove(const std::string& key);
 
@@ -84,10 +84,10 @@ class account_resolver {
 
   /// Does a bounded part of the work that is due. returns: all that has happened since the last
   /// call.
-  [[nodiscard]] resolver_news run();
+  [[nodiscard]] resolver_update run();
   [[nodiscard]] instant next_time() const;
   void report(log_level level, std::string text) {
-    news_.lines.emplace_back(level, std::move(text));
+    update_.lines.emplace_back(level, std::move(text));
   }
 
   [[nodiscard]] const config::resolver_options& options() const noexcept { return options_; }
@@ -96,7 +96,7 @@ class account_resolver {
   [[nodiscard]] const token_store& store() const noexcept { return store_; }
   /// After open(): the accounts with JetStream that the first run() will load.
   [[nodiscard]] const jetstream_accounts& jetstream() const noexcept { return jetstream_; }
-  /// The first resolver_news::jetstream_version that has all changes so far.
+  /// The first resolver_update::jetstream_version that has all changes so far.
   [[nodiscard]] std::uint64_t jetstream_version() const noexcept {
     return jetstream_version_ + (has_jetstream_changed_ ? 1 : 0);
   }
@@ -119,7 +119,7 @@ class account_resolver {
     duration pause{};  ///< zero: no attempt has failed yet
   };
 
-  verdict admit(std::shared_ptr<const std::string> token, std::string_view key, token_origin);
+  offer_outcome admit(std::shared_ptr<const std::string> token, std::string_view key, token_origin);
   /// returns: why a token was not applied at a reload, or an empty text.
   std::string apply_preload(const preload&, bool is_start);
   void review_directory();
@@ -154,7 +154,7 @@ class account_resolver {
   std::map<std::string, login, std::less<>> logins_;
   std::map<std::string, retry, std::less<>> wanted_;  ///< needed, but missing or stale
   std::set<std::pair<instant, std::string>> due_;     ///< of `wanted_`
-  resolver_news news_;
+  resolver_update update_;
 };
 
 }  // namespace wirebird::agent

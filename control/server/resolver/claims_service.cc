@@ -209,7 +209,7 @@ void claims_service::on_packed(std::string_view lines) {
     const std::string_view key = line.substr(0, line.find('|'));
     const std::string_view token = line.substr(std::min(line.size(), key.size() + 1));
     if (line.empty() || resolver_.store().has(key, token)) continue;
-    account_resolver::verdict result{.error = "not a valid account public key"};
+    account_resolver::offer_outcome result{.error = "not a valid account public key"};
     if (auth::read_nkey(auth::key_role::account, key))
       result = resolver_.offer(token, key, token_origin::peer);
     if (result.is_new) ++merged_;

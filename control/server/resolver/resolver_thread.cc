@@ -65,8 +65,8 @@ void resolver_thread::prefetch(const std::set<std::string>& keys) {
   });
 }
 
-resolver_news resolver_thread::first_round(worker::worker& first,
-                                           const protocol::server_info& server) {
+resolver_update resolver_thread::first_round(worker::worker& first,
+                                             const protocol::server_info& server) {
   if (!resolver_.system_account().empty()) {
     client_.emplace(loop_, first, resolver_.system_account(), [this](const auto& message) {
       claims_->on_message(message);
@@ -86,8 +86,8 @@ void resolver_thread::look_up(const std::string& key) {
   });
 }
 
-void resolver_thread::start(std::function<void(resolver_news)> on_news) {
-  on_news_ = std::move(on_news);
+void resolver_thread::start(std::function<void(resolver_update)> on_update) {
+  on_update_ = std::move(on_update);
   flush();  // the subscriptions are on their way before any client can connect
   loop_.start_thread("resolver", [this] { run_round(); });
 }
@@ -156,10 +156,10 @@ void resolver_thread::take_wanted() {
 
 void resolver_thread::run_round() {
   if (older_engines_) resolver_.withhold_cluster_traffic(older_engines_->any(event_loop::now()));
-  resolver_news news = resolver_.run();
+  resolver_update update = resolver_.run();
   std::unique_lock guard(mutex_);
-  is_applied_ = news.empty();
-  if (!is_applied_) on_news_(std::move(news));
+  is_applied_ = update.empty();
+  if (!is_applied_) on_update_(std::move(update));
   applied_.wait(guard, [this] { return is_applied_ || is_stopping_; });
   if (is_stopping_) return;
   guard.unlock();

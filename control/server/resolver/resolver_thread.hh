@@ -44,9 +44,9 @@ class resolver_thread final : public accounts::account_demand {
   /// has no JetStream.
   [[nodiscard]] bool has_lost_jetstream(const std::string& key) const;
   /// Runs the first round on the calling thread. The worker outlives stop().
-  [[nodiscard]] resolver_news first_round(worker::worker& first, const protocol::server_info&);
-  /// Call it when the first round is applied. `on_news` is called on the resolver's thread.
-  void start(std::function<void(resolver_news)> on_news);
+  [[nodiscard]] resolver_update first_round(worker::worker& first, const protocol::server_info&);
+  /// Call it when the first round is applied. `on_update` is called on the resolver's thread.
+  void start(std::function<void(resolver_update)> on_update);
   void on_applied();
   void describe_server(protocol::server_description);
   void on_engine(const engine_progress&);
@@ -74,7 +74,7 @@ class resolver_thread final : public accounts::account_demand {
   std::optional<claims_service> claims_;
   std::optional<std::string> cluster_domain_;  ///< of JetStream; nothing without a cluster
   std::optional<older_engines> older_engines_;
-  std::function<void(resolver_news)> on_news_;
+  std::function<void(resolver_update)> on_update_;
   /// An eventfd. Workers cannot use event_loop::post(), which takes a lock.
   owned_descriptor has_wanted_;
   descriptor_watch wanted_watch_{loop_, -1, [this] { take_wanted(); }};

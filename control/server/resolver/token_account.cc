@@ -116,11 +116,12 @@ std::string add_token_import(accounts::account& to, const jwt::import_claim& cla
 std::string add_token_mapping(std::vector<protocol::subject_mapping>& to,
                               const jwt::mapping_claim& claim) {
   if (!protocol::is_valid_pattern(claim.source)) return "invalid subject";
-  protocol::subject_mapping made(claim.source);
+  protocol::subject_mapping mapping(claim.source);
   for (const jwt::mapping_destination& each : claim.destinations)
-    if (const std::string error = made.add(each.subject, each.weight, each.cluster); !error.empty())
+    if (const std::string error = mapping.add(each.subject, each.weight, each.cluster);
+        !error.empty())
       return jwt::excerpt(error);
-  if (!claim.destinations.empty()) to.push_back(std::move(made));
+  if (!claim.destinations.empty()) to.push_back(std::move(mapping));
   return "";
 }
 
@@ -181,36 +182,36 @@ bool accepts_activation(const jwt::account_claims& exporter, const jwt::import_c
 std::shared_ptr<const accounts::account> account_of_token(
     const std::shared_ptr<const jwt::account_claims>& claims, const std::vector<bool>& activated,
     bool is_expired, std::vector<std::string>& warnings) {
-  auto made = std::make_shared<accounts::account>();
-  made->name = claims->subject;
-  made->claims = claims;
-  made->logins = claims->logins;
-  made->is_expired = is_expired;
-  made->limits = {.connections = limit_of_token(claims->limits.connections),
-                  .subscriptions = limit_of_token(claims->limits.subscriptions),
-                  .payload = limit_of_token(claims->limits.payload),
-                  .leaf_nodes = limit_of_token(claims->limits.leaf_nodes)};
-  if (is_expired) return made;
-  made->has_jetstream = made->claims->limits.enables_jetstream();
+  auto new_account = std::make_shared<accounts::account>();
+  new_account->name = claims->subject;
+  new_account->claims = claims;
+  new_account->logins = claims->logins;
+  new_account->is_expired = is_expired;
+  new_account->limits = {.connections = limit_of_token(claims->limits.connections),
+                         .subscriptions = limit_of_token(claims->limits.subscriptions),
+                         .payload = limit_of_token(claims->limits.payload),
+                         .leaf_nodes = limit_of_token(claims->limits.leaf_nodes)};
+  if (is_expired) return new_account;
+  new_account->has_jetstream = new_account->claims->limits.enables_jetstream();
   if (is_literal_subject(claims->trace_destination))
-    made->trace = {claims->trace_destination, claims->trace_sampling};
+    new_account->trace = {claims->trace_destination, claims->trace_sampling};
 
   const auto report = [&](const char* what, const std::string& subject, const std::string& error) {
     if (!error.empty())
-      warnings.push_back("Account " + made->name + ": error in the " + what + " of " +
+      warnings.push_back("Account " + new_account->name + ": error in the " + what + " of " +
                          jwt::excerpt(subject) + ": " + error);
   };
   for (const jwt::export_claim& each : claims->exports)
-    report("export", each.subject, add_token_export(*made, each));
+    report("export", each.subject, add_token_export(*new_account, each));
   import_identities known;
   for (std::size_t i = 0; i < claims->imports.size(); ++i)
     report("import", claims->imports[i].subject,
-           add_token_import(*made, claims->imports[i], activated[i], known));
+           add_token_import(*new_account, claims->imports[i], activated[i], known));
   std::vector<protocol::subject_mapping> mappings;
   for (const jwt::mapping_claim& each : claims->mappings)
     report("mapping", each.source, add_token_mapping(mappings, each));
-  if (!mappings.empty()) made->mappings = protocol::subject_mappings(std::move(mappings));
-  return made;
+  if (!mappings.empty()) new_account->mappings = protocol::subject_mappings(std::move(mappings));
+  return new_account;
 }
 
 }  // namespace wirebird::agent

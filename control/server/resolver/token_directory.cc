@@ -69,25 +69,25 @@ token_directory::file token_directory::read_file(const std::string& name) const 
   const owned_descriptor opened(
       openat(descriptor_.get(), name.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
   if (!opened) return {.token = "", .error = failure("open", name)};
-  file made;
+  file stored;
   struct stat status {};
   if (fstat(opened.get(), &status) != 0 || !S_ISREG(status.st_mode) ||
       static_cast<std::size_t>(status.st_size) > jwt::token_bytes_max) {
-    made.error = path_ + "/" + name + " is not a regular file of at most 1 MiB";
+    stored.error = path_ + "/" + name + " is not a regular file of at most 1 MiB";
   } else {
-    made.modified = std::chrono::seconds(status.st_mtim.tv_sec) +
-                    std::chrono::nanoseconds(status.st_mtim.tv_nsec);
-    made.token.resize(static_cast<std::size_t>(status.st_size));
-    const ssize_t size = ::read(opened.get(), made.token.data(), made.token.size());
-    if (size < 0) made.error = failure("read", name);
-    made.token.resize(size < 0 ? 0 : static_cast<std::size_t>(size));
-    made.token = std::string(jwt::token_in(made.token));
-    if (size >= 0 && made.token.empty()) made.error = path_ + "/" + name + " is empty";
-    if (made.token.starts_with("\xff\xfe") || made.token.starts_with("\xfe\xff"))
-      made.error = path_ + "/" + name + " is encoded in UTF-16 or UTF-32: save it as UTF-8";
+    stored.modified = std::chrono::seconds(status.st_mtim.tv_sec) +
+                      std::chrono::nanoseconds(status.st_mtim.tv_nsec);
+    stored.token.resize(static_cast<std::size_t>(status.st_size));
+    const ssize_t size = ::read(opened.get(), stored.token.data(), stored.token.size());
+    if (size < 0) stored.error = failure("read", name);
+    stored.token.resize(size < 0 ? 0 : static_cast<std::size_t>(size));
+    stored.token = std::string(jwt::token_in(stored.token));
+    if (size >= 0 && stored.token.empty()) stored.error = path_ + "/" + name + " is empty";
+    if (stored.token.starts_with("\xff\xfe") || stored.token.starts_with("\xfe\xff"))
+      stored.error = path_ + "/" + name + " is encoded in UTF-16 or UTF-32: save it as UTF-8";
   }
-  if (!made.error.empty()) made.token.clear();
-  return made;
+  if (!stored.error.empty()) stored.token.clear();
+  return stored;
 }
 
 token_directory::file token_directory::read(std::string_view key) const {

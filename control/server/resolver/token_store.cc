@@ -36,21 +36,23 @@ token_store::entry token_store::entry_of(const jwt::account_claims& claims,
           .revocations = static_cast<std::uint32_t>(revocations)};
 }
 
-std::string token_store::open(const events& tell) {
+std::string token_store::open(const events& callbacks) {
   if (!directory_) return "";
   const token_directory& files = *directory_;
   if (std::string error = directory_->open(); !error.empty()) return error;
   std::string error = files.list([&](std::string_view key) {
     const token_directory::file found = files.read(key);
-    if (!found.error.empty()) return tell.on_warning("Ignoring an account JWT: " + found.error);
+    if (!found.error.empty())
+      return callbacks.on_warning("Ignoring an account JWT: " + found.error);
     const std::string_view token = found.token;
     const auto claims = trust_.verify(token, key);
-    if (!claims) return tell.on_warning("Ignoring " + files.path_of(key) + ": " + claims.error);
+    if (!claims)
+      return callbacks.on_warning("Ignoring " + files.path_of(key) + ": " + claims.error);
     const key_bytes bytes = account_key_of(key).value_or(key_bytes{});
     entries_.emplace(bytes, entry_of(*claims, token));
     ++stored_;
     note_stored(bytes, found.modified);
-    tell.on_token(*claims);
+    callbacks.on_token(*claims);
   });
   drop_beyond_limit(0);
   return error;
@@ -68,9 +70,9 @@ std::optional<token_store::entry> token_store::deleted_on_disk(std::string_view 
   const auto claims = trust_.verify(*token, key);
   if (!claims) return std::nullopt;
   // This server may have missed that the token was pushed again, so a peer may bring it back.
-  entry made = entry_of(*claims, *token);
-  made.is = state::dropped;
-  return made;
+  entry deleted_entry = entry_of(*claims, *token);
+  deleted_entry.is = state::dropped;
+  return deleted_entry;
 }
 
 std::string token_store::refusal_of(const entry& known, const entry& offered, token_origin origin) {
@@ -146,10 +148,10 @@ token_directory::file token_store::read(std::string_view key) const {
   const entry* const found = find(key);
   if (found == nullptr || found->is != state::stored) return {};
   if (!directory_) return {*texts_.at(account_key_of(key).value_or(key_bytes{}))};
-  token_directory::file made = directory_->read(key);
-  if (made.error.empty() && sha256(made.token) != found->digest)
+  token_directory::file stored = directory_->read(key);
+  if (stored.error.empty() && sha256(stored.token) != found->digest)
     return {.token = "", .error = directory_->path_of(key) + " was changed by another program"};
-  return made;
+  return stored;
 }
 
 bool token_store::has(std::string_view key, std::string_view token) const {

@@ -112,7 +112,7 @@ void resolver_node::step() {
 }
 
 void resolver_node::run() {
-  const resolver_news news = resolver_->run();
+  const resolver_update news = resolver_->run();
   for (const accounts::account_change& each : news.changes) apply(each);
   for (const auto& [key, error] : news.answers) {
     account_view& view = views.at(issuer_.account_of(key));

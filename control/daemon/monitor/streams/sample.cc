@@ -154,27 +154,27 @@ class asset_reader {
     if (is_full()) return;
     const value& config = member(stream, "config");
     const value& state = member(stream, "state");
-    asset made;
-    made.account = text(member(account, "id"));
-    made.stream = text(member(stream, "name"));
-    made.created = text(member(stream, "created"));
+    asset parsed;
+    parsed.account = text(member(account, "id"));
+    parsed.stream = text(member(stream, "name"));
+    parsed.created = text(member(stream, "created"));
     json_object_writer out;
-    const std::uint64_t lag = read_group(out, made, member(stream, "cluster"));
-    continue_history(made, {number(member(state, "messages")), number(member(state, "bytes")),
-                            number(member(state, "last_seq")), lag});
-    made.limit_ratio = std::max(share_of(member(state, "messages"), member(config, "max_msgs")),
-                                share_of(member(state, "bytes"), member(config, "max_bytes")));
+    const std::uint64_t lag = read_group(out, parsed, member(stream, "cluster"));
+    continue_history(parsed, {number(member(state, "messages")), number(member(state, "bytes")),
+                              number(member(state, "last_seq")), lag});
+    parsed.limit_ratio = std::max(share_of(member(state, "messages"), member(config, "max_msgs")),
+                                  share_of(member(state, "bytes"), member(config, "max_bytes")));
     const std::string_view limit = reached_limit(server, account, stream);
-    if (!limit.empty()) made.state = std::min(made.state, condition::full);
+    if (!limit.empty()) parsed.state = std::min(parsed.state, condition::full);
     out.add_unless_empty("reached_limit", limit);
-    out.add("limit_ratio", made.limit_ratio);
+    out.add("limit_ratio", parsed.limit_ratio);
     copy_members(out, config,
                  {"subjects", "storage", "retention", "discard", "num_replicas", "max_msgs",
                   "max_bytes", "max_age", "max_msgs_per_subject", "max_msg_size", "max_consumers"});
     copy_members(out, state, {"first_seq", "last_ts", "num_subjects", "consumer_count"});
     add_sources(out, stream);
-    made.details = std::move(out).finish();
-    into_.streams.push_back(std::move(made));
+    parsed.details = std::move(out).finish();
+    into_.streams.push_back(std::move(parsed));
     for (const value& each : elements(member(stream, "consumer_detail")))
       if (!is_full()) read_consumer(into_.streams.back(), stream, each);
   }
@@ -191,34 +191,34 @@ class asset_reader {
 
   void read_consumer(const asset& stream, const value& listed_stream, const value& consumer) {
     const value& config = member(consumer, "config");
-    asset made;
-    made.account = stream.account;
-    made.stream = stream.stream;
-    made.consumer = text(member(consumer, "name"));
-    made.created = text(member(consumer, "created"));
-    made.is_durable = member(config, "durable_name").is_string();
+    asset parsed;
+    parsed.account = stream.account;
+    parsed.stream = stream.stream;
+    parsed.consumer = text(member(consumer, "name"));
+    parsed.created = text(member(consumer, "created"));
+    parsed.is_durable = member(config, "durable_name").is_string();
     json_object_writer out;
-    read_group(out, made, member(consumer, "cluster"));
-    const std::optional<std::uint64_t> pending = made.is_leader
+    read_group(out, parsed, member(consumer, "cluster"));
+    const std::optional<std::uint64_t> pending = parsed.is_leader
                                                      ? number(member(consumer, "num_pending"))
                                                      : backlog_on_follower(listed_stream, consumer);
     if (!pending) out.add("pending_unknown", true);
-    continue_history(made, {pending.value_or(0), number(member(consumer, "num_ack_pending")),
-                            number(member(consumer, "num_redelivered")),
-                            number(member(member(consumer, "delivered"), "consumer_seq"))});
+    continue_history(parsed, {pending.value_or(0), number(member(consumer, "num_ack_pending")),
+                              number(member(consumer, "num_redelivered")),
+                              number(member(member(consumer, "delivered"), "consumer_seq"))});
     if (is_true(member(consumer, "paused")))
-      made.state = std::min(made.state, condition::paused);
-    else if (made.is_leader && is_behind(made.history))
-      made.state = std::min(made.state, condition::behind);
-    out.add("durable", made.is_durable);
+      parsed.state = std::min(parsed.state, condition::paused);
+    else if (parsed.is_leader && is_behind(parsed.history))
+      parsed.state = std::min(parsed.state, condition::behind);
+    out.add("durable", parsed.is_durable);
     out.add("ack_floor", number(member(member(consumer, "ack_floor"), "stream_seq")));
     copy_members(out, config,
                  {"filter_subject", "filter_subjects", "deliver_subject", "ack_policy", "ack_wait",
                   "max_deliver", "max_ack_pending", "description"});
     copy_members(out, consumer, {"num_waiting"});
     copy_members(out, member(consumer, "delivered"), {"last_active"});
-    made.details = std::move(out).finish();
-    into_.consumers.push_back(std::move(made));
+    parsed.details = std::move(out).finish();
+    into_.consumers.push_back(std::move(parsed));
   }
 
   /// returns: the largest lag of a replica.
@@ -279,26 +279,27 @@ sample read_sample(std::string_view response, const sample& previous, std::int64
   const value whole = parsed(response);
   const value& data = member(whole, "data");
   const value& meta = member(data, "meta_cluster");
-  sample made;
-  made.time_ms = now_ms;
-  made.server_name = text(member(member(whole, "server"), "name"));
-  made.domain = text(member(member(whole, "server"), "domain"));
-  made.is_clustered = meta.is_object();
-  made.has_meta_quorum =
-      !made.is_clustered || condition_of_group(meta, made.server_name) != condition::no_quorum;
-  made.meta_leader = text(member(meta, "leader"));
-  made.stream_count = number(member(data, "streams"));
-  made.consumer_count = number(member(data, "consumers"));
-  asset_reader reader(made, previous);
+  sample new_sample;
+  new_sample.time_ms = now_ms;
+  new_sample.server_name = text(member(member(whole, "server"), "name"));
+  new_sample.domain = text(member(member(whole, "server"), "domain"));
+  new_sample.is_clustered = meta.is_object();
+  new_sample.has_meta_quorum =
+      !new_sample.is_clustered ||
+      condition_of_group(meta, new_sample.server_name) != condition::no_quorum;
+  new_sample.meta_leader = text(member(meta, "leader"));
+  new_sample.stream_count = number(member(data, "streams"));
+  new_sample.consumer_count = number(member(data, "consumers"));
+  asset_reader reader(new_sample, previous);
   for (const value& account : elements(member(data, "account_details")))
     for (const value& stream : elements(member(account, "stream_detail")))
       reader.read_stream(data, account, stream);
-  for (auto* list : {&made.streams, &made.consumers})
+  for (auto* list : {&new_sample.streams, &new_sample.consumers})
     std::sort(list->begin(), list->end(), [](const asset& left, const asset& right) {
       return std::tie(left.state, left.account, left.stream, left.consumer) <
              std::tie(right.state, right.account, right.stream, right.consumer);
     });
-  return made;
+  return new_sample;
 }
 
 }  // namespace wirebird::control::streams

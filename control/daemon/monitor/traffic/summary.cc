@@ -97,13 +97,13 @@ traffic_summary::traffic_summary(const snapshot& from, const traffic_filter& fil
 }
 
 std::string as_utf8(std::string_view text) {
-  std::string made;
+  std::string utf8;
   while (!text.empty()) {
     const std::size_t length = protocol::utf8_length(text);
-    made += length > 0 ? text.substr(0, length) : protocol::utf8_replacement;
+    utf8 += length > 0 ? text.substr(0, length) : protocol::utf8_replacement;
     text.remove_prefix(std::max<std::size_t>(length, 1));
   }
-  return made;
+  return utf8;
 }
 
 std::string shown_subject(const protocol::plane::subject_text& subject) {
