@@ -33,13 +33,13 @@ void protocol_check::poll() {
     probe_.reset();
     if (!line) continue;
     if (is_mqtt)
-      judge_mqtt(*line);
+      check_mqtt_reply(*line);
     else
-      judge_ping(*line);
+      check_ping_reply(*line);
   }
 }
 
-void protocol_check::judge_ping(const std::string& line) {
+void protocol_check::check_ping_reply(const std::string& line) {
   const bool uses_tls = stage_ == stage::tls;
   const bool is_text = !line.empty() && line.front() >= ' ';
   if (line.starts_with("HTTP/"))
@@ -51,7 +51,7 @@ void protocol_check::judge_ping(const std::string& line) {
   stage_ = is_text || uses_tls ? stage::finished : stage::tls;
 }
 
-void protocol_check::judge_mqtt(const std::string& answer) {
+void protocol_check::check_mqtt_reply(const std::string& answer) {
   stage_ = stage::finished;
   if (answer.starts_with(mqtt_connack)) fail(" speaks MQTT, not NATS", "");
   if (answer.empty())

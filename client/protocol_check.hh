@@ -28,8 +28,8 @@ class protocol_check {
  private:
   enum class stage : std::uint8_t { plain, tls, mqtt, finished };
 
-  void judge_ping(const std::string& line);
-  void judge_mqtt(const std::string& answer);
+  void check_ping_reply(const std::string& line);
+  void check_mqtt_reply(const std::string& answer);
   [[noreturn]] void fail(const char* finding, const std::string& line) const;
 
   server_url to_;

@@ -35,10 +35,10 @@ void wait_set::sleep(clock::time_point end) {
 int wait_descriptor::arm(const wait_set& awaited) {
   if (!epoll_) {
     timer_.reset(checked(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC)));
-    owned_descriptor made(checked(epoll_create1(EPOLL_CLOEXEC)));
+    owned_descriptor timer(checked(epoll_create1(EPOLL_CLOEXEC)));
     epoll_event expiry{EPOLLIN, {}};
-    checked(epoll_ctl(made.get(), EPOLL_CTL_ADD, timer_.get(), &expiry));
-    epoll_ = std::move(made);
+    checked(epoll_ctl(timer.get(), EPOLL_CTL_ADD, timer_.get(), &expiry));
+    epoll_ = std::move(timer);
   }
   // A closed socket stays in the set while a child process has a copy. So each registration fires
   // only once, and this call takes the old events.

@@ -87,13 +87,13 @@ tls::owned<SSL> new_tls_client(const tls_files& files, std::string& name) {
   SSL_CTX_set_options(context.get(), SSL_OP_IGNORE_UNEXPECTED_EOF);  // NATS frames its messages
   SSL_CTX_set_mode(context.get(),
                    SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
-  tls::owned<SSL> made(SSL_new(context.get()));
-  if (!made) throw std::runtime_error("OpenSSL cannot start: " + tls::take_library_error());
+  tls::owned<SSL> ssl(SSL_new(context.get()));
+  if (!ssl) throw std::runtime_error("OpenSSL cannot start: " + tls::take_library_error());
   std::string host = name.substr(0, name.find_last_not_of('.') + 1);
-  if (!is_ip_address(host) && SSL_set_tlsext_host_name(made.get(), host.data()) != 1)
+  if (!is_ip_address(host) && SSL_set_tlsext_host_name(ssl.get(), host.data()) != 1)
     throw failure(cause::tls, "TLS cannot verify the name \"" + name + '"');
   ERR_clear_error();
-  return made;
+  return ssl;
 }
 
 channel& channel_of(BIO* bio) {
@@ -151,12 +151,12 @@ class openssl_channel final : public channel {
       below_->flush();
       return result > 0;
     }
-    const long verdict = SSL_get_verify_result(tls_.get());
-    std::string why = verdict == X509_V_OK ? explain_end(result == 0 ? 0 : errno)
-                                           : X509_verify_cert_error_string(verdict);
-    if (verdict == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
-        verdict == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
-        verdict == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT)
+    const long verify_result = SSL_get_verify_result(tls_.get());
+    std::string why = verify_result == X509_V_OK ? explain_end(result == 0 ? 0 : errno)
+                                                 : X509_verify_cert_error_string(verify_result);
+    if (verify_result == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
+        verify_result == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
+        verify_result == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT)
       why.append("; ").append(option_prefix_).append("tlsca names the authority to trust");
     if (BIO_number_read(SSL_get_rbio(tls_.get())) == 0)
       throw ignored_handshake(cause::tls, error_start_ + why);
@@ -238,9 +238,9 @@ std::unique_ptr<channel> start_tls(std::unique_ptr<channel> below, const server_
 std::unique_ptr<channel> start_unverified_tls(std::unique_ptr<channel> below,
                                               const server_url& to) {
   const connect_settings defaults;
-  auto made = std::make_unique<openssl_channel>(std::move(below), to, defaults);
-  made->accept_any_certificate();
-  return made;
+  auto tls_channel = std::make_unique<openssl_channel>(std::move(below), to, defaults);
+  tls_channel->accept_any_certificate();
+  return tls_channel;
 }
 
 }  // namespace wirebird::client
