@@ -284,7 +284,7 @@ TEST_F(dhcp, a_link_renews_by_unicast_and_reports_other_terms) {
   EXPECT_EQ(dropped(frame_of(nak_, frames[0], 0x1234)), "dhcp_ignored");
   EXPECT_EQ(dropped(frame_of(ack_.with(3, hex("0a000002")), frames[0])), "dhcp_accepted");
   EXPECT_EQ(status_.state, dhcp_state::bound);
-  EXPECT_TRUE(status_.has_other_terms);
+  EXPECT_TRUE(status_.has_changed_lease);
 }
 
 }  // namespace

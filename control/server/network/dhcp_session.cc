@@ -114,11 +114,11 @@ std::string dhcp_session::check() {
     log_.warning(lease_name() + " ends soon, and its server does not answer; asking all servers");
   if (state == net::dhcp_state::bound && std::exchange(is_overdue_, false))
     log_.info(lease_name() + " was extended");
-  const bool has_other_terms = status_.has_other_terms.load(std::memory_order_relaxed);
-  if (has_other_terms && !has_other_terms_)
+  const bool has_changed_lease = status_.has_changed_lease.load(std::memory_order_relaxed);
+  if (has_changed_lease && !has_changed_lease_)
     log_.warning(lease_name() +
                  " now has another prefix, gateway or MTU, or other routes; a restart applies it");
-  has_other_terms_ = has_other_terms;
+  has_changed_lease_ = has_changed_lease;
   return "";
 }
 

@@ -40,7 +40,7 @@ class dhcp_session {
   std::optional<net::dhcp_client> client_;
   net::lease_status status_;
   bool is_overdue_ = false;
-  bool has_other_terms_ = false;
+  bool has_changed_lease_ = false;
 };
 
 /// The sessions of all NICs that use DHCP.

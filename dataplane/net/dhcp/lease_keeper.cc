@@ -22,7 +22,8 @@ void lease_keeper::on_packet(const ipv4_view& packet, const frame_marks& marks,
   const auto reply = parse_dhcp_reply(packet, marks);
   if (!reply || !client_.on_reply(*reply, now)) return counts_.dhcp_ignored.add();
   counts_.dhcp_accepted.add();
-  status_.has_other_terms.store(client_.lease().terms != lease_in_use_, std::memory_order_relaxed);
+  status_.has_changed_lease.store(client_.lease().terms != lease_in_use_,
+                                  std::memory_order_relaxed);
   on_timer(now);
 }
 

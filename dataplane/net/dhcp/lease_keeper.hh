@@ -11,7 +11,7 @@ namespace wirebird::net {
 /// What the worker that keeps a lease shows to the main thread.
 struct lease_status {
   std::atomic<dhcp_state> state{dhcp_state::bound};
-  std::atomic<bool> has_other_terms{false};  ///< than those that the server started with
+  std::atomic<bool> has_changed_lease{false};  ///< than those that the server started with
 };
 
 /// Runs a DHCP client that already has its lease. Part of the first worker's link.
