@@ -89,7 +89,7 @@ std::vector<auth::signing_key> read_signing_keys(const field& from) {
       const std::string kind = each["kind"].text();
       require(kind == "user_scope", "unknown signing key scope", kind);
       auth::user_scope scope{each["role"].text(),
-                             read_user_terms(each["template"], auth::no_limit)};
+                             read_user_restrictions(each["template"], auth::no_limit)};
       scopes[each["key"].key(auth::key_role::account)] =
           std::make_shared<const auth::user_scope>(std::move(scope));
     }
@@ -125,7 +125,7 @@ std::shared_ptr<const auth::account_logins> read_logins(const field& nats, const
   logins.disallows_bearer = nats["limits"]["disallow_bearer"].flag();
   logins.signing_keys = read_signing_keys(nats["signing_keys"]);
   logins.revocations = read_revocations(nats["revocations"]);
-  const auth::permission_lists usual = read_user_terms(nats["default_permissions"], 0).may;
+  const auth::permission_lists usual = read_user_restrictions(nats["default_permissions"], 0).may;
   check_permissions(usual);
   if (auto may = permissions_of(usual))
     logins.default_permissions = std::make_shared<const auth::permissions>(std::move(*may));

@@ -39,8 +39,9 @@ result<user_claims> decode_user(std::string_view text) {
     found.issuer = token.top()["iss"].key(auth::key_role::account);
     found.subject = token.top()["sub"].key(auth::key_role::user);
     found.issuer_account = token.typed()["issuer_account"].optional_key(auth::key_role::account);
-    found.terms = read_user_terms(token.nats(), found.version == 1 ? auth::no_limit : 0);
-    check_permissions(found.terms.may);
+    found.restrictions =
+        read_user_restrictions(token.nats(), found.version == 1 ? auth::no_limit : 0);
+    check_permissions(found.restrictions.may);
   });
 }
 

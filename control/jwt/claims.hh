@@ -29,7 +29,7 @@ struct operator_claims : claims {
 
 struct user_claims : claims {
   std::string issuer_account;  ///< set if a signing key issued the token
-  auth::user_terms terms;
+  auth::user_restrictions restrictions;
 
   [[nodiscard]] const std::string& account() const noexcept {
     return issuer_account.empty() ? issuer : issuer_account;

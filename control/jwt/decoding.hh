@@ -7,7 +7,8 @@
 namespace wirebird::jwt {
 
 /// Reads the permissions and limits of a user. `absent_limit`: the value of a missing limit.
-[[nodiscard]] auth::user_terms read_user_terms(const field&, std::int64_t absent_limit);
+[[nodiscard]] auth::user_restrictions read_user_restrictions(const field&,
+                                                             std::int64_t absent_limit);
 /// Throws unless each entry is a subject or, for subscriptions, a subject and a queue group.
 void check_permissions(const auth::permission_lists&);
 

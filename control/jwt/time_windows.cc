@@ -32,7 +32,8 @@ std::optional<cctz::time_zone> find_zone(const std::string& name) {
 
 }  // namespace
 
-result<unix_seconds> end_of_time_window(const auth::user_terms& restrictions, unix_seconds now) {
+result<unix_seconds> end_of_time_window(const auth::user_restrictions& restrictions,
+                                        unix_seconds now) {
   if (restrictions.times.empty() && restrictions.time_zone.empty()) return {0};
   const std::optional<cctz::time_zone> zone = find_zone(restrictions.time_zone);
   if (!zone) return {std::nullopt, "Unknown time zone " + excerpt(restrictions.time_zone)};

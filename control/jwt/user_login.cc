@@ -34,16 +34,17 @@ auth::signing_key apply_signer(user_claims& user, const auth::account_logins& ac
     return {};
   }
   if (signer->scope == nullptr) return *signer;
-  require(user.terms == auth::user_terms{},
+  require(user.restrictions == auth::user_restrictions{},
           "User JWT is not valid: scoped users require no permissions or limits set");
-  auto expanded = expand_templates(signer->scope->terms.may, user, account);
+  auto expanded = expand_templates(signer->scope->restrictions.may, user, account);
   if (!expanded) throw invalid_token("User JWT generated invalid permissions: " + expanded.error);
-  user.terms = signer->scope->terms;
-  user.terms.may = std::move(*expanded);
+  user.restrictions = signer->scope->restrictions;
+  user.restrictions.may = std::move(*expanded);
   return *signer;
 }
 
-void check_connection(const auth::user_terms& restrictions, const auth::login_question& asked) {
+void check_connection(const auth::user_restrictions& restrictions,
+                      const auth::login_question& asked) {
   require(!restrictions.requires_proxy || asked.proxy != nullptr, auth::token_proxy_refusal);
   require((restrictions.connection_kinds.value_or(asked.kind) & asked.kind) != 0,
           "Connection type not allowed");
@@ -60,11 +61,11 @@ void check_nonce(const user_claims& user, const auth::login_question& asked) {
 /// Checks the client's address and the time of day. returns: when the login ends; 0: never.
 unix_seconds check_place_and_time(const user_claims& user, const ip_address& from,
                                   unix_seconds now) {
-  const std::vector<std::string>& sources = user.terms.sources;
+  const std::vector<std::string>& sources = user.restrictions.sources;
   const auto has_client = [&from](const std::string& one) { return is_in_network(from, one); };
   if (!sources.empty() && std::ranges::none_of(sources, has_client))
     throw invalid_token("Bad src Ip " + to_string(from));
-  const result<unix_seconds> window_end = end_of_time_window(user.terms, now);
+  const result<unix_seconds> window_end = end_of_time_window(user.restrictions, now);
   if (!window_end) throw invalid_token(window_end.error);
   if (user.expires <= 0) return *window_end;
   return *window_end == 0 ? user.expires : std::min(user.expires, *window_end);
@@ -77,14 +78,14 @@ void admit(user_claims& user, const auth::account_logins* account, bool is_from_
   if (account != nullptr) {
     token.signer = apply_signer(user, *account);
     require(account->expires <= 0 || account->expires > time.now, "Account JWT has expired");
-    token.is_bearer = user.terms.is_bearer && !is_from_callout;
+    token.is_bearer = user.restrictions.is_bearer && !is_from_callout;
     require(!token.is_bearer || !account->disallows_bearer, "Account does not allow bearer tokens");
   }
-  check_connection(user.terms, asked);
+  check_connection(user.restrictions, asked);
   if (!is_from_callout && !token.is_bearer) check_nonce(user, asked);
   require(account == nullptr || !is_revoked(account->revocations, user.subject, user.issued_at),
           "User authentication revoked");
-  require(!asked.is_local || user.terms.sources.empty(),
+  require(!asked.is_local || user.restrictions.sources.empty(),
           "Bad src: a client of the Unix socket is in no network");
   token.ends = check_place_and_time(user, asked.from, time.now);
 
@@ -92,15 +93,15 @@ void admit(user_claims& user, const auth::account_logins* account, bool is_from_
   const auto limit = [is_from_callout](std::int64_t given) {
     return is_from_callout && given == 0 ? auth::no_limit : given;
   };
-  token.subscriptions = limit(user.terms.subscriptions);
-  token.payload = limit(user.terms.payload);
+  token.subscriptions = limit(user.restrictions.subscriptions);
+  token.payload = limit(user.restrictions.payload);
   token.key = user.subject;
   token.name = user.name;
   token.tags = std::move(user.tags);
   token.issued_at = user.issued_at;
   token.clock_offset = time.clock_offset;
   token.is_from_callout = is_from_callout;
-  admitted.may = permissions_of(user.terms.may);
+  admitted.may = permissions_of(user.restrictions.may);
   token.has_default_permissions = account != nullptr && !admitted.may;
   if (account != nullptr) admitted.may = auth::permissions_in(*account, std::move(admitted.may));
   admitted.token = std::make_shared<const auth::token_login>(std::move(token));

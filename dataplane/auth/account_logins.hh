@@ -34,7 +34,7 @@ struct permission_lists {
 };
 
 /// The permissions and limits of a user token, or of the template of a scoped signing key.
-struct user_terms {
+struct user_restrictions {
   permission_lists may;
   std::int64_t subscriptions = 0;
   std::int64_t data = 0;  ///< not enforced, as in nats-server
@@ -45,12 +45,12 @@ struct user_terms {
   bool is_bearer = false;            ///< the client need not sign the nonce
   bool requires_proxy = false;
   std::optional<std::uint8_t> connection_kinds;  ///< nothing: all
-  [[nodiscard]] bool operator==(const user_terms&) const = default;
+  [[nodiscard]] bool operator==(const user_restrictions&) const = default;
 };
 
 struct user_scope {
   std::string role;
-  user_terms terms;
+  user_restrictions restrictions;
   [[nodiscard]] bool operator==(const user_scope&) const = default;
 };
 

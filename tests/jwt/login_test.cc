@@ -14,10 +14,10 @@ constexpr unix_seconds summer_time_ends = 1'729'990'800;  // in Berlin, 03:00 be
 constexpr unix_seconds utc_midnight = summer_time_ends - hour;
 
 unix_seconds end_of(std::vector<auth::time_window> windows, const char* zone, unix_seconds now) {
-  auth::user_terms terms;
-  terms.times = std::move(windows);
-  terms.time_zone = zone;
-  return end_of_time_window(terms, now).value.value_or(-1);
+  auth::user_restrictions restrictions;
+  restrictions.times = std::move(windows);
+  restrictions.time_zone = zone;
+  return end_of_time_window(restrictions, now).value.value_or(-1);
 }
 
 TEST(time_windows, may_cross_midnight) {

@@ -62,8 +62,9 @@ result<> check_sentinel(const auth::rules& rules) {
   const auto user = jwt::decode_user(rules.default_sentinel.reveal());
   if (!user) return error_result("default sentinel JWT not valid: " + user.error);
   // Only the account knows whether the scope of a scoped user makes it a bearer.
-  const bool may_be_scoped = !user->issuer_account.empty() && user->terms == auth::user_terms{};
-  if (user->terms.is_bearer || may_be_scoped) return {};
+  const bool may_be_scoped =
+      !user->issuer_account.empty() && user->restrictions == auth::user_restrictions{};
+  if (user->restrictions.is_bearer || may_be_scoped) return {};
   return error_result("default sentinel must be a bearer token");
 }
 

@@ -75,11 +75,11 @@ std::optional<user> read_user(reading& to, const value& from) {
   }
   user_draft draft;
   user_fields.read(to, *fields, draft);
-  auto& [user, nkey] = draft;
-  user.key = auth::read_nkey(auth::key_role::user, nkey);
-  if (!nkey.empty() && user.name.empty()) user.name = nkey;
-  check_user(to, from.where, user, nkey);
-  return std::move(user);
+  auto& [parsed_user, nkey] = draft;
+  parsed_user.key = auth::read_nkey(auth::key_role::user, nkey);
+  if (!nkey.empty() && parsed_user.name.empty()) parsed_user.name = nkey;
+  check_user(to, from.where, parsed_user, nkey);
+  return std::move(parsed_user);
 }
 
 std::optional<value> connection_kinds_value(std::uint8_t mask) {

@@ -81,8 +81,8 @@ std::optional<std::uint8_t> read_connection_types(const field& from) {
 
 }  // namespace
 
-auth::user_terms read_user_terms(const field& from, std::int64_t absent_limit) {
-  auth::user_terms restrictions;
+auth::user_restrictions read_user_restrictions(const field& from, std::int64_t absent_limit) {
+  auth::user_restrictions restrictions;
   restrictions.may = read_permission_lists(from);
   restrictions.subscriptions = from["subs"].number(absent_limit);
   restrictions.data = from["data"].number(absent_limit);
