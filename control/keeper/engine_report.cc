@@ -11,6 +11,9 @@ namespace wirebird::agent {
 
 namespace {
 
+constexpr std::string_view all_stream_configurations =
+    R"({"accounts":true,"streams":true,"config":true,"limit":10000000})";
+
 result<std::string> request_jsz(const engine_access& engine, std::string_view options) {
   return request_from_engine(engine.port, engine.secret, "$SYS.REQ.SERVER." + engine.id + ".JSZ",
                              options);
@@ -42,10 +45,30 @@ result<bool> lists_memory_streams(std::string_view body) {
 }
 
 result<bool> has_memory_streams(const engine_access& engine) {
-  const auto reply =
-      request_jsz(engine, R"({"accounts":true,"streams":true,"config":true,"limit":10000000})");
+  const auto reply = request_jsz(engine, all_stream_configurations);
   if (!reply) return error_result(reply.error);
   return lists_memory_streams(*reply);
+}
+
+bool may_have_single_replicas(const engine_access& engine) {
+  const auto are_replicated = [](json_ref document) -> result<> {
+    for (json_ref account : json_list(document.at("data"), "account_details"))
+      for (json_ref detail : json_list(account, "stream_detail"))
+        if (detail.at("config").at("num_replicas").as_int64() == 1) return {false};
+    return {};
+  };
+  return !read_reply(request_jsz(engine, all_stream_configurations), "streams", are_replicated);
+}
+
+std::string describe_usage(const engine_access& engine, bool with_streams) {
+  const result<engine_capacity> capacity = read_capacity(engine);
+  if (!capacity) return capacity.error;
+  const result<bool> in_memory = with_streams ? has_memory_streams(engine) : result<bool>{true};
+  if (!in_memory) return in_memory.error;
+  std::string text;
+  for (const storage_capacity& each : {capacity->memory, capacity->file})
+    text += std::to_string(each.total) + " " + std::to_string(each.reserved_by_streams) + " ";
+  return text + (*in_memory ? "1" : "0");
 }
 
 result<std::set<std::string>> accounts_with_silent_sources(const engine_access& engine) {

@@ -16,6 +16,10 @@ namespace wirebird::agent {
 result<bool> lists_memory_streams(std::string_view reply);
 /// A restart would lose such streams.
 result<bool> has_memory_streams(const engine_access&);
+/// returns: false if the engine confirms that all its streams are replicated.
+[[nodiscard]] bool may_have_single_replicas(const engine_access&);
+/// returns: the reply to keeper_command::measure, or to `measure_streams`.
+[[nodiscard]] std::string describe_usage(const engine_access&, bool with_streams);
 
 /// Accounts in which this engine leads a stream that does not hear from its mirror or a source.
 result<std::set<std::string>> accounts_with_silent_sources(const engine_access&);

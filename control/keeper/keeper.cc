@@ -143,6 +143,8 @@ class keeper {
       engine_->meter.measure(engine_->process.pids(), now);
     if (engine_ && types.contains(keeper_command::linked)) engine_->updater.on_linked();
     if (engine_ && types.contains(keeper_command::retry_sources)) engine_->updater.on_leaf(now);
+    if (is_engine_ready() && types.contains(keeper_command::find_single_replicas))
+      send_report(keeper_report::single_replicas, may_have_single_replicas(access()) ? "1" : "0");
     if (taken->setup && !is_stopping_) configure(decode_setup(whole_content(taken->setup)));
     if (!taken->query) return true;
     const std::string reply =
@@ -153,17 +155,14 @@ class keeper {
     return true;
   }
 
+  [[nodiscard]] bool is_engine_ready() const noexcept { return engine_ && engine_->is_ready; }
+  /// requires: an engine runs.
+  [[nodiscard]] engine_access access() const {
+    return {engine_->client_port, engine_->id, setup_->secret};
+  }
+
   [[nodiscard]] std::string usage_report(bool with_streams) const {
-    if (!engine_ || !engine_->is_ready) return "the engine does not run";
-    const engine_access access{engine_->client_port, engine_->id, setup_->secret};
-    const result<engine_capacity> capacity = read_capacity(access);
-    if (!capacity) return capacity.error;
-    const result<bool> in_memory = with_streams ? has_memory_streams(access) : result<bool>{true};
-    if (!in_memory) return in_memory.error;
-    std::string text;
-    for (const storage_capacity& each : {capacity->memory, capacity->file})
-      text += std::to_string(each.total) + " " + std::to_string(each.reserved_by_streams) + " ";
-    return text + (*in_memory ? "1" : "0");
+    return is_engine_ready() ? describe_usage(access(), with_streams) : "the engine does not run";
   }
 
   /// The start itself checks the first configuration.
@@ -262,7 +261,7 @@ class keeper {
   void restart_if_harmless(instant now) {
     engine_->restart_at = never;
     if (!engine_->has_room_again && !engine_->updater.needs_restart()) return;
-    const auto would_lose = has_memory_streams({engine_->client_port, engine_->id, setup_->secret});
+    const auto would_lose = has_memory_streams(access());
     if (would_lose && !*would_lose) {
       send_report(keeper_report::info, "Restarting the storage engine");
       return end(now);

@@ -19,7 +19,8 @@ enum class keeper_command : char {
   stop = 's',       ///< ends the engine cleanly, and then the keeper
   /// The engine has not answered wirebird-control: see engine_watchdog.hh.
   examine = 'e',
-  retry_sources = 'r',  ///< a leaf connection has come up: see source_waker.hh
+  retry_sources = 'r',         ///< a leaf connection has come up: see source_waker.hh
+  find_single_replicas = 'f',  ///< asks for keeper_report::single_replicas
   // Queries. The second byte of the packet is an ID, which keeper_report::reply repeats.
   check = 'k',    ///< comes with a configuration file; the reply is the engine's error, or empty
   measure = 'm',  ///< the reply is `MEMORY RESERVED FILE RESERVED HAS_MEMORY_STREAMS`, or an error
@@ -49,6 +50,7 @@ enum class keeper_report : char {
   api_level = 'J',
   tiers = 'T',  ///< the extra_tiers that an account needs: `KEY PRESENT WITH_STORAGE IS_OPENING`
   reply = 'Q',  ///< the ID of the last query, followed by its result
+  single_replicas = 'G',  ///< `0` if the engine has no stream with one replica, otherwise `1`
   // Lines for the log.
   debug = 'D',
   info = 'I',

@@ -61,10 +61,10 @@ void server::serve_accounts_and_engine() {
       options_.leaf.migrates_leaders() ? cluster_.routes() : nullptr;
   engine_.follow_remotes(links != nullptr ? links->connected_remotes()
                                           : std::set<std::string_view>());
-  const auto has_peers = [this] {
-    return cluster_.routes() != nullptr && cluster_.routes()->has_route_or_gateway();
+  const auto has_link = [this](protocol::link_kind kind) {
+    return cluster_.routes() != nullptr && cluster_.routes()->has_link(kind);
   };
-  if (workers_.is_confirmed() && engine_.serve(has_peers))
+  if (workers_.is_confirmed() && engine_.serve(has_link))
     publish(snapshots_.copy(), {.engine_listener = engine_.take_listener()});
   accounts_.follow_engine();
 }

@@ -27,8 +27,10 @@ struct engine_gate {
   /// The engine has recovered its streams, but its links are not up yet. New clients wait for the
   /// first snapshot after the main thread has cleared this.
   std::atomic<bool> is_starting{false};
-  /// The node of a clustered engine has no route and no gateway. The main thread writes it, and
-  /// then publishes a snapshot.
+  /// A client has connected. The workers write it.
+  std::atomic<bool> has_had_client{false};
+  /// A clustered engine must wait for its node's first route or gateway. The main thread writes it,
+  /// and then publishes a snapshot.
   std::atomic<bool> is_isolated{false};
   /// The first link of each account takes messages of any size. The main thread writes it.
   std::atomic<bool> has_unlimited_links{false};

@@ -16,7 +16,7 @@ engine_links::~engine_links() = default;
 
 stream::acceptor& engine_links::admit_by(engine_gate& gate) noexcept {
   gate_ = &gate;
-  port.hold_clients_while(gate.is_starting);
+  port.hold_clients_while(gate.is_starting, gate.has_had_client);
   return *this;
 }
 

@@ -57,11 +57,30 @@ def test_a_member_that_restarts_without_its_peers_waits_and_then_catches_up():
     last.close()
     nowhere = free_port()
     late = Node(store=last.store, name='n3', cluster='c', routes=[nowhere], is_healthy=False)
+    late.client()
     stay_isolated(late, 2)
     store_when_heard(client, 'S')
     assert Server.reload(late, late.file.read_text().replace(f':{nowhere}', f':{first.route_port}'))
     late.wait_for_status('/healthz')
     expect(store_when_heard(late.client(), 'S'), 3)
+
+
+def test_the_first_client_of_a_lone_member_finds_its_stream_with_one_replica():
+    nodes = engines.cluster(2)
+    client = nodes[0].client()
+    insist(client, 'STREAM.CREATE.S', name='S')
+    store_when_heard(client, 'S')
+    owner = [node.json_of('/jsz')['messages'] for node in nodes].index(1)
+    for node in nodes:
+        node.close()
+    lone = Node(store=nodes[owner].store, name=f'n{owner + 1}', cluster='c', routes=[free_port()],
+                is_healthy=False)
+    stay_isolated(lone, 2)
+    client = lone.client()
+    expect(store_when_heard(client, 'S'), 2)
+    lone.kill_child('wirebird-engine')
+    lone.wait_for_restart()
+    expect(store_when_heard(client, 'S'), 3)
 
 
 if __name__ == '__main__':

@@ -103,9 +103,9 @@ std::size_t route_registry::registered_routes() const {
   return count;
 }
 
-bool route_registry::has_route_or_gateway() const {
-  return std::ranges::any_of(routes_, [](const auto& each) {
-    return each.second.is_registered && each.second.kind != protocol::link_kind::leaf;
+bool route_registry::has_link(protocol::link_kind kind) const {
+  return std::ranges::any_of(routes_, [kind](const auto& each) {
+    return each.second.is_registered && each.second.kind == kind;
   });
 }
 

@@ -63,7 +63,7 @@ class route_registry {
   /// returns: the keys of the leaf remotes that have a connection. lifetime: until take_events().
   [[nodiscard]] std::set<std::string_view> connected_remotes() const;
   [[nodiscard]] std::size_t registered_routes() const;
-  [[nodiscard]] bool has_route_or_gateway() const;
+  [[nodiscard]] bool has_link(protocol::link_kind) const;
   /// For reloads. It has no effect in lame duck mode, because the links would not come back.
   void close_if(protocol::link_kind, const std::function<bool(const link&)>&,
                 std::string_view error, std::string_view reason);

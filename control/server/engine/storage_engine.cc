@@ -22,6 +22,7 @@ constexpr duration keeper_restart_pause = std::chrono::seconds(1);
 constexpr duration link_check_interval = std::chrono::milliseconds(1);
 /// The same for the other changes that cause no event.
 constexpr duration engine_check_interval = std::chrono::milliseconds(250);
+constexpr duration first_client_check_interval = std::chrono::milliseconds(25);
 constexpr duration client_hold_max = std::chrono::seconds(5);
 
 }  // namespace
@@ -149,7 +150,7 @@ void storage_engine::stop() {
   loop_.run_until([this] { return finish_stop(); });
 }
 
-bool storage_engine::serve(const std::function<bool()>& has_peers) {
+bool storage_engine::serve(const link_test& has_link) {
   if (!finish_stop()) return false;
   if (!is_on()) return std::exchange(published_status_, {}) != engine_status();
   if (event_loop::now() >= next_keeper_at_) {
@@ -175,13 +176,9 @@ bool storage_engine::serve(const std::function<bool()>& has_peers) {
   if (keeper_ && gate_.has_new_leaf.exchange(false))
     keeper_->command(keeper_command::retry_sources);
   bool needs_snapshot = keeper_ && changes_.serve(*keeper_);
-  const bool is_isolated = arguments_.is_clustered && !has_peers();
-  if (gate_.is_isolated.exchange(is_isolated) != is_isolated) needs_snapshot = true;
   if (plan_.is_first_step() && !is_changing()) reload();
   update_progress();
-  if (admit_clients_at_ == never) admit_clients_at_ = event_loop::now() + client_hold_max;
-  if (changes_.is_linked() || event_loop::now() >= admit_clients_at_)
-    needs_snapshot = gate_.is_starting.exchange(false) || needs_snapshot;
+  needs_snapshot = update_gate(has_link) || needs_snapshot;
   if (status_.id != started_id_ && changes_.is_linked()) {
     status_.id = started_id_;
     log_.info("The storage engine is ready");
@@ -192,6 +189,26 @@ bool storage_engine::serve(const std::function<bool()>& has_peers) {
   if (arguments_.is_clustered || is_unsent_ || gate_.is_starting)
     loop_.wake_in(engine_check_interval);
   return std::exchange(published_status_, status_) != status_ || needs_snapshot;
+}
+
+bool storage_engine::update_gate(const link_test& has_link) {
+  const instant now = event_loop::now();
+  const bool is_alone = arguments_.is_clustered && !has_link(protocol::link_kind::route) &&
+                        !has_link(protocol::link_kind::gateway);
+  const bool can_ask = is_alone && keeper_ && !started_id_.empty();
+  if (can_ask && (gate_.has_had_client || has_link(protocol::link_kind::leaf)) &&
+      peer_wait_.on_user())
+    keeper_->command(keeper_command::find_single_replicas);
+  const bool is_isolated = is_alone && !peer_wait_.serves_alone();
+  bool has_changed = gate_.is_isolated.exchange(is_isolated) != is_isolated;
+
+  const bool awaits_streams = can_ask && gate_.has_stored_streams && peer_wait_.delays_clients(now);
+  if (admit_clients_at_ == never || (awaits_streams && peer_wait_.is_unused()))
+    admit_clients_at_ = now + client_hold_max;
+  if ((changes_.is_linked() && !awaits_streams) || now >= admit_clients_at_)
+    has_changed = gate_.is_starting.exchange(false) || has_changed;
+  if (awaits_streams && gate_.is_starting) loop_.wake_in(first_client_check_interval);
+  return has_changed;
 }
 
 void storage_engine::take_reports() {
@@ -228,6 +245,9 @@ void storage_engine::on_report(const keeper_link::packet& report) {
       break;
     }
     case keeper_report::tiers: plan_.on_tiers(text); break;
+    case keeper_report::single_replicas:
+      peer_wait_.on_streams(text == "1", event_loop::now());
+      break;
     case keeper_report::linking:
     case keeper_report::refused:
     case keeper_report::applied:
@@ -281,6 +301,7 @@ void storage_engine::on_engine_gone() {
   if (!started_id_.empty() && !has_left_) ++status_.restarts;
   started_id_.clear();
   status_.id.clear();
+  peer_wait_ = {};
   changes_.on_engine_gone();
   plan_.on_engine_gone();
 }

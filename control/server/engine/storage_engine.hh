@@ -6,10 +6,12 @@
 #include "control/server/engine/engine_plan.hh"
 #include "control/server/engine/engine_status.hh"
 #include "control/server/engine/keeper_link.hh"
+#include "control/server/engine/peer_wait.hh"
 #include "control/server/engine/remote_outages.hh"
 #include "control/server/log/log.hh"
 #include "control/server/network/transport.hh"
 #include "protocol/credentials/secret_file.hh"
+#include "protocol/route/link_kind.hh"
 #include "protocol/server_info.hh"
 
 #include <optional>
@@ -24,6 +26,9 @@ namespace wirebird::agent {
 /// appended to a step_sequence, and the options of such a call outlive its steps.
 class storage_engine {
  public:
+  /// Whether the server has a link of this kind.
+  using link_test = std::function<bool(protocol::link_kind)>;
+
   /// `options` outlive this, and change only in a reload.
   storage_engine(event_loop& loop, const config::options& options, log& sink)
       : loop_(loop), options_(options), log_(sink) {}
@@ -80,8 +85,7 @@ class storage_engine {
   [[nodiscard]] const engine_status& status() const noexcept { return status_; }
 
   /// In each turn in which the workers have all snapshots. returns: whether they need another one.
-  /// `has_peers` tells whether the server has a route or gateway.
-  [[nodiscard]] bool serve(const std::function<bool()>& has_peers);
+  [[nodiscard]] bool serve(const link_test& has_link);
 
  private:
   [[nodiscard]] bool is_on() const noexcept { return !status_.version.empty(); }
@@ -98,6 +102,8 @@ class storage_engine {
   void start_keeper();
   void begin_stop();
   void reload();
+  /// Opens the gate for Raft and for clients. returns: whether the gate has changed.
+  [[nodiscard]] bool update_gate(const link_test& has_link);
   void take_reports();
   void on_report(const keeper_link::packet&);
   void on_engine_started(const std::string& report);
@@ -119,6 +125,7 @@ class storage_engine {
   owned_descriptor link_listener_;
   engine_plan plan_;
   remote_outages outages_;
+  peer_wait peer_wait_;  ///< of the running engine
   change_tracker changes_{gate_, log_};
   engine_progress progress_;
   std::uint64_t accounts_version_ = 0;

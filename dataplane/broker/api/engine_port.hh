@@ -155,8 +155,9 @@ class engine_port {
                                                                engine_handler&, trace_collector&,
                                                                instant now) = 0;
   /// While the flag is set, new clients are not read. They go on at the first broker::apply() that
-  /// finds it cleared. The flag outlives the broker.
-  virtual void hold_clients_while(const std::atomic<bool>&) noexcept = 0;
+  /// finds it cleared. The first client sets `has_had_client`. Both flags outlive the broker.
+  virtual void hold_clients_while(const std::atomic<bool>&,
+                                  std::atomic<bool>& has_had_client) noexcept = 0;
   /// Makes the interest of the links visible to the other workers at once.
   virtual void share_interest() = 0;
 
