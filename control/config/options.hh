@@ -38,7 +38,6 @@ struct client_limits : protocol::broker_client_options {
   std::uint32_t max_payload = 1024 * 1024;       ///< bytes
   std::string write_timeout;                     ///< `close`, `retry`, or empty for the default
   std::uint32_t max_closed_clients = 10'000;
-  bool is_max_pending_set = false;  ///< by the operator, even if to the default value
 };
 
 struct logging {

@@ -84,7 +84,6 @@ std::pair<std::uint64_t, std::size_t> fitted(std::uint64_t set_pending, std::uin
                                              std::size_t workers) {
   config::options asked;
   asked.memory_limit = limit;
-  asked.limits.is_max_pending_set = set_pending != 0;
   if (set_pending != 0) asked.limits.max_pending = set_pending;
   broker::options rules = defaults();
   rules.max_pending = asked.limits.max_pending;

@@ -23,12 +23,6 @@ void read_max_connections(reading& to, const entry& one, std::uint32_t& field,
             " here, whereas nats-server 2.15 admits no client with it");
 }
 
-void read_max_pending(reading& to, const entry& one, std::uint64_t& field, std::uint64_t usual) {
-  read_number<usual_if_zero>(to, one, field, usual);
-  const auto* const number = one.content.as<std::int64_t>();
-  to.into.limits.is_max_pending_set = number != nullptr && *number > 0;
-}
-
 /// The server keeps so many rows of about 1 KiB.
 void read_max_closed(reading& to, const entry& one, std::uint32_t& field, std::uint32_t usual) {
   constexpr std::uint32_t most = 100'000;
@@ -85,9 +79,7 @@ constexpr auto limit_rows = rows_for<options, &options::limits>({
      as_number<number_rule{unusual::negative_has_no_limit, int32_most},
                &client_limits::max_payload>,
      "Bytes of one message; max_pending at most", applied},
-    {"max_pending",
-     read_by<read_max_pending, &client_limits::max_pending>(name_of(unusual::zero_is_default),
-                                                            flag_kind::number),
+    {"max_pending", as_number<usual_if_zero, &client_limits::max_pending>,
      "Bytes that may wait for one client before it is closed", refused_as("MaxPending")},
     {"ping_interval", as_deadline<&client_limits::ping_interval>,
      "Time between two PINGs to a quiet client", applied},

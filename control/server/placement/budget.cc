@@ -42,10 +42,8 @@ budget budget_of(const config::options& options, std::size_t workers, std::size_
       options.nics, [](const auto& device) { return device.nic.starts_with("virtio_user:"); });
   const std::size_t each = has_long_frames ? bytes_per_long_frame : bytes_per_frame;
   const std::size_t frame_bytes = made.on_kernel_sockets ? 0 : worker::frames_per_queue * each;
-  const std::uint64_t set_pending =
-      options.limits.is_max_pending_set ? options.limits.max_pending : 0;
   made.memory = share_memory(made.is_asked ? options.memory_limit : usable_of(found.bytes), workers,
-                             frame_bytes, set_pending);
+                             frame_bytes, options.limits.max_pending);
   if (options.unix_socket.offers_rings()) {
     made.memory.rings = made.memory.heap / 3;
     made.memory.heap -= made.memory.rings;

@@ -28,7 +28,7 @@ constexpr std::size_t list_bytes_most = 128 * mebi;
 }  // namespace
 
 memory_budget share_memory(std::uint64_t total, std::size_t workers, std::size_t frame_bytes,
-                           std::uint64_t set_pending) noexcept {
+                           std::uint64_t max_pending) noexcept {
   memory_budget shares;
   shares.tables = workers * (each_worker + (workers - 1) * crossing::mesh::ring_bytes(workers));
   const std::uint64_t fixed = programs + shares.tables + workers * frame_bytes;
@@ -37,7 +37,7 @@ memory_budget share_memory(std::uint64_t total, std::size_t workers, std::size_t
   shares.total = total;
   const std::uint64_t available = rest / 2 / workers;
   const std::uint64_t wanted =
-      std::min(set_pending, available / backlogs_per_arena) * backlogs_per_arena;
+      std::min(max_pending, available / backlogs_per_arena) * backlogs_per_arena;
   shares.arena = std::clamp<std::uint64_t>(available, arena_least,
                                            std::max<std::uint64_t>(worker::arena_bytes, wanted));
   shares.kernel = rest / 8;

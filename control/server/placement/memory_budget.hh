@@ -30,11 +30,10 @@ struct memory_budget {
 
 /// Divides `total` bytes between `workers`, at least one. First come the fixed parts: the program,
 /// wirebird-control, and each worker's tables and `frame_bytes` of its port. No share is smaller
-/// than its minimum. `set_pending` is the max_pending that the operator has set, or 0; a large one
-/// raises the limit of the arenas.
+/// than its minimum. A large `max_pending` raises the limit of the arenas.
 [[nodiscard]] memory_budget share_memory(std::uint64_t total, std::size_t workers,
                                          std::size_t frame_bytes = 0,
-                                         std::uint64_t set_pending = 0) noexcept;
+                                         std::uint64_t max_pending = 0) noexcept;
 
 /// Memory that a server may use of `free` bytes. The rest is for other programs, the kernel, and
 /// memory that the allocator cannot give back.
