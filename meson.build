@@ -35,6 +35,9 @@ is_checking = get_option('optimization') == '1' or get_option('b_sanitize') != '
 if is_checking
   add_project_arguments('-g1', language: 'cpp')
 endif
+if is_checking or get_option('buildtype') == 'debug'
+  add_project_arguments('-DWIREBIRD_CHECKS', language: 'cpp')
+endif
 # Linking a sanitised test program takes a third of the time with mold.
 if get_option('optimization') not in ['2', '3', 's']
   add_project_link_arguments(cpp.get_supported_link_arguments('-fuse-ld=mold'), language: 'cpp')
