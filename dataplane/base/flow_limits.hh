@@ -85,8 +85,9 @@ inline constexpr duration route_queue_time = 2ms;
 /// The peer allows for both, so the buffer of a slow route may be as large.
 inline constexpr std::uint64_t route_in_flight_bytes_max = 2 * route_window_bytes_max;
 /// While requests cross a route, its buffer holds the traffic of this time. The rest of a second is
-/// for messages that are in flight when the buffer is full, and for errors of the measured rate.
-inline constexpr duration buffer_time_beside_requests = 700ms;
+/// for messages that are in flight when the buffer is full, and for errors of the measured rate: on
+/// a slow line, single requests take almost half as long again as that rate predicts.
+inline constexpr duration buffer_time_beside_requests = 612'500us;
 /// A SYNC follows each read at most. These cover twice the buffer, whose progress only ACKs show.
 inline constexpr std::size_t open_syncs_max = 2 * route_in_flight_bytes_max / publisher_read_bytes;
 /// The path may have become longer, so the shortest round trip is measured again after this time.

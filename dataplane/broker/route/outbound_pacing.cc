@@ -101,9 +101,8 @@ std::uint64_t outbound_pacing::buffer_bytes(instant now) const noexcept {
   const peer_timeouts timeouts = link_.timeouts();
   duration time = timeouts.ping_interval / 3 * 2;
   if (timeouts.is_deadline_strict) time = std::min(time, timeouts.write_deadline / 2);
-  // On a slow line, single requests take almost half as long again as the measured rate predicts.
   if (requests_ != nullptr && requests_->has_any(now))
-    time = std::min(time, buffer_time_beside_requests * 7 / 8);
+    time = std::min(time, buffer_time_beside_requests);
   const std::uint64_t lag = link_.flow().marks.lag;
   return std::min({lag - lag / 4, route_in_flight_bytes_max,
                    window_.rate() / std::milli::den * static_cast<std::uint64_t>(time / 1ms)});
