@@ -90,8 +90,8 @@ struct cluster_options : listener_options, protocol::plane::cluster_block {
   auth::permission exports;                  ///< subjects whose interest we take from them
   duration user_timeout = duration::zero();  ///< closes a route that leaves bytes unacknowledged so
                                              ///< long; 0: TCP's own limit
-  std::uint32_t connections_per_peer = 1;    ///< the route and its data connections
-  duration ping_interval{};                  ///< 0: as for clients; so for the next two
+  std::optional<std::uint32_t> connections_per_peer;  ///< with the route; nothing for `auto`
+  duration ping_interval{};                           ///< 0: as for clients; so for the next two
   std::uint32_t ping_max = 0;
   duration write_deadline{};
   std::string write_timeout;  ///< as in client_limits

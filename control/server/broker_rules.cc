@@ -7,6 +7,7 @@
 #include "control/server/network/sha256.hh"
 #include "dataplane/mqtt/mqtt.hh"
 #include "dataplane/tls/admission.hh"
+#include "protocol/route/info.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -124,7 +125,9 @@ broker::options rules_of(const config::options& options, const broker::options* 
   rules.route.exports = options.cluster.exports;
   rules.route.compression = options.cluster.compression;
   add_write_rules(rules, options);
-  rules.route.connections_max = options.cluster.connections_per_peer;
+  rules.route.connections_max = options.cluster.connections_per_peer.value_or(1);
+  if (options.cluster.connections_per_peer != 1U)
+    rules.route.separating_workers_min = protocol::separating_workers_min;
   rules.route.user_timeout =
       std::chrono::duration_cast<std::chrono::seconds>(options.cluster.user_timeout);
   if (options.gateways.is_on())

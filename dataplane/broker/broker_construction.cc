@@ -41,7 +41,8 @@ routes make_routes(auto& of, links& all, protocol::link_kind kind) {
     return std::make_unique<Session>(host, of.for_links, all, peer, of.ids.next_client_id(), dial,
                                      now);
   };
-  return {{of.rules, of.by_id, of.peers, of.arrivals, of.names, of.is_shut_down, make_session},
+  return {{of.rules, of.by_id, of.peers, of.arrivals, of.routes, of.fanouts, all.ending(), of.names,
+           of.is_shut_down, make_session},
           kind};
 }
 

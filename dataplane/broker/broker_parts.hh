@@ -84,8 +84,8 @@ struct broker::parts {
                       peers};
   receiver_choice choice{{routes, linked, output.clients, output.links, counts, choices},
                          peers.self()};
-  fanout fanouts{{tasks, interest, peers, output, choice, counts, flow.messages, flow.memory_use,
-                  flow.flushes, flow.marks, recent, is_shut_down}};
+  fanout fanouts{{tasks, interest, peers, output, choice, routes, counts, flow.messages,
+                  flow.memory_use, flow.flushes, flow.marks, recent, is_shut_down}};
   /// The bridge publishes latency reports, and such a report may be a response that it has to take.
   own_messages own{{tasks, counts.import_messages_lost, interest, output, fanouts, bridge,
                     message_builder(flow.messages)}};

@@ -53,6 +53,12 @@ struct route_rules {
   protocol::compression_settings compression{protocol::compression_mode::not_supported};
   /// The most connections to one Wirebird peer, with the route; 0: FLOW is not offered.
   unsigned connections_max = 0;
+  /// With so many workers, the server offers a connection for each direction; 0: it never does.
+  unsigned separating_workers_min = 0;
+
+  [[nodiscard]] bool separates_directions(std::size_t workers) const noexcept {
+    return separating_workers_min != 0 && workers >= separating_workers_min;
+  }
 };
 
 /// What a worker knows about gateways to other clusters.

@@ -74,30 +74,47 @@ struct leaf_joined {
 };
 
 struct route_state {
-  std::uint64_t peer = 0;     ///< number of its holder of interest; 0: the route has closed
-  std::uint16_t route = 0;    ///< its number
-  bool is_forgotten = false;  ///< all of its interest was withdrawn before this record
-  bool has_flow = false;      ///< the peer speaks FLOW, so the route may have data connections
-  bool is_silent = false;     ///< queue groups avoid the peer
-  bool is_leaving = false;    ///< one of the two servers shuts down
-  bool is_rejected = false;   ///< closed for a cause, so its data connections discard their input
-  bool is_lame_duck = false;  ///< the peer is in lame duck mode
-  std::uint64_t link = 0;     ///< connection id
+  std::uint64_t peer = 0;       ///< number of its holder of interest; 0: the route has closed
+  std::uint16_t route = 0;      ///< its number
+  bool is_forgotten = false;    ///< all of its interest was withdrawn before this record
+  bool has_flow = false;        ///< the peer speaks FLOW, so the route may have data connections
+  bool is_silent = false;       ///< queue groups avoid the peer
+  bool is_data_silent = false;  ///< the same because of a data connection
+  bool is_leaving = false;      ///< one of the two servers shuts down
+  bool is_rejected = false;     ///< closed for a cause, so its data connections discard their input
+  bool is_lame_duck = false;    ///< the peer is in lame duck mode
+  std::uint64_t link = 0;       ///< connection id
 };
 
 enum class route_event : std::uint8_t {
-  mark_wanted,   ///< a data connection asks its route to write a mark
-  mark_reached,  ///< all workers have applied the input in front of the peer's mark
+  // To a route.
+  mark_wanted,   ///< a data connection has written a fence
+  data_changed,  ///< a data connection has another state
   data_lost,     ///< a data connection has ended, so its route has to close
+  switched,      ///< answers switch_wanted, behind the worker's earlier records for the route
+  // To a data connection.
+  mark_reached,  ///< all workers have applied the input in front of the peer's mark
+  route_closed,  ///< the receiver has to free `ending_slot`
+  // To a worker.
+  switch_wanted,  ///< its messages take the data connection `peer` from now on, unless that is 0
+  fence_wanted,   ///< the sender's next messages need a fence on the receiver's data connections
 };
+
+enum class data_state : std::uint8_t { opening, ready, silent, closed };
 
 struct route_signal {
   route_event event{};
-  std::uint8_t reason = 0;  ///< of data_lost: opaque here
-  std::uint64_t to = 0;     ///< connection id at the receiver
-  std::uint64_t route = 0;  ///< connection id
+  data_state state{};
+  std::uint8_t reason = 0;        ///< of data_lost: opaque here
+  std::uint16_t ending_slot = 0;  ///< see ending_links
+  std::uint64_t to = 0;           ///< connection id at the receiver
+  std::uint64_t from = 0;         ///< id of a data connection
+  std::uint64_t route = 0;        ///< connection id
+  std::uint64_t peer = 0;         ///< number of a data connection's holder
   std::uint64_t fence = 0;
-  std::uint64_t peer_connection = 0;  ///< of mark_wanted: the other end of the data connection
+  /// The workers whose interest may still wait for room on the lane to the route, a bit each.
+  std::uint64_t late_workers = 0;
+  std::uint64_t peer_connection = 0;  ///< of data_changed: the other end of the data connection
   unsigned peer_worker = 0;
 };
 

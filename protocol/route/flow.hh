@@ -32,6 +32,9 @@ inline constexpr std::uint64_t flow_callers_wait_elsewhere = 64;
 inline constexpr std::uint64_t flow_pace_mask =
     flow_wants_pace | flow_level_mask | flow_callers_wait | flow_callers_wait_elsewhere;
 
+/// A MARK for this fence also covers the messages in front of it. It may be repeated.
+inline constexpr std::uint64_t flow_message_fence = 1;
+
 struct flow_op {
   flow_word word = flow_word::bye;
   std::array<std::uint64_t, 5> numbers{};

@@ -31,8 +31,10 @@ struct flow_offer {
   std::uint64_t connection = 0;  ///< the sender's id of this connection
   unsigned worker = 0;           ///< the sender's worker that serves it
   unsigned workers = 0;
-  unsigned connections_max = 0;  ///< for one peer, with the route
-  bool counts_passes = false;    ///< the sender counts how often a queue message is passed on
+  unsigned connections_max = 0;       ///< for one peer, with the route
+  bool counts_passes = false;         ///< the sender counts how often a queue message is passed on
+  bool shares_connections = false;    ///< a data connection may carry the messages of any worker
+  bool separates_directions = false;  ///< it offers a connection for each direction
 
   [[nodiscard]] bool empty() const noexcept { return connection == 0; }
 
@@ -42,8 +44,22 @@ struct flow_offer {
     of.add("workers", self.workers);
     of.add("connections_max", self.connections_max);
     of.add_if_set("counts_passes", self.counts_passes);
+    of.add_if_set("shares_connections", self.shares_connections);
+    of.add_if_set("separates_directions", self.separates_directions);
   }
 };
+
+/// With fewer workers, a connection for each direction gains little and takes a worker from
+/// clients.
+inline constexpr unsigned separating_workers_min = 8;
+
+/// The connections of a route, which both ends derive from their offers.
+struct route_layout {
+  unsigned connections = 1;           ///< with the route
+  bool shares_connections = false;    ///< the workers without a connection are spread over all
+  bool separates_directions = false;  ///< the data connection carries all messages of the dialler
+};
+[[nodiscard]] route_layout layout_of(const flow_offer& own, const flow_offer& peer) noexcept;
 
 /// What INFO says between servers of a cluster. Read from a peer, a missing field has its default.
 struct route_info {

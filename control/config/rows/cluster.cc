@@ -144,12 +144,18 @@ void read_user_timeout(reading& to, const entry& one) {
 
 void read_connections_per_peer(reading& to, const entry& one) {
   constexpr std::int64_t most = 64;
+  if (printed(one.content) == "auto") return to.into.cluster.connections_per_peer.reset();
   const auto number = to.integer(one.content);
   if (!number) return;
   if (*number < 1 || *number > most)
     to.error(one.content.where, "connections_per_peer needs to be from 1 to 64");
   else
     to.into.cluster.connections_per_peer = static_cast<std::uint32_t>(*number);
+}
+
+std::optional<value> connections_per_peer(const options& of) {
+  const std::optional<std::uint32_t>& count = of.cluster.connections_per_peer;
+  return count ? as_value(*count) : as_value(std::string("auto"));
 }
 
 void judge_route_tls(reload_plan& plan, const options& now, const options& next) {
@@ -191,8 +197,8 @@ constexpr auto cluster_rows = rows_for<options, &options::cluster>({
     {"connect_backoff", as_backoff<&cluster_options::backoff_max>,
      "Pauses between attempts to connect double up to this (0: always 1s)"},
     {"connections_per_peer",
-     read_by<read_connections_per_peer, &cluster_options::connections_per_peer>("1 to 64"),
-     "Connections of each new Wirebird route; only 1 keeps the order between publishers"},
+     custom<read_connections_per_peer, connections_per_peer>("1 to 64, or auto"),
+     "Connections of each new Wirebird route; only auto and 1 keep the order between publishers"},
     {"user_timeout",
      read_by<read_user_timeout, &cluster_options::user_timeout>("duration from 1s on"),
      "Close a route that leaves bytes unacknowledged so long (0: as TCP decides)"},

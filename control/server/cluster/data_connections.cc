@@ -11,11 +11,6 @@ namespace {
 /// The peer's NIC picks a worker at random. Reaching all of n workers takes about n ln n attempts.
 constexpr unsigned attempts_per_connection = 16;
 
-unsigned wanted_connections(const protocol::flow_offer& own, const protocol::flow_offer& peer) {
-  return std::max(1U, std::min({std::max(own.workers, peer.workers), own.connections_max,
-                                peer.connections_max}));
-}
-
 }  // namespace
 
 data_connections::data_connections(const protocol::flow_offer& own,
@@ -24,7 +19,7 @@ data_connections::data_connections(const protocol::flow_offer& own,
       peer_id_(peer.server_id),
       route_at_peer_(peer.flow.connection),
       by_worker_(own.workers),
-      missing_(wanted_connections(own, peer.flow) - 1),
+      missing_(protocol::layout_of(own, peer.flow).connections - 1),
       attempts_left_(attempts_per_connection * (missing_ + 1)) {
   by_worker_[own.worker] = 1;
 }

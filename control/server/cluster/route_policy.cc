@@ -9,7 +9,9 @@ namespace wirebird::agent {
 void route_policy::use(const config::cluster_options& next) {
   constexpr auto kind = protocol::link_kind::route;
   registry_.take_events();  // a peer that came in before TLS checked names still needs its password
-  registry_.set_connections_per_route(next.connections_per_peer);
+  registry_.set_connections_per_route(
+      next.connections_per_peer.value_or(1),
+      next.connections_per_peer == 1U ? 0 : protocol::separating_workers_min);
   const std::optional<link_login> last_login = login();
   const config::cluster_options last = std::exchange(cluster_, next);
   if (login() && login() != last_login) registry_.close_accepted(kind);

@@ -78,11 +78,6 @@ void route_registry::open(std::vector<worker::worker*> workers, std::span<const 
   late_orders_.resize(workers_.size());
 }
 
-void route_registry::set_connections_per_route(unsigned most) noexcept {
-  connections_per_route_ = most;
-  if (loads_ != nullptr) loads_->set_connections_per_route(most);
-}
-
 void route_registry::serve(protocol::link_kind kind, const link_policy& policy) {
   policies_[index_of(kind)] = &policy;
   for (worker::worker* const each : workers_)

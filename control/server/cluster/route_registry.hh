@@ -69,8 +69,8 @@ class route_registry {
                 std::string_view error, std::string_view reason);
   /// The login has changed: closes the links that peers have dialled.
   void close_accepted(protocol::link_kind);
-  /// Applies to the routes that are registered from now on.
-  void set_connections_per_route(unsigned most) noexcept;
+  /// Applies to the routes that are registered from now on. See broker::route_rules.
+  void set_connections_per_route(unsigned most, unsigned separating_workers_min) noexcept;
 
   // Orders of wirebird-control.
   void obey(const protocol::plane::follow_routes&);
@@ -173,6 +173,7 @@ class route_registry {
   std::size_t next_worker_ = 0;                             ///< dials next
   std::uint64_t last_data_dial_ = std::uint64_t{1} << 63U;  ///< beyond the numbers of control
   unsigned connections_per_route_ = 1;
+  bool separates_directions_ = false;
   bool follows_ = false;      ///< a control wants to hear of routes
   bool knows_kinds_ = false;  ///< and of other links
   bool repeats_ = false;      ///< events are lost: the whole state comes next

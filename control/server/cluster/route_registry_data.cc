@@ -53,6 +53,13 @@ std::size_t route_registry::dialling_worker(const protocol::plane::dial_route& o
   return placed ? *placed : loads_->choose(preferred, among, now);
 }
 
+void route_registry::set_connections_per_route(unsigned most,
+                                               unsigned separating_workers_min) noexcept {
+  connections_per_route_ = most;
+  separates_directions_ = separating_workers_min != 0 && workers_.size() >= separating_workers_min;
+  if (loads_ != nullptr) loads_->set_connections_per_route(most);
+}
+
 bool route_registry::can_serve(const nic_group& nic, const link& route) const {
   if (nic.has_worker(route.worker)) return true;
   const bool is_accepted = route.dial == 0;
@@ -75,7 +82,8 @@ void route_registry::plan_data_connections(link& route) const {
     return;
   const protocol::flow_offer own{.worker = static_cast<unsigned>(route.worker),
                                  .workers = static_cast<unsigned>(workers_.size()),
-                                 .connections_max = connections_per_route_};
+                                 .connections_max = connections_per_route_,
+                                 .separates_directions = separates_directions_};
   route.data.emplace(own, peer, std::move(route.dial_command));
   for (const nic_group& nic : nics_)
     if (!can_serve(nic, route))

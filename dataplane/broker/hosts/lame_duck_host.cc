@@ -76,7 +76,8 @@ bool lame_duck_host::review_groups(group_reviewer& reviewer, bool includes_all, 
 successor lame_duck_host::find_successor(const queue_group& group) {
   const auto behind = [this](unsigned route, successor kind) {
     const crossing::route_state& peer = with_.routes.state_of(route);
-    return peer.peer == 0 || peer.is_silent || peer.is_lame_duck ? successor::none : kind;
+    return peer.peer == 0 || with_.routes.is_silent(route) || peer.is_lame_duck ? successor::none
+                                                                                : kind;
   };
   const auto as_successor = [&](const subscription& entry) {
     if (entry.is_standby()) return successor::none;
@@ -137,8 +138,11 @@ bool lame_duck_host::is_passed_on(std::uint64_t& mark) noexcept {
 
 void lame_duck_host::request_receipts(instant now) {
   with_.all_links.for_each([now](link_session& each) {
-    if (each.is_open() && !each.is_engine() && each.last_delivery() != instant{})
-      each.request_receipt(now);
+    // The PONG also follows the peer's messages, which may have a connection of their own.
+    const bool is_used = each.last_delivery() != instant{} ||
+                         (each.terms().link == link_class::route && each.pacing() != nullptr &&
+                          each.published_bytes() > 0);
+    if (each.is_open() && !each.is_engine() && is_used) each.request_receipt(now);
   });
 }
 

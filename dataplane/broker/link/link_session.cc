@@ -282,7 +282,6 @@ void link_session::on_closing(close_reason reason, instant now) {
   why_closed_ = reason;
   closed_at_ = now;
   stop();
-  succession_.on_closed();
   if (number_)
     with_.routes.on_closed(*number_, is_rejected_ || reason == close_reason::protocol_violation);
   output_form_.connection = nullptr;
@@ -291,6 +290,7 @@ void link_session::on_closing(close_reason reason, instant now) {
   with_.bridge.pulls().on_closed(id());
   wake_upkeep();
   on_closed(reason_.empty() ? to_string(reason) : reason_);
+  succession_.on_closed();  // only now, because a route passes its hold on to its data connections
 }
 
 void link_session::on_ended(stream::end_reason reason, instant now) {

@@ -98,6 +98,9 @@ class link_session : public publisher,
   }
   /// Stops reading while records for other workers wait for room.
   void wait_for_full_lanes();
+  [[nodiscard]] std::optional<std::size_t> hold_successors_of(std::uint64_t link) noexcept {
+    return succession_.hold_successors_of(link);
+  }
 
   // For the announcer.
   [[nodiscard]] const interest_view& view() const noexcept { return view_; }

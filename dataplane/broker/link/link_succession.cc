@@ -29,7 +29,7 @@ void link_succession::on_timer(instant now) {
 }
 
 void link_succession::hold_successors() noexcept {
-  if (peer_ != 0 && !slot_) slot_ = all_.add(peer_, static_cast<std::uint32_t>(owner_.id()));
+  if (!slot_) slot_ = hold_successors_of(owner_.id());
 }
 
 void link_succession::on_closed() noexcept {

@@ -25,6 +25,10 @@ class link_succession final : private timer {
   void wait_for_predecessors(instant now);
   /// Makes later links of the peer wait until on_closed().
   void hold_successors() noexcept;
+  /// The same for another link of the peer. returns: a slot of ending_links for the caller to free.
+  [[nodiscard]] std::optional<std::size_t> hold_successors_of(std::uint64_t link) noexcept {
+    return peer_ == 0 ? std::nullopt : all_.add(peer_, static_cast<std::uint32_t>(link));
+  }
   void on_closed() noexcept;
 
  private:

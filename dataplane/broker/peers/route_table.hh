@@ -7,7 +7,9 @@
 
 #include <array>
 #include <cstdint>
+#include <map>
 #include <optional>
+#include <vector>
 
 namespace wirebird::broker {
 
@@ -15,9 +17,15 @@ namespace wirebird::broker {
 /// gets a message. Each worker has a copy, which the owner of a route updates through the lanes.
 class route_table {
  public:
+  /// A route or a data connection of this worker.
+  struct own_connection {
+    unsigned route = 0;
+    std::uint64_t peer = 0;  ///< its link_peer
+  };
+
   /// `paced_routes` counts the open routes whose peers speak FLOW. `shared` is null for a single
   /// worker.
-  route_table(const std::uint64_t& interest_changes, std::size_t& paced_routes, worker_links& lanes,
+  route_table(std::uint64_t& interest_changes, std::size_t& paced_routes, worker_links& lanes,
               crossing::route_numbers* shared) noexcept
       : interest_changes_(interest_changes),
         paced_routes_(paced_routes),
@@ -29,7 +37,7 @@ class route_table {
   [[nodiscard]] std::uint64_t peer_of(unsigned route) const noexcept { return peers_[route]; }
 
   /// Whether queue groups avoid the peer.
-  [[nodiscard]] bool is_silent(unsigned route) const noexcept { return silences_[route] != 0; }
+  [[nodiscard]] bool is_silent(unsigned route) const noexcept { return silences_[route]; }
   /// The state of a closed route stays until its number is used again.
   [[nodiscard]] const crossing::route_state& state_of(unsigned route) const noexcept {
     return states_[route];
@@ -40,6 +48,8 @@ class route_table {
       if (each.link == link && each.peer != 0) return each.route;
     return std::nullopt;
   }
+  /// requires: the id of a connection of this worker.
+  [[nodiscard]] std::optional<own_connection> find_own(std::uint64_t link) const noexcept;
 
   [[nodiscard]] crossing::recent_requests& requests_on(unsigned route) noexcept {
     return numbers_.requests_on(route);
@@ -49,14 +59,24 @@ class route_table {
   }
 
   // A data connection of this worker calls these.
-  /// Grows with each change of this worker's interest, and with each line of interest on the route.
+  /// Grows with each request for a fence, and with each line of interest on the route.
   [[nodiscard]] std::uint64_t interest_version(unsigned route) const noexcept {
     return interest_changes_ + numbers_.announcements(route);
   }
-  void send_through(unsigned route, std::uint64_t peer) noexcept { peers_[route] = peer; }
-  void set_data_silent(unsigned route, bool is_silent) noexcept {
-    note_silence(route, data_silence, is_silent);
-  }
+  void on_fence_wanted() noexcept { ++interest_changes_; }
+  void add_data(std::uint64_t link, own_connection data) { own_data_[link] = data; }
+  void remove_data(std::uint64_t link) noexcept { own_data_.erase(link); }
+
+  // The switch from a route to a data connection (route/data_dispatch.hh).
+  /// Handles route_event::switch_wanted. Unfinished fan-outs below the number `next_fanout` keep
+  /// the route, and the answer waits for them; 0 says that there are none.
+  void switch_to(unsigned route, std::uint64_t peer, std::uint64_t next_fanout);
+  [[nodiscard]] bool is_switching() const noexcept { return !switches_.empty(); }
+  [[nodiscard]] bool is_switching(unsigned route) const noexcept;
+  /// Makes peer_of() answer for this unfinished fan-out, or with UINT64_MAX for new messages. A
+  /// message on both connections would reach the peer's plain subscriptions twice.
+  void select_for_fanout(std::uint64_t number) noexcept;
+  void finish_switches(std::uint64_t oldest_fanout);
 
   // The worker that owns a route calls these in this order.
   /// returns: nothing if the server has routes_max routes.
@@ -75,6 +95,10 @@ class route_table {
     states_[route].is_silent = is_silent;
     change(states_[route]);
   }
+  void set_data_silent(unsigned route, bool is_silent) {
+    states_[route].is_data_silent = is_silent;
+    change(states_[route]);
+  }
   void set_lame_duck(unsigned route) {
     states_[route].is_lame_duck = true;
     change(states_[route]);
@@ -89,42 +113,36 @@ class route_table {
   /// requires: the subject table has no interest of the route any more.
   void on_forgotten(unsigned route) { change({0, static_cast<std::uint16_t>(route), true}); }
 
-  void apply(const crossing::route_state& changed) noexcept {
-    const unsigned route = changed.route;
-    if (changed.is_forgotten) return numbers_.release(route);
-    if (changed.peer != states_[route].peer) {
-      peers_[route] = changed.peer;
-      silences_[route] = 0;
-      if (changed.has_flow)
-        paced_routes_ = changed.peer == 0 ? paced_routes_ - 1 : paced_routes_ + 1;
-    }
-    states_[route] = changed;
-    note_silence(route, route_silence, changed.is_silent);
-  }
+  void apply(const crossing::route_state& changed) noexcept;
 
  private:
   static_assert(routes_max <= route_set::capacity);
   static_assert(routes_max == crossing::route_numbers::count);
 
-  static constexpr unsigned route_silence = 1;
-  static constexpr unsigned data_silence = 2;
+  struct pending_switch {
+    unsigned route = 0;
+    std::uint64_t peer = 0;
+    std::uint64_t next_fanout = 0;
+  };
 
-  void note_silence(unsigned route, unsigned bit, bool is_silent) noexcept {
-    silences_[route] = static_cast<std::uint8_t>((silences_[route] & ~bit) | (is_silent ? bit : 0));
-  }
+  void confirm_switch(unsigned route);
+  void update_data_workers() noexcept;
   void change(const crossing::route_state& changed) {
     lanes_.tell_route_state(changed);
     apply(changed);
   }
 
-  const std::uint64_t& interest_changes_;
+  std::uint64_t& interest_changes_;
   std::size_t& paced_routes_;
   worker_links& lanes_;
   crossing::route_numbers own_numbers_;
   crossing::route_numbers& numbers_;
   std::array<std::uint64_t, routes_max> peers_{};
-  std::array<std::uint8_t, routes_max> silences_{};
+  std::array<bool, routes_max> silences_{};
   std::array<crossing::route_state, routes_max> states_{};
+  std::vector<pending_switch> switches_;
+  std::map<unsigned, unsigned> data_workers_;  ///< by route: the worker of the connection in use
+  std::map<std::uint64_t, own_connection> own_data_;  ///< by connection id
 };
 
 }  // namespace wirebird::broker

@@ -42,6 +42,15 @@ void worker_links::tell_leaf_joined(std::uint64_t link, std::string_view identit
   for (worker_link& each : links_.all) push_surely(each, crossing::leaf_joined{link, identity});
 }
 
+bool worker_links::can_signal_all() {
+  return std::ranges::all_of(links_.all, [this](worker_link& to) {
+    if (to.backlog.empty() && !reserve(to, crossing::size_of(crossing::route_signal{})).empty())
+      return true;
+    barriers_.ask_for_room(to);
+    return false;
+  });
+}
+
 mutable_bytes worker_links::add_to_backlog(worker_link& to, std::size_t size) {
   if (to.backlog.empty()) {
     ++backed_up_;

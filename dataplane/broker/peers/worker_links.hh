@@ -70,6 +70,15 @@ class worker_links final : public interest_listener,
   void send_signal(unsigned worker, const crossing::route_signal& signal) {
     push_surely(links_[worker], signal);
   }
+  /// Whether every lane has room for a signal now. If not, another worker wakes this one.
+  [[nodiscard]] bool can_signal_all();
+  /// The other workers whose data connections carry messages of this one.
+  void set_data_workers(crossing::worker_set workers) noexcept { data_workers_ = workers; }
+  /// Keeps this worker's next messages on data connections behind its earlier records for routes.
+  void request_fences() {
+    ++with_.interest_changes;
+    if (!data_workers_.empty()) request_remote_fences();
+  }
   /// Calls the leaf_join_listener of all other workers.
   void tell_leaf_joined(std::uint64_t link, std::string_view identity);
   /// Changes of interest wait for other workers: clients that cause more of them have to wait.
@@ -161,6 +170,7 @@ class worker_links final : public interest_listener,
                                                     std::uint64_t number) const noexcept;
   template <typename Record>
   void replicate(const Record&, bool adds_interest);
+  void request_remote_fences();
   void change_shared(std::string_view subject, const crossing::interest_holder&, bool is_wanted);
   void update_mirrors(std::string_view subject, const crossing::interest_holder&, bool is_wanted);
   /// Finishes all delayed removals of a holder that is `gone`, or with null those that are due.
@@ -217,6 +227,7 @@ class worker_links final : public interest_listener,
   pending_requests requests_;
   std::array<lane_outlet, crossing::mesh::workers_max> outlets_;
   crossing::worker_set opened_;
+  crossing::worker_set data_workers_;
 };
 
 template <typename Record>

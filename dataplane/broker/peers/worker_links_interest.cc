@@ -22,31 +22,40 @@ void worker_links::replicate(const Record& change, bool adds_interest) {
 }
 
 void worker_links::on_interest(const interest_change& changed) {
-  if (!changed.route) ++with_.interest_changes;
-  if (!changed.queue.empty() || !shared_interest::covers(changed.subject))
-    return replicate(crossing::interest{changed.subject, changed.queue, changed.members,
-                                        changed.filtered, changed.route},
-                     changed.members > 0);
-  crossing::interest_holder holder =
-      holder_of(changed.route ? link_class::route : link_class::none, changed.route.value_or(0));
-  holder.width_log = static_cast<std::uint8_t>(std::bit_width(changed.members / 2));
-  holder.filtered = changed.filtered;
-  change_shared(changed.subject, holder, changed.members > 0);
+  if (!changed.queue.empty() || !shared_interest::covers(changed.subject)) {
+    replicate(crossing::interest{changed.subject, changed.queue, changed.members, changed.filtered,
+                                 changed.route},
+              changed.members > 0);
+  } else {
+    crossing::interest_holder holder =
+        holder_of(changed.route ? link_class::route : link_class::none, changed.route.value_or(0));
+    holder.width_log = static_cast<std::uint8_t>(std::bit_width(changed.members / 2));
+    holder.filtered = changed.filtered;
+    change_shared(changed.subject, holder, changed.members > 0);
+  }
+  if (!changed.route) request_fences();
 }
 
 void worker_links::on_link_interest(const link_peer& peer, const interest_change& changed) {
-  if (contains(interest_shown_to(link_class::route), peer.of)) ++with_.interest_changes;
   const crossing::interest_holder holder = holder_of(peer.of, peer.number);
-  if (changed.subject.empty()) {
-    if (!peer.is_shared) finish_removals(&holder);
-  } else if (peer.is_shared && changed.queue.empty() && shared_interest::covers(changed.subject)) {
-    return change_shared(changed.subject, holder, changed.members > 0);
-  }
-  replicate(crossing::link_interest{peer.number, peer.link, holder.of, peer.is_import, peer.rank,
-                                    changed.members, peer.origin_name, changed.subject,
-                                    changed.queue, static_cast<std::uint16_t>(peer.route),
-                                    peer.takes_text, peer.is_shared},
-            changed.members > 0 || changed.subject.empty());
+  if (changed.subject.empty() && !peer.is_shared) finish_removals(&holder);
+  if (!changed.subject.empty() && peer.is_shared && changed.queue.empty() &&
+      shared_interest::covers(changed.subject))
+    change_shared(changed.subject, holder, changed.members > 0);
+  else
+    replicate(crossing::link_interest{peer.number, peer.link, holder.of, peer.is_import, peer.rank,
+                                      changed.members, peer.origin_name, changed.subject,
+                                      changed.queue, static_cast<std::uint16_t>(peer.route),
+                                      peer.takes_text, peer.is_shared},
+              changed.members > 0 || changed.subject.empty());
+  if (contains(interest_shown_to(link_class::route), peer.of)) request_fences();
+}
+
+/// The request for the mark gets a later stamp than all records that are on the lanes by now.
+void worker_links::request_remote_fences() {
+  const std::uint64_t late = backed_up_ > 0 ? crossing::worker_set::bit(self()) : 0;
+  for (const unsigned worker : data_workers_)
+    send_signal(worker, {.event = crossing::route_event::fence_wanted, .late_workers = late});
 }
 
 void worker_links::tell_route_state(const crossing::route_state& changed) {

@@ -69,6 +69,7 @@ class fanout final : private stream::task {
     worker_links& lanes;
     batch_output& output;
     receiver_choice& choice;
+    route_table& routes;
     counters& counts;
     stored_message_pool& messages;
     const memory_budget& memory_use;
@@ -135,6 +136,10 @@ class fanout final : private stream::task {
   [[nodiscard]] bool has_unfinished() const noexcept { return !unfinished_.empty(); }
   /// returns: the number of the oldest one (subscriptions::next_walk). requires: has_unfinished().
   [[nodiscard]] std::uint64_t oldest() noexcept { return unfinished_.front().number; }
+  /// returns: a number between those of the unfinished fan-outs and all later ones; 0 without any.
+  [[nodiscard]] std::uint64_t next_number() noexcept {
+    return has_unfinished() ? with_.interest.next_walk() : 0;
+  }
 
  private:
   /// How far the subscribers of an item have been served.

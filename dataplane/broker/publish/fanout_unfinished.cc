@@ -198,7 +198,9 @@ bool fanout::resume(unfinished& one, instant now) {
   const std::size_t own_links = one.to.own_links.size();
   const std::size_t elsewhere = one.to.elsewhere.size();
   if (now - one.message.received >= busy_lane_wait_max) one.message.from.is_busy = false;
+  if (with_.routes.is_switching()) with_.routes.select_for_fanout(one.number);
   const bool is_finished = take_turn(one.at, one.message, one.to, now);
+  if (with_.routes.is_switching()) with_.routes.select_for_fanout(UINT64_MAX);
   with_.output.end();
   track_confirmed(one);
   if (is_finished)
@@ -228,6 +230,8 @@ void fanout::finish(unfinished& done, instant now) {
   from.account->unattended_places -= done.places;
   if (from.trace != nullptr) --from.trace->unfinished_fanouts;
   delete &done;
+  if (with_.routes.is_switching())
+    with_.routes.finish_switches(has_unfinished() ? oldest() : UINT64_MAX);
 }
 
 void fanout::forget(const publisher& gone) noexcept {

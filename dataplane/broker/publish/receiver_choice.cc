@@ -243,7 +243,8 @@ subscription* receiver_choice::nearest_member(const publication& message,
     const std::uint64_t distance = distance_of(*one, with_.routes);
     const destination candidate{connection_to(holder), one->group->text()};
     if (distance > nearest || candidate.peer == 0 || !is_eligible(holder) ||
-        !may_reach(holder, message) || (holder.is_here && !with_.links.accepts(candidate, message)))
+        !may_reach(holder, message) ||
+        (candidate.worker() == worker_ && !with_.links.accepts(candidate, message)))
       continue;
     weight = one->weight + (distance == nearest ? weight : 0);
     nearest = distance;
@@ -257,7 +258,7 @@ subscription* receiver_choice::nearest_member(const publication& message,
                                                              std::uint64_t workers,
                                                              const match_result* served) {
   return nearest_member(message, members, [&](const link_peer& holder) {
-    return (workers >> holder.worker & 1U) != 0 &&
+    return (workers >> worker_of_peer(connection_to(holder)) & 1U) != 0 &&
            (served == nullptr || !served->has_plain(holder));
   });
 }
@@ -274,7 +275,7 @@ std::optional<destination> receiver_choice::member_at_own_link(const publication
           choose_weighted(plan.group_named(group).cluster(), with_.choices, is_own))
     return member_at(routed);
   const auto is_own_link = [&](const link_peer& holder) {
-    return holder.is_here &&
+    return worker_of_peer(connection_to(holder)) == worker_ &&
            (holder.of != link_class::routed_leaf || !may_have_copy(holder.route, plan));
   };
   return member_at(nearest_member(message, plan.link_members_named(group), is_own_link));
@@ -315,22 +316,17 @@ std::optional<destination> receiver_choice::next_member(const publication& messa
   return at_link_of(~tried | self);
 }
 
-std::optional<std::uint64_t> receiver_choice::way_back(const publication& message) const noexcept {
-  const publisher_ref& from = message.from;
-  if (from.link == nullptr || from.link->of() != link_class::route || from.here == nullptr ||
-      !from.here->terms().echo)
-    return std::nullopt;
-  for (unsigned route = 0; route < routes_max; ++route) {
-    const std::uint64_t peer = with_.routes.peer_of(route);
-    if (peer == 0 || worker_of_peer(peer) != worker_ ||
-        with_.linked.find(peer)->link != from.here->id())
-      continue;
-    const crossing::route_state& state = with_.routes.state_of(route);
-    if (state.has_flow && !state.is_lame_duck && !state.is_leaving &&
-        !with_.routes.is_silent(route))
-      return peer;
-  }
-  return std::nullopt;
+std::optional<route_table::own_connection> receiver_choice::arrival_of(
+    const publication& message) const noexcept {
+  const publisher* const from = message.from.here;
+  if (from == nullptr || from->terms().link != link_class::route) return std::nullopt;
+  return with_.routes.find_own(from->id());
+}
+
+bool receiver_choice::takes_requests_back(unsigned route) const noexcept {
+  const crossing::route_state& state = with_.routes.state_of(route);
+  return with_.routes.peer_of(route) != 0 && state.has_flow && !state.is_lame_duck &&
+         !state.is_leaving && !with_.routes.is_silent(route);
 }
 
 [[gnu::noinline]] std::optional<destination> receiver_choice::member_in_cluster(
@@ -346,12 +342,11 @@ std::optional<std::uint64_t> receiver_choice::way_back(const publication& messag
   // The sender has been offered a marked message, so its members have refused it too.
   const bool may_return = (from.here == nullptr || from.here->terms().echo) &&
                           (!needs_mark || refusal_marks(message.item).count() == 0);
+  const std::optional<route_table::own_connection> arrival = arrival_of(message);
   const auto may_use = [&](unsigned route) {
-    const std::uint64_t peer = with_.routes.peer_of(route);
-    if (peer == 0) return false;
+    if (with_.routes.peer_of(route) == 0) return false;
     if (plan.routes().contains(route) && !with_.routes.state_of(route).has_flow) return false;
-    return may_return || worker_of_peer(peer) != worker_ ||
-           with_.linked.find(peer)->link != from.here->id();
+    return may_return || !arrival || arrival->route != route;
   };
   const auto is_candidate = [&](const subscription& one) { return may_use(one.number); };
   const group_members group = plan.group(group_index);
@@ -376,8 +371,13 @@ std::optional<std::uint64_t> receiver_choice::way_back(const publication& messag
     serve_any(plan.standby(group_index), with_.choices, choose);
   if (!next || (refuses && passes >= passes_max_of(next->group))) return std::nullopt;
   // A third server may not know the inbox yet. The sender's route to it carries the SUB first.
-  if (passes == 0 && !refuses && !message.item.reply.empty() && passes_max_of(next->group) > 0)
-    next->peer = way_back(message).value_or(next->peer);
+  const bool is_new_request =
+      passes == 0 && !refuses && !message.item.reply.empty() && passes_max_of(next->group) > 0;
+  // A message returns on the connection that has brought it, because a lane could be full.
+  if (arrival && from.link != nullptr &&
+      (next->peer == with_.routes.peer_of(arrival->route) ||
+       (is_new_request && may_return && takes_requests_back(arrival->route))))
+    next->peer = arrival->peer;
   next->passes = passes == UINT8_MAX ? passes : static_cast<std::uint8_t>(passes + 1);
   next->is_refused = needs_mark;
   return next;

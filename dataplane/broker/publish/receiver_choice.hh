@@ -215,8 +215,11 @@ class receiver_choice {
   [[nodiscard]] subscription* nearest_member(const publication&,
                                              std::span<subscription* const> members,
                                              const Predicate& is_eligible);
-  /// returns: the link_peer of the route that brought the message, if a request may return to it.
-  [[nodiscard]] std::optional<std::uint64_t> way_back(const publication&) const noexcept;
+  /// returns: the route or data connection of this worker that has brought the message.
+  [[nodiscard]] std::optional<route_table::own_connection> arrival_of(
+      const publication&) const noexcept;
+  /// Whether a request may return to the peer of this route, which then chooses again.
+  [[nodiscard]] bool takes_requests_back(unsigned route) const noexcept;
 
   collaborators with_;
   unsigned worker_;

@@ -15,32 +15,42 @@ constexpr duration route_settle_time = 250ms;
 
 }  // namespace
 
-data_flow::data_flow(const collaborators& with, const fanout& fanouts, std::uint64_t destination,
-                     const protocol::flow_offer& of_peer) noexcept
+data_flow::data_flow(const collaborators& with, std::uint64_t destination,
+                     const protocol::flow_offer& of_peer, instant now)
     : connection_flow(with),
-      fanouts_(fanouts),
       destination_(destination),
       peer_(of_peer),
-      route_worker_(worker_of_peer(with.table.state_of(with.route).peer)) {}
+      route_worker_(worker_of_peer(with.table.state_of(with.route).peer)) {
+  with.table.add_data(with.session.id(), {with.route, destination});
+  report(crossing::data_state::opening, now);
+}
 
-bool data_flow::is_in_use() const noexcept {
-  return with_.table.peer_of(with_.route) == destination_;
+void data_flow::report(crossing::data_state state, instant now) {
+  reported_ = state;
+  with_.host.send_signal(route_worker_,
+                         {.event = crossing::route_event::data_changed,
+                          .state = state,
+                          .to = route_id_,
+                          .from = with_.session.id(),
+                          .peer = destination_,
+                          .peer_connection = peer_.connection,
+                          .peer_worker = peer_.worker},
+                         now);
 }
 
 void data_flow::run(instant now) {
   const crossing::route_state& route = with_.table.state_of(with_.route);
   if (has_route()) {
-    // An unfinished fan-out may hold a message for the route, which the fence would not cover.
-    if (with_.table.peer_of(with_.route) != route.peer || route_worker_ == with_.worker ||
-        !is_confirmed() || fanouts_.has_unfinished())
-      return;
-    with_.table.send_through(with_.route, destination_);
-    return send_fence(now);
+    using enum crossing::data_state;
+    const auto state = is_silent_ || with_.session.is_withdrawn() ? silent : ready;
+    if (state != reported_ && is_confirmed()) report(state, now);
+    return;
   }
   if (route.link == route_id_ && route.is_rejected)
     return with_.session.close(close_reason::client_closed, now);
   if (route_ended_at_ == never) {
     route_ended_at_ = now;
+    with_.table.remove_data(with_.session.id());
     is_leaving_ = is_leaving_ || (route.link == route_id_ && route.is_leaving);
     if (is_leaving_)
       close_at(now + drain_timeout, close_reason::client_closed);
@@ -63,10 +73,9 @@ void data_flow::send_fence(instant now) {
   with_.host.send_signal(route_worker_,
                          {.event = crossing::route_event::mark_wanted,
                           .to = route_id_,
-                          .route = route_id_,
+                          .from = with_.session.id(),
                           .fence = sent_fence_,
-                          .peer_connection = peer_.connection,
-                          .peer_worker = peer_.worker},
+                          .late_workers = std::exchange(late_workers_, 0)},
                          now);
   with_.session.write(protocol::flow_line({protocol::flow_word::after, {sent_fence_}}).text());
 }
@@ -82,15 +91,15 @@ bool data_flow::on_fence_line(const protocol::flow_op& op) {
 void data_flow::on_signal(const crossing::route_signal& signal, instant now) {
   if (signal.event == crossing::route_event::mark_reached && signal.route == route_id_)
     reach(signal.fence, now);
+  else if (signal.event == crossing::route_event::fence_wanted)
+    late_workers_ |= signal.late_workers;
+  else if (signal.event == crossing::route_event::route_closed)
+    run(now);
 }
 
 void data_flow::reach(std::uint64_t fence, instant now) {
   reached_fence_ = std::max(reached_fence_, fence);
   if (reached_fence_ >= awaited_fence_) with_.session.pass_fence(now);
-}
-
-void data_flow::on_silence(bool is_silent) {
-  if (is_in_use()) with_.table.set_data_silent(with_.route, is_silent);
 }
 
 void data_flow::on_heartbeat(duration silence, instant now) {
@@ -109,8 +118,10 @@ void data_flow::on_heartbeat(duration silence, instant now) {
 
 void data_flow::on_closed(close_reason reason, instant now) {
   connection_flow::on_closed(reason, now);
+  with_.table.remove_data(with_.session.id());
+  if (!has_route()) return;
+  report(crossing::data_state::closed, now);
   // Messages on the route could overtake those that are still under way, so there is no fallback.
-  if (is_in_use()) with_.table.send_through(with_.route, 0);
   if (!is_confirmed() || is_leaving_) return;
   with_.host.send_signal(route_worker_,
                          {.event = crossing::route_event::data_lost,

@@ -5,16 +5,14 @@
 
 namespace wirebird::broker {
 
-class fanout;
-
-/// The part of the FLOW protocol that only a data connection has. The connection takes over its
-/// worker's messages from the route, keeps them behind the route's interest with fences, and ends
+/// The part of the FLOW protocol that only a data connection has. The connection reports its state
+/// to the route's data_dispatch, keeps messages behind the route's interest with fences, and ends
 /// together with the route.
 class data_flow final : public connection_flow {
  public:
   /// `destination` is the number of the connection's link_peer.
-  data_flow(const collaborators&, const fanout&, std::uint64_t destination,
-            const protocol::flow_offer& of_peer) noexcept;
+  data_flow(const collaborators&, std::uint64_t destination, const protocol::flow_offer& of_peer,
+            instant now);
 
   void before_messages(const publisher_ref&) override;
   void on_closed(close_reason, instant now) override;
@@ -23,25 +21,26 @@ class data_flow final : public connection_flow {
 
  private:
   [[nodiscard]] bool on_fence_line(const protocol::flow_op&) override;
-  void on_silence(bool is_silent) override;
+  void on_silence(bool is_silent) override { is_silent_ = is_silent; }
   void on_leaving() override { is_leaving_ = true; }
   void on_heartbeat(duration silence, instant now) override;
 
-  /// Whether this worker's messages for the peer take this connection.
-  [[nodiscard]] bool is_in_use() const noexcept;
+  void report(crossing::data_state, instant now);
   void send_fence(instant now);
   void reach(std::uint64_t fence, instant now);
 
-  const fanout& fanouts_;
   std::uint64_t destination_;
   protocol::flow_offer peer_;
   unsigned route_worker_;
   std::uint64_t fenced_changes_ = 0;  ///< route_table::interest_version() at the last fence
-  std::uint64_t sent_fence_ = 0;
+  std::uint64_t sent_fence_ = protocol::flow_message_fence;
+  std::uint64_t late_workers_ = 0;   ///< for the next fence; see route_signal
   std::uint64_t awaited_fence_ = 0;  ///< of the peer's last AFTER
   std::uint64_t reached_fence_ = 0;  ///< of the peer's last MARK that all workers have passed
   duration fence_wait_{};
   instant route_ended_at_ = never;
+  crossing::data_state reported_{};
+  bool is_silent_ = false;
   bool is_leaving_ = false;
 };
 

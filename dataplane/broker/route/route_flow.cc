@@ -18,18 +18,20 @@ constexpr duration confirmation_interval = 30s;
 void route_flow::on_signal(const crossing::route_signal& signal, instant now) {
   if (signal.event == crossing::route_event::data_lost)
     close_at(now + route_close_delay, static_cast<close_reason>(signal.reason));
-  else if (signal.event == crossing::route_event::mark_wanted)
-    with_.session.write(
-        protocol::flow_line(
-            {protocol::flow_word::mark, {signal.peer_worker, signal.peer_connection, signal.fence}})
-            .text());
+  else
+    dispatch_.on_signal(signal);
+}
+
+void route_flow::on_closed(close_reason reason, instant now) {
+  connection_flow::on_closed(reason, now);
+  dispatch_.on_route_closed(now);
 }
 
 bool route_flow::on_fence_line(const protocol::flow_op& op) {
   if (op.word != protocol::flow_word::mark || op.numbers[0] >= lanes_.workers()) return false;
   worker_barriers& barriers = lanes_.barriers();
-  // The first fence also covers messages, which have no numbers of their own.
-  const bool covers_messages = op.numbers[2] == 1 && !lanes_.alone();
+  // Messages have no numbers of their own.
+  const bool covers_messages = op.numbers[2] == protocol::flow_message_fence && !lanes_.alone();
   const std::uint64_t change = covers_messages ? barriers.next_change() : barriers.changes();
   barriers.request(change);
   marks_.push_back({change, op.numbers[1], op.numbers[2], static_cast<unsigned>(op.numbers[0])});
@@ -38,6 +40,7 @@ bool route_flow::on_fence_line(const protocol::flow_op& op) {
 }
 
 void route_flow::run(instant now) {
+  if (is_confirmed()) dispatch_.run(now);
   if (marks_.empty()) return;
   while (!marks_.empty() && lanes_.barriers().is_known(marks_.front().change) &&
          !lanes_.is_backed_up()) {
@@ -63,7 +66,8 @@ void route_flow::on_silence(bool is_silent) {
                                      : "The peer answers again");
 }
 
-void route_flow::on_heartbeat(duration, instant) {
+void route_flow::on_heartbeat(duration silence, instant) {
+  if (silence == duration::zero()) dispatch_.on_heartbeat(heartbeat_interval);
   if (is_confirmed() && ++heartbeats_ % (confirmation_interval / heartbeat_interval) == 0)
     with_.session.on_confirmed();
 }

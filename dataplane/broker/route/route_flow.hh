@@ -2,19 +2,22 @@
 
 #include "dataplane/base/ring_queue.hh"
 #include "dataplane/broker/route/connection_flow.hh"
+#include "dataplane/broker/route/data_dispatch.hh"
 
 namespace wirebird::broker {
 
 class worker_links;
 
-/// The part of the FLOW protocol that only the route has. It writes the marks that this server's
-/// data connections ask for, and passes the peer's marks on once all workers have applied the
-/// input in front of them.
+/// The part of the FLOW protocol that only the route has. It directs this server's data
+/// connections, and passes the peer's marks on once all workers have applied the input in front of
+/// them.
 class route_flow final : public connection_flow {
  public:
-  route_flow(const collaborators& with, worker_links& lanes) noexcept
-      : connection_flow(with), lanes_(lanes) {}
+  route_flow(const collaborators& with, worker_links& lanes, const protocol::route_layout& layout,
+             bool is_dialler) noexcept
+      : connection_flow(with), lanes_(lanes), dispatch_(with_, lanes, layout, is_dialler) {}
 
+  void on_closed(close_reason, instant now) override;
   void on_signal(const crossing::route_signal&, instant now) override;
   void run(instant now) override;
 
@@ -32,6 +35,7 @@ class route_flow final : public connection_flow {
   void on_heartbeat(duration silence, instant now) override;
 
   worker_links& lanes_;
+  data_dispatch dispatch_;
   ring_queue<pending_mark> marks_;
   unsigned heartbeats_ = 0;
 };

@@ -90,7 +90,7 @@ void route_session::on_info(std::string_view json, instant now) {
       return;
     }
     if (info.lnocu) input_.parser().expect_unsubscribe_origins();
-    if (flow_.rules.route.connections_max > 0) peer_offer_ = info.flow;
+    if (!own_offer_.empty()) peer_offer_ = info.flow;
     if (!peer_offer_.empty()) input_.parser().expect_flow();
     terms_.counts_passes = peer_offer_.counts_passes;
     terms_.knows_subgroups = !peer_offer_.empty() && protocol::mqtt::offers_subgroups(json);

@@ -37,6 +37,15 @@ route_session::route_session(routes& all, const collaborators& shared, links& al
   const std::chrono::seconds longest = flow_.rules.route.user_timeout;
   if (longest != duration::zero() && of == link_class::route) connection.set_user_timeout(longest);
   if (of == link_class::route) compression_.configure(flow_.rules.route.compression, connection);
+  if (flow_.rules.route.connections_max == 0) return;
+  const auto workers = static_cast<unsigned>(with_.peers.workers());
+  own_offer_ = {.connection = id,
+                .worker = flow_.worker,
+                .workers = workers,
+                .connections_max = flow_.rules.route.connections_max,
+                .counts_passes = true,
+                .shares_connections = true,
+                .separates_directions = flow_.rules.route.separates_directions(workers)};
 }
 
 std::string route_session::own_info_line() const {
@@ -46,10 +55,8 @@ std::string route_session::own_info_line() const {
   std::string own = line.substr(0, end);
   if (!compression_.offer().empty())
     own.append(R"(,"compression":")").append(compression_.offer()).append("\"");
-  if (const unsigned most = flow_.rules.route.connections_max; most > 0) {
-    const auto workers = static_cast<unsigned>(with_.peers.workers());
-    own.append(R"(,"wirebird_flow":)")
-        .append(to_json(protocol::flow_offer{id(), flow_.worker, workers, most, true}));
+  if (!own_offer_.empty()) {
+    own.append(R"(,"wirebird_flow":)").append(to_json(own_offer_));
     return protocol::mqtt::with_subgroup_offer(own.append(line, end));
   }
   return own.append(line, end);
@@ -126,7 +133,7 @@ void route_session::register_peer(const route_peer& peer, instant now) {
     output_form_.requests = &with_.routes.requests_on(*number);
     extension_ = std::make_unique<route_flow>(
         connection_flow::collaborators{*this, routes_, with_.routes, flow_.worker, *number},
-        with_.peers);
+        with_.peers, protocol::layout_of(own_offer_, peer_offer_), dial_ != 0);
     pacing_ = extension_.get();
   }
   if (const gateway_rules& own = flow_.rules.gateway; own.is_on() && !peer.terms.empty())
@@ -145,7 +152,7 @@ void route_session::register_data_connection(const route_peer& peer, instant now
   keepalive_.disarm();  // a PONG could wait behind a fence, so heartbeats replace the PINGs
   extension_ = std::make_unique<data_flow>(
       connection_flow::collaborators{*this, routes_, with_.routes, flow_.worker, *number},
-      with_.fanouts, interest_of_peer().own()->number, peer_offer_);
+      interest_of_peer().own()->number, peer_offer_, now);
   pacing_ = extension_.get();
   extension_->start(now);
   admit(peer, now);

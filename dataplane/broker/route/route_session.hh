@@ -111,6 +111,7 @@ class route_session : public link_session {
   std::string implied_info_;         ///< what the CONNECT says of the peer, until its first INFO
   std::string expected_server_;      ///< see expect_server()
   std::string held_greeting_;        ///< waits for the INFO of that server
+  protocol::flow_offer own_offer_;   ///< empty without FLOW; a reload does not change it
   protocol::flow_offer peer_offer_;  ///< empty unless both ends offer FLOW
   std::unique_ptr<connection_flow> extension_;
   bool is_data_ = false;

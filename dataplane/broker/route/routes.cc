@@ -104,8 +104,21 @@ void routes::send_signal(unsigned worker, const crossing::route_signal& signal, 
 }
 
 void routes::on_signal(const crossing::route_signal& signal, instant now) {
-  const route_session* const found = find_route(with_.by_id, signal.to);
-  if (found != nullptr && found->extension() != nullptr) found->extension()->on_signal(signal, now);
+  using crossing::route_event;
+  if (signal.event == route_event::switch_wanted) {
+    if (const std::optional<unsigned> route = with_.table.find(signal.route))
+      with_.table.switch_to(*route, signal.peer, with_.fanouts.next_number());
+  } else if (signal.event == route_event::fence_wanted) {
+    with_.table.on_fence_wanted();
+    if (signal.late_workers == 0) return;
+    for (const auto& session : sessions_)
+      if (session->is_data_connection()) session->extension()->on_signal(signal, now);
+  } else {
+    const route_session* const found = find_route(with_.by_id, signal.to);
+    if (found != nullptr && found->extension() != nullptr)
+      found->extension()->on_signal(signal, now);
+    if (signal.event == route_event::route_closed) with_.ending.remove(signal.ending_slot);
+  }
 }
 
 bool routes::take_stranger(instant now) noexcept {

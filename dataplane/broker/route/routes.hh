@@ -3,6 +3,7 @@
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/arrivals/lane_reader.hh"
 #include "dataplane/broker/link/link_host.hh"
+#include "dataplane/crossing/ending_links.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -28,6 +29,9 @@ class routes final : public link_host, private route_signal_listener {
     const connection_index& by_id;
     worker_links& peers;
     lane_reader& arrivals;
+    route_table& table;
+    fanout& fanouts;
+    crossing::ending_links& ending;
     server_names& names;
     const bool& is_shut_down;
     std::function<std::unique_ptr<route_session>(routes&, stream::connection&, std::uint64_t dial,

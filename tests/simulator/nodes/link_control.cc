@@ -58,7 +58,8 @@ link_control::link_control(simulation& world, node& self)
   for (core& each : self.machine().cores) workers.push_back(&each.self);
   std::optional<worker_loads>& loads = self.machine().loads;
   registry_.open(workers, {}, loads ? &*loads : nullptr);
-  registry_.set_connections_per_route(self.rules().route.connections_max);
+  registry_.set_connections_per_route(self.rules().route.connections_max,
+                                      self.rules().route.separating_workers_min);
   registry_.obey(plane::follow_routes{.knows_kinds = true});
   for (const link_kind kind : kinds) {
     registry_.serve(kind, *this);
