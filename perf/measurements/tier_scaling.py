@@ -18,8 +18,12 @@ from common.tables import Output, Row, Table
 
 TRAFFIC = {'ticks': 'ticks=1', 'jobs': 'ticks=0', 'requests': 'requests=1'}
 ONE_NODE, THREE_NODES, PARALLEL = '1 node', '3 nodes', '3 nodes, parallel connections'
-LAYOUTS = {ONE_NODE: (1, 1), THREE_NODES: (3, 1), PARALLEL: (3, 16)}  # nodes and connections
-TARGETS = {('jobs', ONE_NODE, 16): 8, ('jobs', PARALLEL, 16): 12}  # times the rate of one worker
+SINGLE, FOUR = '3 nodes, 1 connection', '3 nodes, 4 connections'
+# Nodes and `connections_per_peer`, where 0 stands for `auto`.
+LAYOUTS = {ONE_NODE: (1, 0), THREE_NODES: (3, 0), SINGLE: (3, 1), FOUR: (3, 4), PARALLEL: (3, 16)}
+TARGETS = {  # times the rate of one worker
+    ('ticks', THREE_NODES, 16): 3.4, ('jobs', THREE_NODES, 16): 4.6,
+    ('requests', THREE_NODES, 16): 13, ('jobs', FOUR, 16): 7, ('jobs', PARALLEL, 16): 12}
 # The terms of tests/simulator/nodes/cost_model.cc.
 COSTS = {'messages': ('read_message', 'written_message', 'written_byte', 'cache_miss'),
          'TCP': ('received_frame', 'received_segment', 'received_byte', 'sent_packet'),

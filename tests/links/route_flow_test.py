@@ -68,11 +68,61 @@ def test_each_worker_has_a_connection_with_tls_a_login_and_compression():
         expect(first.read_log().count('Route connection created'), 1)
 
 
-def test_the_cap_leaves_workers_on_the_route():
+def test_workers_beyond_the_cap_share_the_connections():
     first, second = pair((3, 3), connections=2)
     wait_for_connections(first, 2)
     expect_requests(first, second)
     expect(len(flow_of(first)['connections']), 2)
+
+
+def expect_separate_directions(first, second):
+    wait_for_connections(first, 2)
+    wait_for_connections(second, 2)
+    for asking, answering in (first, second), (second, first):
+        expect_requests(asking, answering)
+        subscriber, publisher = answering.client().subscribe('one.way'), asking.client()
+        settle([publisher], [subscriber])
+        for _ in range(500):
+            publisher.publish('one.way')
+        for _ in range(500):
+            subscriber.take('one.way')
+    for server in first, second:
+        route, = server.routes()
+        expect(sorted((each['in_msgs'] >= 500, each['out_msgs'] >= 500)
+                      for each in route['wirebird']['connections']), [(False, True), (True, False)])
+        expect(server.json_of('/varz')['routes'], 1)
+
+
+def test_eight_workers_separate_the_directions_with_tls_compression_accounts_and_reloads():
+    first, second = pair(
+        (8, 8), 'accounts { A { users: [{user: a, password: a}] } }, no_auth_user: a',
+        LOGIN + certificates.block() + 'compression: s2_fast\n'
+        'permissions { export { deny: "private" } }', 'auto')
+    expect_separate_directions(first, second)
+    subscriber, publisher = first.client().subscribe('*'), second.client()
+    settle([publisher], [subscriber])
+    publisher.publish('private')
+    publisher.publish('public')
+    expect(subscriber.take().subject, 'public')
+    subscriber.close()
+
+    def reconnect(old, new):
+        rid = first.routes()[0]['rid']
+        assert second.reload_with(old, new)
+        wait_for('a new route', lambda: [each for each in first.routes() if each['rid'] != rid])
+
+    reconnect('s2_fast', 'off')
+    expect_separate_directions(first, second)
+    assert second.reload_with('per_peer: auto', 'per_peer: 1')
+    reconnect('"private"', '"secret"')
+    expect_requests(second, first)
+    expect(len(flow_of(first)['connections']), 1)
+
+
+def test_seven_workers_keep_one_connection():
+    first, second = pair((8, 7), connections='auto')
+    expect_requests(second, first)
+    expect(len(flow_of(first)['connections']), 1)
 
 
 def test_a_data_connection_needs_the_login_and_closes_with_it():

@@ -41,6 +41,7 @@ foreach name : [
   'storage',
   'routes',
   'order',
+  'data_connections',
   'planned_stop',
   'pressure',
   'requests',

@@ -1,5 +1,6 @@
 #include "tests/simulator/simulation.hh"
 
+#include "protocol/route/info.hh"
 #include "tests/simulator/nodes/host.hh"
 #include "tests/simulator/nodes/link_control.hh"
 
@@ -213,13 +214,17 @@ bool simulation::has_all_links() const {
 
 bool simulation::has_all_data_connections() const {
   const std::vector<node*> running = running_nodes();
-  return has_all_links() && std::ranges::all_of(running, [&running](const node* one) {
+  const auto offer_of = [](const node& of) {
+    return protocol::flow_offer{
+        .workers = of.options.workers,
+        .connections_max = of.rules().route.connections_max,
+        .separates_directions = of.rules().route.separates_directions(of.options.workers)};
+  };
+  return has_all_links() && std::ranges::all_of(running, [&](const node* one) {
            std::size_t wanted = 0;
            for (const node* const other : running)
              if (other != one && other->options.cluster == one->options.cluster)
-               wanted += std::min({std::max(one->options.workers, other->options.workers),
-                                   one->rules().route.connections_max,
-                                   other->rules().route.connections_max});
+               wanted += protocol::layout_of(offer_of(*one), offer_of(*other)).connections;
            return one->route_connections().size() == wanted;
          });
 }

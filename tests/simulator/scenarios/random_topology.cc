@@ -38,8 +38,10 @@ void random_run::start_nodes() {
   }
 
   static constexpr std::array connection_counts{1U, 1U, 2U, 16U};
-  const auto configure = [connections = any_of(connection_counts)](broker::options& rules) {
+  const auto configure = [connections = any_of(connection_counts),
+                          seed = sim.seed](broker::options& rules) {
     rules.route.connections_max = connections;
+    rules.route.separating_workers_min = seed % 3 == 0 ? 0 : 2;
     rules.max_pending = 1U << 20U;
     rules.ping_interval = 3s;
   };

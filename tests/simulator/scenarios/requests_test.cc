@@ -193,6 +193,7 @@ class slow_line : public testing::TestWithParam<std::string> {
     near.configure = [](broker::options& rules) {
       rules.gateway_back_pressure = true;
       rules.route.connections_max = GetParam() == "data_connections" ? 2 : 1;
+      rules.route.separating_workers_min = GetParam() == "directions" ? 2 : 0;
     };
     node_options far = near;
     far.cluster = near.has_gateways ? 1 : 0;
@@ -242,7 +243,8 @@ TEST_P(slow_line, has_its_whole_buffer_without_recent_requests_of_clients) {
   sim.run_until([&] { return local.received == burst_messages; }, 1s);
 }
 
-INSTANTIATE_TEST_SUITE_P(all, slow_line, testing::Values("route", "data_connections", "gateway"),
+INSTANTIATE_TEST_SUITE_P(all, slow_line,
+                         testing::Values("route", "data_connections", "directions", "gateway"),
                          [](const auto& of) { return of.param; });
 
 }  // namespace

@@ -18,10 +18,9 @@ void print_object(std::string_view key, const std::map<std::string, double>& mem
 int main(int count, char** words) {
   using namespace wirebird::simulator;
   named_numbers given{{"ticks", 0},         {"requests", 0},    {"nodes", 1},
-                      {"workers", 1},       {"connections", 1}, {"transfer_ns", 100},
+                      {"workers", 1},       {"connections", 0}, {"transfer_ns", 100},
                       {"warm_up_us", 3000}, {"length_us", 3000}};
-  if (!read_numbers(count, words, given, {"nodes", "workers", "connections", "length_us"}))
-    return 2;
+  if (!read_numbers(count, words, given, {"nodes", "workers", "length_us"})) return 2;
   if (given["workers"] > 64 || given["nodes"] > 9) {
     std::cerr << words[0] << ": a simulated tier has at most 9 nodes of 64 workers\n";
     return 2;

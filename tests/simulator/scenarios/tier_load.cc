@@ -2,6 +2,7 @@
 
 #include "dataplane/broker/link_census.hh"
 #include "perf/load/mixed/traffic.hh"
+#include "protocol/route/info.hh"
 #include "tests/simulator/clients/counting_client.hh"
 #include "tests/simulator/nodes/host.hh"
 #include "tests/simulator/simulation.hh"
@@ -24,7 +25,8 @@ constexpr std::size_t request_bytes = 128;
 
 std::vector<node_options> nodes_of(const tier_load& load) {
   const auto configure = [most = load.connections_per_peer](broker::options& rules) {
-    rules.route.connections_max = most;
+    rules.route.connections_max = std::max(most, 1U);
+    if (most != 1) rules.route.separating_workers_min = protocol::separating_workers_min;
   };
   return {load.nodes,
           {.workers = load.workers,
@@ -70,6 +72,7 @@ class tier_run {
                                                         : load::traffic_kind::jobs,
                  "load"),
         sim_(1, nodes_of(load)) {
+    sim_.run_until([this] { return sim_.has_all_data_connections(); });
     find_places();
     if (has_requests())
       add_requesters();

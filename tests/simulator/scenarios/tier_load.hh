@@ -17,8 +17,8 @@ struct tier_load {
   traffic kind = traffic::jobs;
   unsigned nodes = 1;
   unsigned workers = 1;
-  unsigned connections_per_peer = 1;
-  duration line_transfer = 100ns;  ///< see node_options
+  unsigned connections_per_peer = 0;  ///< 0 stands for `auto`
+  duration line_transfer = 100ns;     ///< see node_options
   duration warm_up = 3ms;
   duration length = 3ms;
 };

@@ -22,7 +22,8 @@ TEST(tier, more_workers_carry_more_although_cache_lines_move) {
 }
 
 TEST(tier, the_limiting_worker_has_one_route_and_no_client) {
-  const worker_figures busiest = measure_briefly({.nodes = 3, .workers = 8}).busiest;
+  const worker_figures busiest =
+      measure_briefly({.nodes = 3, .workers = 8, .connections_per_peer = 1}).busiest;
   EXPECT_EQ(busiest.links, 1U);
   EXPECT_EQ(busiest.messages.at("from_clients") + busiest.messages.at("to_clients"), 0);
 }

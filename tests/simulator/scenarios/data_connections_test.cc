@@ -1,0 +1,236 @@
+// Routes with a connection for each direction, and data connections that several workers share.
+#include "dataplane/broker/options.hh"
+#include "dataplane/broker/route_events.hh"
+#include "tests/simulator/simulation.hh"
+#include "tests/support/seeds.hh"
+
+#include <algorithm>
+
+#include <gtest/gtest.h>
+
+namespace wirebird::simulator {
+
+namespace {
+
+constexpr unsigned node_workers = 4;
+
+/// With one connection, the directions are separate.
+node_options with_connections(unsigned connections, unsigned count = node_workers) {
+  return {.workers = count,
+          .configure =
+              [connections](broker::options& rules) {
+                rules.route.connections_max = connections;
+                rules.route.separating_workers_min = node_workers;
+                rules.ping_interval = 1s;
+              },
+          .lane_bytes = 8192,
+          .preemption = 200};
+}
+
+broker::route_summary connection_of(const node& at, bool is_data) {
+  for (const broker::route_summary& each : at.route_connections())
+    if ((each.flow.route != each.identity.id) == is_data) return each;
+  return {};
+}
+
+/// Node 1 has dialled node 0, and its data connections wait for open().
+class opening_route {
+ public:
+  opening_route(std::uint64_t seed, unsigned connections)
+      : sim(seed, {with_connections(connections)}) {
+    sim.add_node(with_connections(connections));
+    sim.run_until([this] { return sim.has_all_links(); });
+    sim[0].freeze_control(opening_delay);
+    opens_at_ = sim.now() + opening_delay;
+    for (unsigned worker = 0; worker < node_workers; ++worker) {
+      writers_.push_back(&sim.connect(1, {.worker = worker}));
+      nats_client& reader = sim.connect(0, {.worker = worker});
+      reader.subscribe("step.*");
+      reader.subscribe("step.*", "group");
+      // Wide fan-outs are unfinished when their worker switches, and choose a member afterwards.
+      nats_client& crowd = sim.connect(1, {.worker = worker});
+      for (int i = 0; i < 200; ++i) crowd.send("SUB step.wide w" + std::to_string(i) + "\r\n");
+    }
+    sim.settle();
+  }
+
+  /// Starts the traffic shortly before the connections open. One worker of each node is late.
+  void open() {
+    sim.run(opens_at_ - 500us - sim.now());
+    EXPECT_FALSE(sim.has_all_data_connections());
+    for (int chain = 0; chain < 3; ++chain) step(100);
+    for (const auto& each : sim.nodes) {
+      sim.run(sim.time.any_time_below(600us));
+      each->freeze_worker(static_cast<unsigned>(sim.choices().below(node_workers)), 1ms);
+    }
+  }
+
+  /// A PONG confirms each step before another publisher takes the next one.
+  void step(int left) {
+    random& choices = sim.choices();
+    nats_client& writer = *writers_[choices.below(node_workers)];
+    if (left == 0 || !writer.is_open()) return;
+    if (choices.chance(1, 4)) writer.publish("step.wide", 200);
+    for (int i = choices.chance(1, 8) ? 20 : 1; i > 0; --i)
+      writer.publish("step.narrow", choices.chance(1, 8) ? 9000 : 300);
+    writer.ping([this, left] { step(left - 1); });
+  }
+
+  simulation sim;
+
+ private:
+  static constexpr duration opening_delay = 3s;
+  std::vector<nats_client*> writers_;
+  instant opens_at_{};
+};
+
+/// The parameter is `connections_max`. The checker knows which order each value promises.
+class data_connection : public ::testing::TestWithParam<unsigned> {};
+
+TEST_P(data_connection, keeps_the_order_while_it_opens) {
+  for (auto [seed, last] = support::seeds_up_to(4); seed <= last; ++seed) {
+    opening_route route(seed, GetParam());
+    route.open();
+    route.sim.run_until([&] { return route.sim.has_all_data_connections(); });
+    route.step(30);
+    route.sim.settle();
+    EXPECT_GT(connection_of(route.sim[1], false).traffic.out_msgs, 0U);
+    EXPECT_GT(connection_of(route.sim[1], true).traffic.out_msgs, 0U);
+  }
+}
+
+TEST_P(data_connection, keeps_the_order_when_a_connection_breaks) {
+  for (auto [seed, last] = support::seeds_up_to(3); seed <= last; ++seed) {
+    opening_route route(seed, GetParam());
+    simulation& sim = route.sim;
+    route.open();
+    sim.run(sim.time.any_time_below(3ms));
+    // The last messages wait for their worker until the next route has opened.
+    if (seed % 2 == 0) sim[0].freeze_worker(connection_of(sim[0], true).flow.worker, 2s);
+    route.step(5);
+    sim.run(200us);
+    sim.cut_link();
+    for (int i = 0; i < 30; ++i, sim.run(100ms)) route.step(2);
+    sim.settle();
+    sim.run_until([&] { return sim.has_all_data_connections(); });
+  }
+}
+
+TEST_P(data_connection, keeps_the_order_while_either_node_stops) {
+  for (auto [seed, last] = support::seeds_up_to(2); seed <= last; ++seed) {
+    opening_route route(seed, GetParam());
+    route.open();
+    node& leaving = route.sim[seed % 2];
+    leaving.enter_lame_duck(100ms, 1s);
+    for (int i = 0; i < 60; ++i, route.sim.run(20ms)) route.step(2);
+    route.sim.run_until([&] { return leaving.has_stopped(); });
+  }
+}
+
+TEST_P(data_connection, keeps_a_request_behind_the_sub_of_its_inbox) {
+  for (const bool fills_lane : {false, true}) {
+    simulation sim(1, {with_connections(GetParam()), with_connections(GetParam())});
+    sim.run_until([&] { return sim.has_all_data_connections(); });
+    sim.connect(0).serve("service");
+    const unsigned route_worker = connection_of(sim[1], false).flow.worker;
+    sim.connect(1, {.worker = route_worker}).subscribe("filler");
+    for (unsigned worker = 0; worker < node_workers; ++worker) {
+      nats_client& requester = sim.connect(1, {.worker = worker});
+      nats_client& neighbour = sim.connect(1, {.worker = worker});
+      sim.settle();
+      requester.publish("service");  // takes the fence for all earlier interest
+      sim.run(1ms);
+      sim[1].freeze_worker(route_worker, 20ms);
+      for (int i = 0; fills_lane && i < 400; ++i) neighbour.subscribe("n." + std::to_string(i));
+      sim.run(1ms);
+      const message& request = requester.request("service");
+      sim.settle();
+      EXPECT_EQ(request.responses, 1U) << worker;
+    }
+  }
+}
+
+TEST_P(data_connection, reaches_queue_members_behind_a_leaf_node_from_every_worker) {
+  simulation sim(1, {with_connections(GetParam()), {.cluster = 1, .hub = 0}});
+  sim.add_node(with_connections(GetParam()));
+  sim.run_until([&] { return sim.has_all_data_connections(); });
+  nats_client& member = sim.connect(1);
+  member.subscribe("work", "q");
+  sim.settle();
+  for (unsigned worker = 0; worker < node_workers; ++worker)
+    sim.connect(2, {.worker = worker}).publish("work");
+  sim.settle();
+  EXPECT_EQ(member.received, node_workers);
+}
+
+TEST_P(data_connection, is_avoided_by_all_workers_while_it_is_silent) {
+  simulation sim(1, {with_connections(GetParam()), with_connections(GetParam())});
+  sim.run_until([&] { return sim.has_all_data_connections(); });
+  sim.connect(0).subscribe("work", "q");
+  nats_client& near = sim.connect(1);
+  near.subscribe("work", "q");
+  sim.settle();
+  sim[0].freeze_worker(connection_of(sim[0], true).flow.worker, 2s);
+  sim.run(1300ms);
+  for (unsigned worker = 0; worker < node_workers; ++worker)
+    sim.connect(1, {.worker = worker}).flood("work", 10, 20);
+  sim.run(20ms);
+  EXPECT_EQ(near.received, 20 * node_workers);
+}
+
+INSTANTIATE_TEST_SUITE_P(, data_connection, ::testing::Values(1U, 2U));
+
+/// Each worker of the node sends one message. returns: the sorted counts of its connections.
+std::vector<std::uint64_t> shares_of(simulation& sim, std::size_t from) {
+  const std::string subject = "from" + std::to_string(from);
+  sim.connect(1 - from).subscribe(subject);
+  sim.settle();
+  for (unsigned worker = 0; worker < sim[from].options.workers; ++worker)
+    sim.connect(from, {.worker = worker}).publish(subject);
+  sim.settle();
+  std::vector<std::uint64_t> counts;
+  for (const broker::route_summary& each : sim[from].route_connections())
+    counts.push_back(each.traffic.out_msgs);
+  std::ranges::sort(counts);
+  return counts;
+}
+
+TEST(route_layout, gives_the_connections_even_shares) {
+  simulation sim(1, {with_connections(3, 9), with_connections(3, 7)});
+  EXPECT_EQ(shares_of(sim, 0), (std::vector<std::uint64_t>{3, 3, 3}));
+  EXPECT_EQ(shares_of(sim, 1), (std::vector<std::uint64_t>{2, 2, 3}));
+}
+
+TEST(route_layout, shares_the_connections_that_could_be_opened) {
+  simulation sim(1, {with_connections(4, 6)});
+  sim.add_node(with_connections(4, 6));
+  sim.run_until([&] { return sim[0].route_connections().size() == 2; });
+  sim[0].refuse_routes(true);
+  sim.run(10s);
+  EXPECT_EQ(shares_of(sim, 1), (std::vector<std::uint64_t>{3, 3}));
+}
+
+TEST(route_layout, separates_the_directions_only_if_both_nodes_have_enough_workers) {
+  simulation small(1, {with_connections(1), with_connections(1, 3)});
+  EXPECT_EQ(shares_of(small, 1), std::vector<std::uint64_t>{3});
+  simulation sim(1, {with_connections(1), with_connections(4)});
+  for (const std::size_t from : {0U, 1U}) {
+    EXPECT_EQ(shares_of(sim, from), (std::vector<std::uint64_t>{0, node_workers}));
+    EXPECT_EQ(connection_of(sim[from], from == 1).traffic.out_msgs, node_workers);
+  }
+}
+
+TEST(route_layout, has_one_connection_while_the_second_is_refused) {
+  simulation sim(1, {with_connections(1)});
+  sim.add_node(with_connections(1));
+  sim.run_until([&] { return sim.has_all_links(); });
+  sim[0].refuse_routes(true);
+  EXPECT_EQ(shares_of(sim, 1), std::vector<std::uint64_t>{node_workers});
+  sim[0].refuse_routes(false);
+  sim.run_until([&] { return sim.has_all_data_connections(); });
+  EXPECT_TRUE(sim[1].closed_links.empty());
+}
+
+}  // namespace
+
+}  // namespace wirebird::simulator
