@@ -3,7 +3,7 @@ engine_backlog_test = static_library('engine_backlog_test', 'engine_backlog_test
   cpp_args: [test_args, '-fno-rtti'], dependencies: [broker_dep, gtest_dep])
 broker_test = executable('broker_test',
   'back_pressure_test.cc', 'backlog_test.cc', 'containers_test.cc', 'control_client_test.cc',
-  'dialect_test.cc',
+  'dialect_test.cc', 'fanout_guard_test.cc',
   'fanout_test.cc', 'flush_queue_test.cc', 'flushed_ages_test.cc', 'heap_test.cc',
   'insight_test.cc',
   'lifecycle_test.cc', 'login_test.cc', 'match_cache_test.cc', 'memory_test.cc',

@@ -19,6 +19,7 @@ struct publication;
 struct trace_record;
 
 // A fan-out calls the next three interfaces, so they must not publish, subscribe or close.
+// Neither may engine_handler::on_announce() and on_closed() publish. fanout_guard checks that.
 
 /// Sees the JetStream requests that go to a standalone storage engine in the system account.
 class api_observer {

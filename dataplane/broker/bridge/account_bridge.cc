@@ -337,7 +337,7 @@ void account_bridge::send_no_responders(publisher& to, std::string_view subject,
   new_headers_.append(status).append(subject).append(end_of_headers).append("\r\n");
   with_.counts.no_responders.add();
   if (request_observer* const observer = with_.taps.requests)
-    observer->on_delivered({to.id(), reply, {}, now}, false);
+    to.flow().batch.guard.call(observer)->on_delivered({to.id(), reply, {}, now}, false);
   to.reply(new_headers_, now);
 }
 

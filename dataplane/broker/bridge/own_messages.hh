@@ -32,6 +32,7 @@ class own_messages final : private stream::task {
 
   /// requires: a subject without white space, and that no fan-out is running.
   void publish(account_state&, std::string_view subject, std::string_view payload, instant now);
+  void assert_may_publish() const noexcept { with_.output.assert_may_publish(); }
   /// Publishes it from a task, so this may be called at any time.
   void post(account_state& account, std::string subject, std::string payload);
 

@@ -272,7 +272,7 @@ void client_session::publish_gathered(stored_handle whole, instant now) {
   std::string_view subject = item.subject;
   if (request_observer* const observer = with_.taps.requests) [[unlikely]] {
     if (!item.reply.empty()) item.count = 1;
-    observer->on_published({id(), subject, item.reply, now}, item.count);
+    flow_.batch.guard.call(observer)->on_published({id(), subject, item.reply, now}, item.count);
   }
   if (const protocol::subject_mapping* const mapping = mapping_for(account(), subject)) {
     if (mapping->is_random()) item.count = 1;

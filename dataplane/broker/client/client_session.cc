@@ -140,13 +140,12 @@ void client_session::retire(subscription& leaving) {
 /// Other workers get the last messages and the end of the subscriptions before the client sees its
 /// end. So a client that has seen its end gets nothing more from them.
 void client_session::on_closing(close_reason reason, instant now) {
-  ++flow_.batch.dialect_calls;
-  if (dialect_ != nullptr) dialect_->on_closing(reason, now);
-  --flow_.batch.dialect_calls;
+  if (dialect_ != nullptr) flow_.batch.guard.call(&*dialect_)->on_closing(reason, now);
   end_flow_rules(now);
   if (!terms_.is_control) {
     rank_traffic();
-    if (with_.host.closed != nullptr) with_.host.closed->on_closed(summary(), reason, now);
+    if (with_.host.closed != nullptr)
+      flow_.batch.guard.call(with_.host.closed)->on_closed(summary(), reason, now);
     --with_.host.open;
     release_connection_slots();
     leave_account();

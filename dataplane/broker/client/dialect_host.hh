@@ -47,9 +47,7 @@ class dialect_host final : public worker_services, private timer, private stream
   /// Gives a new client to the module.
   void adopt(client_session&);
   [[nodiscard]] std::unique_ptr<local_client> make_client(account_state&, local_client::listener&);
-  void check_outside_fanout() const noexcept {
-    check(with.flow.batch.dialect_calls == 0, "a dialect has published within a fan-out");
-  }
+  void check_outside_fanout() const noexcept { with.flow.batch.guard.check_may_publish(); }
   /// returns: nothing without memory, which is counted. The result is valid until the next call.
   [[nodiscard]] std::optional<publication> publication_of(const internal_message&);
   void shutdown() noexcept { disarm(); }

@@ -35,7 +35,7 @@ class internal_client final : public local_client, private stream::connection {
     session_ = static_cast<client_session*>(host_.with.connect(*this, account_.name, host_.now));
     if (session_ == nullptr) return false;
     session_->set_limits(internal_limits);
-    listener_.on_connected();
+    host_.with.flow.batch.guard.call(&listener_)->on_connected();
     return true;
   }
   void publish(const internal_message& message, const std::optional<std::string>& queues) override {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
+#include "dataplane/broker/flow/fanout_guard.hh"
 #include "dataplane/broker/flow/publisher_ref.hh"
 
 #include <array>
@@ -48,9 +49,9 @@ struct open_batch {
   publisher_ref from;
   instant received{};
   instant now{};
-  bool is_bulk = false;             ///< the output of wide fan-outs need not be flushed at once
-  bool has_links = false;           ///< among `opened`
-  unsigned dialect_calls = 0;       ///< that are under way and must not publish (client_dialect)
+  bool is_bulk = false;    ///< the output of wide fan-outs need not be flushed at once
+  bool has_links = false;  ///< among `opened`
+  fanout_guard guard;
   std::vector<subscriber*> opened;  ///< may list a connection twice
   subscriber* asked = nullptr;      ///< a list of those that have got requests through an outlet
 };

@@ -86,7 +86,7 @@ void overflow_policy::count_dropped(const drop_totals& more, instant now) {
   owner_.dropped_.bytes += more.bytes;
   with_.counts.policy_dropped_msgs.add(more.messages);
   with_.counts.policy_dropped_bytes.add(more.bytes);
-  owner_.on_dropped(now);
+  owner_.flow_.batch.guard.call(&owner_)->on_dropped(now);
 }
 
 bool overflow_policy::hold_reply(std::string_view bytes, instant now) {

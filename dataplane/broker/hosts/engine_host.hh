@@ -70,7 +70,10 @@ class engine_host final : public engine_port {
     with_.traces.join(carrier, record, now);
     return *carrier.from.trace;
   }
-  void settle_traces(instant now) override { with_.traces.settle(now); }
+  void settle_traces(instant now) override {
+    with_.own.assert_may_publish();
+    with_.traces.settle(now);
+  }
 
   collaborators with_;
   const std::atomic<bool>* hold_ = nullptr;

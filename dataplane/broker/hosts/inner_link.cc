@@ -125,7 +125,7 @@ void inner_link::on_protocol_error(protocol::protocol_error error, instant now) 
 
 void inner_link::on_closed(std::string_view) {
   disarm();
-  user_.on_closed();
+  flow_.batch.guard.call(&user_)->on_closed();
 }
 
 bool inner_link::lets_out(std::string_view subject, std::string_view) const {
@@ -136,7 +136,9 @@ bool inner_link::lets_out(std::string_view subject, std::string_view) const {
 
 void inner_link::append_interest_line(std::string& lines, std::string_view account,
                                       const announcement& announced) const {
-  if (!user_.on_announce(lines, account, announced.subject, announced.members > 0)) return;
+  if (!flow_.batch.guard.call(&user_)->on_announce(lines, account, announced.subject,
+                                                   announced.members > 0))
+    return;
   announcement plain = announced;
   plain.origin = {};
   append_route_interest(lines, output_form_.names_account ? account : std::string_view(), plain);

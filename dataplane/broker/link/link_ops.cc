@@ -42,7 +42,8 @@ bool has_early_message(const slice_queue& unread) noexcept {
 void show_answer(request_observer* observer, const subscriber& link,
                  const protocol::batch_item& item, instant now) {
   if (observer != nullptr && link.terms().link == link_class::leaf)
-    observer->on_published({link.id(), item.subject, {}, now}, item.count);
+    link.flow().batch.guard.call(observer)->on_published({link.id(), item.subject, {}, now},
+                                                         item.count);
 }
 
 }  // namespace

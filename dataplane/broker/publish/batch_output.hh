@@ -23,8 +23,10 @@ class batch_output {
         batch_(with.batch),
         workers_(workers) {}
 
+  void assert_may_publish() const noexcept { batch_.guard.assert_may_publish(); }
   /// Makes the message part of the open batch, or else begins a new one. Deliveries require this.
   void enter(publication& message, instant now) {
+    assert_may_publish();
     if (message.batch == number_) [[likely]]
       return;
     join(message, false, now);

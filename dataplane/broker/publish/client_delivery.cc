@@ -233,8 +233,8 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
                                                      const protocol::batch_item& shown) const {
   // A message from a stream answers a pull, although the client sees another subject.
   if (request_observer* const observer = with_.taps.requests)
-    observer->on_delivered({by.owner->id(), message.item.subject, shown.reply, with_.batch.now},
-                           by.group != nullptr);
+    with_.batch.guard.call(observer)->on_delivered(
+        {by.owner->id(), message.item.subject, shown.reply, with_.batch.now}, by.group != nullptr);
   if (!with_.rules.trace) return;
   const protocol::message_op line = line_for(by, shown);
   std::string text(protocol::size_of(line), ' ');

@@ -31,6 +31,7 @@ fanout::~fanout() {
 
 [[gnu::noinline, gnu::flatten]] bool fanout::publish(publication& message, match_result& plan,
                                                      const audience& those, instant now) {
+  with_.output.assert_may_publish();
   protocol::batch_item& item = message.item;
   const std::uint32_t count = item.count;
   const bool has_groups = plan.groups() > 0 && (!those.queues || !those.queues->empty());

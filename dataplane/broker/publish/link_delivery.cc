@@ -149,7 +149,8 @@ bool link_delivery::is_verbatim(const link_output& link,
 bool link_delivery::write_for(const link_peer& peer, const target& at, const publication& message) {
   if (at.link.system != nullptr && at.subject.starts_with("$SYS.") &&
       at.account.name == at.link.system_account) {
-    if (!at.link.system->admits(at.subject, message.item.reply)) return false;
+    if (!with_.batch.guard.call(at.link.system)->admits(at.subject, message.item.reply))
+      return false;
     if (system_editor::is_event(at.subject)) return write_edited_statsz(at, message);
   }
   if (message.from.trace == nullptr) return write_with_requester(at, message);
@@ -169,7 +170,7 @@ bool link_delivery::write(const target& at, const publication& message) {
   if (paced_link* const pacing = link.pacing()) pacing->before_messages(with_.batch.from);
   const protocol::route_message_op line = line_for(at, message);
   if (at.link.system != nullptr && protocol::is_routed_reply(item.reply))
-    at.link.system->on_routed_request(at.account.name, line.reply, now);
+    with_.batch.guard.call(at.link.system)->on_routed_request(at.account.name, line.reply, now);
   char* const front = writer_.new_front(protocol::size_of_front(line) + at.refusals);
   std::fill_n(protocol::write_front(front, line), at.refusals, '0');
   std::uint32_t done = 0;
@@ -183,7 +184,8 @@ bool link_delivery::write(const target& at, const publication& message) {
     if (with_.taps.requests != nullptr && !at.queues.empty() &&
         link.terms().link == link_class::leaf)
       for (std::uint32_t i = 0; i < done; ++i)
-        with_.taps.requests->on_delivered({link.id(), at.subject, line.reply, now}, true);
+        with_.batch.guard.call(with_.taps.requests)
+            ->on_delivered({link.id(), at.subject, line.reply, now}, true);
     reply_permits* const permits = item.reply.empty() ? nullptr : link.terms().replies;
     for (std::uint32_t i = 0; permits != nullptr && i < done; ++i)
       if (!permits->grant(item.reply, now, !with_.heap.is_full()))

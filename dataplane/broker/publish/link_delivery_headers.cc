@@ -27,7 +27,8 @@ bool link_delivery::write_edited_statsz(const target& at, const publication& mes
   for (std::uint32_t i = 0; i < message.item.count; ++i) {
     std::optional<publication> event = message.only(i);
     std::string pieces;
-    if (const auto payload = at.link.system->edited(payload_of(*event, pieces), with_.batch.now))
+    if (const auto payload = with_.batch.guard.call(at.link.system)
+                                 ->edited(payload_of(*event, pieces), with_.batch.now))
       event = builder.make(at.subject, *payload);
     if (!event) {
       with_.counts.deliveries_no_memory.add();
@@ -46,8 +47,8 @@ bool link_delivery::write_with_requester(const target& at, const publication& me
       !at.link.is_storage_engine || (at.link.api == nullptr && item.subject.starts_with("$JS."));
   std::string pieces;
   const std::string_view block = headers_of(message, pieces);
-  if (at.link.api != nullptr &&
-      !at.link.api->on_request(item.subject, item.reply, block, with_.batch.now))
+  if (at.link.api != nullptr && !with_.batch.guard.call(at.link.api)
+                                     ->on_request(item.subject, item.reply, block, with_.batch.now))
     return true;
   if (!reads_headers || !protocol::mentions_request_info(block)) return write(at, message);
 
@@ -60,7 +61,8 @@ bool link_delivery::write_with_requester(const target& at, const publication& me
   else if (!at.link.is_storage_engine)
     headers = protocol::with_requester_account(block, account);
   else
-    headers = at.link.api != nullptr ? at.link.api->shortened(block) : without_requester(block);
+    headers = at.link.api != nullptr ? with_.batch.guard.call(at.link.api)->shortened(block)
+                                     : without_requester(block);
   message_builder builder(with_.messages);
   bool is_taken = false;
   for (std::uint32_t i = 0; i < item.count; ++i) {
@@ -87,12 +89,14 @@ bool link_delivery::write_traced(const target& at, const publication& message, b
   if (ends_trace)
     return trace.is_trace_only() || write_with_headers(at, message, without_trace(block));
   if (trace_collector* const engine = at.link.engine_trace) {
-    const auto headers = engine->begin(trace, at.account, block, with_.batch.now);
+    const auto headers =
+        with_.batch.guard.call(engine)->begin(trace, at.account, block, with_.batch.now);
     if (!headers) return false;
     const std::uint64_t drops = with_.counts.engine_dropped_msgs.value();
     const bool is_written = write_with_headers(at, message, *headers);
     if (!is_written || with_.counts.engine_dropped_msgs.value() != drops)
-      engine->cancel(trace, "Not delivered because the storage engine is down or too slow");
+      with_.batch.guard.call(engine)->cancel(
+          trace, "Not delivered because the storage engine is down or too slow");
     return is_written;
   }
   const std::string hop = trace.next_hop();

@@ -18,15 +18,9 @@ namespace mqtt = protocol::mqtt;
 namespace {
 
 /// The dialect of a subscriber, for the calls of one statement. They must not publish.
-class dialect_of {
- public:
-  explicit dialect_of(subscriber& of) noexcept : of_(of) { ++of_.flow().batch.dialect_calls; }
-  ~dialect_of() { --of_.flow().batch.dialect_calls; }
-  client_dialect* operator->() const noexcept { return of_.dialect(); }
-
- private:
-  subscriber& of_;
-};
+fanout_guard::scope<client_dialect> dialect_of(subscriber& client) noexcept {
+  return client.flow().batch.guard.call(client.dialect());
+}
 
 std::string with_time_of_death(std::string_view payload, const options& rules, instant now) {
   const duration unix_time = now.time_since_epoch() + rules.wall_clock_offset;
