@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/accounts/account.hh"
+#include "dataplane/base/check.hh"
 
 #include <atomic>
 #include <cstddef>
@@ -98,6 +99,7 @@ class account_table {
                                                std::string_view importer) const;
   /// requires: id < size().
   [[nodiscard]] account_record& record(account_id id) const noexcept {
+    WIREBIRD_ASSERT(id < size());
     return *entries_[id].record;
   }
   /// The same, for a holder that may outlive all tables.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/base/time.hh"
 #include "protocol/slow_consumer_policy.hh"
 
@@ -30,6 +31,7 @@ class rate_bucket {
   }
   /// Always succeeds: what is missing delays the next taker. requires: amount < 2^32.
   void take(std::uint64_t amount, instant now) noexcept {
+    WIREBIRD_ASSERT(per_second_ > 0);
     constexpr std::uint64_t ns_per_second = 1'000'000'000;
     const duration cost(static_cast<duration::rep>(amount * ns_per_second / per_second_));
     const instant latest = never - cost - burst_time;

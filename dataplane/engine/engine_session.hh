@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/api/engine_port.hh"
 #include "dataplane/engine/engine_gate.hh"
 #include "dataplane/engine/engine_traces.hh"
@@ -34,7 +35,10 @@ class engine_session final : private broker::engine_handler, private broker::sys
   /// returns: the handler of the connection; null after a shutdown, or without memory for INFO.
   [[nodiscard]] stream::handler* greet(const endpoint& local, instant now);
   /// requires: greet() has succeeded.
-  [[nodiscard]] broker::engine_link& link() const noexcept { return *link_; }
+  [[nodiscard]] broker::engine_link& link() const noexcept {
+    WIREBIRD_ASSERT(link_ != nullptr);
+    return *link_;
+  }
   [[nodiscard]] bool is_route() const noexcept { return !gate_.cluster.empty(); }
 
   /// The disk has filled up or has room again since this link was opened.
@@ -56,7 +60,10 @@ class engine_session final : private broker::engine_handler, private broker::sys
 
   // For engine_api.
   /// requires: it is a leaf connection whose login has named a known account.
-  [[nodiscard]] const broker::account_summary& account() const noexcept { return *account_; }
+  [[nodiscard]] const broker::account_summary& account() const noexcept {
+    WIREBIRD_ASSERT(account_ != nullptr);
+    return *account_;
+  }
   [[nodiscard]] bool is_of_later_account() const noexcept { return is_later_; }
   [[nodiscard]] bool is_up() const noexcept { return is_up_; }
   void on_interest_known() noexcept;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/mqtt/import_quota.hh"
 
 namespace wirebird::mqtt {
@@ -34,7 +35,10 @@ class import_queue {
   /// So much is queued that publishers should wait.
   [[nodiscard]] bool is_busy() const noexcept;
   /// requires: is_busy().
-  void when_free(continuation next) { publishers_.push_back(std::move(next)); }
+  void when_free(continuation next) {
+    WIREBIRD_ASSERT(is_busy());
+    publishers_.push_back(std::move(next));
+  }
   /// A device has logged in on some server, which creates the stream.
   void on_login() noexcept;
   void on_reload() noexcept;

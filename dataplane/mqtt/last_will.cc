@@ -1,4 +1,5 @@
 #include "dataplane/auth/permission.hh"
+#include "dataplane/base/check.hh"
 #include "dataplane/mqtt/message_copies.hh"
 #include "dataplane/mqtt/mqtt_client.hh"
 #include "dataplane/mqtt/retained_messages.hh"
@@ -45,6 +46,7 @@ std::shared_ptr<last_will> last_will::read(mqtt_client& client, const connect_pa
 }
 
 void last_will::release(mqtt_client& client, bool may_delay) {
+  WIREBIRD_ASSERT(client.session != nullptr);
   mqtt_session& session = *client.session;
   refuse_ = client.port->later_refusal();
   if (client.port->is_reserved(content.subject)) return refuse_(content.subject);

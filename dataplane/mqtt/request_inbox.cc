@@ -1,8 +1,10 @@
+#include "dataplane/base/check.hh"
 #include "dataplane/mqtt/mqtt_client.hh"
 
 namespace wirebird::mqtt {
 
 std::string request_inbox::reply_for(const mqtt::message& message) {
+  WIREBIRD_ASSERT(has_response_topic(message));
   const std::string block = block_of(message.properties);
   const message_properties asked = properties_in(block);
   if (!asked.correlation_data || !client_.is_version_5() ||

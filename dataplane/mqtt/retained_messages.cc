@@ -1,6 +1,7 @@
 #include "dataplane/mqtt/retained_messages.hh"
 
 #include "dataplane/auth/permission.hh"
+#include "dataplane/base/check.hh"
 
 namespace wirebird::mqtt {
 
@@ -35,6 +36,7 @@ bool is_to_be_retained(const mqtt::message& message) noexcept {
 }
 
 void retain(mqtt_store& store, mqtt::message message, response_handler done) {
+  WIREBIRD_ASSERT(is_to_be_retained(message));
   if (!std::exchange(message.flags.retains, true)) {
     message.subject = std::string(certificate_prefix).append(message.subject);
     if (!message.payload.empty()) store.send({message.subject, message.payload});

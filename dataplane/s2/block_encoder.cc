@@ -54,6 +54,7 @@ constexpr bool fits_copy1(std::size_t offset, std::size_t length) noexcept {
 
 /// requires: at most copy2_length_max.
 std::uint8_t* put_copy(std::uint8_t* out, std::size_t offset, std::size_t length) noexcept {
+  WIREBIRD_ASSERT(length <= copy2_length_max);
   if (!fits_copy1(offset, length))
     return store_le(out, offset << 8 | (length - 1) << 2 | copy2_tag, 3);
   const std::size_t tag = (offset >> 8) << 5 | (length - 4) << 2 | copy1_tag;
@@ -73,6 +74,7 @@ std::uint8_t* put_match(std::uint8_t* out, std::size_t offset, std::size_t lengt
 }  // namespace
 
 std::size_t block_encoder::encode(level effort, byte_view input, std::uint8_t* out) noexcept {
+  WIREBIRD_ASSERT(input.size() <= input_bytes_max);
   if (effort == level::fast) {
     std::size_t size = output_bytes_max;
     const snappy_status status =

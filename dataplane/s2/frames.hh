@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/base/slice_queue.hh"
 #include "dataplane/s2/block.hh"
 
@@ -68,7 +69,10 @@ class frame_reader {
   explicit frame_reader(buffer_pool& buffers) noexcept : buffers_(buffers) {}
 
   /// A larger block is a fault. requires: at most block_bytes_max.
-  void limit_blocks(std::size_t bytes) noexcept { limit_ = bytes; }
+  void limit_blocks(std::size_t bytes) noexcept {
+    WIREBIRD_ASSERT(bytes <= block_bytes_max);
+    limit_ = bytes;
+  }
   /// returns: the bytes written to `room`; 0 when `wire` is used up, and after a fault.
   [[nodiscard]] std::size_t read(slice_queue& wire, mutable_bytes room);
   /// A constant; empty while the stream is valid.

@@ -1,5 +1,6 @@
 #include "dataplane/sockets/send_batch.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/sockets/connection.hh"
 
 #include <algorithm>
@@ -9,6 +10,7 @@
 namespace wirebird::sockets {
 
 bool send_batch::admit(connection& member) noexcept {
+  WIREBIRD_ASSERT(size_ <= batched_sends_max);
   if (size_ == batched_sends_max) submit_members();
   if (!ring_.is_enabled()) return false;
   if (std::exchange(last_iteration_, tasks_.iteration()) != tasks_.iteration()) return false;

@@ -1,5 +1,7 @@
 #include "dataplane/sockets/send_ring.hh"
 
+#include "dataplane/base/check.hh"
+
 #include <cerrno>
 
 #include <liburing.h>
@@ -83,6 +85,7 @@ void send_ring::close() noexcept {
 }
 
 std::size_t send_ring::send(std::span<send_request> requests) noexcept {
+  WIREBIRD_ASSERT(requests.size() <= batched_sends_max);
   const std::size_t submitted = is_enabled_ && requests.size() > 1 ? submit(requests) : 0;
   for (send_request& each : requests.subspan(submitted))
     each.result = send_pieces(each.descriptor, pieces_of(each));

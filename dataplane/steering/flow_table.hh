@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/base/flow_observer.hh"
 #include "dataplane/base/worker_loads.hh"
 #include "dataplane/steering/flow_director.hh"
@@ -46,6 +47,7 @@ class flow_table final : public flow_observer {
 
   /// requires: way.has_hash. returns: the worker that gets the frame.
   [[nodiscard]] unsigned owner_of(const direction& way) noexcept {
+    WIREBIRD_ASSERT(way.has_hash);
     if (way.local_port >= options_.dialling_port_first) return way.worker;
     if (way.is_syn) [[unlikely]]
       return place(way);

@@ -1,5 +1,7 @@
 #include "dataplane/stream/scheduler.hh"
 
+#include "dataplane/base/check.hh"
+
 namespace wirebird::stream {
 
 void scheduler::wake_deferred() noexcept {
@@ -74,6 +76,7 @@ std::size_t input_meter::quantum(const scheduler& tasks) const noexcept {
 }
 
 void input_meter::learn_cost(std::size_t bytes, duration time) noexcept {
+  WIREBIRD_ASSERT(bytes > 0);
   constexpr std::int64_t ns_per_kib_min = 64;
   constexpr std::int64_t ns_per_kib_max = 64'000;
   // One slow step at most quadruples the estimate, because the worker may have been preempted.

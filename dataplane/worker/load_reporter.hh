@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/base/worker_loads.hh"
 #include "dataplane/worker/counters.hh"
 
@@ -54,6 +55,7 @@ class load_reporter {
 
   /// requires: is_active().
   void report_links(const worker_loads::link_counts& open) noexcept {
+    WIREBIRD_ASSERT(is_active());
     if (std::exchange(links_, open) != open) all_->publish_links(worker_, open);
   }
   /// requires: is_due(). returns: a warning for the log, at most once in warning_interval.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/peers/worker_link.hh"
 
 #include <algorithm>
@@ -35,9 +36,16 @@ class lane_merge {
   }
 
   // These require a record.
-  [[nodiscard]] worker_link& oldest_lane() const noexcept { return *sorted_[count_ - 1]->lane; }
-  [[nodiscard]] byte_view oldest_record() const noexcept { return sorted_[count_ - 1]->record; }
+  [[nodiscard]] worker_link& oldest_lane() const noexcept {
+    WIREBIRD_ASSERT(!empty());
+    return *sorted_[count_ - 1]->lane;
+  }
+  [[nodiscard]] byte_view oldest_record() const noexcept {
+    WIREBIRD_ASSERT(!empty());
+    return sorted_[count_ - 1]->record;
+  }
   void pop() noexcept {
+    WIREBIRD_ASSERT(!empty());
     head& oldest = *sorted_[--count_];
     oldest.lane->to.in->ring.pop();
     insert(oldest);
@@ -53,6 +61,7 @@ class lane_merge {
   };
 
   void insert(head& next) noexcept {
+    WIREBIRD_ASSERT(count_ < sorted_.size());
     const byte_view entry = next.lane->to.in->ring.front();
     if (entry.empty()) {
       if (!next.lane->is_stalled) lanes_.unread.remove(next.lane->to.worker);

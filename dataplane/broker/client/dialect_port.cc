@@ -1,3 +1,4 @@
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/client/dialect_host.hh"
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/client/reserved_replies.hh"
@@ -174,7 +175,10 @@ class dialect_port final : public session_port {
   void log_error(std::string_view text) override {
     host_.with.flow.events.on_client_error(owner_.identity(), text);
   }
-  void trace_input(std::string_view text) override { owner_.trace("<<-", text); }
+  void trace_input(std::string_view text) override {
+    WIREBIRD_ASSERT(host_.with.flow.rules.trace);
+    owner_.trace("<<-", text);
+  }
   void refuse_publish(std::string_view subject) override { owner_.refuse_subject(subject, now()); }
   void refuse_reply(std::string_view reply) override {
     owner_.refuse_reserved("with Reply of ", reply, now());

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/auth/login.hh"
+#include "dataplane/base/check.hh"
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/base/timer_wheel.hh"
@@ -47,7 +48,10 @@ class pending_login final : private timer, public list_hook<login_tag> {
   void ask(instant now);
   [[nodiscard]] auth::login_question question() const;
   /// Earlier attempts are no longer awaited. requires: `attempt` is not 0.
-  void begin_attempt(std::uint32_t attempt) noexcept { attempt_ = attempt; }
+  void begin_attempt(std::uint32_t attempt) noexcept {
+    WIREBIRD_ASSERT(attempt != 0);
+    attempt_ = attempt;
+  }
   [[nodiscard]] bool awaits(std::uint32_t attempt) const noexcept {
     return !is_refused_ && attempt_ == attempt;
   }

@@ -1,5 +1,6 @@
 #include "dataplane/broker/flow/held_messages.hh"
 
+#include "dataplane/base/check.hh"
 #include "protocol/writer.hh"
 
 #include <algorithm>
@@ -84,6 +85,7 @@ void held_messages::add_reply(std::string_view reply) {
 }
 
 void held_messages::pop_front() noexcept {
+  WIREBIRD_ASSERT(!entries_.empty());
   entry& first = entries_.front();
   if (first.key_size != 0) by_key_.erase(first.hash, first);
   count_out(first);
@@ -98,6 +100,8 @@ void held_messages::count_in(const entry& one) noexcept {
 }
 
 void held_messages::count_out(const entry& one) noexcept {
+  WIREBIRD_ASSERT(heap_bytes_ >= held_entry_bytes + one.text.size());
+  WIREBIRD_ASSERT(!one.is_reply() || reply_bytes_ >= one.text.size());
   heap_bytes_ -= held_entry_bytes + one.text.size();
   if (one.shared != nullptr) shared_bytes_ -= one.shared->block_bytes();
   if (one.is_reply()) reply_bytes_ -= one.text.size();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/auth/flow_rules.hh"
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/api/heap_charge.hh"
 #include "dataplane/broker/flow/memory/stored_message.hh"
 #include "dataplane/broker/subjects/hash_index.hh"
@@ -77,7 +78,10 @@ class held_messages {
   [[nodiscard]] drop_totals add(const offered_message&, const hold_limits&);
   void add_reply(std::string_view);
   /// requires: not empty(); so for the next one.
-  [[nodiscard]] const entry& front() const noexcept { return entries_.front(); }
+  [[nodiscard]] const entry& front() const noexcept {
+    WIREBIRD_ASSERT(!entries_.empty());
+    return entries_.front();
+  }
   void pop_front() noexcept;
   /// Its heap memory counts against this account, in steps that spare the shared counter.
   void charge_to(const std::shared_ptr<accounts::account_record>&) noexcept;

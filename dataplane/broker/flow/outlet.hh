@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/flow/fanout_guard.hh"
 #include "dataplane/broker/flow/publisher_ref.hh"
@@ -28,6 +29,8 @@ struct outlet {
   }
   /// returns: where the messages have to be written. requires: has_room().
   [[nodiscard]] char* take(std::size_t bytes, std::uint64_t added) noexcept {
+    WIREBIRD_ASSERT(begin != nullptr);
+    WIREBIRD_ASSERT(has_room(bytes, false) || has_room(bytes, true));
     tally += added;
     at += bytes;
     return at - bytes;

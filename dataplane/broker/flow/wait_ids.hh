@@ -1,5 +1,7 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
+
 #include <cstdint>
 
 /// The ids under which publishers wait. An id names a connection of this server, a subscriber at
@@ -32,6 +34,7 @@ inline constexpr std::uint64_t routed_subscriber_bit = std::uint64_t{1} << 62U;
 /// requires: peer < wait_peers_max, as for the next function.
 [[nodiscard]] constexpr std::uint64_t routed_subscriber_id(unsigned peer,
                                                            std::uint64_t at_peer) noexcept {
+  WIREBIRD_ASSERT(peer < wait_peers_max);
   return routed_subscriber_bit | (at_peer & wait_level_mask) |
          std::uint64_t{peer} << wait_peer_shift |
          mixed_id(with_level(at_peer, 0)) >> (64 - wait_peer_shift);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/api/lame_duck_port.hh"
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/link/links.hh"
@@ -42,6 +43,7 @@ class lame_duck_host final : public lame_duck_port {
   std::size_t open_clients() const noexcept override { return with_.open_clients; }
   std::size_t places() const noexcept override { return with_.sessions.size(); }
   std::uint64_t client_at(std::size_t at) const noexcept override {
+    WIREBIRD_ASSERT(at < places());
     return with_.sessions[at]->id();
   }
   std::optional<connection_state> state_of(std::uint64_t id) const override;

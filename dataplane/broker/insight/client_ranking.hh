@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "protocol/plane/traffic_layout.hh"
 
 #include <array>
@@ -25,6 +26,7 @@ class client_ranking {
 
   /// In no order. requires: list < lists.
   [[nodiscard]] std::span<const row> rows(std::size_t list) const noexcept {
+    WIREBIRD_ASSERT(list < lists_.size());
     return std::span(lists_[list].rows).first(lists_[list].size);
   }
   /// Of all clients, ranked or not.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/base/random.hh"
 
 #include <algorithm>
@@ -20,6 +21,7 @@ class item_sampler {
 
   /// returns: the number of items that the chosen one stands for.
   [[nodiscard]] std::uint32_t take() noexcept {
+    WIREBIRD_ASSERT(samples_left_ > 0);
     const std::uint32_t weight = gap_;
     items_ += weight;
     // More items have come than the last window predicted.
@@ -33,6 +35,7 @@ class item_sampler {
 
   /// Expects as many items in the next window as there were in this one.
   void end_window() noexcept {
+    WIREBIRD_ASSERT(left_ <= gap_);
     const std::uint64_t items = std::exchange(items_, 0) + (gap_ - left_);
     mean_gap_ = static_cast<std::uint32_t>(
         std::min<std::uint64_t>(items / samples_per_window + 1, mean_gap_max));

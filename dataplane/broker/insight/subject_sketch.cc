@@ -1,5 +1,7 @@
 #include "dataplane/broker/insight/subject_sketch.hh"
 
+#include "dataplane/base/check.hh"
+
 #include <chrono>
 #include <cmath>
 #include <utility>
@@ -14,6 +16,7 @@ constexpr std::uint64_t score_per_message = 1024;
 }  // namespace
 
 std::uint64_t per_second(std::uint64_t count, duration window) noexcept {
+  WIREBIRD_ASSERT(window > duration::zero());
   const double seconds = std::chrono::duration<double>(window).count();
   return static_cast<std::uint64_t>(std::round(static_cast<double>(count) / seconds));
 }

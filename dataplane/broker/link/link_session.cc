@@ -1,5 +1,6 @@
 #include "dataplane/broker/link/link_session.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/link/fixed_interest.hh"
 #include "dataplane/broker/subjects/account.hh"
@@ -256,6 +257,7 @@ void link_session::close_for_error(protocol::protocol_error error, instant now) 
 
 bool link_session::negotiate_compression(std::string_view peer_mode, std::string_view last_lines,
                                          instant now) {
+  WIREBIRD_ASSERT(compression_.is_undecided());
   const auto mode = protocol::compression_named(peer_mode);
   if (!mode) {
     close_for("unsupported compression mode", "Protocol Violation: unsupported compression mode",

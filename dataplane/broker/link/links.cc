@@ -1,5 +1,6 @@
 #include "dataplane/broker/link/links.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/link/fixed_interest.hh"
 #include "dataplane/broker/link/link_session.hh"
 #include "dataplane/broker/publish/message_builder.hh"
@@ -42,6 +43,7 @@ std::optional<unsigned> links::add_route(link_session& link) noexcept {
 }
 
 void links::remove_route(unsigned number) {
+  WIREBIRD_ASSERT(number < route_ids_.size());
   route_ids_[number] = 0;
   with_.routes.on_forgotten(number);
 }

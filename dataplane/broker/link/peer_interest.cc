@@ -1,5 +1,6 @@
 #include "dataplane/broker/link/peer_interest.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/options.hh"
 #include "dataplane/broker/subjects/account.hh"
 #include "protocol/mapping/subject_transform.hh"
@@ -26,6 +27,7 @@ void peer_interest::open(link_peer own, std::optional<unsigned> route) {
 }
 
 bool peer_interest::set(account_state& account, std::string_view origin, interest_change change) {
+  WIREBIRD_ASSERT(is_open());
   const std::string_view subject = change.subject;
   change.subject = table_subject(subject, account.id, key_);
   if (route_) {
@@ -53,6 +55,7 @@ bool peer_interest::has(const account_state& account, std::string_view subject,
 }
 
 void peer_interest::add_hidden(std::string_view subject, std::string_view queue) {
+  WIREBIRD_ASSERT(is_open());
   if (route_)
     static_cast<void>(set_behind_route({}, {subject, queue, 1}));
   else

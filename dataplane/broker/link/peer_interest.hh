@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/subjects/link_interest.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
 #include "dataplane/broker/tenants/local_accounts.hh"
@@ -31,7 +32,10 @@ class peer_interest {
   /// `own`: describes the link. `route`: its number, if it is a route.
   void open(link_peer own, std::optional<unsigned> route);
   [[nodiscard]] bool is_open() const noexcept { return own_ != nullptr; }
-  void set_rank(std::uint32_t rank) { with_.linked.set_rank(*own_, rank); }
+  void set_rank(std::uint32_t rank) {
+    WIREBIRD_ASSERT(is_open());
+    with_.linked.set_rank(*own_, rank);
+  }
 
   /// `origin`: on a route, the cluster of leaf nodes; empty for the peer's own clients. `change`:
   /// with the subject as peers know it. returns: whether the interest began or ended. requires:

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/peers/worker_links.hh"
 #include "dataplane/broker/subjects/route_set.hh"
@@ -34,7 +35,10 @@ class route_table {
 
   /// returns: the link_peer of the connection that takes this worker's messages for the route, or 0
   /// if there is none.
-  [[nodiscard]] std::uint64_t peer_of(unsigned route) const noexcept { return peers_[route]; }
+  [[nodiscard]] std::uint64_t peer_of(unsigned route) const noexcept {
+    WIREBIRD_ASSERT(route < peers_.size());
+    return peers_[route];
+  }
 
   /// Whether queue groups avoid the peer.
   [[nodiscard]] bool is_silent(unsigned route) const noexcept { return silences_[route]; }
@@ -111,7 +115,10 @@ class route_table {
     change(closed);
   }
   /// requires: the subject table has no interest of the route any more.
-  void on_forgotten(unsigned route) { change({0, static_cast<std::uint16_t>(route), true}); }
+  void on_forgotten(unsigned route) {
+    WIREBIRD_ASSERT(route < peers_.size());
+    change({0, static_cast<std::uint16_t>(route), true});
+  }
 
   void apply(const crossing::route_state& changed) noexcept;
 

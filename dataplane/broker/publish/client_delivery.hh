@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/publish/message_writer.hh"
 #include "dataplane/broker/publish/mqtt_delivery.hh"
 #include "dataplane/broker/publish/publication.hh"
@@ -42,6 +43,7 @@ class client_delivery {
   template <bool Prefetches = true>
   [[nodiscard]] subscription* const* append(subscription* const* next, subscription* const* end,
                                             const protocol::batch_item& item) {
+    WIREBIRD_ASSERT(next != end);
     const bool has_headers = item.has_headers();
     const std::size_t fixed_bytes = front_bytes(item, has_headers) + item.body_bytes;
     const std::uint64_t tally = outlet::tally_of(1, item.total_size);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/flow/outlet.hh"
 #include "dataplane/broker/peers/lane_batch.hh"
 #include "dataplane/broker/peers/worker_links.hh"
@@ -31,6 +32,7 @@ class lane_delivery {
   /// Writes a lane_message. returns: false if the lane is full. requires: suits_outlets().
   [[nodiscard]] bool append(unsigned worker, const publication& message, std::string_view group,
                             bool asks) {
+    WIREBIRD_ASSERT(message.suits_outlets());
     const protocol::batch_item& item = message.item;
     const std::string_view subject = item.subject;
     const std::string_view reply = item.reply;

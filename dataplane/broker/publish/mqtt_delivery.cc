@@ -1,5 +1,6 @@
 #include "dataplane/broker/publish/mqtt_delivery.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/api/session_port.hh"
 #include "dataplane/broker/flow/output_trace.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
@@ -58,6 +59,7 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
 
 [[gnu::noinline]] bool mqtt_delivery::deliver(subscription& by, const publication& message,
                                               const protocol::batch_item& shown) {
+  WIREBIRD_ASSERT(by.owner != nullptr);
   const std::string_view subject = shown.subject;
   if (mqtt::is_hidden_from(by.sid(), subject)) return false;
   subscriber& target = *by.owner;

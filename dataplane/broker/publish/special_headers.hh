@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/tenants/account_state.hh"
 #include "protocol/batch_item.hh"
 #include "protocol/byte_vector.hh"
@@ -61,6 +62,7 @@ inline constexpr std::string_view mqtt_headers_front = "NATS/1.0\r\nNmqtt-Pub:";
 
 /// Puts a space before the value, as NATS libraries do. requires: claims_stored_copy().
 inline void disclaim_stored_copy(std::string& block) {
+  WIREBIRD_ASSERT(block.starts_with(mqtt_headers_front));
   block.insert(mqtt_headers_front.size(), 1, ' ');
 }
 

@@ -1,5 +1,6 @@
 #include "dataplane/broker/route/send_window.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/base/flow_limits.hh"
 
 #include <algorithm>
@@ -19,6 +20,8 @@ bool send_window::needs_sync(std::uint64_t end) const noexcept {
 }
 
 void send_window::on_sync(std::uint64_t end, instant now) {
+  WIREBIRD_ASSERT(may_sync());
+  WIREBIRD_ASSERT(credited_ <= synced_ && synced_ <= end);
   open_.push_back({end, end - credited_, now, phase_});
   if (phase_ == phase::closed) phase_ = phase::draining;
   if (phase_ == phase::empty) phase_ = phase::open;
@@ -26,6 +29,7 @@ void send_window::on_sync(std::uint64_t end, instant now) {
 }
 
 bool send_window::on_ack(std::uint64_t position, instant now) noexcept {
+  WIREBIRD_ASSERT(bytes_ >= route_window_bytes_min && bytes_ <= route_window_bytes_max);
   if (open_.empty() || open_.front().position != position) return false;
   const open_sync answered = open_.front();
   open_.pop_front();

@@ -1,5 +1,6 @@
 #include "dataplane/broker/subjects/link_interest.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/limits.hh"
 
 #include <string>
@@ -140,6 +141,7 @@ std::uint32_t link_interest::set(link_peer& peer, const interest_change& change)
 }
 
 void link_interest::set_standby(subscription& entry, bool is_standby) {
+  WIREBIRD_ASSERT(entry.group != nullptr && peer_of(entry).is_here);
   if (entry.is_standby() == is_standby || members(entry) == standby_only) return;
   const link_peer& peer = peer_of(entry);
   const interest_change changed{entry.subject->text(), entry.group->text(),

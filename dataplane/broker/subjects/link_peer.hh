@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/accounts/account.hh"
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/link_class.hh"
 #include "dataplane/broker/subjects/subscription.hh"
 
@@ -50,6 +51,7 @@ struct link_peer {
 
 /// requires: an entry of kind `link` that is not retired.
 [[nodiscard]] inline link_peer& peer_of(const subscription& entry) noexcept {
+  WIREBIRD_ASSERT(entry.kind == subscriber_kind::link);
   void* peer = nullptr;
   std::memcpy(&peer, entry.text().data(), sizeof peer);
   return *static_cast<link_peer*>(peer);

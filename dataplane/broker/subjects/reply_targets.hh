@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "protocol/route/gateway.hh"
 
 #include <string>
@@ -22,6 +23,7 @@ inline constexpr std::string_view reply_target_mark = "_GR_. ";
 
 /// The entry of the route to the server that a reply names. requires: is_routed_reply().
 [[nodiscard]] inline std::string route_target_of(std::string_view reply) {
+  WIREBIRD_ASSERT(protocol::is_routed_reply(reply));
   return reply_target(protocol::cluster_hash_of(reply), protocol::server_hash_of(reply));
 }
 

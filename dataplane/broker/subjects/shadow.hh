@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/accounts/account.hh"
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/subjects/subscription.hh"
 
 #include <cstring>
@@ -31,6 +32,7 @@ struct shadow_source {
 
 /// requires: shadow.is_shadow.
 [[nodiscard]] inline shadow_source source_of(const subscription& shadow) noexcept {
+  WIREBIRD_ASSERT(shadow.is_shadow);
   shadow_source source;
   std::memcpy(&source, shadow.text().data(), sizeof source);
   return source;

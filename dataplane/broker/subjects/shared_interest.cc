@@ -1,5 +1,6 @@
 #include "dataplane/broker/subjects/shared_interest.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/link_class.hh"
 #include "protocol/subject.hh"
 
@@ -64,6 +65,7 @@ std::size_t shared_interest::shape_cell_of(std::string_view subject,
 
 void shared_interest::set(std::string_view subject, const crossing::interest_holder& holder,
                           bool is_wanted) {
+  WIREBIRD_ASSERT(covers(subject));
   const account_id account = account_of(subject);
   crossing::interest_key key{0, account, plain_subject(subject)};
   if (ends_with_wildcard(key.text)) {

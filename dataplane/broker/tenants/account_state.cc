@@ -1,5 +1,7 @@
 #include "dataplane/broker/tenants/account_state.hh"
 
+#include "dataplane/base/check.hh"
+
 #include <atomic>
 #include <limits>
 #include <optional>
@@ -49,6 +51,7 @@ bool account_state::admit() noexcept {
 }
 
 void account_state::release() noexcept {
+  WIREBIRD_ASSERT(record->connections.load(std::memory_order_relaxed) > 0);
   record->connections.fetch_sub(1, std::memory_order_relaxed);
 }
 

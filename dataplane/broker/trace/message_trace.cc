@@ -1,5 +1,6 @@
 #include "dataplane/broker/trace/message_trace.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/limits.hh"
 #include "protocol/json_writer.hh"
 
@@ -47,6 +48,7 @@ void message_trace::add_ingress(const client_identity& from, std::string_view ac
 }
 
 void message_trace::set_ingress_error(std::string_view text) {
+  WIREBIRD_ASSERT(!ingress_.empty());
   ingress_.pop_back();
   ingress_.append(R"(,"error":)");
   protocol::append_json_string(ingress_, text);

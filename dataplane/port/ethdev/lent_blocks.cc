@@ -1,5 +1,7 @@
 #include "dataplane/port/ethdev/lent_blocks.hh"
 
+#include "dataplane/base/check.hh"
+
 #include <cstring>
 #include <utility>
 
@@ -24,6 +26,8 @@ lent_blocks::lent_blocks(byte_view mapped, buffer_home* clearing_home)
 }
 
 void lent_blocks::lend(slice piece, rte_mbuf& carrier) noexcept {
+  WIREBIRD_ASSERT(free_ != nullptr);
+  WIREBIRD_ASSERT(piece.size() <= UINT16_MAX);
   loan& taken = *std::exchange(free_, free_->next_free);
   ++outstanding_;
   outstanding_bytes_ += piece.size();

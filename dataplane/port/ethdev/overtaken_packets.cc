@@ -1,5 +1,7 @@
 #include "dataplane/port/ethdev/overtaken_packets.hh"
 
+#include "dataplane/base/check.hh"
+
 #include <algorithm>
 #include <utility>
 
@@ -10,6 +12,7 @@ namespace wirebird::port {
 
 std::uint16_t overtaken_packets::keep(std::span<rte_mbuf* const> offered,
                                       std::span<rte_mbuf* const> unsent) noexcept {
+  WIREBIRD_ASSERT(empty() && unsent.size() < offered.size());
   const auto is_unsent = [&](const rte_mbuf* one) { return std::ranges::count(unsent, one) > 0; };
   std::size_t gone = offered.size();
   while (is_unsent(offered[gone - 1])) --gone;
@@ -21,6 +24,7 @@ std::uint16_t overtaken_packets::keep(std::span<rte_mbuf* const> offered,
 }
 
 bool overtaken_packets::send(std::uint16_t device, std::uint16_t queue, counters& counts) noexcept {
+  WIREBIRD_ASSERT(!empty());
   constexpr std::uint32_t attempts_min = 16;  // a paused worker has not tried
   // The bond moves the unsent ones to the end, each member's in their order.
   const std::uint16_t sent = rte_eth_tx_burst(device, queue, packets_.data(), count_);

@@ -1,5 +1,6 @@
 #include "dataplane/port/offload/coalescer.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/port/host/frame_sorter.hh"
 
 #include <algorithm>
@@ -140,6 +141,7 @@ std::size_t coalescer::extend(std::span<frame> next) noexcept {
 }
 
 std::size_t coalescer::add(std::span<frame> burst, std::size_t kept) noexcept {
+  WIREBIRD_ASSERT(kept <= burst.size());
   for (std::size_t index = kept; index < burst.size(); ++index) {
     if (growing_ != nullptr) {
       index += extend(burst.subspan(index));

@@ -1,5 +1,7 @@
 #include "dataplane/port/offload/segmenter.hh"
 
+#include "dataplane/base/check.hh"
+
 #include <algorithm>
 #include <cstring>
 
@@ -14,6 +16,8 @@ void advance_sequence(std::uint8_t* tcp, std::uint32_t count) noexcept {
 }  // namespace
 
 tcp_layout segmenter::write_next(frame& into) noexcept {
+  WIREBIRD_ASSERT(!is_done());
+  WIREBIRD_ASSERT(into.tailroom() > layout_.payload_at);
   const std::uint32_t size = std::min(
       {left_, std::uint32_t{large_.marks().segment_bytes}, into.tailroom() - layout_.payload_at});
   std::uint8_t* const front = into.append(layout_.payload_at + size).data();
@@ -35,6 +39,7 @@ tcp_layout segmenter::write_next(frame& into) noexcept {
 }
 
 void skip_payload(frame& large, std::uint32_t count) noexcept {
+  WIREBIRD_ASSERT(count < large.attached_bytes());
   const tcp_layout layout = tcp_layout_of(large.bytes()).value_or(tcp_layout{});
   advance_sequence(&large.writable()[layout.tcp_at], count);
   large.trim_attached(count);
