@@ -1,6 +1,7 @@
 #include "client/server_url.hh"
 
 #include "client/failure.hh"
+#include "protocol/authority.hh"
 
 #include <algorithm>
 #include <charconv>
@@ -57,13 +58,9 @@ struct url_parts {
       login = host.substr(0, at);
       host.remove_prefix(at + 1);
     }
-    host = host.substr(0, host.find_first_of("?#"));
-    if (const std::size_t colon = host.rfind(':');
-        colon != host.npos && host.find(']', colon) == host.npos) {
-      port = host.substr(colon + 1);
-      host = host.substr(0, colon);
-    }
-    if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+    const auto server = protocol::split_authority(host.substr(0, host.find_first_of("?#")));
+    host = server.host;
+    port = server.port;
   }
 
   [[nodiscard]] bool is_tcp() const {

@@ -1,11 +1,12 @@
 #include "protocol/percent_encoding.hh"
 
+#include "protocol/hex.hh"
+
 #include <charconv>
 
 namespace wirebird::protocol {
 
 std::string percent_encoded(std::string_view text, unescaped_bytes kept) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
   std::string encoded;
   for (const char each : text) {
     const unsigned byte = static_cast<unsigned char>(each);
@@ -14,7 +15,7 @@ std::string percent_encoded(std::string_view text, unescaped_bytes kept) {
     if (kept == unescaped_bytes::ascii ? byte < 0x80 : is_alphanumeric)
       encoded += each;
     else
-      encoded += {'%', digits[byte / 16], digits[byte % 16]};
+      encoded += '%' + to_hex({&each, 1}, hex_upper_case);
   }
   return encoded;
 }

@@ -1,5 +1,7 @@
 #include "control/common/host_port.hh"
 
+#include "protocol/authority.hh"
+
 #include <array>
 #include <charconv>
 
@@ -12,11 +14,7 @@ host_port host_port::parse(std::string_view text) {
     text.remove_prefix(scheme + 3);
   text = text.substr(0, text.find('/'));
   if (const std::size_t user = text.rfind('@'); user != text.npos) text.remove_prefix(user + 1);
-  const std::size_t colon = text.rfind(':');
-  if (colon == text.npos) return {};
-  std::string_view host = text.substr(0, colon);
-  const std::string_view digits = text.substr(colon + 1);
-  if (host.starts_with('[') && host.ends_with(']')) host = host.substr(1, host.size() - 2);
+  const auto [host, digits] = protocol::split_authority(text);
   host_port endpoint{.host = std::string(host)};
   const auto parsed = std::from_chars(digits.data(), digits.data() + digits.size(), endpoint.port);
   if (parsed.ec != std::errc{} || parsed.ptr != digits.data() + digits.size()) return {};

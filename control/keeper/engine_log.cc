@@ -1,5 +1,7 @@
 #include "control/keeper/engine_log.hh"
 
+#include "protocol/authority.hh"
+
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -67,7 +69,8 @@ engine_line read_engine_line(std::string_view line) noexcept {
       parsed.text.find("] lookup for ") != parsed.text.npos)
     parsed.what = meaning::missed_account;
   if (parsed.what == meaning::id) parsed.text.remove_prefix(parsed.text.rfind(' ') + 1);
-  if (parsed.what == meaning::client_port) parsed.text.remove_prefix(parsed.text.rfind(':') + 1);
+  if (parsed.what == meaning::client_port)
+    parsed.text = protocol::split_authority(parsed.text).port;
   if (parsed.what == meaning::other && is_noise(parsed.text, parsed.level))
     parsed.what = meaning::noise;
   return parsed;

@@ -1,5 +1,7 @@
 #include "protocol/credentials/token.hh"
 
+#include "protocol/hex.hh"
+
 #include <algorithm>
 
 namespace wirebird::jwt {
@@ -26,14 +28,13 @@ std::string_view token_in(std::string_view text) noexcept {
 
 std::string excerpt(std::string_view text) {
   constexpr std::size_t bytes_max = 64;
-  constexpr std::string_view digits = "0123456789abcdef";
   std::string shown = "\"";
   for (const char letter : text.substr(0, bytes_max)) {
     const auto byte = static_cast<unsigned char>(letter);
     if (byte >= ' ' && byte <= '~' && letter != '"' && letter != '\\')
       shown += letter;
     else
-      shown.append({'\\', 'x', digits[byte >> 4U], digits[byte & 15U]});
+      shown += "\\x" + protocol::to_hex({&letter, 1});
   }
   return shown + (text.size() > bytes_max ? "...\"" : "\"");
 }

@@ -2,6 +2,7 @@
 
 #include "protocol/base64.hh"
 #include "protocol/headers.hh"
+#include "protocol/hex.hh"
 #include "protocol/json_reader.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/mqtt/property_headers.hh"
@@ -16,7 +17,7 @@ namespace wirebird::protocol::mqtt {
 namespace {
 
 char flags_digit(publish_flags flags) noexcept {
-  return "0123456789abcdef"[flags.bits()];
+  return hex_digit_of(flags.bits());
 }
 
 /// Any client with the permission can write records, so their subjects are checked like input.
@@ -74,7 +75,7 @@ std::string account_tag(std::string_view account_name) {
   for (const char letter : account_name)
     hash = (hash ^ static_cast<std::uint8_t>(letter)) * 0x100000001b3;
   std::string tag;
-  for (; tag.size() < 16; hash >>= 4U) tag.push_back("0123456789abcdef"[hash & 15U]);
+  for (; tag.size() < 16; hash >>= 4U) tag.push_back(hex_digit_of(hash));
   return tag;
 }
 

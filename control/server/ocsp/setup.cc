@@ -1,6 +1,7 @@
 #include "control/server/ocsp/setup.hh"
 
 #include "dataplane/tls/crypto/context.hh"
+#include "protocol/hex.hh"
 
 #include <algorithm>
 #include <utility>
@@ -40,13 +41,7 @@ class context_source final : public tls::revocation_source {
 /// nats-server's place.
 std::string staple_path(const config::options& options, const certificate& own) {
   if (options.ocsp.store_dir.empty()) return "";
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string path = options.ocsp.store_dir + "/ocsp/";
-  for (const char each : own.fingerprint()) {
-    const auto byte = static_cast<unsigned char>(each);
-    path += {digits[byte / 16U], digits[byte % 16U]};
-  }
-  return path;
+  return options.ocsp.store_dir + "/ocsp/" + protocol::to_hex(own.fingerprint());
 }
 
 }  // namespace

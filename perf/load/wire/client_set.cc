@@ -1,6 +1,7 @@
 #include "perf/load/wire/client_set.hh"
 
 #include "perf/load/wire/wire.hh"
+#include "protocol/hex.hh"
 
 #include <algorithm>
 #include <cerrno>
@@ -103,14 +104,13 @@ void client_set::fail(std::size_t client, const std::string& why) {
 }
 
 std::string excerpt_of(std::string_view bytes, std::size_t count) {
-  constexpr std::string_view digits = "0123456789abcdef";
   std::string text;
   for (const char each : bytes.substr(0, count)) {
     const std::size_t code = static_cast<unsigned char>(each);
     if (code >= ' ' && code <= '~' && each != '\\')
       text += each;
     else
-      text += {'\\', 'x', digits[code / 16], digits[code % 16]};
+      text += "\\x" + protocol::to_hex({&each, 1});
   }
   return text;
 }

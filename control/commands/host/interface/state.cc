@@ -3,6 +3,7 @@
 #include "control/commands/host/interface/ethtool.hh"
 #include "control/commands/host/interface/routes.hh"
 #include "control/commands/host/interface/traffic_control.hh"
+#include "protocol/hex.hh"
 #include "protocol/netlink.hh"
 
 #include <array>
@@ -27,8 +28,6 @@ namespace {
 constexpr std::uint16_t saved_file = 0x8000;
 /// A list of messages, each of which holds one ethtool request.
 constexpr std::uint16_t saved_ethtool = 0x8001;
-
-constexpr std::string_view hex_digits = "0123456789abcdef";
 
 std::string path_for(std::string pattern, const std::string& interface) {
   const std::size_t star = pattern.find('*');
@@ -168,17 +167,15 @@ std::string save_interface(const system_files& files, const std::string& name) {
   save_traffic_control(kernel, index, saved);
   save_routes(kernel, index, saved);
   std::string text;
-  for (const link_message& message : saved)
-    for (const char byte : with_header(message, 0))
-      text.append({hex_digits[static_cast<std::uint8_t>(byte) >> 4],
-                   hex_digits[static_cast<std::uint8_t>(byte) & 0xfU]});
+  for (const link_message& message : saved) text += protocol::to_hex(with_header(message, 0));
   return text;
 }
 
 void restore_interface(const system_files& files, unsigned index, const std::string& saved) {
   std::string bytes;
   for (std::size_t at = 0; at + 1 < saved.size(); at += 2)
-    bytes += static_cast<char>(hex_digits.find(saved[at]) << 4 | hex_digits.find(saved[at + 1]));
+    bytes += static_cast<char>(protocol::hex_lower_case.find(saved[at]) << 4 |
+                               protocol::hex_lower_case.find(saved[at + 1]));
   interface_restorer restorer(files, static_cast<int>(index));
   std::map<std::string, int> errors;
   for (link_message& message : messages_in(bytes)) {
