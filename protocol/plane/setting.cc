@@ -7,6 +7,22 @@
 
 namespace wirebird::protocol::plane {
 
+namespace {
+
+keyed_list paired(const text_list& texts) {
+  keyed_list pairs;
+  for (std::size_t i = 0; i + 1 < texts.size(); i += 2) pairs.push_back({texts[i], texts[i + 1]});
+  return pairs;
+}
+
+text_list flattened(const keyed_list& pairs) {
+  text_list texts;
+  for (const auto& [key, value] : pairs) texts.insert(texts.end(), {key, value});
+  return texts;
+}
+
+}  // namespace
+
 void setting_collector::add(const char* key, address at, bool has_default) {
   members_.push_back({key, at, has_default});
 }
@@ -14,6 +30,7 @@ void setting_collector::add(const char* key, address at, bool has_default) {
 void setting_collector::read(std::string_view json) const {
   constexpr std::int64_t absent = -1;
   std::vector<std::int64_t> numbers(members_.size(), absent);  // of types that the reader lacks
+  std::vector<text_list> lists(members_.size());
   std::vector<json_member> wanted(members_.size());
   for (std::size_t i = 0; i < members_.size(); ++i) {
     wanted[i] = {members_[i].key, &numbers[i]};
@@ -21,9 +38,12 @@ void setting_collector::read(std::string_view json) const {
       if constexpr (std::is_assignable_v<decltype(json_member::target)&, Value*>) target = at;
     };
     std::visit(bind, members_[i].at);
+    if (std::holds_alternative<keyed_list*>(members_[i].at)) wanted[i].target = &lists[i];
   }
   static_cast<void>(read_json_object(json, wanted));
   for (std::size_t i = 0; i < members_.size(); ++i) {
+    if (const auto* const pairs = std::get_if<keyed_list*>(&members_[i].at))
+      **pairs = paired(lists[i]);
     if (numbers[i] <= absent) continue;
     if (const auto* const time = std::get_if<nanoseconds*>(&members_[i].at))
       **time = nanoseconds(numbers[i]);
@@ -39,6 +59,8 @@ void setting_collector::write(json_text& out) const {
     const auto add_value = [&]<typename Value>(Value* at) {
       if constexpr (std::is_same_v<Value, nanoseconds>)
         out.add(each.key, at->count());
+      else if constexpr (std::is_same_v<Value, keyed_list>)
+        out.add(each.key, flattened(*at));
       else
         out.add(each.key, *at);
     };

@@ -22,11 +22,20 @@ namespace wirebird::protocol::plane {
 using text_list = std::vector<std::string>;
 using std::chrono::nanoseconds;
 
+struct keyed_text {
+  std::string key;
+  std::string value;
+
+  [[nodiscard]] bool operator==(const keyed_text&) const = default;
+};
+/// Keys may repeat. In JSON, this is one array in which keys and values alternate.
+using keyed_list = std::vector<keyed_text>;
+
 /// The keys and addresses of the settings in one object.
 class setting_collector {
  public:
   using address = std::variant<bool*, std::int64_t*, std::uint32_t*, std::uint64_t*, nanoseconds*,
-                               std::string*, text_list*>;
+                               std::string*, text_list*, keyed_list*>;
 
   void add(const char* key, address at, bool has_default);
   /// Reading stops at malformed text.

@@ -145,7 +145,7 @@ struct gateway_settings : gateway_block {
   std::string host = setting(&host, "gateway_host");
   std::uint64_t port = setting(&port, "gateway_port");
   std::string url = setting(&url, "gateway_url");  ///< `host:port` that other clusters dial
-  text_list remote_urls = setting(&remote_urls, "gateway_remotes");  ///< name and URL in turns
+  keyed_list remote_urls = setting(&remote_urls, "gateway_remotes");  ///< by cluster name
   bool auth_required = setting(&auth_required, "gateway_auth_required");
   nanoseconds auth_timeout = setting(&auth_timeout, "gateway_auth_timeout");
   bool has_tls = setting(&has_tls, "gateway_tls");
@@ -162,13 +162,17 @@ struct leaf_settings : leaf_block {
   nanoseconds tls_timeout = setting(&tls_timeout, "leaf_tls_timeout");
   bool has_tls = setting(&has_tls, "leaf_tls");
   bool tls_verifies = setting(&tls_verifies, "leaf_tls_verify");
-  /// This list and the following ones have the key of a remote and a value in turns.
-  text_list remote_accounts = setting(&remote_accounts, "leaf_remote_accounts");
-  text_list remote_urls = setting(&remote_urls, "leaf_remote_urls");
-  text_list denied_imports = setting(&denied_imports, "leaf_denied_imports");
-  text_list denied_exports = setting(&denied_exports, "leaf_denied_exports");
-  text_list remote_flags = setting(&remote_flags, "leaf_remote_flags");
-  text_list remote_proxies = setting(&remote_proxies, "leaf_remote_proxies");
+  /// This list and the following ones are keyed by remote.
+  keyed_list remote_accounts = setting(&remote_accounts, "leaf_remote_accounts");
+  keyed_list remote_urls = setting(&remote_urls, "leaf_remote_urls");
+  keyed_list denied_imports = setting(&denied_imports, "leaf_denied_imports");
+  keyed_list denied_exports = setting(&denied_exports, "leaf_denied_exports");
+  keyed_list remote_flags = setting(&remote_flags, "leaf_remote_flags");
+  keyed_list remote_proxies = setting(&remote_proxies, "leaf_remote_proxies");
+
+  // The values in `remote_flags`.
+  static constexpr const char* ordered_flag = "no_randomize";
+  static constexpr const char* ignores_gossip_flag = "ignore_discovered_servers";
 };
 
 /// What the server announces in registries.

@@ -17,12 +17,12 @@ void leaf_nodes::configure(const std::string& settings, instant now) {
   for (const leaf_settings::remote& each : settings_.remotes) {
     remote_settings remote{.connect = "{}",
                            .label = "the leafnode remote of account \"" + each.account + "\"",
-                           .randomize = std::ranges::count(each.flags, "no_randomize") == 0,
+                           .randomize = !each.is_ordered,
                            .pause = settings_.reconnect,
                            .connect_reports = server.connect_reports,
                            .reconnect_reports = server.reconnect_reports};
     for (const std::string& url : each.urls) remote.urls.push_back(host_port::parse(url));
-    if (!each.proxies.empty()) remote.proxy = host_port::parse(each.proxies.front());
+    remote.proxy = each.proxy;
     dialer_.configure(each.key, std::move(remote), now);
   }
   announce_urls();
@@ -40,10 +40,8 @@ void leaf_nodes::on_info(std::uint64_t link, std::string_view json, instant now)
   if (found == links_.end() || !protocol::read_info(json, info)) return;
   const auto remote =
       std::ranges::find(settings_.remotes, found->second.remote, &leaf_settings::remote::key);
-  if (remote == settings_.remotes.end() ||
-      std::ranges::count(remote->flags, "ignore_discovered_servers") != 0)
-    return;
-  if (remote->proxies.empty())  // otherwise the link's address is that of the proxy
+  if (remote == settings_.remotes.end() || remote->ignores_gossip) return;
+  if (!remote->proxy)  // otherwise the link's address is that of the proxy
     info.leafnode_urls =
         with_sender_address(std::move(info.leafnode_urls), found->second.address.host);
   dialer_.set_learnt_urls(remote->key, info.leafnode_urls, now);

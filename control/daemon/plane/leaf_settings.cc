@@ -8,20 +8,26 @@ namespace wirebird::control {
 leaf_settings leaf_settings::parse(const std::string& json) {
   auto parsed = protocol::plane::read_settings<leaf_settings>(json);
   std::map<std::string_view, std::size_t> places;
-  for (std::size_t i = 0; i + 1 < parsed.remote_accounts.size(); i += 2) {
-    places[parsed.remote_accounts[i]] = parsed.remotes.size();
-    parsed.remotes.push_back({parsed.remote_accounts[i], parsed.remote_accounts[i + 1]});
+  for (const auto& [key, account] : parsed.remote_accounts) {
+    places[key] = parsed.remotes.size();
+    parsed.remotes.push_back({key, account});
   }
-  const auto share_out = [&](const std::vector<std::string>& pairs, auto list) {
-    for (std::size_t i = 0; i + 1 < pairs.size(); i += 2)
-      if (const auto place = places.find(pairs[i]); place != places.end())
-        (parsed.remotes[place->second].*list).push_back(pairs[i + 1]);
+  remote unknown;  // takes the values of keys without an account
+  const auto remote_of = [&](const std::string& key) -> remote& {
+    const auto place = places.find(key);
+    return place == places.end() ? unknown : parsed.remotes[place->second];
   };
-  share_out(parsed.remote_urls, &remote::urls);
-  share_out(parsed.denied_imports, &remote::denied_imports);
-  share_out(parsed.denied_exports, &remote::denied_exports);
-  share_out(parsed.remote_flags, &remote::flags);
-  share_out(parsed.remote_proxies, &remote::proxies);
+  for (const auto& [key, address] : parsed.remote_urls) remote_of(key).urls.push_back(address);
+  for (const auto& [key, subject] : parsed.denied_imports)
+    remote_of(key).denied_imports.push_back(subject);
+  for (const auto& [key, subject] : parsed.denied_exports)
+    remote_of(key).denied_exports.push_back(subject);
+  for (const auto& [key, flag] : parsed.remote_flags) {
+    if (flag == ordered_flag) remote_of(key).is_ordered = true;
+    if (flag == ignores_gossip_flag) remote_of(key).ignores_gossip = true;
+  }
+  for (const auto& [key, address] : parsed.remote_proxies)
+    remote_of(key).proxy = host_port::parse(address);
   return parsed;
 }
 

@@ -1,8 +1,10 @@
 #pragma once
 
+#include "control/common/host_port.hh"
 #include "protocol/plane/settings.hh"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -17,8 +19,9 @@ struct leaf_settings : protocol::plane::leaf_settings {
     std::vector<std::string> urls{};  ///< `host:port`
     std::vector<std::string> denied_imports{};
     std::vector<std::string> denied_exports{};
-    std::vector<std::string> flags{};    ///< the switches that are on, by their names in the file
-    std::vector<std::string> proxies{};  ///< `host:port` of its HTTP proxy; one at most
+    bool is_ordered = false;  ///< its URLs are dialled in the configured order
+    bool ignores_gossip = false;
+    std::optional<host_port> proxy{};  ///< an HTTP proxy
   };
 
   std::vector<remote> remotes;

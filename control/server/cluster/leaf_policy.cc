@@ -98,16 +98,17 @@ protocol::plane::leaf_settings leaf_settings_of(const config::options& options,
   }
   for (const config::remote_hub& each : from.remotes) {
     if (each.is_disabled) continue;
-    const auto add = [&each](std::vector<std::string>& to, const std::string& value) {
-      to.insert(to.end(), {each.key, value});
+    const auto add = [&each](protocol::plane::keyed_list& to, const std::string& value) {
+      to.push_back({each.key, value});
     };
     add(settings.remote_accounts, each.account);
     for (const config::route_url& one : each.urls)
       add(settings.remote_urls, config::join_host_port(one.host, one.port));
     for (const std::string& one : each.denied_imports) add(settings.denied_imports, one);
     for (const std::string& one : each.denied_exports) add(settings.denied_exports, one);
-    if (each.is_ordered) add(settings.remote_flags, "no_randomize");
-    if (each.ignores_gossip) add(settings.remote_flags, "ignore_discovered_servers");
+    if (each.is_ordered) add(settings.remote_flags, protocol::plane::leaf_settings::ordered_flag);
+    if (each.ignores_gossip)
+      add(settings.remote_flags, protocol::plane::leaf_settings::ignores_gossip_flag);
     if (each.proxy)
       add(settings.remote_proxies,
           config::join_host_port(each.proxy->address.host, each.proxy->address.port));
