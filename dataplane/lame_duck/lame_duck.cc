@@ -63,6 +63,7 @@ void lame_duck::begin(duration grace, duration length, instant now) {
   grace_ = grace;
   first_turn_ = now + grace;
   end_ = first_turn_ + length;
+  // The end is reserved for the last input, but a short period keeps most of its time for turns.
   cutoff_ = end_ - std::min(last_input_time_max, length / 8);
   withdraw_by_ = cutoff_ - grace - 600ms;
   gap_max_ = std::clamp<duration>(length / clients_left(), 1us, 1s);
@@ -117,6 +118,8 @@ void lame_duck::give_turns(instant now) {
     if (now < std::min(turn, cutoff_ - (end_ - cutoff_))) return;  // leaves time for a pause
     const auto drawn = choices_.below(static_cast<std::uint64_t>(gap_max_.count()));
     duration gap = std::max(duration(static_cast<duration::rep>(drawn)), gap_max_ / 2);
+    // Queue members need their turn in time for a handover. The lower bound still spreads the
+    // reconnections.
     if (now < withdraw_by_ && handover_.last_walk().has_successors)
       gap = std::clamp((withdraw_by_ - now) / clients_left(), gap / 4, gap);
     if (!workers_.next_turn.compare_exchange_strong(turn, std::max(turn, now - 10ms) + gap)) return;

@@ -64,6 +64,7 @@ bool request_ledger::is_busy(const history& of, instant now) const noexcept {
   if (!of.has_answered()) return of.unanswered > 0;
   // The time on standby does not count.
   const duration watched = std::max(of.last, std::min(now, of.first + grace_)) - of.first;
+  // At its slowest, the member would work for more than half of the time between two requests.
   return of.longest_answer > watched / of.requests / 2;
 }
 
@@ -84,6 +85,7 @@ duration request_ledger::answer_time(const history& of) const noexcept {
   if (!of.has_answered()) return std::min(answer_time_min, grace_);
   if (of.has_untracked) return grace_;
   const duration mean_gap = std::max(of.last - of.first, grace_) / std::max(of.requests, 1U);
+  // A burst makes the mean gap too short, and no work has taken longer than the slowest answer.
   const duration work = std::clamp(mean_gap, of.longest_answer / 4, of.longest_answer);
   return std::min(std::max(of.longest_answer + work, answer_time_min), grace_);
 }
@@ -110,6 +112,7 @@ request_state request_ledger::state_of(std::uint64_t client, instant since, inst
   for (const role as : {member, subscriber, requester}) {
     const history& of = histories[as];
     if (of.unanswered > 0 && !of.has_answered()) continue;
+    // A further answer may come a little later than the slowest one so far.
     const bool may_add_answer =
         of.extra_answers_max > 0 && now < of.last + of.longest_answer * 5 / 4;
     if (of.open == 0 && !may_add_answer) continue;

@@ -26,6 +26,7 @@ void answer_queue::run() {
     steps_.pop_front();
     if (next) next();
   }
+  // Resuming at half of the limit avoids a pause after each packet.
   if (steps_.size() <= steps_max / 2) client_.reader.schedule_deferred();
 }
 

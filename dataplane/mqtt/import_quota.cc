@@ -25,6 +25,7 @@ std::uint64_t server_limit_of(const mqtt_store& store) noexcept {
 }
 
 std::uint64_t free_for_imports(std::uint64_t limit, std::uint64_t used) noexcept {
+  // Imports leave a quarter of the limit to the account's own messages.
   const std::uint64_t usable = limit - limit / 4;
   return usable - std::min(usable, used);
 }

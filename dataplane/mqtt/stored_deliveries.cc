@@ -70,6 +70,7 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
 }
 
 bool stored_deliveries::is_ending(instant offered_at) const noexcept {
+  // JetStream's timer has started before the offer, so it ends a little earlier than ours.
   return worker_.now - offered_at >= store_.rules().ack_wait / 16 * 15;
 }
 
@@ -77,6 +78,7 @@ void stored_deliveries::report_progress() {
   const instant now = worker_.now;
   const duration ack_wait = store_.rules().ack_wait;
   will_report_ = now == acknowledged_at_;  // so that the next acknowledgements cause no search
+  // A report is due after half of `ack_wait`, so this leaves a quarter for its way to the engine.
   const duration interval = std::clamp<duration>(ack_wait / 4, 1ms, 2s);
   // returns: whether `ack_wait` begins again.
   const auto extend = [&](std::string_view ack_subject, instant offered_at, duration from_age) {

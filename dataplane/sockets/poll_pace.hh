@@ -42,6 +42,8 @@ class poll_pace {
   /// A socket had an event, or has sent something that may be answered.
   void on_activity(instant now) noexcept {
     active_at_ = now;
+    // Each event earns one gap. The lower bound makes a whole burst necessary after a quiet time,
+    // and the upper one ends the busy state soon after the last event.
     busy_until_ =
         std::clamp(busy_until_ + event_gap, now - burst_events * event_gap, now + 2 * event_gap);
   }

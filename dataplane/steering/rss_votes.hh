@@ -30,6 +30,7 @@ class rss_votes {
     std::atomic<vote>& shared = vote_of(queue, hash & (table_.size() - 1));
     vote next = shared.load(std::memory_order_relaxed);
     if (next.worker == owner) {
+      // The cap bounds the frames that a new owner needs to take over.
       if (next.lead == 2 * winning_lead) return;
       ++next.lead;
     } else if (next.lead >= 2) {

@@ -82,6 +82,7 @@ void input_meter::learn_cost(std::size_t bytes, duration time) noexcept {
   // One slow step at most quadruples the estimate, because the worker may have been preempted.
   const std::int64_t before = ns_per_kib_;
   const std::int64_t seen = time.count() * 1024 / static_cast<std::int64_t>(bytes);
+  // A fast step cannot be such an accident, so the estimate falls to twice its cost at once.
   const std::int64_t mean = std::min({(before + seen) / 2, 4 * before, 2 * seen});
   ns_per_kib_ = static_cast<std::uint32_t>(std::clamp(mean, ns_per_kib_min, ns_per_kib_max));
 }

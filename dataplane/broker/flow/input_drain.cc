@@ -56,6 +56,7 @@ void input_drain::on_timer(instant now) {
     return owner_.close_with(
         {}, "Input is discarded: it was not processed in time before the close", reason_, now);
   }
+  // A long drain is checked less often, which prolongs it by about an eighth at most.
   const duration interval =
       std::clamp((now - requested_at_) / 8, timer_wheel::tick, drain_check_interval_max);
   owner_.flow().timers.arm(*this, std::min(now + interval, expires_at_));

@@ -146,6 +146,8 @@ void overflow_policy::throttle(const publisher_ref& from, std::uint64_t bytes, i
 
 bool overflow_policy::is_engine_output_full(bool is_stalled) const noexcept {
   const std::uint64_t lag = owner_.marks_->lag;
+  // Publishers wait from `lag` on, so the limit lies well above it. Half of the free memory stays
+  // for the other connections.
   const std::uint64_t half_of_free = lag * lag_fraction_of_free / 2;
   return output().size() > std::min(std::max(with_.rules.max_pending, 2 * lag), half_of_free) +
                                (is_stalled ? 0 : owner_.flow_.under_way_max(has_paced_link_));

@@ -26,6 +26,7 @@ struct offered_publishes {
 [[nodiscard]] constexpr backlog_marks marks_for(std::uint64_t max_pending,
                                                 std::size_t free_output) noexcept {
   const std::uint64_t fair = std::max(free_output / lag_fraction_of_free, lag_bytes_min);
+  // The last quarter takes the messages that are under way when publishers begin to wait.
   const std::uint64_t lag = std::min(max_pending - max_pending / 4, fair);
   return {lag / backlog_fraction_of_lag, lag};
 }

@@ -28,6 +28,7 @@ duration stall_meter::allow(duration wanted, const publisher_ref& from, instant 
 }
 
 duration stall_meter::sample_interval() const noexcept {
+  // Several samples fit into the allowed wait, so that it is exceeded only by a fraction.
   return std::clamp<duration>(owner_.max_publisher_wait() / 8, timer_wheel::tick,
                               stall_sample_interval);
 }

@@ -39,6 +39,7 @@ class item_sampler {
     const std::uint64_t items = std::exchange(items_, 0) + (gap_ - left_);
     mean_gap_ = static_cast<std::uint32_t>(
         std::min<std::uint64_t>(items / samples_per_window + 1, mean_gap_max));
+    // The margin keeps ordinary variation from doubling the gap.
     samples_left_ = items / mean_gap_ * 5 / 4 + samples_per_doubling;
     draw_gap();
   }
@@ -50,6 +51,7 @@ class item_sampler {
   static constexpr std::uint32_t mean_gap_max = 1U << 20U;
 
   void draw_gap() noexcept {
+    // The gap is uniform around its mean. A fixed one would miss parts of periodic traffic.
     if (mean_gap_ > 1)
       gap_ = 1 + static_cast<std::uint32_t>(choices_.below(2 * mean_gap_ - 1));
     else

@@ -38,6 +38,7 @@ class leaf_mask {
     const std::uint64_t bytes = traffic_.in_bytes + line_bytes * traffic_.in_msgs;
     input_.on_backlog(bytes, bytes, now);
     input_.on_progress(bytes, now);
+    // The factor lets a sender that keeps to this rate speed up. Zero would mean unknown.
     return 1 + 2 * input_.rate(bytes, now);
   }
 

@@ -99,6 +99,7 @@ std::uint64_t outbound_pacing::under_way() const noexcept {
 /// before a PONG, a request or an answer behind it would come too late.
 std::uint64_t outbound_pacing::buffer_bytes(instant now) const noexcept {
   const peer_timeouts timeouts = link_.timeouts();
+  // The rate is an estimate, so each limit keeps a margin.
   duration time = timeouts.ping_interval / 3 * 2;
   if (timeouts.is_deadline_strict) time = std::min(time, timeouts.write_deadline / 2);
   if (requests_ != nullptr && requests_->has_any(now))
@@ -179,6 +180,7 @@ bool outbound_pacing::check_leaf_wait(sender& of, laggard& behind, instant now) 
   const std::uint64_t drained =
       static_cast<std::uint64_t>(elapsed.count()) * light_sender_bytes_per_ms;
   of.drained_at += elapsed;
+  // The cap lets a heavy sender count as light again once one burst has drained.
   of.bytes = std::min(of.bytes - std::min(of.bytes, drained), 2 * light_burst_bytes);
   if (of.bytes <= light_burst_bytes || link_.flow().rules.no_fast_producer_stall) return false;
 
@@ -187,6 +189,7 @@ bool outbound_pacing::check_leaf_wait(sender& of, laggard& behind, instant now) 
   leaf_pace_.on_backlog(window_.credited(), counted_to_, now);
   leaf_pace_.on_progress(window_.credited(), now);
   const std::uint64_t measured = leaf_pace_.rate(window_.credited(), now);
+  // Paced publishers determine the measured rate, so it could never rise without a margin.
   behind.rate = behind.rate == 0 ? measured : std::min(behind.rate, measured + measured / 4);
   behind.offered = backlog_pace::unlimited;
   behind.wait_max =

@@ -48,6 +48,7 @@ std::optional<dhcp_lease> lease_in(const dhcp_reply& reply, instant start) noexc
       routes.is_incomplete = true;
   }
 
+  // The defaults are seven eighths and half of the lease (RFC 2131, 4.4.5).
   duration rebinding = std::chrono::seconds(reply.rebinding_seconds);
   if (rebinding == duration::zero() || rebinding >= length) rebinding = length - length / 8;
   duration renewal = std::chrono::seconds(reply.renewal_seconds);

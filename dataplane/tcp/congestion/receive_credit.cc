@@ -19,10 +19,12 @@ std::uint32_t own_bytes(std::uint32_t mss) noexcept {
   return std::max(4 * std::min(mss, usual_mss), 2 * mss + (1U << limits::window_shift));
 }
 
+/// Takes a quarter off, rounded up so that the value reaches zero.
 std::uint32_t decayed(std::uint32_t bytes) noexcept {
   return bytes - (bytes + 3) / 4;
 }
 
+/// Weights a sample by its bytes, so that many light senders do not outweigh a heavy one.
 std::uint32_t moving_mean(std::int64_t mean, std::int64_t value, std::int64_t bytes) noexcept {
   const std::int64_t weight = std::min(bytes, mean_span_bytes);
   return static_cast<std::uint32_t>((mean * (mean_span_bytes - weight) + value * weight) /
@@ -48,9 +50,12 @@ std::uint32_t receive_credit::first_window(const options& settings) noexcept {
 void receive_credit::measure_path(share& own, duration round_trip, std::uint32_t part,
                                   bool has_quiet_clients, instant now) const noexcept {
   const duration passed = now - own.sampled_at_;
+  // A sample of less than a round trip would measure a burst instead of the rate.
   if (passed < std::max(round_trip, sample_time_min)) return;
   const auto seen = static_cast<std::uint32_t>(std::min<std::int64_t>(
       round_trip * std::exchange(own.sample_bytes_, 0) / passed, limits::receive_window_max));
+  // The path holds the rate times the round trip. The estimate rises at once and falls slowly, so
+  // that a pause of the sender does not close its window.
   own.path_bytes_ = std::max(seen, decayed(own.path_bytes_));
   const bool has_spare_time = drained_at_ > std::exchange(own.sampled_at_, now);
   if (round_trip <= local_round_trip) {
@@ -61,6 +66,8 @@ void receive_credit::measure_path(share& own, duration round_trip, std::uint32_t
   // Beside quiet clients, short iterations move a backlog from the ring to its connection. The main
   // sender displaces no peer by that, and its small credit alone would not bridge a pause.
   const bool is_main_sender = has_quiet_clients && part > bytes_ / quiet_divisor * 3 / 4;
+  // Other senders gain headroom in steps while the ring drains. Under load, only those clearly
+  // below the mean part keep it.
   if (is_main_sender)
     wanted = limits::receive_window_max;
   else if (has_spare_time)
@@ -92,6 +99,8 @@ void receive_credit::renew(share& own, const path& over, bool has_quiet_clients,
     own.window_ = bytes_ != 0 && fresh == 0 ? limits::window_unscaled_max : unlimited_window;
     return;
   }
+  // The credit is divided by recent input, which halves in each epoch. A connection applies the
+  // halvings that it has missed, so that no epoch has to visit all connections.
   own.recent_bytes_ >>= std::min(epoch_ - std::exchange(own.epoch_, epoch_), 31U);
   own.recent_bytes_ += fresh;
   recent_bytes_ += fresh;
