@@ -6,6 +6,7 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 
 /// How many frames and huge pages a NIC needs. `wirebird host` reserves by the same formulas, so
 /// this header needs no library.
@@ -28,6 +29,16 @@ inline constexpr std::size_t pool_overhead_pages = 1;
 /// The packets of a receive ring, and the descriptors of a transmit ring.
 inline constexpr std::uint16_t ring_entries = 1024;
 inline constexpr std::uint32_t lro_bytes_max = 16 * 1024;
+
+/// What the driver of a NIC with this PCI vendor takes beyond `driver_bytes`. In the GQI format,
+/// gve copies packets through pages of its own: about 8 MiB to receive and up to 4 MiB to send.
+/// DPDK 22.11 takes them for every queue that the device offers, which is at most one for each CPU.
+[[nodiscard]] constexpr std::size_t queue_page_bytes(std::string_view vendor,
+                                                     std::size_t cpus) noexcept {
+  constexpr std::string_view google = "0x1ae0";
+  constexpr std::size_t queues_max = 16;
+  return vendor == google ? std::min(cpus, queues_max) * 6 * huge_page_bytes : 0;
+}
 
 /// The data room for a packet of this MTU. Beside the Ethernet header, drivers want room for two
 /// VLAN tags, the CRC or a virtio header, and NICs count in KiB.

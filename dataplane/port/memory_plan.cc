@@ -68,7 +68,8 @@ void add_requirements(const port_options& options, const hardware_survey& hardwa
            options.workers * frame_pool_dpdk::memory_bytes(shape_of_pool(options), page_bytes);
   };
   all.huge_bytes += bytes(frame_budget::huge_page_bytes);
-  all.ordinary_bytes += bytes(ordinary_page_bytes());
+  // DPDK takes further huge pages when a driver needs them, but no further ordinary memory.
+  all.ordinary_bytes += bytes(ordinary_page_bytes()) + hardware.queue_page_bytes;
   add_bytes_by_node(options, all.node_bytes);
   if (spec.is_hardware())
     all.has_virtual_addresses =

@@ -105,13 +105,14 @@ spread spread_over_queues(std::uint16_t device, std::uint16_t queues, unsigned w
   if (rte_eth_dev_info_get(device, &info) != 0) return {{}, "the device does not describe itself"};
   const std::uint16_t entries = std::min(info.reta_size, table_entries_max);
   if (entries == 0) return {};  // no table to fill: the device spreads by itself
+  // gve refuses every call for its table until it has a key.
+  set_hash(device, info, key);
   std::vector<std::uint16_t> wanted = even_table(entries, workers);
   for (std::uint16_t& entry : wanted) entry %= queues;
   const bool is_written = write_rss_table(device, wanted);
   table taken = empty_table(entries);
   if (rte_eth_dev_rss_reta_query(device, taken.data(), entries) != 0)
     return {{}, "the device does not show the table of its queues"};
-  set_hash(device, info, key);
   const result<rss_key> used = read_key(device);
   if (!used) return {{}, used.error};
   if (!std::has_single_bit(entries)) return {};

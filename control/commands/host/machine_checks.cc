@@ -23,6 +23,11 @@ std::map<unsigned, std::uint64_t> pages_by_node(const machine& host) {
                  budget::worker_pages(host.mtu != 0 ? host.mtu : aws_mtu, members, host.lro));
     for (const unsigned cpu : device.workers) pages[host.cpus.node_of(cpu)] += pages_per_worker;
     pages[device.node.value_or(0)] += pages_of_driver;
+    for (const std::string& address : device.members) {
+      const std::string vendor = host.files.read(pci_path(address) + "/vendor");
+      pages[device.node.value_or(0)] +=
+          budget::queue_page_bytes(vendor, host.cpus.online.size()) / budget::huge_page_bytes;
+    }
   }
   return pages;
 }

@@ -2,6 +2,7 @@
 
 #include "dataplane/port/device/interface_facts.hh"
 #include "dataplane/port/device/pci_device.hh"
+#include "dataplane/port/frame_budget.hh"
 
 #include <algorithm>
 #include <filesystem>
@@ -9,6 +10,7 @@
 #include <system_error>
 
 #include <rte_version.h>
+#include <sys/sysinfo.h>
 
 namespace wirebird::port {
 
@@ -18,6 +20,12 @@ namespace {
 std::string target_name(const std::filesystem::path& link) {
   std::error_code error;
   return std::filesystem::read_symlink(link, error).filename().string();
+}
+
+std::string vendor_of(const std::filesystem::path& device) {
+  std::string vendor;
+  std::ifstream(device / "vendor") >> vendor;
+  return vendor;
 }
 
 bool bypasses_iommu(const std::filesystem::path& device) {
@@ -33,9 +41,7 @@ constexpr bool ena_can_poll = RTE_VERSION >= RTE_VERSION_NUM(24, 3, 0, 0);
 /// ENA's admin queue needs MSI-X, which uio_pci_generic lacks, unless the driver polls it.
 bool is_ena_without_interrupts(const std::string& address) {
   const std::filesystem::path device = std::filesystem::path(pci_devices) / address;
-  std::string vendor;
-  std::ifstream(device / "vendor") >> vendor;
-  return vendor == "0x1d0f" && target_name(device / "driver") == "uio_pci_generic";
+  return vendor_of(device) == "0x1d0f" && target_name(device / "driver") == "uio_pci_generic";
 }
 
 /// The first interface of a PCI device, or the kernel's bond that it belongs to.
@@ -83,6 +89,8 @@ hardware_survey survey_hardware(const nic_spec& spec, bool is_leased) {
       found.obstacle = "PCI device " + address +
                        " is bound to uio_pci_generic, with which ENA needs DPDK 24.03 or later: "
                        "install igb_uio (dpdk-kmods-dkms) and run wirebird host setup --no-iommu";
+    found.queue_page_bytes += frame_budget::queue_page_bytes(
+        vendor_of(device), static_cast<std::size_t>(get_nprocs_conf()));
     const bool is_mlx5 = target_name(device / "driver") == "mlx5_core";
     if (!is_mlx5) found.has_virtual_addresses = false;
     if (bypasses_iommu(device))

@@ -18,6 +18,8 @@ struct hardware_survey {
   bool has_virtual_addresses = false;
   /// The kernel's interface on the same NIC, which keeps the host's traffic; or empty.
   std::string kernel_interface;
+  /// See frame_budget::queue_page_bytes().
+  std::size_t queue_page_bytes = 0;
 };
 
 /// `is_leased`: our address comes from DHCP.

@@ -24,6 +24,26 @@ send_cleanup send_cleanup_of(std::string_view driver) noexcept {
   return driver.starts_with("mlx5") ? send_cleanup::by_descriptor_status : send_cleanup::usual;
 }
 
+void add_gve_quirks(const rte_eth_dev_info& info, driver_quirks& found) noexcept {
+  found.needs_mtu_call = true;  // gve_dev_mtu_set
+  found.passes_all_multicast = true;
+  // Google Cloud's default. gve_dev_info_get reports the largest MTU of any network.
+  found.usual_mtu = 1460;
+  // gve_rx_burst_dqo returns each buffer of a merged packet as a packet of its own.
+  found.faulty_receive_offloads = RTE_ETH_RX_OFFLOAD_TCP_LRO;
+  // The GQI descriptor format; only the newer DQO format offers IPv4 checksums.
+  if ((info.tx_offload_capa & RTE_ETH_TX_OFFLOAD_IPV4_CKSUM) == 0) {
+    // For a TSO chain of two mbufs, gve_tx_burst_qpl sends the earlier content of its FIFO. It
+    // also loses a part of the FIFO whenever a TSO packet's headers fit and its payload does not.
+    found.faulty_send_offloads = RTE_ETH_TX_OFFLOAD_TCP_TSO;
+#if RTE_VERSION < RTE_VERSION_NUM(23, 7, 0, 0)
+    found.mtu_max = found.usual_mtu;  // gve_rx_burst does not join fragments
+#endif
+  } else {
+    found.packets_per_report = 32;  // gve_tx_burst_dqo
+  }
+}
+
 }  // namespace
 
 driver_quirks quirks_of(const rte_eth_dev_info& info) noexcept {
@@ -49,30 +69,24 @@ driver_quirks quirks_of(const rte_eth_dev_info& info) noexcept {
     found.needs_mtu_call = true;            // ena_mtu_set
     found.passes_all_multicast = true;
   } else if (driver == "net_gve") {
-    found.needs_mtu_call = true;  // gve_dev_mtu_set
-    found.passes_all_multicast = true;
-    // Google Cloud's default. gve_dev_info_get reports the largest MTU of any network.
-    found.usual_mtu = 1460;
-    // gve_rx_burst_dqo returns each buffer of a merged packet as a packet of its own.
-    found.faulty_receive_offloads = RTE_ETH_RX_OFFLOAD_TCP_LRO;
-    // The GQI descriptor format; only the newer DQO format offers IPv4 checksums.
-    if ((info.tx_offload_capa & RTE_ETH_TX_OFFLOAD_IPV4_CKSUM) == 0) {
-      // For a TSO chain of two mbufs, gve_tx_burst_qpl sends the earlier content of its FIFO. It
-      // also loses a part of the FIFO whenever a TSO packet's headers fit and its payload does not.
-      found.faulty_send_offloads = RTE_ETH_TX_OFFLOAD_TCP_TSO;
-#if RTE_VERSION < RTE_VERSION_NUM(23, 7, 0, 0)
-      found.mtu_max = found.usual_mtu;  // gve_rx_burst does not join fragments
-#endif
-    }
+    add_gve_quirks(info, found);
   } else if (driver.starts_with("mlx5")) {
     found.reserves_descriptors_for_lro = true;  // mlx5_rxq_new
     found.ignores_speed = true;                 // the kernel's driver owns the link
+  } else if (driver == "net_mana") {
+    found.needs_power_of_two_queues = true;  // mana_dev_configure
   } else if (driver == "net_memif") {
     found.unmaps_rings_during_bursts = true;  // memif_disconnect
   } else if (driver == "net_netvsc") {
     found.mtu_max_without_call = RTE_ETHER_MTU;  // hn_attach
     found.sends_external_buffers = false;        // hn_xmit_sg names one page for each buffer
+    // The usual limit of a host, which hn_rndis_get_offload ignores. A VF has no such limit, but
+    // Azure may withdraw it at any time.
+    found.tso_bytes_max = 62'780;
+  } else if (driver == "net_virtio") {
+    found.hides_ring_size = true;  // virtio_dev_rx_queue_setup
   } else if (driver == "net_vmxnet3") {
+    found.discards_chains = true;  // vmxnet3_xmit_pkts
     // QEMU's device discards packets with such buffers, and VMware's is untested.
     found.sends_external_buffers = false;
     // vmxnet3_dev_configure, before version 6 of the device. That version raised the MTU.

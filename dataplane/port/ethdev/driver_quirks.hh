@@ -27,6 +27,14 @@ struct driver_quirks {
   bool needs_power_of_two_queues = false;
   /// Its tx_prepare refuses a chain as long as the limit that it reports.
   bool chain_limit_is_exclusive = false;
+  /// It frees a chain that does not fit into the send ring, and reports it as sent.
+  bool discards_chains = false;
+  /// It asks for its descriptors back only after so many packets, however long they are; or 0.
+  std::uint16_t packets_per_report = 0;
+  /// The longest TSO packet, with its headers.
+  std::uint32_t tso_bytes_max = 0xffff;
+  /// It shortens the receive ring to that of the device, and fills the ring when it starts.
+  bool hides_ring_size = false;
   /// The device learns the MTU only from rte_eth_dev_set_mtu().
   bool needs_mtu_call = false;
   /// The MTU to use unless one is given, where the device does not report the network's; or 0.

@@ -259,7 +259,9 @@ driver_queue::send_result ethdev_queue::send(std::span<leaving_packet> packets,
   const std::uint16_t fit =
       offloads ? rte_eth_tx_prepare(place_.device, place_.index, chains.data(), count) : count;
   std::array<rte_mbuf*, burst_frames> burst = chains;
-  std::uint16_t sent = rte_eth_tx_burst(place_.device, place_.index, burst.data(), fit);
+  std::uint16_t sent = ring_ == nullptr
+                           ? rte_eth_tx_burst(place_.device, place_.index, burst.data(), fit)
+                           : ring_->send(place_.device, place_.index, {burst.data(), fit});
   if (sent > 0 && sent < fit) [[unlikely]]
     sent =
         overtaken_.keep(std::span(chains).first(fit), std::span(burst).subspan(sent, fit - sent));

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/port/driver.hh"
+#include "dataplane/port/ethdev/counted_ring.hh"
 #include "dataplane/port/ethdev/overtaken_packets.hh"
 #include "dataplane/port/ethdev/receive_interrupt.hh"
 #include "dataplane/port/vhost/send_backlog.hh"
@@ -48,6 +49,7 @@ class ethdev_queue final : public driver_queue {
   [[nodiscard]] int descriptor() const noexcept override { return place_.descriptor; }
 
   void use_backlog(vhost::send_backlog backlog) { backlog_ = std::move(backlog); }
+  void count_descriptors(std::uint16_t usable) { ring_ = std::make_shared<counted_ring>(usable); }
   /// Lets the queue's interrupt wake the worker. returns: a negative errno, or 0.
   [[nodiscard]] int use_interrupt(std::mutex& mask);
   /// Before the device stops.
@@ -90,6 +92,7 @@ class ethdev_queue final : public driver_queue {
 
   std::optional<vhost::send_backlog> backlog_;
   overtaken_packets overtaken_;
+  std::shared_ptr<counted_ring> ring_;  ///< null: the driver returns what does not fit
   std::shared_ptr<receive_interrupt> interrupt_;
 };
 

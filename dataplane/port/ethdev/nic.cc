@@ -170,7 +170,8 @@ std::string nic::start(pools frames, const rss_key& key, eal_log& log) {
   if (error != 0) return failure(spec_, "could not be started", error, log);
   std::memcpy(facts_.mac.octets.data(), address.addr_bytes, facts_.mac.octets.size());
   if (const result<> enough = check_free_frames(frames); !enough) return enough.error;
-  facts_.limits = limits_of(members_, granted_, spec_, frames.front()->mempool());
+  if (members_.front().quirks.hides_ring_size) measure_receive_ring(*frames.front());
+  facts_.limits = limits_of(members_, granted_, spec_, send_ring_, frames.front()->mempool());
   for (const auto& pool : frames) pool->flush_cache();
   fault = is_xdp ? take_over_xdp(earlier) : direct_traffic(queues, key);
   if (!fault.empty()) return fault;
@@ -217,6 +218,9 @@ result<> nic::make_queues(std::uint16_t count, eal_log& log) {
   for (std::uint16_t index = 0; relay_ != nullptr && index < count; ++index)
     if (const std::uint16_t* const used = relay_->sent_index(index))
       queues_[index].use_backlog({*used, virtio_ring_entries(spec_)});
+  if (quirks_of(info_).discards_chains)
+    for (ethdev_queue& each : queues_)
+      each.count_descriptors(static_cast<std::uint16_t>(send_ring_ - 1));
   if (quirks_of(members_.front().info).unmaps_rings_during_bursts) {
     for (ethdev_queue& each : queues_) memif_queues_.push_back(std::make_unique<memif_queue>(each));
     if (!memif_queue::activate_guard())
@@ -327,6 +331,7 @@ int nic::set_up_queues(pools frames) {
     facts_.sent_frames_kept = send_ring * members_.size();
     facts_.receive_ring_frames = receive_ring * members_.size();
   }
+  send_ring_ = send_ring;
   // A longer ring is a reserve for bursts, which larger windows would use up.
   facts_.capabilities.receive_ring =
       std::min({receive_ring, ring_frames(spec_, spec_.receive_ring), frame_budget::ring_entries});
@@ -347,6 +352,16 @@ int nic::set_up_queues(pools frames) {
     frames[index]->flush_cache();
   }
   return 0;
+}
+
+void nic::measure_receive_ring(const frame_pool_dpdk& pool) {
+  if (pool.in_use() == 0 || pool.in_use() >= facts_.receive_ring_frames) return;
+  facts_.receive_ring_frames = pool.in_use();
+  const auto frames = static_cast<std::uint16_t>(pool.in_use() / members_.size());
+  if (frames < facts_.capabilities.receive_ring) facts_.capabilities.receive_ring = frames;
+  if (spec_.receive_ring != 0)
+    facts_.add_notice(shown(spec_) + " runs with rx_ring=" + std::to_string(frames) +
+                      ", because its host offers no longer ring");
 }
 
 /// No driver reports how many frames it takes. It must leave half of the worker's share.

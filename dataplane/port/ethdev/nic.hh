@@ -79,6 +79,7 @@ class nic final : public driver {
   result<> make_queues(std::uint16_t count, eal_log&);
   result<> open_interrupts(eal_log&);
   void fall_back_to_polling(const std::string& reason);
+  void measure_receive_ring(const frame_pool_dpdk&);
   void describe_vf();
   void wait_for_link();
   void check_speed();
@@ -92,6 +93,7 @@ class nic final : public driver {
   std::uint16_t device_ = no_device;  ///< the port that we use: the member's, or the bond's
   rte_eth_dev_info info_{};           ///< of that port, once it is configured
   rte_eth_conf granted_{};
+  std::uint16_t send_ring_ = 0;  ///< descriptors of each queue
   device_facts facts_;
   std::mutex interrupt_mask_;
   std::vector<ethdev_queue> queues_;

@@ -41,6 +41,14 @@ std::uint16_t chain_limit_of(const ethdev& device) {
   return static_cast<std::uint16_t>(device.quirks.chain_limit_is_exclusive ? named - 1 : named);
 }
 
+/// The packets between two reports must fit into the ring together, or the queue stops for ever. A
+/// ring keeps one descriptor unused, and a TSO packet takes one more than it has buffers.
+std::uint16_t chain_limit_of_ring(const ethdev& device, std::size_t send_ring) {
+  if (device.quirks.packets_per_report == 0) return UINT16_MAX;
+  const std::size_t descriptors = (send_ring - 1) / device.quirks.packets_per_report;
+  return static_cast<std::uint16_t>(std::max<std::size_t>(descriptors, 2) - 1);
+}
+
 /// Whether the driver's tx_prepare accepts a TCP segment over IPv6. Nothing is sent.
 bool prepares_ipv6(const ethdev& device, bool with_tso, rte_mempool& pool) {
   constexpr std::uint16_t mss = 512;
@@ -77,6 +85,9 @@ void choose_offloads(rte_eth_conf& wanted, rte_eth_dev_info device, std::span<co
   for (const ethdev& each : members) {
     device.rx_offload_capa &= ~each.quirks.faulty_receive_offloads;
     device.tx_offload_capa &= ~each.quirks.faulty_send_offloads;
+    // A bond hides which member's ring a packet enters, so counted_ring cannot protect its chains.
+    if (each.quirks.discards_chains && spec.bond != bond_mode::none)
+      device.tx_offload_capa &= ~RTE_ETH_TX_OFFLOAD_TCP_TSO;
   }
   if (spec.offloads) {
     wanted.rxmode.offloads = receive_offloads(spec, device.rx_offload_capa);
@@ -94,7 +105,7 @@ void choose_offloads(rte_eth_conf& wanted, rte_eth_dev_info device, std::span<co
 }
 
 offload_limits limits_of(std::span<const ethdev> devices, const rte_eth_conf& granted,
-                         const nic_spec& spec, rte_mempool& pool) {
+                         const nic_spec& spec, std::size_t send_ring, rte_mempool& pool) {
   offload_limits limits;
   limits.ipv6_checksums = (granted.txmode.offloads & RTE_ETH_TX_OFFLOAD_TCP_CKSUM) != 0;
   limits.ipv6_tso = (granted.txmode.offloads & RTE_ETH_TX_OFFLOAD_TCP_TSO) != 0;
@@ -102,7 +113,9 @@ offload_limits limits_of(std::span<const ethdev> devices, const rte_eth_conf& gr
   limits.lro = (granted.rxmode.offloads & RTE_ETH_RX_OFFLOAD_TCP_LRO) != 0;
   limits.external_buffers = spec.is_hardware();
   for (const ethdev& each : devices) {
-    limits.tso_buffers_max = std::min(limits.tso_buffers_max, chain_limit_of(each));
+    limits.tso_buffers_max = std::min(
+        {limits.tso_buffers_max, chain_limit_of(each), chain_limit_of_ring(each, send_ring)});
+    limits.tso_bytes_max = std::min(limits.tso_bytes_max, each.quirks.tso_bytes_max);
     if (const std::uint16_t named = each.info.tx_desc_lim.nb_mtu_seg_max; is_named_limit(named))
       limits.segment_buffers_max = std::clamp<std::uint16_t>(named, 3, limits.segment_buffers_max);
     limits.external_buffers = limits.external_buffers && each.quirks.sends_external_buffers;

@@ -16,6 +16,6 @@ void choose_offloads(rte_eth_conf& wanted, rte_eth_dev_info device, std::span<co
 /// The limits that hold for all of `devices`, which have been started with `granted`. It tries
 /// packets from `pool` on the drivers, because they do not report what they refuse for IPv6.
 [[nodiscard]] offload_limits limits_of(std::span<const ethdev> devices, const rte_eth_conf& granted,
-                                       const nic_spec&, rte_mempool& pool);
+                                       const nic_spec&, std::size_t send_ring, rte_mempool& pool);
 
 }  // namespace wirebird::port

@@ -41,6 +41,17 @@ def test_huge_pages_cover_bonds_lro_and_the_largest_mtu():
         assert '576 to 9216' in host(tree, 'check', '--mtu', '9217', code=2)
 
 
+def test_huge_pages_cover_the_queues_that_gve_allocates_in_its_probe():
+    with machine() as tree:
+        def needed_mebibytes():
+            found = findings(tree, '--workers', '1', INTEL, code=1)['huge_pages']
+            return int(found['detail'].split()[-2])
+
+        usual = needed_mebibytes()
+        tree.write(f'{DEVICES}/{INTEL}/vendor', '0x1ae0')
+        assert needed_mebibytes() >= usual + 8 * 8
+
+
 def test_separate_nics_get_the_workers_and_memory_of_their_nodes():
     with machine() as tree:
         def check(*words):
