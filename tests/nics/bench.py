@@ -83,6 +83,8 @@ class Bench(server.Server):
             add_device(folder / 'bus/pci', VF, 'mlx5_core', vendor='0x15b3')
             settings['HUGE_PAGES'] = 'yes'
         usual = {'driver': 'mlx5_core', 'vendor': '0x15b3'} if profile == 'mlx5' else {}
+        if profile.startswith('gve'):
+            usual = {'vendor': '0x1ae0'}
         device = add_device(folder / 'bus/pci', PCI, **{'driver': 'vfio-pci'} | usual | (pci or {}))
         if kernel_mtu:
             (device / 'net/eth0').mkdir(parents=True)

@@ -26,7 +26,7 @@ if have_port
       depends: [wirebird_exe, control_exe, client_exe, wirebird_bench, vhost_switch],
       env: nics_environment, suite: ['system', 'nics'], timeout: 600)
   endforeach
-  foreach name : ['profiles', 'setup', 'events', 'drivers', 'tails']
+  foreach name : ['profiles', 'setup', 'events', 'drivers', 'tails', 'clouds']
     test('nics_' + name, find_program('python3'), args: files(name + '_test.py'),
       env: nics_environment, depends: [wirebird_exe, control_exe, fake_nic],
       suite: ['system', 'nics'], timeout: 600)

@@ -51,6 +51,8 @@ struct send_queue {
   std::uint16_t report_threshold = 0;  ///< tx_rs_thresh
   std::size_t descriptors_used = 0;
   std::size_t descriptors_written = 0;  ///< since the start
+  std::size_t unreported_packets = 0;   ///< with profile::packets_per_report, as the next
+  std::size_t unreported_descriptors = 0;
   std::deque<sent_packet> sent;
   bytes fifo;  ///< with profile::copies_to_fifo
   unsigned bursts = 0;
@@ -89,6 +91,7 @@ struct device {
   bool is_configured = false;
   bool is_started = false;
   bool is_isolated = false;
+  bool awaits_key = false;                     ///< see profile::needs_key_call
   std::uint16_t mtu = RTE_ETHER_MTU;           ///< as DPDK reports it
   std::uint16_t hardware_mtu = RTE_ETHER_MTU;  ///< as the device enforces it
   bytes key;

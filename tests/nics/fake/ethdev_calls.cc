@@ -15,16 +15,21 @@ using fake::refuse;
 
 namespace {
 
+bool has_fixed_key() {
+  return nic().is.has_secret_key || !fake::setting("FAKE_NIC_FIXED_TABLE").empty();
+}
+
 int take_key(const rte_eth_rss_conf& hash) {
   if (hash.rss_key == nullptr) return 0;
   if (hash.rss_key_len != nic().is.key_bytes) return refuse("invalid RSS key length");
-  if (!nic().is.has_fixed_key) std::memcpy(nic().key.data(), hash.rss_key, nic().key.size());
+  if (!has_fixed_key() && !nic().awaits_key)
+    std::memcpy(nic().key.data(), hash.rss_key, nic().key.size());
   return 0;
 }
 
 /// mlx5 has no calls for RSS while it is isolated: mlx5_dev_ops_isolate.
 bool has_rss_calls() {
-  return nic().is.has_rss && !nic().is_isolated;
+  return nic().is.has_rss && !nic().is_isolated && !nic().awaits_key;
 }
 
 bool has_hash_calls() {
@@ -120,6 +125,7 @@ int rte_eth_dev_configure(uint16_t, uint16_t receive_queues, uint16_t send_queue
   std::ranges::generate(nic().key, [dice = std::minstd_rand(is.mtu_max)]() mutable {
     return static_cast<std::uint8_t>(dice());
   });
+  nic().awaits_key = is.needs_key_call;
   if (const int error = take_key(conf->rx_adv_conf.rss_conf); error != 0) return error;
   nic().conf = *conf;
   if (conf->link_speeds != 0 && is.applies_speed)
@@ -165,11 +171,12 @@ int rte_eth_dev_close(uint16_t) {
 }
 
 int rte_eth_dev_rss_hash_update(uint16_t, rte_eth_rss_conf* hash) {
-  return !has_hash_calls() || !uses_rss() || nic().is.has_fixed_key ? -ENOTSUP : take_key(*hash);
+  if (hash->rss_key != nullptr) nic().awaits_key = false;
+  return !has_hash_calls() || !uses_rss() || has_fixed_key() ? -ENOTSUP : take_key(*hash);
 }
 
 int rte_eth_dev_rss_hash_conf_get(uint16_t, rte_eth_rss_conf* hash) {
-  if (!has_hash_calls()) return -ENOTSUP;
+  if (!has_hash_calls() || nic().is.has_secret_key) return -ENOTSUP;
   if (hash->rss_key_len < nic().key.size())
     return refuse("the buffer for the RSS key is too short");
   std::ranges::copy(nic().key, hash->rss_key);

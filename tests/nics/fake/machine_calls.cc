@@ -2,6 +2,7 @@
 // starts without any of them.
 #include "tests/nics/fake/device.hh"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstdlib>
 #include <string_view>
@@ -11,9 +12,11 @@
 #include <rte_eal.h>
 #include <rte_hypervisor.h>
 #include <rte_log.h>
+#include <rte_malloc.h>
 #include <rte_timer.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
+#include <sys/sysinfo.h>
 #include <unistd.h>
 
 namespace wirebird::fake {
@@ -58,6 +61,13 @@ std::vector<std::string> without_hardware(std::span<char*> given, std::string& d
   return kept;
 }
 
+void allocate_as_probe(const profile& is) {
+  for (int queue = 0; is.probe_bytes_per_cpu > 0 && queue < std::min(get_nprocs_conf(), 16);
+       ++queue)
+    if (rte_malloc(nullptr, is.probe_bytes_per_cpu, 0) == nullptr)
+      violation("DPDK has no memory for the probe");
+}
+
 int start_dpdk(std::span<char*> given) {
   std::string line = "arguments:";
   for (const char* const argument : given) line += std::string(" ") + argument;
@@ -78,6 +88,7 @@ int start_dpdk(std::span<char*> given) {
   device& nic = device::one();
   nic.bus_name = allowed;
   nic.plug_in();
+  if (result >= 0) allocate_as_probe(nic.is);
   const auto has = [&line](const char* text) {
     return text != nullptr && line.find(text) != std::string::npos;
   };
@@ -96,6 +107,11 @@ extern "C" {
 
 int rte_eal_init(int count, char** arguments) {
   return wirebird::fake::start_dpdk({arguments, static_cast<std::size_t>(count)});
+}
+
+int get_nprocs_conf() noexcept {
+  return wirebird::fake::number_in("FAKE_NIC_CPUS",
+                                   wirebird::fake::original<int()>("get_nprocs_conf")());
 }
 
 void* mmap(void* at, size_t size, int protection, int flags, int file, off_t offset) noexcept {

@@ -169,7 +169,12 @@ profile ena() {
   profile p = ena_with_tso();
   p.send_offloads &= ~RTE_ETH_TX_OFFLOAD_TCP_TSO;  // ena_get_tx_port_offloads
   p.ipv6_checksums = false;                        // eth_ena_prep_pkts
-  p.has_fixed_key = true;                          // ena_rss_hash_set
+  return p;
+}
+
+profile ena_with_fixed_key() {
+  profile p = ena();
+  p.has_secret_key = true;  // ena_rss_hash_set, ena_get_rss_hash_key
   return p;
 }
 
@@ -187,7 +192,8 @@ profile gve() {
   p.has_statistics = p.has_interrupts = false;             // likewise
   // gve_tx_fill_pkt_desc passes the field on. Linux does so with its own sum, which has the length.
   p.tcp_seed = seed::with_length;
-  p.copies_to_fifo = true;  // gve_tx_burst_qpl
+  p.copies_to_fifo = true;             // gve_tx_burst_qpl
+  p.probe_bytes_per_cpu = 10U << 20U;  // gve_init_priv
 #if RTE_VERSION < RTE_VERSION_NUM(23, 7, 0, 0)
   p.mtu_max = 8896;                 // the jumbo option in gve_adminq.c, whatever the network's MTU
   p.whole_packet_bytes_max = 2048;  // gve_rx_burst
@@ -222,6 +228,11 @@ profile gve_dqo() {
   p.buffer_bytes_max = 16383;  // GVE_TX_MAX_BUF_SIZE_DQO
   p.has_statistics = true;
   p.copies_to_fifo = false;
+  p.probe_bytes_per_cpu = 0;
+  p.ring_min = 256;  // from the device, as the next
+  p.ring_max = 4096;
+  p.packets_per_report = 32;  // gve_tx_burst_dqo
+  p.needs_key_call = true;    // gve_rss_reta_update
   p.whole_packet_bytes_max = 16383;
   p.joins_lro_buffers = false;  // gve_rx_burst_dqo
   // There is no tx_prepare, so the rule of RTE_MBUF_F_TX_TCP_SEG in doc/guides/prog_guide holds.
@@ -238,6 +249,22 @@ profile netvsc() {
   p.has_interrupts = false;                  // hn_eth_dev_ops
   p.frees = cleanup::on_request;             // hn_dev_tx_done_cleanup
   p.external_buffers_argument = "rx_extmbuf_enable=1";  // hn_rxpkt
+  p.tso_bytes_max = 62'780;                             // from the host; the driver ignores it
+  return p;
+}
+
+profile mana() {
+  profile p = usual("net_mana");
+  p.receive_offloads = rx_checksums | RTE_ETH_RX_OFFLOAD_RSS_HASH;  // MANA_DEV_RX_OFFLOAD_SUPPORT
+  p.send_offloads &= ~RTE_ETH_TX_OFFLOAD_TCP_TSO;                   // MANA_DEV_TX_OFFLOAD_SUPPORT
+  p.needs_power_of_two_queues = true;                               // mana_dev_configure
+  return p;
+}
+
+/// Only the rings are modelled; tests/machine runs the real driver.
+profile virtio() {
+  profile p = usual("net_virtio");
+  p.silent_ring_max = 256;  // virtio_dev_rx_queue_setup, from the device
   return p;
 }
 
@@ -255,6 +282,7 @@ profile vmxnet3() {
   p.has_hash_calls = false;
   p.multicast_list = call::unsupported;
   p.threshold = 0;
+  p.discards_chains = true;            // vmxnet3_xmit_pkts
   p.needs_power_of_two_queues = true;  // vmxnet3_dev_configure, before version 6 of the device
   p.ring_min = 512;                    // VMXNET3_DEF_TX_RING_SIZE
   return p;
@@ -269,7 +297,8 @@ profile profile_named(std::string_view name) {
         row{"mlx5", mlx5}, row{"bnxt", bnxt}, row{"ena", ena}, row{"ena_with_tso", ena_with_tso},
         row{"gve", gve}, row{"gve_with_tso", gve_with_tso},
         row{"gve_with_wrong_checksums", gve_with_wrong_checksums}, row{"gve_dqo", gve_dqo},
-        row{"netvsc", netvsc}, row{"vmxnet3", vmxnet3}})
+        row{"netvsc", netvsc}, row{"vmxnet3", vmxnet3}, row{"mana", mana}, row{"virtio", virtio},
+        row{"ena_with_fixed_key", ena_with_fixed_key}})
     if (known == name) return make();
   static_cast<void>(std::fputs("fake NIC: FAKE_NIC_PROFILE names no profile\n", stderr));
   std::abort();

@@ -53,7 +53,10 @@ struct profile {
   std::uint16_t queues_granted = 64;
   bool needs_power_of_two_queues = false;
   bool has_hash_calls = true;
-  bool has_fixed_key = false;
+  bool has_secret_key = false;  ///< it can neither be set nor read
+  bool needs_key_call = false;  ///< other RSS calls fail until rte_eth_dev_rss_hash_update()
+  std::uint16_t silent_ring_max = 0xffff;  ///< it shortens longer rings without an error
+  std::uint32_t probe_bytes_per_cpu = 0;   ///< of DPDK's memory, for up to 16 CPUs
   bool configures_mtu = true;  ///< else the device learns it from rte_eth_dev_set_mtu() alone
   bool has_set_mtu = true;
   bool filters_multicast = true;
@@ -78,6 +81,9 @@ struct profile {
   std::uint16_t mss_min = 1;
   std::uint16_t mss_max = 0xffff;
   bool long_chain_ends_burst = false;
+  bool discards_chains = false;          ///< that do not fit the ring, and reports them as sent
+  std::uint16_t packets_per_report = 0;  ///< it gets descriptors back only after so many packets
+  std::uint32_t tso_bytes_max = UINT32_MAX;
   bool ipv6_checksums = true;
   bool ipv6_tso = true;
   bool buffers_may_cross_pages = true;

@@ -2,6 +2,7 @@
 // this file with the rings of real drivers.
 #include "tests/nics/fake/device.hh"
 
+#include <algorithm>
 #include <bit>
 #include <cerrno>
 #include <utility>
@@ -62,6 +63,8 @@ int rte_eth_rx_queue_setup(uint16_t, uint16_t index, uint16_t ring, unsigned,
   }
   if (queue.packets_max < acks_per_iteration)
     fake::violation("a receive ring of " + std::to_string(queue.packets_max) + " packets");
+  if (ring > nic().is.silent_ring_max)
+    queue.buffers_held = queue.packets_max = nic().is.silent_ring_max;
   if (nic().io_offset != 0) rte_mempool_obj_iter(pool, give_physical_address, nullptr);
   return 0;
 }
@@ -71,7 +74,7 @@ int rte_eth_tx_queue_setup(uint16_t, uint16_t index, uint16_t ring, unsigned,
   if (nic().is_started) return -EBUSY;
   if (!is_ring_size(ring)) return refuse("invalid ring size");
   fake::send_queue& queue = nic().send_queues.at(index);
-  queue.ring_size = ring;
+  queue.ring_size = std::min(ring, nic().is.silent_ring_max);
   const std::uint16_t usual = nic().is.threshold;
   if (usual == 0) return 0;
   // ice_tx_queue_setup and its like.

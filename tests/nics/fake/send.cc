@@ -101,6 +101,7 @@ const char* fault_of_offloads(const device& nic, const rte_mbuf& packet, view fr
   if (!at->is_ipv6 && !fills_ip && (granted & RTE_ETH_TX_OFFLOAD_IPV4_CKSUM) != 0)
     return "TSO without IP checksums";
   if (packet.pkt_len - at->ip_at > 0xffff) return "a TSO packet above 64 KiB";
+  if (packet.pkt_len > nic.is.tso_bytes_max) return "a TSO packet above the limit of the host";
   if (buffers_per_segment(packet, at->payload_at) > nic.is.segment_chain_max)
     return "a segment from too many buffers";
   return nullptr;
@@ -217,6 +218,22 @@ void pass_through_fifo(send_queue& queue, const rte_mbuf& packet, bytes& frame) 
   std::copy_n(queue.fifo.begin(), size, frame.begin() + headers);
 }
 
+/// The device completes only a few descriptors between two bursts, so that its ring fills.
+void complete_slowly(send_queue& queue) {
+  constexpr std::size_t descriptors_per_burst = 8;
+  if (queue.descriptors_used > queue.ring_size / 2U)
+    free_sent(queue, queue.descriptors_used - descriptors_per_burst);
+}
+
+void count_until_report(send_queue& queue, const rte_mbuf& packet, std::size_t packets_per_report) {
+  queue.unreported_descriptors +=
+      packet.nb_segs + (asks_for(packet, RTE_MBUF_F_TX_TCP_SEG) ? 1U : 0U);
+  if (queue.unreported_descriptors >= queue.ring_size)
+    violation("the send ring is full before the driver asks for its descriptors");
+  if (++queue.unreported_packets == packets_per_report)
+    queue.unreported_packets = queue.unreported_descriptors = 0;
+}
+
 void report_longest_chain(const rte_mbuf& packet) {
   static std::atomic<std::uint16_t> longest{1};
   if (packet.nb_segs <= longest) return;
@@ -263,14 +280,24 @@ std::uint16_t send_burst(void* queue, rte_mbuf** packets, std::uint16_t count) {
   static const bool has_busy_member = !setting("FAKE_NIC_BUSY_MEMBER").empty();
   if (has_busy_member && count > 0 && ++own.bursts % 3 != 0)
     count = pass_over_busy_member({packets, count});
-  if (count > 0 && !nic.is_hung) free_sent(own, own.ring_size * 3U / 4);
+  if (nic.is.discards_chains && !nic.is_hung)
+    complete_slowly(own);
+  else if (count > 0 && !nic.is_hung)
+    free_sent(own, own.ring_size * 3U / 4);
   for (std::uint16_t i = 0; i < count; ++i) {
     rte_mbuf& packet = *packets[i];
+    if (nic.is.discards_chains && own.descriptors_used + packet.nb_segs >= own.ring_size) {
+      if (own.descriptors_used + 1 == own.ring_size) return i;
+      violation("the driver discards a chain that does not fit the ring");
+      rte_pktmbuf_free(&packet);
+      continue;
+    }
     if (own.descriptors_used + packet.nb_segs > own.ring_size || is_held_back(packet)) return i;
     if (nic.is.long_chain_ends_burst && packet.nb_segs > nic.is.chain_max) {
       rte_log(RTE_LOG_ERR, RTE_LOGTYPE_EAL, "a packet has too many descriptors\n");
       return i;
     }
+    if (nic.is.packets_per_report != 0) count_until_report(own, packet, nic.is.packets_per_report);
     report_longest_chain(packet);
     bytes frame = gather(packet);
     own.sent.push_back({&packet, sum_of(frame)});
