@@ -32,6 +32,22 @@ class publisher_order : public testing::Test {
     settle();
     return made;
   }
+  /// One read of a client of `high`, after which that worker is preempted.
+  void read_only(client& from, const std::string& text) {
+    from.on_wire().send(text);
+    from.on_wire().poll(high.now);
+  }
+  /// A transport may send output before its flush, for example when an ACK opens the window.
+  static std::string take_unflushed(client& to) {
+    to.on_wire().drain();
+    return to.take();
+  }
+  void expect_second_message_to_follow(client& reader) {
+    on_low.send("PUB a 1\r\n2\r\n");
+    target.settle();
+    settle();
+    EXPECT_EQ(reader.take(), in_order);
+  }
 
   const std::string in_order = "MSG a 1 1\r\n1\r\nMSG a 1 1\r\n2\r\n";
   counted_ids ids;
@@ -60,6 +76,35 @@ TEST_F(publisher_order, input_follows_a_record_that_arrives_within_the_iteration
   target.end_step();
   settle();
   EXPECT_EQ(reader.take(), in_order);
+}
+
+TEST_F(publisher_order, a_pong_confirms_even_if_it_leaves_before_its_flush) {
+  client reader = subscribed(target, "a");
+  EXPECT_EQ(on_high.ask("PING\r\n"), "PONG\r\n");
+  read_only(on_high, "PUB a 1\r\n1\r\n");
+  read_only(on_high, "PING\r\n");
+  ASSERT_EQ(take_unflushed(on_high), "PONG\r\n");
+  expect_second_message_to_follow(reader);
+}
+
+TEST_F(publisher_order, a_later_message_confirms_even_if_it_leaves_before_its_flush) {
+  client reader = subscribed(target, "a");
+  for (const int subscriptions : {1, 100}) {
+    const std::string subject = "later." + std::to_string(subscriptions);
+    client witness = subscribed(high, subject, subscriptions);
+    read_only(on_high, "PUB a 1\r\n1\r\nPUB " + subject + " 0\r\n\r\n");
+    ASSERT_NE(take_unflushed(witness), "");
+    expect_second_message_to_follow(reader);
+  }
+}
+
+TEST_F(publisher_order, a_later_message_confirms_if_it_joins_output_that_awaits_its_flush) {
+  client reader = subscribed(target, "a");
+  client witness = subscribed(high, "later");
+  read_only(witness, "PUB later 0\r\n\r\n");
+  read_only(on_high, "PUB a 1\r\n1\r\nPUB later 1\r\nx\r\n");
+  ASSERT_TRUE(take_unflushed(witness).ends_with("x\r\n"));
+  expect_second_message_to_follow(reader);
 }
 
 TEST_F(publisher_order, input_waits_for_older_records_but_not_for_newer_ones) {
