@@ -43,13 +43,20 @@ class lane {
     ring.shorten(size + stamp_bytes);
     reserved_ = reserved_.first(size);
   }
-  void commit(std::uint64_t stamp) noexcept {
-    std::memcpy(reserved_.data() + reserved_.size(), &stamp, stamp_bytes);
+  void commit() noexcept {
+    std::uint8_t* const place = reserved_.data() + reserved_.size();
+    std::memcpy(place, &unstamped_, sizeof unstamped_);
+    unstamped_ = place;
     ring.commit();
   }
 
-  /// Producer: hands over all complete records, and tells the consumer to look at this lane.
-  void publish() noexcept {
+  /// Producer: stamps and hands over all complete records, and tells the consumer to look at this
+  /// lane.
+  void publish(std::uint64_t stamp) noexcept {
+    while (std::uint8_t* const place = unstamped_) {
+      std::memcpy(&unstamped_, place, sizeof unstamped_);
+      std::memcpy(place, &stamp, stamp_bytes);
+    }
     ring.publish();
     senders_.add(producer_);
   }
@@ -91,6 +98,8 @@ class lane {
   std::atomic<unsigned> congestion_{0};
   // Only the producer uses this cache line.
   alignas(cache_line_bytes) mutable_bytes reserved_;
+  /// The place of the newest missing stamp. Each such place holds the address of the previous one.
+  std::uint8_t* unstamped_ = nullptr;
   shared_worker_set& senders_;
   unsigned producer_;
 };

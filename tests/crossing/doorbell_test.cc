@@ -50,7 +50,7 @@ void talk(mesh& between, unsigned self, unsigned rounds) {
       ASSERT_FALSE(room.empty());
       std::memcpy(room.data(), &round, 4);
       other.out->ring.commit();
-      other.out->publish();
+      other.out->publish(0);
       other.wakes->ring();
     }
     if (self == 1 && round + 1 == rounds) break;
@@ -98,7 +98,7 @@ TEST(meshes, a_worker_learns_exactly_which_others_have_published) {
   mesh all(mesh::workers_max);
   for (const unsigned sender : {63U, 0U, 31U})
     for (const peer_worker& to : all.peers_of(sender).others)
-      if (to.worker == 5) to.out->publish();
+      if (to.worker == 5) to.out->publish(0);
   std::vector<unsigned> senders;
   for (const unsigned sender : all.peers_of(5).senders->take()) senders.push_back(sender);
   EXPECT_EQ(senders, (std::vector<unsigned>{0, 31, 63}));

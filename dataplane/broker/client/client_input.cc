@@ -10,22 +10,28 @@ namespace wirebird::broker {
 
 [[gnu::flatten]] void client_session::on_bytes(slice_queue& unread, instant now) {
   const session_traffic before = traffic_;
+  bool has_written = false;
   while (!unread.empty() && may_read() && with_.arrivals.admit(*this, unread.size(), now)) {
     const slice& piece = unread.front();
     std::string_view input = as_text(piece.bytes()).substr(0, admitted_bytes());
     if (caught_up_bytes_ > 0) input = input.substr(0, caught_up_bytes_);
     const std::size_t offered = input.size();
+    flow_.flushes.forget_output();  // that of other workers' records confirms none of ours
     if (dialect_ != nullptr) [[unlikely]]
       dialect_->parse(piece, input);
     else
       input_.parse(*this, piece, input, now);
+    has_written |= flow_.flushes.has_new_output();
     // The rest of this piece arrived before everything that the UNSUB waits for.
     const bool is_behind_unsubscribe =
         caught_up_bytes_ > 0 || barrier_.waits_for() == barrier_wait::unsubscribe;
     caught_up_bytes_ = is_behind_unsubscribe ? static_cast<std::uint32_t>(input.size()) : 0;
     consume_admitted(unread, offered - input.size());
   }
-  with_.peers.release();
+  // Quiet reads share the release of the next flush or commit, unless output can confirm their
+  // records earlier. A paused client may get such output outside a read.
+  if (with_.peers.has_unreleased() && (has_written || !may_read() || flow_.tasks.is_input_busy()))
+    with_.peers.release();
   count_input_since(before, now);
   on_read(unread.size(), now);
 }

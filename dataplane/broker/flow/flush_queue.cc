@@ -7,6 +7,7 @@
 namespace wirebird::broker {
 
 void flush_queue::add(subscriber& one) noexcept {
+  note_output();
   if (one.is_queued() && one.place_ == place::interactive) return;
   if (tasks_.is_interactive() || tasks_.admits_output(one.unflushed_bytes()))
     return make_interactive(one);
@@ -37,12 +38,14 @@ void flush_queue::gather(flush_task& task, std::size_t bytes, bool is_busy, inst
 }
 
 void flush_queue::add_wide(subscriber& one, instant now) noexcept {
+  note_output();
   if (!one.is_queued()) wide_.join(one, now);
   if (one.place_ == place::wide) wide_.on_grown(one, now);
   if (one.place_ == place::narrow) narrow_.on_grown(one, now);
 }
 
 void flush_queue::add_interest(subscriber& one) noexcept {
+  note_output();
   if (one.is_queued() && one.place_ != place::narrow) return;
   if (tasks_.admits_output(0)) return make_interactive(one);
   if (!one.is_queued()) wide_.join(one, {});

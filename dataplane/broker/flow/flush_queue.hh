@@ -35,6 +35,7 @@ class flush_queue {
   void add(subscriber&) noexcept;
   /// The connection has new messages that add `bytes` to the memory. `is_busy`: their publisher is.
   void add_messages(flush_task& one, std::size_t bytes, bool is_busy, instant now) noexcept {
+    note_output();
     if (one.is_queued() || is_busy || !tasks_.is_interactive())
       return gather(one, bytes, is_busy, now);
     make_interactive(one);
@@ -43,6 +44,10 @@ class flush_queue {
   void add_wide(subscriber&, instant now) noexcept;
   /// The connection has a line of interest, which thousands of others may get too.
   void add_interest(subscriber&) noexcept;
+  /// A connection has new output, or holds some for later. The functions above call this.
+  void note_output() noexcept { has_new_output_ = true; }
+  void forget_output() noexcept { has_new_output_ = false; }
+  [[nodiscard]] bool has_new_output() const noexcept { return has_new_output_; }
   /// Whether wide fan-outs, which mostly share their text, have outrun the flushes.
   [[nodiscard]] bool is_behind() noexcept;
   void before_flush(flush_task& one, std::size_t messages, instant now) noexcept {
@@ -82,6 +87,7 @@ class flush_queue {
   const options& rules_;
   stream::scheduler& tasks_;
   lane_writer* lanes_ = nullptr;  ///< null: there are no other workers
+  bool has_new_output_ = false;
   line due_{*this, place::due, {}};
   line narrow_{*this, place::narrow, stream::policy::narrow_gathering};
   line wide_{*this, place::wide, stream::policy::wide_gathering};

@@ -53,6 +53,7 @@ hold_limits overflow_policy::limits_of_hold() const noexcept {
 }
 
 void overflow_policy::hold_message(const offered_message& message, instant now) {
+  owner_.flow_.flushes.note_output();
   const bool was_empty = held_->empty();
   const hold_limits most = limits_of_hold();
   count_dropped(held_->add(message, most), now);
@@ -91,6 +92,7 @@ void overflow_policy::count_dropped(const drop_totals& more, instant now) {
 
 bool overflow_policy::hold_reply(std::string_view bytes, instant now) {
   if (held_->empty()) return false;
+  owner_.flow_.flushes.note_output();
   held_->add_reply(bytes);
   held_->charge_to(owner_.terms_.account->record);
   const std::size_t replies = held_->reply_bytes();

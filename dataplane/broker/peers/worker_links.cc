@@ -189,7 +189,7 @@ mutable_bytes worker_links::reserve_detached(worker_link& to, std::size_t size) 
 }
 
 void worker_links::commit(worker_link& to) noexcept {
-  to.to.out->commit(links_.clock->now());
+  to.to.out->commit();
   links_.unreleased.add(to.to.worker);
   if (std::exchange(to.is_detaching, false)) to.detached.set_position(to.to.out->ring.produced());
 }
@@ -231,7 +231,8 @@ void worker_links::resume(instant now) {
 void worker_links::release_records() noexcept {
   // A client may be closed within a batch, whose earlier messages lie in the open records.
   if (!opened_.empty()) close_opened();
-  for (const unsigned worker : links_.unreleased) links_[worker].to.out->publish();
+  const std::uint64_t stamp = links_.clock->now();
+  for (const unsigned worker : links_.unreleased) links_[worker].to.out->publish(stamp);
   links_.clock->release(self());
   links_.unconfirmed.add(links_.unreleased);
   links_.written.add(std::exchange(links_.unreleased, {}));

@@ -134,10 +134,13 @@ class worker_links final : public interest_listener,
 
   /// Continues what waited for other workers. Once per iteration, before connections are flushed.
   void resume(instant now);
-  /// Lets other workers read the new records. A connection calls this at the end of each read,
-  /// because a transport may send output that confirms those records at any time afterwards.
+  [[nodiscard]] bool has_unreleased() const noexcept {
+    return !links_.unreleased.empty() || !opened_.empty();
+  }
+  /// Lets other workers read the new records. A connection calls this at the end of a read
+  /// whose output may confirm those records, because a transport may send it before its flush.
   void release() noexcept {
-    if (!links_.unreleased.empty() || !opened_.empty()) release_records();
+    if (has_unreleased()) release_records();
   }
   /// Releases the new records, and acknowledges those of other workers. Before clients get answers
   /// that depend on it.

@@ -107,6 +107,18 @@ TEST_F(publisher_order, a_later_message_confirms_if_it_joins_output_that_awaits_
   expect_second_message_to_follow(reader);
 }
 
+TEST_F(publisher_order, quiet_reads_without_output_share_one_release) {
+  client reader = subscribed(target, "a");
+  const crossing::lane_clock& clock = *lanes.peers_of(0).clock;
+  const std::uint64_t before = clock.now();
+  read_only(on_high, "PUB a 1\r\n1\r\n");
+  read_only(on_high, "PUB a 1\r\n2\r\n");
+  high.end_step();
+  EXPECT_EQ(clock.now(), before + 1);
+  target.settle();
+  EXPECT_EQ(reader.take(), in_order);
+}
+
 TEST_F(publisher_order, input_waits_for_older_records_but_not_for_newer_ones) {
   client reader = subscribed(target, "a");
   subscribed(target, "other");
@@ -179,8 +191,8 @@ TEST_F(publisher_order, a_record_is_not_read_before_its_release) {
   const crossing::peer_workers place = lanes.peers_of(0);
   crossing::lane& out = *place.others.back().out;
   crossing::write(out.reserve(crossing::size_of(crossing::resume{})), crossing::resume{});
-  out.commit(place.clock->now());
-  out.publish();
+  out.commit();
+  out.publish(place.clock->now());
   place.clock->release(1);
   target.step();
   EXPECT_LT(out.ring.consumed(), out.ring.produced());
