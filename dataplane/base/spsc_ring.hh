@@ -49,9 +49,9 @@ class spsc_ring {
 
  private:
   alignas(cache_line_bytes) std::atomic<std::size_t> tail_{0};
-  std::size_t head_seen_ = 0;  // the producer's
+  alignas(cache_line_bytes) std::size_t head_seen_ = 0;  // the producer's
   alignas(cache_line_bytes) std::atomic<std::size_t> head_{0};
-  std::size_t tail_seen_ = 0;  // the consumer's
+  alignas(cache_line_bytes) std::size_t tail_seen_ = 0;  // the consumer's
   alignas(cache_line_bytes) std::array<T, Capacity> items_{};
 };
 

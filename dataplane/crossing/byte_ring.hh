@@ -82,14 +82,16 @@ class byte_ring {
   std::size_t capacity_;
   std::unique_ptr<std::uint64_t[]> memory_;  ///< words, so that records are aligned
   std::uint8_t* bytes_;
+  // Each side writes its private cursors for every record, so they lie apart from the positions
+  // that the other side polls.
   alignas(cache_line_bytes) std::atomic<std::uint64_t> tail_{0};
-  std::uint64_t tail_here_ = 0;       // the producer's
-  std::uint64_t reserved_begin_ = 0;  // the producer's
-  std::uint64_t reserved_end_ = 0;    // the producer's
-  std::uint64_t head_seen_ = 0;       // the producer's
+  alignas(cache_line_bytes) std::uint64_t tail_here_ = 0;  // the producer's
+  std::uint64_t reserved_begin_ = 0;                       // the producer's
+  std::uint64_t reserved_end_ = 0;                         // the producer's
+  std::uint64_t head_seen_ = 0;                            // the producer's
   alignas(cache_line_bytes) std::atomic<std::uint64_t> head_{0};
-  std::uint64_t head_here_ = 0;  // the consumer's
-  std::uint64_t tail_seen_ = 0;  // the consumer's
+  alignas(cache_line_bytes) std::uint64_t head_here_ = 0;  // the consumer's
+  std::uint64_t tail_seen_ = 0;                            // the consumer's
 };
 
 inline void byte_ring::write_head(std::uint64_t position, std::uint32_t size,
