@@ -22,23 +22,28 @@ class rate_bucket {
   static constexpr duration burst_time = std::chrono::milliseconds(100);
 
   /// requires: per_second > 0.
-  explicit rate_bucket(std::uint64_t per_second) noexcept : per_second_(per_second) {}
+  explicit rate_bucket(std::uint64_t per_second) noexcept : per_second_(per_second) {
+    WIREBIRD_ASSERT(per_second > 0);
+  }
 
   [[nodiscard]] std::uint64_t per_second() const noexcept { return per_second_; }
   /// Nothing more may be taken before this.
   [[nodiscard]] instant used_until() const noexcept {
     return used_until_.load(std::memory_order_relaxed);
   }
-  /// Always succeeds: what is missing delays the next taker. requires: amount < 2^32.
-  void take(std::uint64_t amount, instant now) noexcept {
-    WIREBIRD_ASSERT(per_second_ > 0);
-    constexpr std::uint64_t ns_per_second = 1'000'000'000;
-    const duration cost(static_cast<duration::rep>(amount * ns_per_second / per_second_));
+  /// Uses up the rate of this time. It always succeeds: what is missing delays the next taker.
+  void take(duration cost, instant now) noexcept {
     const instant latest = never - cost - burst_time;
     instant seen = used_until();
     while (!used_until_.compare_exchange_weak(
         seen, std::min(std::max(seen, now - burst_time), latest) + cost,
         std::memory_order_relaxed)) {
+    }
+  }
+  /// Returns a part of what take() has taken.
+  void give_back(duration unused) noexcept {
+    instant seen = used_until();
+    while (!used_until_.compare_exchange_weak(seen, seen - unused, std::memory_order_relaxed)) {
     }
   }
 

@@ -13,6 +13,7 @@
 #include "dataplane/broker/flow/memory/stored_message.hh"
 #include "dataplane/broker/flow/other_workers.hh"
 #include "dataplane/broker/flow/outlet.hh"
+#include "dataplane/broker/flow/rate_allowance.hh"
 #include "dataplane/broker/flow/stall_detector.hh"
 #include "dataplane/broker/flow/waiting_publishers.hh"
 #include "dataplane/broker/options.hh"
@@ -69,6 +70,7 @@ struct flow_control : flow_collaborators {
   slow_consumer_eviction eviction{memory, memory_use.shares().output};
   /// Connections with traffic in this window of the traffic insight.
   intrusive_list<subscriber, metered_tag> metered;
+  rate_allowance::table allowances;
   remote_publishers* elsewhere = nullptr;  ///< set before the first connection
   worker_progress* progress = nullptr;     ///< likewise
 };

@@ -20,7 +20,7 @@ bool may_be_publish(std::string_view input) noexcept {
 }
 
 /// returns: 0 if there is no limit.
-std::uint64_t lowest_rate(std::span<const std::shared_ptr<auth::rate_bucket>> buckets) noexcept {
+std::uint64_t lowest_rate(std::span<const std::shared_ptr<rate_allowance>> buckets) noexcept {
   std::uint64_t lowest = 0;
   for (const auto& each : buckets)
     if (each != nullptr && (lowest == 0 || each->per_second() < lowest))
@@ -42,8 +42,11 @@ rate_limiter::rate_limiter(publisher& owner, const session_traffic& traffic) noe
 
 void rate_limiter::set_limits(const auth::rate_limit& of_user, const auth::rate_limit& of_account,
                               instant now) {
-  bucket_pair messages{of_user.messages, of_account.messages};
-  bucket_pair bytes{of_user.bytes, of_account.bytes};
+  const auto local = [this](const std::shared_ptr<auth::rate_bucket>& bucket) {
+    return rate_allowance::of(bucket, owner_.flow().allowances);
+  };
+  bucket_pair messages{local(of_user.messages), local(of_account.messages)};
+  bucket_pair bytes{local(of_user.bytes), local(of_account.bytes)};
   if (messages == messages_ && bytes == bytes_) return;
   messages_ = std::move(messages);
   bytes_ = std::move(bytes);
@@ -76,7 +79,7 @@ bool rate_limiter::admits_message(instant now) {
   instant due = now;
   for (const bucket_pair* const pair : {&messages_, &bytes_})
     for (const auto& each : *pair)
-      if (each != nullptr) due = std::max(due, each->used_until());
+      if (each != nullptr) due = std::max(due, each->used_until(now));
   if (due == now) return true;
   throttled_since_ = now;
   owner_.flow().timers.arm(*this, std::max(due, now + throttle_time_min));

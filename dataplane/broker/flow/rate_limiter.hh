@@ -2,6 +2,7 @@
 
 #include "dataplane/auth/flow_rules.hh"
 #include "dataplane/base/timer_wheel.hh"
+#include "dataplane/broker/flow/rate_allowance.hh"
 #include "dataplane/broker/summaries.hh"
 #include "protocol/batch_item.hh"
 
@@ -39,7 +40,7 @@ class rate_limiter final : public timer {
 
  private:
   /// The user's and the account's; null: no limit.
-  using bucket_pair = std::array<std::shared_ptr<auth::rate_bucket>, 2>;
+  using bucket_pair = std::array<std::shared_ptr<rate_allowance>, 2>;
 
   void on_timer(instant now) override;
 

@@ -1,4 +1,5 @@
 // Rate limits of users and accounts, in virtual time.
+#include "dataplane/broker/flow/rate_allowance.hh"
 #include "tests/broker/accounts/tenancy.hh"
 
 #include <memory>
@@ -161,6 +162,57 @@ TEST_F(rate_limits, a_reload_sets_changes_and_removes_a_limit) {
   EXPECT_NEAR(published(), 22, 2);
   limit_account({});
   EXPECT_EQ(published(), 100);
+}
+
+class rate_portions : public testing::Test {
+ protected:
+  rate_portions() {
+    for (rate_allowance::table& each : tables) workers.push_back(rate_allowance::of(bucket, each));
+  }
+  /// The workers offer one message in turn. returns: how many were admitted.
+  double offer(duration interval, duration length) {
+    double admitted = 0;
+    std::size_t turn = 0;
+    for (const instant end = now + length; now < end; now += interval) {
+      rate_allowance& own = *workers[turn++ % workers.size()];
+      if (own.used_until(now) > now) continue;
+      const instant before = bucket->used_until();
+      own.take(1, now);
+      ++admitted;
+      if (bucket->used_until() != before) ++writes;
+    }
+    return admitted;
+  }
+
+  std::shared_ptr<auth::rate_bucket> bucket = per_second(2'000'000);
+  std::array<rate_allowance::table, 64> tables;
+  std::vector<std::shared_ptr<rate_allowance>> workers;
+  instant now{1s};
+  std::size_t writes = 0;
+};
+
+TEST_F(rate_portions, admit_everything_below_the_limit_with_few_writes) {
+  EXPECT_EQ(offer(500ns, 20ms), 40'000);
+  EXPECT_LE(writes, 2100U);
+}
+
+TEST_F(rate_portions, keep_the_burst_and_the_rate) {
+  EXPECT_NEAR(offer(50ns, 15ms), 200'000 + 30'000, 2);
+  EXPECT_NEAR(offer(200ns, 10ms), 20'000, 2);
+}
+
+TEST_F(rate_portions, do_not_hide_the_debt_of_another_worker) {
+  workers[0]->take(1, now);
+  workers[1]->take(4'000'000, now);
+  EXPECT_GT(workers[0]->used_until(now + rate_allowance::trust_time), now + 1s);
+}
+
+TEST_F(rate_portions, return_to_the_bucket_with_the_last_client_of_a_worker) {
+  EXPECT_EQ(rate_allowance::of(bucket, tables[0]), workers[0]);
+  workers[0]->take(1, now);
+  workers.clear();
+  EXPECT_EQ(bucket->used_until(), now - auth::rate_bucket::burst_time + 500ns);
+  EXPECT_TRUE(tables[0].empty());
 }
 
 }  // namespace
