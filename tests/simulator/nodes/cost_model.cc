@@ -68,6 +68,7 @@ void cost_model::charge_for_lines(shared_lines& lines, unsigned worker,
   lines_ = &lines;
   worker_ = worker;
   terms_.push_back(scaled("awaited_line", ns, lines.of(worker).awaited));
+  terms_.push_back({"queued_line", 1000, &lines.of(worker).queued_ns});
   terms_.push_back(scaled("streamed_line", ns / concurrent_transfers, lines.of(worker).streamed));
   terms_.push_back(
       scaled("steered_frame", ns + lines_per_frame * ns / concurrent_transfers, steered_frames));

@@ -91,7 +91,8 @@ void core::post(std::function<void(worker::worker&, instant)> action) {
 
 instant core::local_time() {
   if (host_.running_ != this) return time_.now();
-  return clock_origin_ + (costs_.work() + costs_.overhead()) * host_.options.slowdown;
+  const instant now = clock_origin_ + (costs_.work() + costs_.overhead()) * host_.options.slowdown;
+  return host_.lines ? now + host_.lines->queue(self.number, now) * host_.options.slowdown : now;
 }
 
 instant core::read() noexcept {
@@ -187,7 +188,7 @@ host::host(timeline& time, ethernet& network, const node_options& given,
     else
       lanes_.emplace(options.workers, options.lane_bytes, options.detached_lane_bytes);
     frame_lanes_.emplace(options.workers, queues_of(options));
-    if (options.line_transfer > duration::zero()) lines.emplace(*lanes_);
+    if (options.line_transfer > duration::zero()) lines.emplace(*lanes_, options.line_transfer);
     if (options.places_by_load)
       flows.emplace(device.director, loads.emplace(options.workers),
                     steering::flow_table::options{

@@ -28,27 +28,33 @@ byte_view take_entry(const crossing::byte_ring& ring, std::uint64_t& position) {
   }
 }
 
-/// returns: the used bytes that a record has outside the ring.
+/// returns: the used bytes that a record has outside the ring, with a payload that it refers to.
 std::size_t detached_bytes_of(byte_view record) {
-  if (crossing::kind_of(record) != crossing::record_kind::detached) return 0;
-  record = crossing::read_detached(record).record;
-  if (crossing::kind_of(record) != crossing::record_kind::message) return record.size();
-  std::uint32_t bytes = 0;
-  std::memcpy(&bytes, &record[offsetof(broker::lane_batch, bytes)], sizeof bytes);
+  const bool is_detached = crossing::kind_of(record) == crossing::record_kind::detached;
+  if (is_detached) record = crossing::read_detached(record).record;
+  if (crossing::kind_of(record) != crossing::record_kind::message)
+    return is_detached ? record.size() : 0;
+  broker::lane_batch batch;
+  std::memcpy(&batch, record.data(), sizeof batch);
+  std::size_t bytes = is_detached ? batch.bytes : 0;
+  for (const slice& piece : std::span(batch.pieces, batch.piece_count)) bytes += piece.size();
   return bytes;
 }
 
 }  // namespace
 
-shared_lines::shared_lines(crossing::mesh& mesh) : lanes_(mesh.workers() * mesh.workers()) {
+shared_lines::shared_lines(crossing::mesh& mesh, duration transfer)
+    : lanes_(mesh.workers() * mesh.workers()),
+      transfer_(transfer),
+      sender_lines_(mesh.workers(), contended_line(transfer)) {
   for (std::size_t worker = 0; worker < mesh.workers(); ++worker)
     workers_.emplace_back().peers = mesh.peers_of(worker);
 }
 
-void shared_lines::observe_producer(const crossing::byte_ring& ring, lane_state& lane,
+bool shared_lines::observe_producer(const crossing::byte_ring& ring, lane_state& lane,
                                     counts& lines) {
   const std::uint64_t published = ring.arrived();
-  if (lane.published == published) return;
+  if (lane.published == published) return false;
   lines.awaited.add();  // the consumer's set of senders, which all its producers write
   if (lane.known_to_consumer == lane.published) lines.awaited.add();  // the ring's tail
   if (std::exchange(lane.known_to_producer, lane.taken) != lane.taken) lines.awaited.add();
@@ -60,6 +66,7 @@ void shared_lines::observe_producer(const crossing::byte_ring& ring, lane_state&
     lines.streamed.add(count);
   }
   check(lane.published == published, "take_entry() knows the format of a ring");
+  return true;
 }
 
 bool shared_lines::observe_consumer(const crossing::byte_ring& ring, lane_state& lane,
@@ -81,7 +88,8 @@ void shared_lines::observe(unsigned worker) {
   worker_state& own = workers_[worker];
   bool has_fetched = false;
   for (const crossing::peer_worker& other : own.peers.others) {
-    observe_producer(other.out->ring, lane_between(worker, other.worker), own.lines);
+    if (observe_producer(other.out->ring, lane_between(worker, other.worker), own.lines))
+      own.wanted.push_back(&sender_lines_[other.worker]);
     if (observe_consumer(other.in->ring, lane_between(other.worker, worker), own.lines))
       has_fetched = true;
   }
@@ -93,6 +101,17 @@ void shared_lines::observe(unsigned worker) {
   if (of_clock > 0) own.known_clock = clock_;
   own.lines.of_clock.add(of_clock);
   own.lines.awaited.add(of_clock + releases + (has_fetched ? 1 : 0));
+  own.wanted.insert(own.wanted.end(), of_clock, &clock_line_);
+  if (has_fetched) own.wanted.push_back(&sender_lines_[worker]);
+}
+
+duration shared_lines::queue(unsigned worker, instant now) {
+  worker_state& own = workers_[worker];
+  instant time = now - std::ssize(own.wanted) * transfer_;
+  for (contended_line* const line : own.wanted) time += line->acquire(time) + transfer_;
+  own.wanted.clear();
+  own.lines.queued_ns.add(static_cast<std::uint64_t>((time - now).count()));
+  return time - now;
 }
 
 }  // namespace wirebird::simulator

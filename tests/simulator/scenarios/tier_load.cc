@@ -22,6 +22,7 @@ constexpr unsigned tier_publishers_min = 8;
 constexpr unsigned requesters_per_worker = 64;
 constexpr unsigned workers_per_machine = 4;
 constexpr std::size_t request_bytes = 128;
+constexpr std::size_t large_bytes = 8192;
 
 std::vector<node_options> nodes_of(const tier_load& load) {
   const auto configure = [most = load.connections_per_peer](broker::options& rules) {
@@ -130,7 +131,8 @@ class tier_run {
   counting_client& connect() {
     const std::size_t turn = sim_.clients.size();
     const std::vector<place>& of_node = places_[turn % load_.nodes];
-    const place& at = of_node[turn / load_.nodes % of_node.size()];
+    const place& at = of_node[load_.places_randomly ? placement_.below(of_node.size())
+                                                    : turn / load_.nodes % of_node.size()];
     sim_.run(5us);
     return sim_.connect_as<counting_client>(at.node, at.options);
   }
@@ -138,14 +140,23 @@ class tier_run {
   void add_publishers() {
     for (std::size_t number = 0; number < mixed_traffic::subscribers; ++number) {
       counting_client& subscriber = connect();
-      subscriber.send(traffic_.subscriptions(number));
+      subscriber.send(load_.kind == tier_load::traffic::large ? "SUB large group 1\r\n"
+                                                              : traffic_.subscriptions(number));
       subscriber.on_message = [this](std::string_view) { ++received_; };
     }
     while (publishers_.size() < std::max(tier_publishers_min, 2 * load_.nodes * load_.workers))
       publishers_.push_back(&connect());
   }
 
+  void publish_large(counting_client& publisher) {
+    ++published_;
+    ++expected_;
+    publisher.send("PUB large " + std::to_string(large_bytes) + "\r\n" +
+                   std::string(large_bytes, 'x') + "\r\n");
+  }
+
   void publish(counting_client& publisher) {
+    if (load_.kind == tier_load::traffic::large) return publish_large(publisher);
     std::array<char, mixed_traffic::write_bytes + mixed_traffic::frame_bytes_max> text;
     char* end = text.data();
     while (end < &text[mixed_traffic::write_bytes]) {
@@ -233,6 +244,7 @@ class tier_run {
   std::uint64_t expected_ = 0;
   std::uint64_t received_ = 0;
   bool is_over_ = false;
+  random placement_{1};
   simulation sim_;
 };
 

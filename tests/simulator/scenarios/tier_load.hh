@@ -13,6 +13,7 @@ struct tier_load {
     ticks,     ///< as in `wirebird bench`, with two publishers for each worker
     jobs,      ///< likewise
     requests,  ///< each worker has one responder of a queue group, and requesters that await it
+    large,     ///< jobs of 8 KiB for one queue group
   };
   traffic kind = traffic::jobs;
   unsigned nodes = 1;
@@ -21,6 +22,7 @@ struct tier_load {
   duration line_transfer = 100ns;     ///< see node_options
   duration warm_up = 3ms;
   duration length = 3ms;
+  bool places_randomly = false;  ///< on each node, as a fixed RSS hash does
 };
 
 /// What one worker has done in the measured time.

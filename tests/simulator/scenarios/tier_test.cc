@@ -28,6 +28,21 @@ TEST(tier, the_limiting_worker_has_one_route_and_no_client) {
   EXPECT_EQ(busiest.messages.at("from_clients") + busiest.messages.at("to_clients"), 0);
 }
 
+TEST(tier, a_cache_line_moves_to_one_core_at_a_time) {
+  contended_line line(100ns);
+  const instant start{1s};
+  EXPECT_EQ(line.acquire(start + 100ns), 0ns);
+  EXPECT_EQ(line.acquire(start), 0ns);
+  EXPECT_EQ(line.acquire(start), 200ns);
+  EXPECT_EQ(line.acquire(start + 1us), 0ns);
+}
+
+TEST(tier, requests_leave_the_clock_of_the_lanes_mostly_free) {
+  const tier_figures seen = measure_briefly({.kind = tier_load::traffic::requests, .workers = 8});
+  EXPECT_LT(seen.clock_use, 0.15);
+  EXPECT_GT(seen.busiest.costs.at("queued_line"), 0);
+}
+
 TEST(tier, a_route_that_saturates_its_worker_is_logged) {
   const node_options slow{
       .workers = 2,
