@@ -52,6 +52,20 @@ static_assert(software_peer_factor * credit_bytes_per_frame < usual_mss, "the ri
 static_assert(receive_window_min >= 4 * usual_mss, "a loss causes three duplicate ACKs");
 static_assert(local_round_trip < distant_round_trip && distant_round_trip < unlimited_round_trip);
 
+// Paced windows (tcp/congestion/window_pacer.hh).
+/// The time of a byte at 1 Mbit/s, plus 5 %, which carry ACKs and empty the switch's queue.
+inline constexpr std::uint64_t paced_byte_ns = 8400;
+/// The headers of TCP with timestamps, IPv4 and Ethernet, and the gap between two frames.
+inline constexpr std::uint32_t segment_overhead_bytes = 90;
+/// A window opens this long before the link is free for it, which bridges a short iteration.
+inline constexpr duration pacing_horizon = 40us;
+/// One turn admits what the link carries in this time, but at least two segments.
+inline constexpr duration pacing_turn = 20us;
+/// While the link has room, a worker reserves at least this much at once.
+inline constexpr duration pacing_portion = 4us;
+/// No window waits longer, so that no peer's timer expires.
+inline constexpr duration pacing_wait_max = 20ms;
+
 // Lanes (crossing/mesh.hh, broker/peers/worker_links.hh).
 /// The capacity of one lane, in its ring and outside: some thousand small messages.
 inline constexpr std::size_t lane_capacity_bytes = std::size_t{256} * 1024;

@@ -1,25 +1,14 @@
 #pragma once
 
-#include "dataplane/base/cache_line.hh"
+#include "dataplane/base/shared_wire.hh"
 #include "dataplane/base/time.hh"
 
-#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <utility>
 
 namespace wirebird::net {
-
-/// The link that all workers of a port send on. Any thread may use it.
-struct alignas(cache_line_bytes) shared_wire {
-  explicit shared_wire(unsigned worker_count) noexcept : workers(worker_count) {}
-
-  const unsigned workers;
-  std::atomic<std::uint32_t> speed_mbps{0};     ///< 0: unknown
-  std::atomic<instant> free_at{instant{}};      ///< when all send rings will be empty
-  std::atomic<instant> quiet_until{instant{}};  ///< until then, a worker has quiet clients
-};
 
 /// Keeps only as much in a worker's send ring as the link needs until the worker's next visit. The
 /// ring is a FIFO, whereas quiet connections can overtake what waits in front of it.

@@ -129,7 +129,10 @@ inline bool connection::deliver(instant now) {
     const auto [seen_bytes, read_bytes] = receiving_.offer(user(), now);
     if (receiving_.has_backlog()) env_.tasks.wake(*this, class_at(now));
     if ((seen_bytes > 0 || read_bytes > 0) && !is_over()) {
-      if (receiving_.uses_credit(seen_bytes)) renew_credit(now);
+      if (receiving_.uses_credit(seen_bytes)) {
+        renew_credit(now);
+        pace_window(now);
+      }
       if (read_bytes > 0) receiving_.grow_window(read_bytes, sending_.shortest_round_trip(), now);
       if (receiving_.opens_window(sending_.numbers().mss)) owe_output();
       // The peer's window must not stay closed until our own backlog has its turn.

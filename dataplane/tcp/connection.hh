@@ -40,6 +40,8 @@ class connection final : public stream::connection,
   [[nodiscard]] bool emit(instant now);
   /// An ICMP error that quotes a segment of ours.
   void on_path_error(const path_error&, instant now);
+  /// The time has come that it has reserved at the window_pacer.
+  void on_window_turn(instant now);
 
   /// Ends with a RST although the peer has not taken all output, or not closed its half. requires:
   /// close() was called.
@@ -101,6 +103,9 @@ class connection final : public stream::connection,
   [[nodiscard]] bool is_over() const noexcept {
     return state_ == state::closed || state_ == state::time_wait;
   }
+
+  // paced_windows.cc
+  void pace_window(instant now);
 
   // segment_arrives.cc
   [[nodiscard]] bool is_expected(const segment&) const noexcept;

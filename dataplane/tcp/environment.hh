@@ -6,6 +6,7 @@
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/stream/scheduler.hh"
 #include "dataplane/tcp/congestion/receive_credit.hh"
+#include "dataplane/tcp/congestion/window_pacer.hh"
 #include "dataplane/tcp/counters.hh"
 #include "dataplane/tcp/demux.hh"
 #include "dataplane/tcp/emitter.hh"
@@ -46,6 +47,7 @@ struct environment {
   slice_queue offered{};  ///< the part of a backlog that its handler is reading
   duration uncharged{};   ///< of this iteration's sends; a lone message must not read the clock
   receive_credit credit{settings};
+  window_pacer pacer{};
 
   /// Wakes the first sender that waits for room. Its step wakes the next one.
   void wake_blocked() noexcept {

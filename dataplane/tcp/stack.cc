@@ -284,6 +284,8 @@ void stack::flush(instant now) {
   env_.frames.may_attach_input = input_.used_bytes() < input_.limit_bytes() / 2 &&
                                  env_.memory.used_bytes() < env_.memory.limit_bytes() / 2;
   env_.uncharged = {};
+  env_.pacer.share_quiet_client(env_.credit.quiet_at());
+  if (has_paced_windows()) open_due_windows(now);
   if (!owes_segments()) return;
   env_.wake_blocked();
   while (!env_.owing.empty() && out_.room_for_small() > 0)

@@ -52,6 +52,10 @@ class stack final : public path_error_sink {
 
   [[nodiscard]] dscp_table& dscps() noexcept { return out_.dscps(); }
   void limit_large_segments(std::uint32_t bytes) noexcept { out_.large_bytes_max = bytes; }
+  /// See window_pacer. The wire outlives the stack.
+  void pace_windows(shared_wire& wire) noexcept { env_.pacer.use(wire); }
+  /// Whether flush() will soon have to open a window, so that the worker must not sleep.
+  [[nodiscard]] bool has_paced_windows() const noexcept { return env_.pacer.has_waiting(); }
 
   /// connect() opens nothing more.
   [[nodiscard]] bool is_full() const noexcept { return used_ >= options_.connections_max; }
@@ -91,6 +95,7 @@ class stack final : public path_error_sink {
   void answer_with_cookie(const four_tuple&, const segment& syn, instant now);
   void open_by_cookie(const four_tuple&, const listener&, const segment&, frame&&, instant now);
   void to_time_wait(time_wait_entry&, const segment&, frame&& packet, instant now);
+  void open_due_windows(instant now);
   void remove(connection&) noexcept;
   void add(connection&) noexcept;
   /// With connections_max in use a closed connection that lives on gives way to a new one.

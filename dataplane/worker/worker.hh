@@ -54,8 +54,13 @@ struct port_path {
   port_path(const net::link_options&, const tcp::options&, packet_queue&, arena&, timer_wheel&,
             random&, const siphash_key& secret, stream::scheduler&);
 
+  /// Keeps the queues in both directions of the link short.
+  void limit_to(shared_wire& wire) {
+    limit.emplace(wire);
+    tcp.pace_windows(wire);
+  }
   [[nodiscard]] bool waits_for_wire() const noexcept {
-    return link.has_queued() && limit && limit->is_due_soon();
+    return (link.has_queued() && limit && limit->is_due_soon()) || tcp.has_paced_windows();
   }
 
   packet_queue& queue;

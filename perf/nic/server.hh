@@ -20,7 +20,7 @@ class server {
  public:
   struct core {
     stepping_clock clock;
-    net::shared_wire wire{1};  ///< not shared, because the workers' clocks are unrelated
+    shared_wire wire{1};  ///< not shared, because the workers' clocks are unrelated
     std::optional<worker::worker> self;
     std::optional<memory_nic> nic;
     std::optional<steering::steered_queue> steered;

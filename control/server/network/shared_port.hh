@@ -72,7 +72,7 @@ struct shared_port {
   std::optional<steering::flow_table> flows;
   instant rss_write_at = never;
   std::vector<std::unique_ptr<steering::steered_queue>> views;
-  net::shared_wire wire{workers};
+  shared_wire wire{workers};
   nic_news news;
   std::uint64_t events_seen = 0;
   instant next_reading = instant::min();

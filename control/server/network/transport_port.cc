@@ -184,8 +184,7 @@ void transport::start_stacks(const opening_nic& opening, const sockets::options&
     auto& queue = one.capture_of.emplace(made->queue_of(number));
     auto& path = one.port.emplace(ours.link, settings, queue, one.memory, one.port_timers,
                                   one.choices, one.secret, one.tasks);
-    if (opening.spec.limits_sending && queue.capabilities().sends_bursts)
-      path.limit.emplace(made->wire);
+    if (opening.spec.limits_sending && queue.capabilities().sends_bursts) path.limit_to(made->wire);
     path.tcp.dscps().set_dialled(route_dscp_);
     path.link.share_probes_among(made->workers);
     dial_over_port(one, number, made->director);

@@ -244,6 +244,8 @@ std::uint16_t receiver::advertise(std::uint32_t mss) noexcept {
 
 /// Where the right edge could be: behind what is free, and within what the field can say.
 sequence receiver::possible_edge() const noexcept {
+  if (awaits_link_) [[unlikely]]
+    return edge_;
   // The beginning of a message takes no credit, because the message may be larger than the credit.
   // Nor does the input of a paused connection: a job that exits would lose what it could not send.
   const std::uint32_t allowed = credit_.window() + (paused_ ? unread_bytes() : left_bytes_);

@@ -96,6 +96,13 @@ class receiver {
     return credit_.on_read(seen_bytes);
   }
   void renew_credit(const receive_credit::path&, instant now) noexcept;
+  /// returns: how far the edge could move beyond what is reserved on the link.
+  [[nodiscard]] std::uint32_t unreserved_bytes() noexcept;
+  void on_reserved(std::uint32_t bytes) noexcept { reserved_edge_ = reserved_edge_ + bytes; }
+  /// The same for a later time. The edge stands still until begin_turn() moves it by these bytes.
+  void await_turn(std::uint32_t bytes) noexcept;
+  void begin_turn() noexcept;
+  [[nodiscard]] bool awaits_link() const noexcept { return awaits_link_; }
 
   // Acknowledgements.
 
@@ -147,6 +154,7 @@ class receiver {
   sequence next_;
   sequence edge_;  ///< one past what the peer may send: never moves back
   sequence acked_;
+  sequence reserved_edge_;         ///< see window_pacer
   sack_block repeated_{};          ///< has arrived twice, and no ACK has told; or empty
   std::optional<sequence> fin_;    ///< where the peer's stream ends, once known
   unsigned unacked_segments_ = 0;  ///< received in order, and no ACK has left since
@@ -155,6 +163,7 @@ class receiver {
   std::uint8_t complete_reads_ = 0;  ///< see limits::reads_to_keep_up
   std::uint8_t full_windows_ = 0;    ///< recent renewals at which the window was used up
   bool ack_owed_ = false;
+  bool awaits_link_ = false;
   bool paused_ = false;
   bool offering_ = false;  ///< on_bytes() is running: its bytes must stay
   bool closed_ = false;

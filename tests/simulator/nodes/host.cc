@@ -63,7 +63,7 @@ core::core(timeline& time, host& owner, unsigned number)
                                     .more_addresses = {{address_of(device.number, true), 64}}};
   self.port.emplace(addresses, tcp_options_of(owner), *outermost, self.memory, self.port_timers,
                     self.choices, self.secret, self.tasks);
-  if (owner.is_server && owner.options.limits_rings) self.port->limit.emplace(owner.wire_);
+  if (owner.is_server && owner.options.limits_rings) self.port->limit_to(owner.wire_);
   dialer.emplace(
       self.port->tcp, self.timers, self.choices,
       [&device](const ip_address&) { return address_of(device.number); },

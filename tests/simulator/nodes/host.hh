@@ -100,7 +100,7 @@ class host final : private broker::id_source, private broker::event_sink {
   std::uint64_t last_client_id_ = 0;
   std::optional<crossing::mesh> lanes_;
   std::optional<steering::frame_mesh> frame_lanes_;
-  net::shared_wire wire_{options.workers};
+  shared_wire wire_{options.workers};
   core* running_ = nullptr;
 
  public:

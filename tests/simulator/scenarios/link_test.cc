@@ -14,16 +14,13 @@ using enum link_load::traffic;
 struct bounds {
   duration p99;
   double gigabits;
-  /// If the workers are faster than the wire, their whole receive credit waits in the switch.
-  duration p99_of_faster_workers{};
 };
 
 void expect_within(link_load load, const bounds& wanted) {
   load.length = 20ms;
   const link_figures seen = measure(load);
   const cost_factors costs(1);
-  const duration floor = costs.are_fitted() ? duration{} : wanted.p99_of_faster_workers;
-  EXPECT_LE(seen.p99 / 1us, std::max(costs.bound(wanted.p99), floor) / 1us);
+  EXPECT_LE(seen.p99 / 1us, costs.bound(wanted.p99) / 1us);
   EXPECT_GE(seen.delivered_gigabits, wanted.gigabits / costs.slowdown());
   EXPECT_EQ(seen.ring_drops, 0U);
 }
@@ -67,9 +64,14 @@ TEST(full_link, is_limited_by_completions_if_its_speed_is_wrong_or_unknown) {
   expect_within(fan_out_of({.wire = {.reported_percent = 0, .unreported_packets = 0}}), {500us, 9});
 }
 
+TEST(full_link, keeps_the_windows_of_many_publishers_out_of_the_switch) {
+  for (const unsigned workers : {4U, 16U})
+    expect_within({.publishers = 128, .server = {.workers = workers}}, {200us, 8.5});
+}
+
 TEST(receive_ring, holds_the_windows_of_many_publishers) {
   expect_within({.publishers = 128, .gigabits = 25}, {150us, 10});
-  expect_within({.publishers = 128, .gigabits = 25, .server = {.workers = 4}}, {200us, 21, 500us});
+  expect_within({.publishers = 128, .gigabits = 25, .server = {.workers = 4}}, {200us, 21});
 }
 
 TEST(receive_ring, holds_simultaneous_bursts) {
