@@ -76,6 +76,21 @@ class policies : public testing::Test {
   tenancy cluster;
 };
 
+// The transport may ask for held output and send it at any time after the read.
+TEST_F(policies, held_output_confirms_only_messages_that_other_workers_can_see) {
+  use(policy_kind::drop_oldest);
+  auto slow = stalled_reader();
+  flood(1000, 1000);
+  auto writer = cluster.connect("A");
+  auto remote = cluster.connect("A", 1);
+  remote.send("SUB a 1\r\n");
+  writer.on_wire().send("PUB a 0\r\n\r\nPUB later 0\r\n\r\n");
+  writer.on_wire().poll(cluster.worker(0).now);
+  cluster.worker(1).settle();
+  EXPECT_EQ(remote.messages().size(), 1U);
+  catch_up(slow);
+}
+
 TEST_F(policies, drop_newest_delivers_the_beginning) {
   use(policy_kind::drop_newest);
   auto reader = stalled_reader();
