@@ -22,6 +22,7 @@ ROWS = {  # the arguments of simulated_link, and the target
     '8 tick publishers, 10 Gbit/s': ('', SENDING),
     '1 KiB to 32 subscribers, 10 Gbit/s': ('fan_out=1 publishers=1', SENDING),
     '32 pairs, 16 B, 25 Gbit/s': ('pairs=1 publishers=32 gigabits=25', SENDING),
+    '128 tick publishers, 10 Gbit/s': ('publishers=128', (SENDING[0], RECEIVING[1])),
     '128 tick publishers, 25 Gbit/s': ('publishers=128 gigabits=25', RECEIVING),
     '32 tick publishers, 100 Gbit/s': ('publishers=32 gigabits=100', RECEIVING),
     '32 bursts of 256 kB every 20 ms, 100 Gbit/s':

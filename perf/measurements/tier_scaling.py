@@ -2,7 +2,7 @@
 
 Real workers run in virtual time (tests/simulator), each on a core of its own, so the figures repeat
 exactly and are not those of any hardware. Each row names the busiest worker, what it carries and
-what takes its time. The exit code is 1 if a target is missed. A whole run takes about a minute.
+what takes its time. The exit code is 1 if a target is missed. A whole run takes some minutes.
 """
 
 import pathlib
@@ -24,10 +24,15 @@ LAYOUTS = {ONE_NODE: (1, 0), THREE_NODES: (3, 0), SINGLE: (3, 1), FOUR: (3, 4), 
 TARGETS = {  # times the rate of one worker
     ('ticks', THREE_NODES, 16): 3.4, ('jobs', THREE_NODES, 16): 4.6,
     ('requests', THREE_NODES, 16): 13, ('jobs', FOUR, 16): 7, ('jobs', PARALLEL, 16): 12}
+VARIANTS = {  # the traffic, and a further argument
+    'jobs of 8 KiB': ('jobs', 'large=1'),
+    **{f'{name}, random placement': (name, 'random_placement=1')
+       for name in ('ticks', 'jobs', 'requests')}}
+CLOCK_USE_MAX = 0.5  # of the cache line of the lanes' clock, for requests on the largest node
 # The terms of tests/simulator/nodes/cost_model.cc.
 COSTS = {'messages': ('read_message', 'written_message', 'written_byte', 'cache_miss'),
          'TCP': ('received_frame', 'received_segment', 'received_byte', 'sent_packet'),
-         'cache lines': ('awaited_line', 'streamed_line', 'steered_frame')}
+         'cache lines': ('awaited_line', 'queued_line', 'streamed_line', 'steered_frame')}
 
 Point = tuple[str, str, int]  # traffic, layout and workers
 
@@ -36,12 +41,13 @@ def add_options(parser: Parser) -> None:
     parser.program('--program', 'tests/simulator/simulated_tier')
     parser.add_argument('--traffic', nargs='+', choices=TRAFFIC, default=list(TRAFFIC))
     parser.number('--workers', [1, 2, 4, 8, 16], [2], 'of each node')
+    parser.number('--largest-node', 64, 2, 'workers of the node whose lane clock is judged')
     parser.number('--transfer-ns', 100, about='in which a cache line moves between two cores',
                   allows_zero=True)
     parser.add_argument('--plot', type=pathlib.Path, metavar='SVG', help='also draw the rates')
 
 
-def simulate(options: Options, traffic: str, layout: str, workers: int) -> Report:
+def simulate(options: Options, traffic: str, layout: str, workers: int, *more: str) -> Report:
     nodes, connections = LAYOUTS[layout]
     # Few workers are cheap to simulate, and need longer to fill their buffers.
     time_us = 1000 if options.brief else max(1500 if traffic == 'requests' else 3000,
@@ -49,7 +55,7 @@ def simulate(options: Options, traffic: str, layout: str, workers: int) -> Repor
     return processes.run_json(
         options.path_of('program'), TRAFFIC[traffic], f'nodes={nodes}', f'workers={workers}',
         f'connections={connections}', f'transfer_ns={options.transfer_ns}', f'warm_up_us={time_us}',
-        f'length_us={time_us}')
+        f'length_us={time_us}', *more)
 
 
 def describe_worker(report: Report) -> Row:
@@ -78,6 +84,25 @@ def rows(options: Options, rates: dict[Point, float]) -> Iterator[Row]:
                 print(f'tier_scaling: the NICs dropped {report["drops"]} frames', file=sys.stderr)
 
 
+def variant_rows(options: Options) -> Iterator[Row]:
+    for name in options.sample(list(VARIANTS)):
+        traffic, argument = VARIANTS[name]
+        if traffic not in options.traffic:
+            continue
+        single = simulate(options, traffic, ONE_NODE, 1, argument)['rate']
+        rates = [simulate(options, traffic, layout, max(options.workers), argument)['rate']
+                 for layout in (ONE_NODE, THREE_NODES)]
+        yield (name, f'{single / 1e6:.2f}', *(f'{ratio(rate, single):.1f}' for rate in rates))
+
+
+def describe_clock(options: Options) -> str:
+    report = simulate(options, 'requests', ONE_NODE, options.largest_node)
+    text = (f'One node of {options.largest_node} workers answers {report["rate"] / 1e6:.1f} million'
+            f' requests a second, and uses its lane clock {report["clock_use"]:.0%} of the time.')
+    options.check(report['clock_use'] <= CLOCK_USE_MAX, text)
+    return text
+
+
 def plot(rates: dict[Point, float]) -> Plot:
     commands = [
         'set multiplot layout 1,3 title "Simulated: the highest rate with a core for each worker"',
@@ -98,5 +123,9 @@ def measure(options: Options) -> Output:
     yield Table(('Traffic', 'Layout', 'Workers', 'Rate', 'Times one worker', 'Mean load',
                  'Lane clock in use', 'Busiest worker', 'Its messages', 'Its time'),
                 rows(options, rates))
+    yield Table((f'{max(options.workers)} workers on each node', 'Rate of one worker',
+                 'One node, times that', 'Three nodes'), variant_rows(options))
+    if 'requests' in options.traffic:
+        yield describe_clock(options)
     if options.plot:
         options.plot.write_bytes(plot(rates).svg())
