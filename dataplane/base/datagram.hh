@@ -7,6 +7,8 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <span>
 #include <utility>
 
 namespace wirebird {
@@ -26,6 +28,32 @@ struct datagram {
   ip_protocol protocol{};
   frame payload;
   ecn_field ecn = ecn_field::not_ect;
+};
+
+/// A TCP segment in a received frame that has passed all checks below TCP, except those of its IP
+/// addresses. The source and the destination address lie directly in front of the segment.
+/// The members have no initialisers, because a lone frame cannot afford to clear a whole burst.
+struct segment_location {
+  const std::uint8_t* header;  ///< null: the frame needs datagram_source::input()
+  std::uint16_t bytes;         ///< up to the end of the IP packet; at least a TCP header
+  std::uint8_t offset;         ///< of the header in its frame
+  bool is_v4;
+  ecn_field ecn;
+};
+
+/// The way up: finds the datagrams in received frames. Implemented by net's link.
+class datagram_source {
+ public:
+  /// Takes any frame. returns: a TCP datagram for us, or nothing.
+  [[nodiscard]] virtual std::optional<datagram> input(frame&&, instant now) noexcept = 0;
+  /// The shortcut for established connections, whose addresses have passed input() before: writes
+  /// one location for each frame, and neither changes nor counts anything.
+  virtual void locate(std::span<const frame>, segment_location* into) const noexcept = 0;
+  /// So many frames have taken that shortcut instead of input().
+  virtual void count_located(std::size_t frames) noexcept = 0;
+
+ protected:
+  ~datagram_source() = default;
 };
 
 /// The Ethernet and IP headers of one flow, with its next hop resolved. The sender stores it; only
@@ -51,6 +79,12 @@ class datagram_sink {
   /// sent with one template have the same addresses and protocol.
   virtual void output_with(header_template& /*headers*/, datagram&& packet, instant now) {
     output(std::move(packet), now);
+  }
+  /// A shortcut for output_with(). returns: false if `headers` is not valid; the payload then stays
+  /// the caller's.
+  [[nodiscard]] virtual bool output_cached(header_template& /*headers*/, frame& /*payload*/,
+                                           ecn_field, instant /*now*/) {
+    return false;
   }
   /// Datagrams that would be queued without a drop now; a sender stops at 0 and goes on in the next
   /// iteration.

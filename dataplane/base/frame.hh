@@ -81,6 +81,9 @@ class frame {
   [[nodiscard]] frame_marks& marks() noexcept { return head_->marks; }
   [[nodiscard]] const frame_marks& marks() const noexcept { return head_->marks; }
 
+  /// Prefetches what bytes() and marks() read.
+  [[gnu::always_inline]] void prefetch() const noexcept { __builtin_prefetch(head_); }
+
   /// Makes `count` more bytes in front part of the frame. requires: count <= headroom().
   mutable_bytes prepend(std::uint32_t count) noexcept {
     debug_check(count <= head_->offset);

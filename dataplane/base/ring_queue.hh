@@ -44,6 +44,11 @@ class ring_queue {
   [[nodiscard]] T& back() noexcept { return (*this)[size_ - 1]; }
   [[nodiscard]] const T& back() const noexcept { return (*this)[size_ - 1]; }
 
+  /// Prefetches the front, which is also where an empty queue puts its next item.
+  [[gnu::always_inline]] void prefetch() const noexcept {
+    __builtin_prefetch(items_.get() + first_);
+  }
+
   void push_back(T item) {
     if (size_ == capacity_) grow();
     items_[(first_ + size_) & (capacity_ - 1)] = std::move(item);
@@ -62,6 +67,7 @@ class ring_queue {
   }
   void clear() noexcept {
     while (!empty()) pop_front();
+    first_ = 0;
   }
   /// Gives the array back when nothing is queued and it has more than `slots` places.
   void shrink_if_empty_above(std::size_t slots) noexcept {
@@ -72,7 +78,7 @@ class ring_queue {
   }
 
  private:
-  void grow() {
+  [[gnu::noinline]] void grow() {
     const std::size_t capacity = capacity_ == 0 ? 4 : capacity_ * 2;
     auto items = std::make_unique<T[]>(capacity);
     for (std::size_t i = 0; i < size_; ++i) items[i] = std::move((*this)[i]);

@@ -24,6 +24,8 @@ class slice_queue {
   /// requires: index < slices().
   [[nodiscard]] const slice& operator[](std::size_t index) const noexcept { return slices_[index]; }
 
+  [[gnu::always_inline]] void prefetch() const noexcept { slices_.prefetch(); }
+
   /// Empty slices are dropped.
   void push_back(slice piece) {
     if (piece.empty()) return;

@@ -82,6 +82,13 @@ class handler {
   /// Last call: for the handler the connection object is gone when it returns.
   virtual void on_ended(end_reason reason, instant now) = 0;
 
+  // Hints from a transport that handles many connections together, so that their cache misses
+  // overlap. They have no visible effect, and may come outside the connection's task or not at all.
+  /// on_bytes() or on_progress() is about to be called.
+  virtual void prefetch_state() const noexcept {}
+  /// The next on_bytes() will begin with these bytes, which are valid during this call only.
+  virtual void expect_bytes(byte_view /*bytes*/) noexcept {}
+
  protected:
   ~handler() = default;
 };
@@ -100,6 +107,8 @@ class connection {
   /// Sends what may be sent now; the rest follows as the peer makes room. Once per touched
   /// connection per iteration.
   virtual void flush(instant now) = 0;
+  /// A hint without visible effect: output is about to be written and flushed.
+  virtual void prefetch_output() const noexcept {}
   /// No on_bytes() until resume_reading(); arriving bytes wait and the peer's window closes behind
   /// them.
   virtual void pause_reading() noexcept = 0;
@@ -138,6 +147,8 @@ class connection {
  protected:
   ~connection() = default;
   [[nodiscard]] handler& user() noexcept { return *user_; }
+  [[nodiscard]] const handler* user_if_any() const noexcept { return user_; }
+  [[nodiscard]] const send_queue& own_output() const noexcept { return output_; }
   [[nodiscard]] bool has_user() const noexcept { return user_ != nullptr; }
   /// For a transport that has more to do after on_ended().
   void clear_handler() noexcept { user_ = nullptr; }

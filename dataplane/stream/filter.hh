@@ -25,10 +25,14 @@ class filter : public connection, public handler {
   void on_progress(instant now) override { user().on_progress(now); }
   [[nodiscard]] bool on_peer_gone(instant now) override { return user().on_peer_gone(now); }
   void on_ended(end_reason reason, instant now) override { user().on_ended(reason, now); }
+  void prefetch_state() const noexcept override {
+    if (has_user()) user_if_any()->prefetch_state();
+  }
 
   // Towards the session.
   [[nodiscard]] send_queue& output() noexcept override { return below_->output(); }
   void flush(instant now) override { below_->flush(now); }
+  void prefetch_output() const noexcept override { below_->prefetch_output(); }
   void pause_reading() noexcept override { below_->pause_reading(); }
   void resume_reading() noexcept override { below_->resume_reading(); }
   void close(instant now) override { below_->close(now); }

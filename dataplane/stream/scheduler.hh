@@ -154,6 +154,13 @@ class scheduler {
     queues_[index_of(work_class::interactive)].pop_front().step(now_);
     if (has(work_class::interactive)) continue_interactive(entered);
   }
+  /// The same between two bursts of received frames. end_bursts() has to follow the last burst.
+  void run_between_bursts() {
+    is_between_bursts_ = true;
+    run_interactive();
+    is_between_bursts_ = false;
+  }
+  void end_bursts() noexcept { queues_[index_of(work_class::interactive)].splice_back(postponed_); }
   /// Runs tasks until the deadline. Before each turn of a class, `send` passes on finished output.
   void run(const auto& send) {
     run_interactive();
@@ -200,6 +207,9 @@ class scheduler {
   }
 
   // For the running step.
+  [[nodiscard]] bool is_between_bursts() const noexcept { return is_between_bursts_; }
+  /// Repeats the step after the last burst. requires: is_between_bursts().
+  void postpone(task& running) noexcept { postponed_.push_back(running); }
   [[nodiscard]] bool has_time() noexcept { return read_clock() < deadline_; }
   [[nodiscard]] bool is_overdue() noexcept {
     return is_overdue_ = !has_time() && time_ - deadline_ >= policy::overrun_max;
@@ -244,6 +254,7 @@ class scheduler {
   std::array<task_list, classes> queues_;
   std::array<duration, classes> used_{};  ///< beyond the class that was chosen last
   task_list deferred_;
+  task_list postponed_;
   instant now_{};
   instant quiet_until_ = instant::min();
   instant time_{};            ///< the last reading of the clock
@@ -256,6 +267,7 @@ class scheduler {
   bool has_run_ = false;
   bool is_sliced_ = false;  ///< the turns of this iteration have begun
   bool may_have_turns_ = false;
+  bool is_between_bursts_ = false;
   bool is_input_busy_ = false;
   bool is_urgent_ = false;
   bool is_short_of_memory_ = false;

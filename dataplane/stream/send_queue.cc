@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <bit>
 #include <cstring>
+#include <utility>
 
 namespace wirebird::stream {
 
@@ -28,6 +29,7 @@ mutable_bytes send_queue::open_block(std::uint32_t size, std::uint32_t expected)
   buffer* block = memory_.take(follows_copy ? next_block_bytes(expected) : expected);
   if (block == nullptr) block = memory_.take(size);
   if (block == nullptr) return {};
+  if (open_entries_ > 0) own_blocks_.push_back({open_.owner(), std::exchange(open_entries_, 0)});
   open_ = slice(*block, block->bytes, 0);
   open_used_ = 0;
   return {block->bytes, block->capacity};
@@ -35,12 +37,7 @@ mutable_bytes send_queue::open_block(std::uint32_t size, std::uint32_t expected)
 
 void send_queue::begin_entry(std::uint32_t size) {
   if (size == 0) return;
-  if (own_blocks_.empty() || own_blocks_.back().block != open_.owner()) {
-    own_blocks_.push_back({open_.owner(), 1});
-    pinned_bytes_ += open_.footprint();
-  } else {
-    ++own_blocks_.back().entries;
-  }
+  if (open_entries_++ == 0) pinned_bytes_ += open_.footprint();
   slice piece = open_;
   piece.extend(open_used_ + size);
   piece.remove_prefix(open_used_);
@@ -120,8 +117,7 @@ send_queue::place send_queue::find(std::uint64_t position) noexcept {
   return {index, at.position};
 }
 
-void send_queue::read(std::uint64_t position, mutable_bytes out) noexcept {
-  debug_check(position >= begin_ && position + out.size() <= end_position());
+void send_queue::read_pieces(std::uint64_t position, mutable_bytes out) noexcept {
   while (!out.empty()) {
     const place at = find(position);
     const slice& entry = entries_[at.index];
@@ -167,6 +163,8 @@ bool send_queue::ends_charge() noexcept {
     own_blocks_.pop_front();
     return true;
   }
+  if (own_blocks_.empty() && open_entries_ > 0 && open_.owner() == owner)
+    return --open_entries_ == 0;
   return (entries_.size() < 2 || entries_[1].owner() != owner) &&
          (entries_.size() < 3 || entries_[2].owner() != owner);
 }
@@ -197,12 +195,12 @@ void send_queue::clear() noexcept {
   begin_ = end_position();
   bytes_ = pinned_bytes_ = 0;
   popped_entries_ += entries_.size();
-  while (!entries_.empty()) entries_.pop_front();
-  while (!own_blocks_.empty()) own_blocks_.pop_front();
+  entries_.clear();
+  own_blocks_.clear();
   entries_.shrink_if_empty_above(idle_entries_max);
   own_blocks_.shrink_if_empty_above(idle_entries_max);
   open_ = slice();
-  open_used_ = 0;
+  open_used_ = open_entries_ = 0;
 }
 
 }  // namespace wirebird::stream

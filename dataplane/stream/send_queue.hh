@@ -2,10 +2,12 @@
 
 #include "dataplane/base/arena.hh"
 #include "dataplane/base/bytes.hh"
+#include "dataplane/base/prefetch.hh"
 #include "dataplane/base/ring_queue.hh"
 
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <span>
 
 namespace wirebird::stream {
@@ -74,7 +76,11 @@ class send_queue {
   /// Copies the bytes at `position` on into `out`; reading on from where the last or the furthest
   /// read ended, or from begin_position(), costs no search. requires: begin_position() <= position,
   /// position + out.size() <= end_position().
-  void read(std::uint64_t position, mutable_bytes out) noexcept;
+  void read(std::uint64_t position, mutable_bytes out) noexcept {
+    debug_check(position >= begin_ && position + out.size() <= end_position());
+    if (entries_.size() != 1 || out.empty()) return read_pieces(position, out);
+    std::memcpy(out.data(), entries_.front().data() + (position - begin_), out.size());
+  }
   /// Names the runs of bytes from `position` on, for gather I/O. returns: how many runs were
   /// written to `runs`.
   [[nodiscard]] std::size_t gather(std::uint64_t position, std::span<byte_view> runs) noexcept;
@@ -95,6 +101,17 @@ class send_queue {
   /// Releases everything; positions go on where they ended.
   void clear() noexcept;
 
+  [[gnu::always_inline]] void prefetch_entries() const noexcept { entries_.prefetch(); }
+  /// Prefetches what a short queue touches outside this object when it is written or released.
+  [[gnu::always_inline]] void prefetch() const noexcept {
+    entries_.prefetch();
+    if (open_.owner() == nullptr) return;
+    __builtin_prefetch(open_.owner());
+    // The arena gives a released block to the next writer.
+    __builtin_prefetch(open_.data());
+    __builtin_prefetch(open_.data() + prefetch_stride);
+  }
+
  private:
   struct place {
     std::size_t index;       ///< of the entry
@@ -112,16 +129,17 @@ class send_queue {
   [[nodiscard]] place find(std::uint64_t position) noexcept;
   [[nodiscard]] std::uint32_t next_block_bytes(std::uint32_t size) const noexcept;
   [[nodiscard]] mutable_bytes open_block(std::uint32_t size, std::uint32_t expected);
+  void read_pieces(std::uint64_t position, mutable_bytes out) noexcept;
   void begin_entry(std::uint32_t size);
   [[nodiscard]] bool append_long_copy(byte_view bytes);
   [[nodiscard]] bool ends_charge() noexcept;
   void pop_front_entry() noexcept;
   void acknowledge_part(std::uint64_t position) noexcept;
 
+  std::size_t bytes_ = 0;
   arena& memory_;
   ring_queue<slice> entries_;
-  ring_queue<own_block> own_blocks_;  ///< that entries refer to, in order: each charged once
-  std::size_t bytes_ = 0;
+  ring_queue<own_block> own_blocks_;  ///< earlier open blocks with entries: each charged once
   std::size_t pinned_bytes_ = 0;
   std::uint64_t begin_ = 0;
   std::uint64_t popped_entries_ = 0;
@@ -130,6 +148,7 @@ class send_queue {
   /// The block that reserve() writes into: one reference of its own, and the next free byte.
   slice open_;
   std::uint32_t open_used_ = 0;
+  std::uint32_t open_entries_ = 0;  ///< that refer to the open block
 };
 
 }  // namespace wirebird::stream
