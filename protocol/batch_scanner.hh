@@ -85,6 +85,14 @@ class batch_scanner {
     return read_content(line, line + 5, at, content, item);
   }
 
+  /// returns: the subject of a PUB or HPUB at `line`, whose rest is not checked; or an empty view.
+  [[nodiscard]] std::string_view peek_subject(const char* line) const noexcept {
+    if (end_ - line < message_bytes_min) return {};
+    if (*line == 'H') ++line;
+    if (!equal_words<std::uint32_t>(line, "PUB ")) return {};
+    return {line + 4, find_gap(line + 4)};
+  }
+
  private:
   static constexpr std::ptrdiff_t body_bytes_min = 5;  // 0 CR LF CR LF
   static constexpr std::ptrdiff_t message_bytes_min = 6 + body_bytes_min;

@@ -109,6 +109,10 @@ bool broker::is_settled() const noexcept {
   return state_->peers.is_settled() && !state_->fanouts.has_unfinished();
 }
 
+void broker::prefetch_deliveries() noexcept {
+  state_->for_clients.expected.run(state_->interest);
+}
+
 void broker::poll(instant now) {
   if (!state_->peers.alone()) state_->peers.resume(now);
   state_->fanouts.poll(now);

@@ -87,6 +87,8 @@ class broker final : public stream::acceptor {
   [[nodiscard]] bool has_news() noexcept;
   /// Other workers have taken everything from this one and hold none of its memory.
   [[nodiscard]] bool is_settled() const noexcept;
+  /// Follows the hints that sessions have got for a burst (stream::handler::expect_bytes).
+  void prefetch_deliveries() noexcept;
   /// Continues what waits for other threads. Once per iteration, after the timers.
   void poll(instant now);
   /// Wakes the workers that have new records, and frees retired subscriptions. After tasks have

@@ -9,10 +9,10 @@ client_session::client_session(collaborators& with, stream::connection& connecti
                                std::uint64_t id, instant now) noexcept
     : publisher(with.flow, connection, subscriber_kind::client, id, now),
       with_(with),
-      start_(now),
-      subscriptions_(with.for_subscriptions),
       info_known_(with.host.info_number),
-      input_(with.host.limits_before_connect) {
+      input_(with.host.limits_before_connect),
+      start_(now),
+      subscriptions_(with.for_subscriptions) {
   terms_.is_websocket = connection.websocket() != nullptr;
   terms_.account = &flow_.tenants.global();
   terms_.is_local = connection.process().is_local;

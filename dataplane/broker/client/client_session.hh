@@ -4,6 +4,7 @@
 #include "dataplane/base/slice_queue.hh"
 #include "dataplane/broker/api/session_port.hh"
 #include "dataplane/broker/client/advisory.hh"
+#include "dataplane/broker/client/burst_prefetch.hh"
 #include "dataplane/broker/client/client_host.hh"
 #include "dataplane/broker/client/client_input.hh"
 #include "dataplane/broker/client/client_login.hh"
@@ -48,6 +49,7 @@ class client_session final : public publisher {
     own_messages& own;
     client_subscriptions::collaborators for_subscriptions;
     message_builder mapped;  ///< the messages that a client publishes, after a subject mapping
+    burst_prefetch expected{};
   };
 
   client_session(collaborators&, stream::connection&, std::uint64_t id, instant now) noexcept;
@@ -77,6 +79,8 @@ class client_session final : public publisher {
   // stream::handler and subscriber.
   void on_bytes(slice_queue& unread, instant now) override;
   void on_ended(stream::end_reason, instant now) override;
+  void prefetch_state() const noexcept override;
+  void expect_bytes(byte_view) noexcept override;
   [[nodiscard]] client_identity identity() const noexcept override;
   void retire(subscription&) override;
   [[nodiscard]] client_dialect* dialect() const noexcept override { return dialect_.get(); }
@@ -237,14 +241,9 @@ class client_session final : public publisher {
   }
 
   collaborators& with_;
-  instant start_;
-  client_subscriptions subscriptions_;
-  std::unique_ptr<protocol::connect_options> connect_;  ///< null before CONNECT
-  std::unique_ptr<client_login> login_;                 ///< null: none was ever required
-  std::unique_ptr<rate_limiter> limiter_;               ///< null: it has no rate limit
-  std::unique_ptr<drop_reports> drop_reports_;          ///< null: nothing was dropped yet
-  client_roster::entry* listed_ = nullptr;              ///< null unless it counts against limits
-  subscription* pending_unsubscribe_ = nullptr;         ///< the UNSUB of it waits for other workers
+  std::unique_ptr<client_dialect> dialect_;  ///< null: it speaks the NATS protocol
+  std::unique_ptr<client_login> login_;      ///< null: none was ever required
+  std::unique_ptr<rate_limiter> limiter_;    ///< null: it has no rate limit
   std::uint32_t caught_up_bytes_ = 0;  ///< unread input that arrived before the last UNSUB's wait
   std::uint16_t info_known_;           ///< number of the INFO that the client got last
   bool is_connected_ : 1 = false;      ///< its CONNECT was accepted
@@ -256,9 +255,15 @@ class client_session final : public publisher {
   bool is_counted_in_account_ : 1 = false;  ///< towards the limit of connections
   bool is_asked_to_leave_ : 1 = false;
   client_input input_;
+  // A plain message touches none of the following members; see prefetch_state().
+  instant start_;
+  client_subscriptions subscriptions_;
+  std::unique_ptr<protocol::connect_options> connect_;  ///< null before CONNECT
+  std::unique_ptr<drop_reports> drop_reports_;          ///< null: nothing was dropped yet
+  client_roster::entry* listed_ = nullptr;              ///< null unless it counts against limits
+  subscription* pending_unsubscribe_ = nullptr;         ///< the UNSUB of it waits for other workers
   client_meter meter_;
   stream::job<client_session, &client_session::upkeep> upkeep_{*this};
-  std::unique_ptr<client_dialect> dialect_;  ///< null: it speaks the NATS protocol
 };
 
 static_assert(sizeof(client_session) + sizeof(protocol::connect_options) <= 1448);

@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 namespace wirebird::broker {
 
@@ -18,7 +19,7 @@ class flush_task : public stream::task {
 
   place place_{};           ///< while it is queued
   std::uint32_t mark_ = 0;  ///< the bytes that its line had gathered when it joined
-  instant since_{};
+  instant since_{};         ///< when it joined its line, or was last flushed between bursts
   stream::rate_meter output_rate_;
 };
 
@@ -50,6 +51,14 @@ class flush_queue {
   [[nodiscard]] bool has_new_output() const noexcept { return has_new_output_; }
   /// Whether wide fan-outs, which mostly share their text, have outrun the flushes.
   [[nodiscard]] bool is_behind() noexcept;
+  /// Between bursts of input, a connection that gets many messages waits for the last burst, so
+  /// that they share packets. returns: whether its flush has been postponed.
+  [[nodiscard]] bool postpones(flush_task& one, std::size_t messages, instant now) noexcept {
+    if (!tasks_.is_between_bursts()) return false;
+    if (messages <= 1 && std::exchange(one.since_, now) != now) return false;
+    tasks_.postpone(one);
+    return true;
+  }
   void before_flush(flush_task& one, std::size_t messages, instant now) noexcept {
     one.output_rate_.add(messages * stream::policy::output_message_bytes, now);
     if (lanes_ != nullptr) lanes_->publish();

@@ -181,8 +181,9 @@ class publisher : public subscriber,
   }
   [[nodiscard]] bool is_service() const noexcept { return requests_ != nullptr; }
 
-  barrier barrier_{*this};
   keepalive keepalive_{*this};
+  // Each read touches the members from here on; see client_session::prefetch_state().
+  barrier barrier_{*this};
   bool no_responders_ = false;  ///< wants a 503 when a request finds no responder
 
  private:

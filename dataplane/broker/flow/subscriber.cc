@@ -34,9 +34,9 @@ subscriber::subscriber(flow_control& shared, stream::connection& connection, sub
       last_input_(now),
       output_(&connection.output()),
       marks_(&shared.marks),
+      kind_(kind),
       id_(id),
-      remote_(connection.remote()),
-      kind_(kind) {}
+      remote_(connection.remote()) {}
 
 subscriber::~subscriber() = default;
 

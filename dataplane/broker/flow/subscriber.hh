@@ -184,6 +184,10 @@ class subscriber : public stream::handler,
 
   void on_progress(instant now) override;
 
+  // The stages of prefetching for a delivery, in client/burst_prefetch.cc.
+  void prefetch_state() const noexcept override;
+  [[nodiscard]] const stream::connection* transport() const noexcept { return connection_; }
+
  protected:
   ~subscriber() override;
 
@@ -234,7 +238,9 @@ class subscriber : public stream::handler,
     subscriber& owner;
   };
 
-  void step(instant now) final { flush(now); }
+  void step(instant now) final {
+    if (!flow_.flushes.postpones(*this, unflushed_messages_, now)) flush(now);
+  }
   void commit_outlet();
   /// returns: how long the peer may take no output at all.
   [[nodiscard]] duration silence_max() const noexcept;
@@ -260,22 +266,23 @@ class subscriber : public stream::handler,
   subscriber* next_asked_ = nullptr;
   instant last_delivery_{};
   stream::send_queue* output_;
-  const backlog_marks* marks_;  ///< the worker's, or `own_marks_`
-  backlog_marks own_marks_;
+  const backlog_marks* marks_;     ///< the worker's, or `own_marks_`
   std::size_t charged_bytes_ = 0;  ///< see charge_output()
-  account_state* charged_to_ = nullptr;
-  std::uint64_t id_;
-  endpoint remote_;
-  instant progress_at_{};         ///< output was acknowledged, or began to wait
-  std::uint64_t flushed_to_ = 0;  ///< position in output()
-  instant unflushed_since_{};     ///< when the oldest unflushed message had been received
-  write_watch write_watch_{*this};
+  instant progress_at_{};          ///< output was acknowledged, or began to wait
+  std::uint64_t flushed_to_ = 0;   ///< position in output()
+  instant unflushed_since_{};      ///< when the oldest unflushed message had been received
   std::unique_ptr<overflow_policy> overflow_;  ///< null: it never had a backlog or a policy
-  drop_totals dropped_;
   std::uint32_t unflushed_messages_ = 0;
   subscriber_kind kind_;
   phase phase_ = phase::open;
   bool has_policy_ = false;
+  write_watch write_watch_{*this};
+  // A plain message touches none of the following members; see prefetch_state().
+  backlog_marks own_marks_;
+  account_state* charged_to_ = nullptr;
+  std::uint64_t id_;
+  endpoint remote_;
+  drop_totals dropped_;
 };
 
 inline bool subscriber::open_outlet(std::size_t bytes) {

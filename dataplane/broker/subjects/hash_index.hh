@@ -53,6 +53,12 @@ class hash_index {
     return nullptr;
   }
 
+  [[gnu::always_inline]] void prefetch(std::uint64_t hash) const noexcept {
+    const auto tag = static_cast<std::uint32_t>(hash);
+    const segment& in = segment_of(tag);
+    if (in.size != 0) __builtin_prefetch(&in.slots[tag & in.mask()]);
+  }
+
   /// requires: the object is not in it.
   void insert(std::uint64_t hash, T& item) {
     const auto tag = static_cast<std::uint32_t>(hash);

@@ -80,6 +80,14 @@ class match_cache {
     __builtin_prefetch(&slots_[found.slots[1]]);
     return slots_[found.slots[0]].result.operator->();
   }
+  [[gnu::always_inline]] void prefetch_first_slot(std::uint64_t hash) const noexcept {
+    __builtin_prefetch(&slots_[index_[hash % cells].slots[0]]);
+  }
+  /// returns: the likely result if it is up to date, so that its subscriptions exist; else null.
+  [[nodiscard]] const match_result* likely_result(std::uint64_t hash) const noexcept {
+    const slot& first = slots_[index_[hash % cells].slots[0]];
+    return first.right_at == changes_ ? first.result.operator->() : nullptr;
+  }
   /// returns: null if the subject is not cached.
   [[nodiscard]] permitting_rules* rules_of(const match_key& subject) noexcept {
     slot* const at = slot_of(subject);

@@ -83,7 +83,13 @@ class subject_table {
 
   /// Whether the subject, as peers know it, may have an entry. It rarely errs, and only to true.
   [[nodiscard]] bool may_have_literal(std::uint64_t hash) const noexcept {
-    return literals_.find(hash, [](const subject_entry&) { return true; }) != nullptr;
+    return likely_literal(hash) != nullptr;
+  }
+  [[nodiscard]] const subject_entry* likely_literal(std::uint64_t hash) const noexcept {
+    return literals_.find(hash, [](const subject_entry&) { return true; });
+  }
+  [[gnu::always_inline]] void prefetch_literal(std::uint64_t hash) const noexcept {
+    literals_.prefetch(hash);
   }
 
   [[nodiscard]] std::size_t size() const noexcept { return subscriptions_; }
