@@ -126,9 +126,7 @@ void port_stack::receive_frames(instant now) {
   std::size_t taken = 0;
   for (std::size_t count = burst.size(); count == burst.size() && taken < frames_per_turn;) {
     count = queue_.receive(burst);
-    for (frame& received : std::span(burst).first(count))
-      if (auto segment = link_.input(std::move(received), now))
-        tcp_.on_datagram(std::move(*segment), now);
+    if (count > 0) tcp_.on_burst(std::span(burst).first(count), link_, now);
     taken += count;
   }
 }

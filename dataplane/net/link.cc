@@ -1,6 +1,7 @@
 #include "dataplane/net/link.hh"
 
 #include "dataplane/base/check.hh"
+#include "dataplane/base/checksum.hh"
 
 #include <algorithm>
 #include <utility>
@@ -13,6 +14,37 @@ namespace {
 std::nullopt_t ends_as(counter& fate) noexcept {
   fate.add();
   return std::nullopt;
+}
+
+/// Accepts only what link::input() would pass to TCP if it accepted the IP addresses.
+segment_location locate_segment(const frame& packet, const mac_address& ours) noexcept {
+  constexpr std::uint32_t tcp_bytes_min = 20;
+  constexpr std::uint8_t v4_offset = ethernet_header_bytes + ipv4_header_bytes;
+  constexpr std::uint8_t v6_offset = ethernet_header_bytes + ipv6_header_bytes;
+  constexpr auto tcp = static_cast<std::uint8_t>(ip_protocol::tcp);
+  const byte_view bytes = packet.bytes();
+  if (bytes.size() < v4_offset + tcp_bytes_min) return {};
+  const ethernet_view ethernet = *ethernet_view::of(bytes);
+  if (!ethernet.is_to(ours) || ethernet.is_from_group() || ethernet.is_from(ours)) return {};
+  const std::uint8_t* const ip = &bytes[ethernet_header_bytes];
+  const std::uint32_t type_and_version = load_be32(ip - 2);
+  if (type_and_version >> 8 == 0x0800'45) {
+    constexpr std::uint32_t fragment_and_protocol = 0x3fff'00ff;
+    const std::uint32_t total = load_be16(ip + 2);
+    if ((load_be32(ip + 6) & fragment_and_protocol) != tcp ||
+        total < ipv4_header_bytes + tcp_bytes_min || ethernet_header_bytes + total > bytes.size())
+      return {};
+    if (!packet.marks().checksums_verified &&
+        checksum_finish(checksum_add(0, {ip, ipv4_header_bytes})) != 0)
+      return {};
+    return {&bytes[v4_offset], static_cast<std::uint16_t>(total - ipv4_header_bytes), v4_offset,
+            true, static_cast<ecn_field>(ip[1] & 3)};
+  }
+  const std::uint16_t size = load_be16(ip + 4);
+  if (type_and_version >> 12 != 0x86dd'6 || ip[6] != tcp || size < tcp_bytes_min ||
+      std::size_t{v6_offset} + size > bytes.size())
+    return {};
+  return {&bytes[v6_offset], size, v6_offset, false, static_cast<ecn_field>(ip[1] >> 4 & 3)};
 }
 
 }  // namespace
@@ -28,6 +60,11 @@ std::optional<datagram> link::input(frame&& received, instant now) noexcept {
   frame packet = std::move(received);
   counts_.frames_received.add();
   return receive(packet, now);
+}
+
+void link::locate(std::span<const frame> burst, segment_location* into) const noexcept {
+  const mac_address ours = out_.mac();
+  for (const frame& packet : burst) *into++ = locate_segment(packet, ours);
 }
 
 std::optional<datagram> link::receive(frame& packet, instant now) noexcept {

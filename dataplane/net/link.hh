@@ -28,7 +28,7 @@ namespace wirebird::net {
 /// a bounded queue that flush() gives to the port. Only fragments are copied. Constant time per
 /// frame; only the neighbour table allocates after construction. All calls on the owning worker's
 /// thread. What it is built from must outlive it.
-class link final : public datagram_sink {
+class link final : public datagram_sink, public datagram_source {
  public:
   /// requires: fault_of(options) == nullptr.
   link(const link_options& options, packet_queue& queue, timer_wheel& timers, random& random);
@@ -37,12 +37,21 @@ class link final : public datagram_sink {
 
   /// Takes a received frame. returns: a TCP datagram for us, its frame trimmed to the TCP segment
   /// and not yet looked at, or nothing. Replies (ARP, ICMP echo) are queued, in the same frame.
-  [[nodiscard]] std::optional<datagram> input(frame&& received, instant now) noexcept;
+  [[nodiscard]] std::optional<datagram> input(frame&& received, instant now) noexcept override;
+  void locate(std::span<const frame>, segment_location* into) const noexcept override;
+  void count_located(std::size_t frames) noexcept override {
+    counts_.frames_received.add(frames);
+    counts_.tcp_delivered.add(frames);
+  }
 
   /// requires: headroom for IP and Ethernet. The source must be one of ours.
   void output(datagram&& packet, instant now) override { out_.send(std::move(packet), now); }
   void output_with(header_template& headers, datagram&& packet, instant now) override {
     out_.send_with(headers, std::move(packet), now);
+  }
+  [[nodiscard]] bool output_cached(header_template& headers, frame& payload, ecn_field ecn,
+                                   instant now) override {
+    return out_.send_cached(headers, payload, ecn, now);
   }
   /// Also stops at the last frames of the pool, which are kept for receiving.
   [[nodiscard]] std::size_t room() const noexcept override { return out_.room(); }

@@ -115,25 +115,34 @@ bool transmitter::rebuild(header_template& headers, const datagram& packet, inst
   return true;
 }
 
-// A template holds nothing that depends on the size of a packet, so the MTU is checked for each.
 void transmitter::send_with(header_template& headers, datagram&& packet, instant now) noexcept {
-  const bool is_valid = now < headers.valid_until && headers.version == version();
-  if (!is_valid && !rebuild(headers, packet, now))
+  if (!is_valid(headers, now) && !rebuild(headers, packet, now))
     return send(std::move(packet), now, headers.dscp, use_of(headers));
-  frame payload = std::move(packet.payload);
+  send_behind(headers, std::move(packet.payload), packet.ecn);
+}
+
+[[gnu::flatten]] bool transmitter::send_cached(header_template& headers, frame& payload,
+                                               ecn_field ecn, instant now) noexcept {
+  if (!is_valid(headers, now)) return false;
+  send_behind(headers, std::move(payload), ecn);
+  return true;
+}
+
+// A template holds nothing that depends on the size of a packet, so the MTU is checked for each.
+void transmitter::send_behind(header_template& headers, frame payload, ecn_field ecn) noexcept {
   const std::uint32_t size = payload.size();
   const std::uint32_t total = size + (headers.is_v4 ? ipv4_header_bytes : ipv6_header_bytes);
   if (total > mtu_) return counts_.output_too_big.add();
   if (headers.is_v4) {
     std::uint8_t* const ip = prepend_template<ipv4_header_bytes>(headers, payload);
-    ip[1] |= static_cast<std::uint8_t>(packet.ecn);
+    ip[1] |= static_cast<std::uint8_t>(ecn);
     store_be16(ip + 2, static_cast<std::uint16_t>(total));
     store_be16(ip + 4, identification_++);
     if (!payload.marks().offload_checksums)
       store_be16(ip + 10, checksum_finish(checksum_add(0, {ip, ipv4_header_bytes})));
   } else {
     std::uint8_t* const ip = prepend_template<ipv6_header_bytes>(headers, payload);
-    ip[1] |= static_cast<std::uint8_t>(static_cast<unsigned>(packet.ecn) << 4);
+    ip[1] |= static_cast<std::uint8_t>(static_cast<unsigned>(ecn) << 4);
     store_be16(ip + 4, static_cast<std::uint16_t>(size));
   }
   enqueue(std::move(payload), &headers);
@@ -191,17 +200,16 @@ void transmitter::ask_for_router(instant now) noexcept {
 }
 
 std::size_t transmitter::room_for_small() const noexcept {
-  const std::size_t frames = queue_.frames().available();
+  const std::size_t frames = frames_.available();
   if (frames <= frames_kept_for_receive) return 0;
   return std::min(transmit_.room(), frames - frames_kept_for_receive);
 }
 
 bool transmitter::may_overtake(const header_template& flow, bool is_large) const noexcept {
-  return transmit_.may_overtake(flow, is_large) &&
-         queue_.frames().available() > frames_kept_for_receive;
+  return transmit_.may_overtake(flow, is_large) && frames_.available() > frames_kept_for_receive;
 }
 
-bool transmitter::flush(std::size_t allowed_bytes) noexcept {
+[[gnu::noinline]] bool transmitter::flush(std::size_t allowed_bytes) noexcept {
   if (transmit_.empty()) return true;
   const std::size_t sent = transmit_.flush_into(queue_, allowed_bytes);
   counts_.frames_sent.add(sent);

@@ -35,6 +35,7 @@ class transmitter final : private neighbour_output {
             neighbour_use = neighbour_use::transient) noexcept;
   /// As link::output_with().
   void send_with(header_template&, datagram&&, instant now) noexcept;
+  [[nodiscard]] bool send_cached(header_template&, frame& payload, ecn_field, instant now) noexcept;
   /// Sends a message of ICMP or ICMPv6, as the family is, and computes its checksum.
   /// requires: headroom for IP and Ethernet.
   void send_icmp(frame&& message, const known_path&) noexcept;
@@ -60,13 +61,17 @@ class transmitter final : private neighbour_output {
 
   [[nodiscard]] const mac_address& mac() const noexcept { return mac_; }
   [[nodiscard]] std::uint32_t mtu() const noexcept { return mtu_; }
-  [[nodiscard]] frame new_frame() noexcept { return queue_.frames().take(); }
+  [[nodiscard]] frame new_frame() noexcept { return frames_.take(); }
   [[nodiscard]] neighbours& table() noexcept { return neighbours_; }
 
  private:
   void request(const ip_address& wanted, const mac_address& ask) noexcept override;
   void transmit(frame&&, const mac_address& to) noexcept override;
   [[nodiscard]] bool has_room_for_probe() const noexcept override { return transmit_.room() > 1; }
+  [[nodiscard]] bool is_valid(const header_template& headers, instant now) const noexcept {
+    return now < headers.valid_until && headers.version == version();
+  }
+  void send_behind(header_template&, frame payload, ecn_field) noexcept;
   void enqueue(frame&&, const ethernet_header&) noexcept;
   /// requires: the frame has all its headers.
   void enqueue(frame&&, header_template* flow = nullptr) noexcept;
@@ -78,6 +83,7 @@ class transmitter final : private neighbour_output {
 
   const address_plan& plan_;
   packet_queue& queue_;
+  frame_pool& frames_ = queue_.frames();
   counters& counts_;
   const mac_address mac_;
   const std::uint32_t mtu_;

@@ -30,12 +30,12 @@ connection::connection(environment& env, const handshake& agreed, state start,
       flow(kind::connection),
       env_(env),
       state_(start),
-      acceptor_(user),
       agreed_(agreed),
-      sending_(env, stream::connection::output(), tuple, agreed_),
-      receiving_(env, agreed_),
       stamped_at_(now),
-      heard_at_(now) {
+      heard_at_(now),
+      receiving_(env, agreed_),
+      sending_(env, stream::connection::output(), tuple, agreed_),
+      acceptor_(user) {
   if (start == state::syn_sent) return;
   sending_.start(syn_sent_at);
   receiving_.start();

@@ -19,8 +19,8 @@ namespace wirebird::tcp {
 /// `receiver`. Owned by its stack, on its worker.
 ///
 /// Two doors towards the network: on_segment() takes one in, emit() sends what may be sent. Neither
-/// calls a handler; that is step()'s alone. The code lies in four files: connection.cc (what the
-/// user does and is told), segment_arrives.cc (RFC 9293 3.10.7), transmit.cc (emit) and
+/// calls a handler; that is step()'s alone. The code lies in five files: connection.cc (what the
+/// user does and is told), segment_arrives.cc (RFC 9293 3.10.7), transmit.cc (emit), burst.cc and
 /// connection_timers.cc.
 class connection final : public stream::connection,
                          public flow,
@@ -36,6 +36,10 @@ class connection final : public stream::connection,
 
   // Doors.
   void on_segment(const segment&, frame&& packet, instant now);
+  /// The part of on_segment() that needs only the hot members. `payload_at`: in the frame.
+  /// returns: false, without any effect, if the segment needs more.
+  [[nodiscard]] bool on_plain_segment(const segment&, frame& packet, std::uint32_t payload_at,
+                                      instant now);
   /// returns: false when sink or frame pool stopped it; it is then to be called again.
   [[nodiscard]] bool emit(instant now);
   /// An ICMP error that quotes a segment of ours.
@@ -56,8 +60,17 @@ class connection final : public stream::connection,
   void send_owed(instant now);
   [[nodiscard]] state current_state() const noexcept { return state_; }
 
+  // burst.cc: the stages of prefetching. Each reads what the preceding one has loaded.
+  /// `likely` need not be a connection.
+  static void prefetch_members(const flow& likely) noexcept;
+  void prefetch_queues() const noexcept;
+  void prefetch_handler() const noexcept;
+  /// returns: whether it is a quiet connection with new input.
+  [[nodiscard]] bool announce_input(instant now) noexcept;
+
   // stream::connection
   void flush(instant now) override;
+  void prefetch_output() const noexcept override;
   void pause_reading() noexcept override { receiving_.pause(); }
   void resume_reading() noexcept override;
   void close(instant now) override;
@@ -109,6 +122,9 @@ class connection final : public stream::connection,
 
   // segment_arrives.cc
   [[nodiscard]] bool is_expected(const segment&) const noexcept;
+  void note_peer(const segment&, instant now) noexcept;
+  [[nodiscard]] bool can_take_next(const segment&, const frame&) const noexcept;
+  void take_next(const segment&, frame&, std::uint32_t payload_at, instant now);
   [[nodiscard]] bool is_gathering() const noexcept;
   void arrives_in_syn_sent(const segment&, instant now);
   [[nodiscard]] bool check_stamps(const segment&, instant now);
@@ -126,10 +142,13 @@ class connection final : public stream::connection,
 
   // transmit.cc
   void send_step(instant now);
+  [[nodiscard]] bool emit_any(instant now);
+  [[nodiscard]] bool emit_single(instant now);
   [[nodiscard]] bool emit_syn(instant now);
   [[nodiscard]] bool emit_text(instant now);
   [[nodiscard]] bool emit_acks(instant now);
   [[nodiscard]] bool emit_ack(instant now);
+  [[nodiscard]] bool emit_keepalive(instant now);
   [[nodiscard]] segment header(sequence at, std::uint8_t flags, instant now) noexcept;
 
   // connection_timers.cc
@@ -142,31 +161,40 @@ class connection final : public stream::connection,
   /// Brings the exclusive timer in line with what is in flight, and the wheel with the timer.
   void settle_timers(instant now) noexcept;
   [[nodiscard]] bool peer_is_silent(instant now) noexcept;
+  /// Deadlines mostly move back: the wheel is touched only for one that is earlier than the alarm.
+  void set_alarm(instant deadline) noexcept {
+    if (!alarm_.is_armed() || deadline < alarm_.deadline()) env_.wheel.arm(alarm_, deadline);
+  }
+
+  // burst.cc
+  [[nodiscard]] static constexpr std::size_t hot_bytes() noexcept;
+  void prefetch_cold_members() const noexcept;
 
   environment& env_;
   state state_;
-  stream::acceptor* acceptor_;
+  std::uint8_t ack_flags_ = flag::ack;  ///< with ECE from a congestion mark until the peer's CWR
+  bool is_flush_sent_ = false;          ///< all output up to the last flush() has been sent
+  bool keepalive_owed_ = false;
+  bool progress_ = false;  ///< acknowledgements to tell of
+  std::optional<stream::end_reason> ended_;
+  unsigned keepalives_ = 0;  ///< unanswered
   handshake agreed_;
-  sender sending_;
-  receiver receiving_;
+  instant stamped_at_{};          ///< when ts_recent was last heard of
+  instant silent_since_ = never;  ///< first unanswered retransmission or probe
+  instant heard_at_{};            ///< last segment that belongs here, for keepalive
   emitter::flow_cache cache_;
   timers timers_;
   alarm alarm_{*this};
   send_task send_task_{*this};
-  rate_limit challenges_;
+  receiver receiving_;
+  sender sending_;
 
-  instant stamped_at_{};                 ///< when ts_recent was last heard of
+  // The short path touches neither the end of the sender nor these members; see hot_bytes().
+  stream::acceptor* acceptor_;
+  rate_limit challenges_;
   std::chrono::seconds user_timeout_{};  ///< 0: options::user_timeout
-  instant silent_since_ = never;         ///< first unanswered retransmission or probe
-  instant heard_at_{};                   ///< last segment that belongs here, for keepalive
   instant closed_at_{};                  ///< when close() was called
   sequence closed_una_;                  ///< SND.UNA then, or at the last close_timeout()
-  unsigned keepalives_ = 0;              ///< unanswered
-  std::uint8_t ack_flags_ = flag::ack;   ///< with ECE from a congestion mark until the peer's CWR
-  bool is_flush_sent_ = false;           ///< all output up to the last flush() has been sent
-  bool keepalive_owed_ = false;
-  bool progress_ = false;  ///< acknowledgements to tell of
-  std::optional<stream::end_reason> ended_;
 };
 
 }  // namespace wirebird::tcp

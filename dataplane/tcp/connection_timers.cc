@@ -24,10 +24,7 @@ namespace wirebird::tcp {
   } else {
     timers_.stop();
   }
-  // Deadlines mostly move back: the wheel is touched only for one that is earlier than the alarm.
-  const instant next = timers_.next_deadline();
-  if (next != never && (!alarm_.is_armed() || next < alarm_.deadline()))
-    env_.wheel.arm(alarm_, next);
+  if (const instant next = timers_.next_deadline(); next != never) set_alarm(next);
 }
 
 void connection::on_alarm(instant now) {
@@ -42,6 +39,7 @@ void connection::on_alarm(instant now) {
     receiving_.give_up_gap();
   }
   if (timers_.is_due(now)) {
+    sending_.leave_short_path();
     const timers::kind which = timers_.armed();
     timers_.stop();
     switch (which) {
@@ -63,7 +61,7 @@ void connection::on_alarm(instant now) {
     sending_.on_check_due(now);
     owe_output();
   }
-  timers_.check_losses(sending_.check_at());
+  if (!sending_.is_on_short_path()) timers_.check_losses(sending_.check_at());
   if (!is_over() && timers_.close_is_due(now)) close_timeout(now);
   if (is_over()) return;
   const instant next = timers_.next_deadline();

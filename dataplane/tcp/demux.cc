@@ -19,7 +19,8 @@ std::size_t tuple_bytes(const four_tuple& tuple, std::uint8_t (&out)[36]) noexce
 }
 
 demux::demux(std::size_t flows_max, const siphash_key& key)
-    : key_(key),
+    : recent_(flows_max),
+      key_(key),
       slots_(std::bit_ceil(flows_max * 2 + 2)),
       mask_(slots_.size() - 1),
       flows_max_(flows_max) {}
@@ -36,6 +37,14 @@ flow* demux::find(const four_tuple& tuple) const noexcept {
     if (slots_[at].hash == hash && slots_[at].entry->tuple == tuple) return slots_[at].entry;
   }
   return nullptr;
+}
+
+flow* demux::find_cached(const four_tuple& tuple) noexcept {
+  flow* found = recent_.find(recent_flows::hash_of(tuple.remote));
+  if (found != nullptr && found->tuple == tuple) return found;
+  found = find(tuple);
+  if (found != nullptr) recent_.insert(*found);
+  return found;
 }
 
 bool demux::insert(flow& entry) noexcept {
@@ -58,19 +67,15 @@ std::size_t demux::slot_of(const flow& entry) const noexcept {
   return at;
 }
 
-void demux::forget_recent(const flow& entry) noexcept {
-  recent_[recent_index(entry.tuple)] = nullptr;
-}
-
 void demux::replace(flow& old, flow& next) noexcept {
-  forget_recent(old);
+  recent_.erase(old);
   next.tuple = old.tuple;
   next.hash = old.hash;
   slots_[slot_of(old)].entry = &next;
 }
 
 void demux::erase(flow& entry) noexcept {
-  forget_recent(entry);
+  recent_.erase(entry);
   std::size_t hole = slot_of(entry);
   // Whatever follows without a gap moves up into the hole unless that would put it in front of the
   // slot its hash names; so no tombstones are needed.

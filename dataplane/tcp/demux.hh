@@ -3,6 +3,7 @@
 #include "dataplane/base/flow_observer.hh"
 #include "dataplane/base/siphash.hh"
 #include "dataplane/tcp/flow.hh"
+#include "dataplane/tcp/recent_flows.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -20,11 +21,8 @@ class demux {
   /// returns: the flow with this 4-tuple, or null. Constant time.
   [[nodiscard]] flow* find(const four_tuple&) const noexcept;
   /// The same, and faster for a flow that it has found recently.
-  [[nodiscard]] flow* find_cached(const four_tuple& tuple) noexcept {
-    flow*& recent = recent_[recent_index(tuple)];
-    if (recent == nullptr || recent->tuple != tuple) recent = find(tuple);
-    return recent;
-  }
+  [[nodiscard]] flow* find_cached(const four_tuple&) noexcept;
+  [[nodiscard]] const recent_flows& recent() const noexcept { return recent_; }
   /// requires: no flow with this tuple is in. returns: false when flows_max are in.
   [[nodiscard]] bool insert(flow&) noexcept;
   /// Puts `next` where `old` was; `next` takes over the tuple. requires: `old` is in.
@@ -45,15 +43,7 @@ class demux {
   [[nodiscard]] std::uint32_t hash_of(const four_tuple&) const noexcept;
   [[nodiscard]] std::size_t slot_of(const flow&) const noexcept;
 
-  /// This hash needs no key: flows that collide only take the way through the table.
-  [[nodiscard]] static std::size_t recent_index(const four_tuple& tuple) noexcept {
-    const std::uint32_t host = load_be32(tuple.remote.address.octets.data() + 12);
-    return (host * 0x9e3779b1U + tuple.remote.port * 0x61c88647U) >> (32 - recent_bits);
-  }
-  void forget_recent(const flow&) noexcept;
-
-  static constexpr unsigned recent_bits = 12;
-  std::vector<flow*> recent_ = std::vector<flow*>(std::size_t{1} << recent_bits);
+  recent_flows recent_;
   siphash_key key_;
   std::vector<slot> slots_;
   std::size_t mask_;

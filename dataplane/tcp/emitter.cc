@@ -33,6 +33,8 @@ void emitter::finish(const four_tuple& tuple, flow_cache& cache, frame&& packet,
   }
   fill_checksum(packet, cache.checksum_seed, fills_checksums_);
   counts_.segments_out.add();
+  if (sink_.output_cached(cache.headers, packet, ecn, now)) [[likely]]
+    return;
   sink_.output_with(
       cache.headers,
       {tuple.local.address, tuple.remote.address, ip_protocol::tcp, std::move(packet), ecn}, now);

@@ -1,5 +1,6 @@
 // How connections wait for their turns at the window_pacer.
 #include "dataplane/base/flow_limits.hh"
+#include "dataplane/tcp/connection.hh"
 #include "dataplane/tcp/stack.hh"
 
 namespace wirebird::tcp {

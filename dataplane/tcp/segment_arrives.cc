@@ -7,11 +7,52 @@
 // step returns false when the segment needs no further look.
 namespace wirebird::tcp {
 
-void connection::on_segment(const segment& arrived, frame&& packet, instant now) {
+bool connection::on_plain_segment(const segment& arrived, frame& packet, std::uint32_t payload_at,
+                                  instant now) {
+  if (!sending_.is_on_short_path() || !is_expected(arrived) || !sending_.is_plain_ack(arrived) ||
+      (arrived.payload_bytes > 0 && !can_take_next(arrived, packet)))
+    return false;
+  note_peer(arrived, now);
+  if (sending_.on_plain_ack(arrived, now)) {
+    progress_ = true;
+    become_ready();
+    if (const duration idle = env_.settings.keepalive_idle; idle > duration::zero()) {
+      timers_.arm(timers::kind::keepalive, now + idle);
+      set_alarm(now + idle);
+    } else {
+      timers_.stop();
+    }
+  }
+  if (arrived.payload_bytes > 0) take_next(arrived, packet, payload_at, now);
+  if (receiving_.owes_ack()) owe_output();
+  return true;
+}
+
+bool connection::can_take_next(const segment& arrived, const frame& packet) const noexcept {
+  return packet.attached_bytes() == 0 && receiving_.is_ready_for(arrived.payload_bytes);
+}
+
+void connection::take_next(const segment& arrived, frame& packet, std::uint32_t payload_at,
+                           instant now) {
+  slice payload = std::move(packet).into_slice();
+  payload.remove_prefix(payload_at);
+  payload.truncate(arrived.payload_bytes);
+  become_ready();
+  if (receiving_.take_next(std::move(payload)) != receiver::taken::lone_text) return;
+  timers_.delay_ack(now + env_.settings.delayed_ack);
+  set_alarm(now + env_.settings.delayed_ack);
+}
+
+[[gnu::noinline]] void connection::on_segment(const segment& arrived, frame&& packet, instant now) {
+  if (on_plain_segment(arrived, packet, arrived.header_bytes, now)) return;
+  sending_.leave_short_path();
   if (is_expected(arrived)) {
-    if (take_ack(arrived, now) && arrived.payload_bytes > 0 &&
-        take_text(arrived, std::move(packet), now))
-      check_fin(now);
+    if (take_ack(arrived, now) && arrived.payload_bytes > 0) {
+      if (can_take_next(arrived, packet))
+        take_next(arrived, packet, arrived.header_bytes, now);
+      else if (take_text(arrived, std::move(packet), now))
+        check_fin(now);
+    }
   } else if (state_ == state::syn_sent) {
     arrives_in_syn_sent(arrived, now);
   } else if (!is_over() && check_stamps(arrived, now) && check_sequence(arrived, now) &&
@@ -23,6 +64,9 @@ void connection::on_segment(const segment& arrived, frame&& packet, instant now)
   if (receiving_.owes_ack() || (sending_.is_open() && sending_.has_work() && !is_gathering()))
     owe_output();
   settle_timers(now);
+  // The receiver of large segments would leave the short path again with each of them.
+  if (state_ == state::established && arrived.payload_bytes <= sending_.numbers().mss)
+    sending_.try_short_path();
 }
 
 // While more input waits, the handler gathers output for a later flush. If each ACK released that
@@ -152,7 +196,7 @@ bool connection::check_ack(const segment& arrived, instant now) {
   return take_ack(arrived, now);
 }
 
-[[gnu::noinline, gnu::flatten]] bool connection::take_ack(const segment& arrived, instant now) {
+void connection::note_peer(const segment& arrived, instant now) noexcept {
   // RFC 7323 4.3, once sequence and ACK number have shown that the segment is the peer's: a forged
   // stamp from the future would shut the peer out.
   const sequence acked = receiving_.acked();
@@ -164,6 +208,10 @@ bool connection::check_ack(const segment& arrived, instant now) {
   silent_since_ = never;
   heard_at_ = now;
   keepalives_ = 0;
+}
+
+[[gnu::noinline, gnu::flatten]] bool connection::take_ack(const segment& arrived, instant now) {
+  note_peer(arrived, now);
   if (agreed_.ecn) take_ecn(arrived);
   const sender::ack_effect effect = sending_.on_ack(arrived, now);
   if (effect.is_new) timers_.stop();
@@ -275,6 +323,7 @@ void connection::on_path_error(const path_error& error, instant now) {
     env_.counts.path_errors_ignored.add();
     return;
   }
+  sending_.leave_short_path();
   if (error.what == path_error::kind::refused && state_ == state::syn_sent) {
     end(stream::end_reason::unreachable);
   } else if (error.what == path_error::kind::too_big && sending_.is_open()) {

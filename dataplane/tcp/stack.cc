@@ -1,5 +1,6 @@
 #include "dataplane/tcp/stack.hh"
 
+#include "dataplane/tcp/connection.hh"
 #include "dataplane/tcp/limits.hh"
 #include "dataplane/tcp/segments/segment_checksum.hh"
 

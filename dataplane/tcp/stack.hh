@@ -3,7 +3,8 @@
 #include "dataplane/base/packet_queue.hh"
 #include "dataplane/base/path_error.hh"
 #include "dataplane/base/random.hh"
-#include "dataplane/tcp/connection.hh"
+#include "dataplane/stream/connection.hh"
+#include "dataplane/tcp/environment.hh"
 #include "dataplane/tcp/flow_status.hh"
 #include "dataplane/tcp/handshake/isn.hh"
 #include "dataplane/tcp/handshake/listener.hh"
@@ -11,6 +12,7 @@
 #include "dataplane/tcp/handshake/spent_cookies.hh"
 #include "dataplane/tcp/handshake/syn_cookies.hh"
 
+#include <span>
 #include <vector>
 
 namespace wirebird::tcp {
@@ -62,6 +64,10 @@ class stack final : public path_error_sink {
 
   /// One segment. Calls no handler.
   void on_datagram(datagram&&, instant now);
+  /// Takes up to burst_frames received frames, in order. Handlers only get hints.
+  /// returns: how many quiet connections have got new input; 0 if the frames or the
+  /// connections are so few that the cache needs no help.
+  std::size_t on_burst(std::span<frame>, datagram_source&, instant now);
   /// An ICMP error about a segment of ours. Calls no handler.
   void on_path_error(const path_error&, instant now) override;
   /// Sends the ACKs that no output has carried, and wakes senders that waited for room in the port.

@@ -25,6 +25,31 @@ void connection::send_step(instant now) {
   send_task_.dequeue();
   if (is_over()) return true;
   env_.charge_send();
+  if (sending_.is_on_short_path()) {
+    if (sending_.has_sent_all()) return emit_acks(now);
+    if (sending_.may_send_single()) return emit_single(now) && emit_acks(now);
+  }
+  return emit_any(now);
+}
+
+bool connection::emit_single(instant now) {
+  const send_variables& sent = sending_.numbers();
+  segment out = header(sent.nxt, flag::ack | flag::psh, now);
+  const auto size = static_cast<std::uint32_t>(output().size());
+  if (!env_.out.send(tuple, cache_, out, {output(), output().begin_position(), size, size}, now))
+    return false;
+  timers_.cancel_delayed_ack();
+  receiving_.on_ack_sent(false);
+  sending_.on_single_sent(now);
+  is_flush_sent_ = true;
+  const instant deadline = now + sending_.timeout();
+  timers_.arm(timers::kind::retransmit, deadline);
+  set_alarm(deadline);
+  return true;
+}
+
+[[gnu::noinline, gnu::flatten]] bool connection::emit_any(instant now) {
+  sending_.leave_short_path();
   const bool all = sending_.is_open() ? emit_text(now) && emit_acks(now) : emit_syn(now);
   settle_timers(now);
   return all;
@@ -81,17 +106,20 @@ segment connection::header(sequence at, std::uint8_t flags, instant now) noexcep
 bool connection::emit_acks(instant now) {
   while (receiving_.owes_duplicates())
     if (!emit_ack(now)) return false;
-  if (keepalive_owed_) {
-    // A number that the peer has acknowledged makes it say where it is (RFC 1122 4.2.3.6).
-    segment probe = header(sending_.numbers().nxt - 1, flag::ack, now);
-    if (!env_.out.send(tuple, cache_, probe, now)) return false;
-    env_.counts.keepalives.add();
-    keepalive_owed_ = false;
-  }
+  if (keepalive_owed_ && !emit_keepalive(now)) return false;
   return !receiving_.owes_ack() || emit_ack(now);
 }
 
-[[gnu::noinline]] bool connection::emit_ack(instant now) {
+// A number that the peer has acknowledged makes it say where it is (RFC 1122 4.2.3.6).
+[[gnu::noinline]] bool connection::emit_keepalive(instant now) {
+  segment probe = header(sending_.numbers().nxt - 1, flag::ack, now);
+  if (!env_.out.send(tuple, cache_, probe, now)) return false;
+  env_.counts.keepalives.add();
+  keepalive_owed_ = false;
+  return true;
+}
+
+[[gnu::noinline, gnu::flatten]] bool connection::emit_ack(instant now) {
   segment out = header(sending_.numbers().nxt, ack_flags_, now);
   constexpr std::uint8_t blocks_max = segment::sack_blocks_max;
   constexpr std::uint8_t beside_stamps_max = blocks_max - 1;

@@ -73,9 +73,7 @@ struct host final : stream::acceptor {
 
   void iterate(instant now) {
     std::array<frame, burst_frames> burst;
-    for (frame& one : std::span(burst).first(nic.queue().receive(burst)))
-      if (auto segment = link.input(std::move(one), now))
-        stack.on_datagram(std::move(*segment), now);
+    stack.on_burst(std::span(burst).first(nic.queue().receive(burst)), link, now);
     tasks.iterate(now);
     timers.advance(now);
     end->write_some(now);

@@ -86,8 +86,7 @@ class machine {
     repair({made.data(), bytes.size()}, how);
     frame packet = received_.make(byte_view(made).first(bytes.size()),
                                   {.checksums_verified = (how & 0x80) != 0});
-    if (auto segment = link_->input(std::move(packet), now_))
-      stack_->on_datagram(std::move(*segment), now_);
+    stack_->on_burst({&packet, 1}, *link_, now_);
     iterate();
   }
   void pass(duration time) {

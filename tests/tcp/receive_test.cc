@@ -1,4 +1,5 @@
 #include "dataplane/tcp/limits.hh"
+#include "dataplane/tcp/segments/reassembly.hh"
 #include "tests/tcp/dialogue.hh"
 
 #include <set>

@@ -9,7 +9,7 @@ test('worker', executable('worker_test', 'capture_test.cc', 'drain_test.cc',
 test('whole_workers', executable('whole_workers_test',
   'back_pressure_test.cc', 'flood.cc', 'flood_clients.cc',
   'simulated_machine.cc', 'simulated_workers.cc',
-  'last_input_test.cc',
+  'last_input_test.cc', 'shortcut_test.cc',
   cpp_args: test_args, dependencies: [worker_dep, steering_dep, sim_dep, gtest_dep],
   override_options: in_test_groups),
   suite: 'simulator', timeout: 300)

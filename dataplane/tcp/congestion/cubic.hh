@@ -20,6 +20,9 @@ class cubic {
   /// ssthresh; limits::congestion_window_max before the first loss.
   [[nodiscard]] std::uint32_t threshold() const noexcept { return threshold_; }
   [[nodiscard]] bool is_in_slow_start() const noexcept { return window_ < threshold_; }
+  [[nodiscard]] bool has_grown() const noexcept { return window_ > initial_; }
+  /// Whether the window is not growing, and a single segment would not use it up.
+  [[nodiscard]] bool is_at_rest() const noexcept { return epoch_ == never && window_ >= 2 * mss_; }
 
   /// The payload of a full segment changed (path MTU). The window stays, but for one segment.
   void set_mss(std::uint32_t mss) noexcept;

@@ -28,7 +28,7 @@ class window_growth {
     long_sample_bytes_ += std::min(read_, window);
     const duration long_time = now - long_sample_at_;
     if (holds_back || long_time >= long_sample_round_trips * round_trip) {
-      if (round_trip > duration::zero() &&
+      if (long_sample_bytes_ >= window / 4 && round_trip > duration::zero() &&
           long_sample_bytes_ / (long_time / round_trip) >= window / 4)
         holds_back = true;
       long_sample_at_ = now;

@@ -19,7 +19,8 @@ receive_buffer::taken receive_buffer::take(sequence seq, sequence nxt, slice byt
     // A reserve is left for the text in order that closes the gap, or nothing ever would.
     const std::size_t others = unread_.footprint() + tail_.footprint() + limits::footprint_slack;
     const std::size_t budget = footprint_max() > others ? footprint_max() - others : 0;
-    result.refused = !out_of_order_.insert(seq, std::move(bytes), how == keeping::copy, budget);
+    if (out_of_order_ == nullptr) out_of_order_ = std::make_unique<reassembly>(memory_);
+    result.refused = !out_of_order_->insert(seq, std::move(bytes), how == keeping::copy, budget);
     return result;
   }
   while (!bytes.empty()) {
@@ -29,8 +30,10 @@ receive_buffer::taken receive_buffer::take(sequence seq, sequence nxt, slice byt
       break;
     }
     result.in_order += size;
-    bytes = out_of_order_.pull(nxt + result.in_order);
+    if (out_of_order_ == nullptr) return result;
+    bytes = out_of_order_->pull(nxt + result.in_order);
   }
+  if (!has_gap()) drop_out_of_order();
   return result;
 }
 
@@ -48,7 +51,7 @@ bool receive_buffer::append(slice bytes, keeping how, taken& result) {
   return true;
 }
 
-bool receive_buffer::append_copy(byte_view bytes) {
+[[gnu::noinline]] bool receive_buffer::append_copy(byte_view bytes) {
   const auto size = static_cast<std::uint32_t>(bytes.size());
   const buffer* block = tail_.owner();
   const bool fits =
@@ -92,7 +95,7 @@ std::uint32_t receive_buffer::settle(bool frames_low, bool memory_low) {
   return wasteful || (must_move && holds_frames_) ? compact() : 0;
 }
 
-std::uint32_t receive_buffer::compact() {
+[[gnu::noinline]] std::uint32_t receive_buffer::compact() {
   push_tail();
   // When the arena runs dry on the way, what could not move stays where it is.
   slice_queue packed;
@@ -126,10 +129,10 @@ std::uint32_t receive_buffer::compact() {
   return total - static_cast<std::uint32_t>(left);
 }
 
-void receive_buffer::clear() noexcept {
+[[gnu::noinline]] void receive_buffer::clear() noexcept {
   unread_.clear();
   tail_ = slice();
-  out_of_order_.clear();
+  drop_out_of_order();
   holds_frames_ = false;
 }
 

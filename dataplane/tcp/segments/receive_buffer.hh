@@ -7,6 +7,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <utility>
 
 namespace wirebird::tcp {
 
@@ -16,7 +18,7 @@ namespace wirebird::tcp {
 class receive_buffer {
  public:
   receive_buffer(arena& memory, std::uint32_t capacity) noexcept
-      : memory_(memory), out_of_order_(memory), capacity_(capacity) {}
+      : memory_(memory), capacity_(capacity) {}
 
   /// How the bytes of a segment are kept.
   enum class keeping : std::uint8_t { frame, copy };
@@ -27,9 +29,19 @@ class receive_buffer {
   };
   /// Payload that starts at `seq`, inside the window. requires: seq >= nxt.
   [[nodiscard]] taken take(sequence seq, sequence nxt, slice bytes, keeping how);
+  [[nodiscard]] bool holds_nothing() const noexcept {
+    return unread_.empty() && tail_.owner() == nullptr && out_of_order_ == nullptr;
+  }
+  /// Keeps the next bytes of the stream in their frame. requires: holds_nothing().
+  void take_first(slice bytes) {
+    unread_.push_back(std::move(bytes));
+    holds_frames_ = true;
+  }
 
   /// Bytes for the session, from the front.
   [[nodiscard]] slice_queue& unread() noexcept;
+  /// The same without the latest copied bytes.
+  [[nodiscard]] const slice_queue& queued() const noexcept { return unread_; }
   [[nodiscard]] std::uint32_t unread_bytes() const noexcept {
     return static_cast<std::uint32_t>(unread_.size()) + tail_.size();
   }
@@ -41,8 +53,12 @@ class receive_buffer {
   }
   [[nodiscard]] std::uint32_t capacity() const noexcept { return capacity_; }
   void set_capacity(std::uint32_t bytes) noexcept { capacity_ = bytes; }
-  [[nodiscard]] const reassembly& out_of_order() const noexcept { return out_of_order_; }
-  [[nodiscard]] reassembly& out_of_order() noexcept { return out_of_order_; }
+  [[nodiscard]] bool has_gap() const noexcept {
+    return out_of_order_ != nullptr && !out_of_order_->empty();
+  }
+  /// requires: has_gap(), or the last take() was out of order.
+  [[nodiscard]] reassembly& out_of_order() noexcept { return *out_of_order_; }
+  void drop_out_of_order() noexcept { out_of_order_.reset(); }
 
   /// The next bytes lie in the memory for output, not in a frame.
   void expect_large_text() noexcept { holds_large_text_ = true; }
@@ -55,7 +71,8 @@ class receive_buffer {
 
  private:
   [[nodiscard]] std::size_t footprint() const noexcept {
-    return unread_.footprint() + tail_.footprint() + out_of_order_.footprint();
+    return unread_.footprint() + tail_.footprint() +
+           (out_of_order_ ? out_of_order_->footprint() : 0);
   }
   [[nodiscard]] std::size_t footprint_max() const noexcept;
   [[nodiscard]] bool append(slice bytes, keeping how, taken& result);
@@ -66,7 +83,7 @@ class receive_buffer {
   arena& memory_;
   slice_queue unread_;
   slice tail_;  ///< the end of the stream, in a block of ours with room behind it
-  reassembly out_of_order_;
+  std::unique_ptr<reassembly> out_of_order_;  ///< null while segments arrive in order
   std::uint32_t capacity_;
   bool holds_frames_ = false;
   bool holds_large_text_ = false;

@@ -58,6 +58,7 @@ void receiver::on_repetition(const segment& arrived) noexcept {
 std::uint8_t receiver::sack_blocks(std::span<sack_block> out) noexcept {
   std::uint8_t count = 0;
   if (has_repetition()) out[count++] = repeated_;
+  if (!has_gap()) return count;
   return count + buffer_.out_of_order().sack_blocks(out.subspan(count));
 }
 
@@ -108,6 +109,26 @@ receiver::taken receiver::keep(sequence seq, slice bytes, bool copy) {
     fresh_ = true;
     duplicates_owed_ = 0;  // for a gap that is filled now
   }
+  const bool at_once = count_for_ack(repairs || kept.refused);
+  if (kept.in_order == 0) return taken::nothing;
+  return at_once ? taken::text : taken::lone_text;
+}
+
+bool receiver::is_ready_for(std::uint32_t bytes) const noexcept {
+  return buffer_.holds_nothing() && !fin_ && !closed_ && !paused_ && next_ + bytes <= edge_ &&
+         !env_.frames_are_low();
+}
+
+receiver::taken receiver::take_next(slice bytes) {
+  next_ = next_ + bytes.size();
+  env_.counts.received_bytes.add(bytes.size());
+  buffer_.take_first(std::move(bytes));
+  fresh_ = true;
+  duplicates_owed_ = 0;
+  return count_for_ack(false) ? taken::text : taken::lone_text;
+}
+
+bool receiver::count_for_ack(bool is_urgent) noexcept {
   ++unacked_segments_;
   const bool quick = quick_acks_ > 0;
   if (quick) --quick_acks_;
@@ -115,11 +136,10 @@ receiver::taken receiver::keep(sequence seq, slice bytes, bool copy) {
   // that sends small ones counts them in segments, too. "At once" is after the burst.
   // A peer that waits for its window gains nothing from an ACK before its input is read.
   const bool awaits_turn = full_windows_ == limits::full_windows_of_busy_peer && !paused_;
-  const bool at_once = repairs || kept.refused || quick ||
-                       (unacked_segments_ >= limits::segments_per_ack && !awaits_turn);
+  const bool at_once =
+      is_urgent || quick || (unacked_segments_ >= limits::segments_per_ack && !awaits_turn);
   if (at_once) ack_owed_ = true;
-  if (kept.in_order == 0) return taken::nothing;
-  return at_once ? taken::text : taken::lone_text;
+  return at_once;
 }
 
 bool receiver::reaches_fin() noexcept {
@@ -134,7 +154,7 @@ bool receiver::reaches_fin() noexcept {
 void receiver::give_up_gap() noexcept {
   if (!has_gap()) return;
   env_.counts.reassembly_timeouts.add();
-  buffer_.out_of_order().clear();
+  buffer_.drop_out_of_order();
   repeated_ = {};
 }
 
@@ -144,7 +164,8 @@ bool receiver::resume() noexcept {
   return fresh_ || end_of_stream_;
 }
 
-void receiver::offer_front(stream::handler& user, std::size_t bytes, instant now) {
+[[gnu::noinline]] void receiver::offer_front(stream::handler& user, std::size_t bytes,
+                                             instant now) {
   slice_queue& front = env_.offered;
   slice_queue& unread = buffer_.unread();
   // The queue's own slices are not split: each half would count as a whole block, and a handler
@@ -219,7 +240,7 @@ void receiver::discard() noexcept {
 
 void receiver::end() noexcept {
   discard();
-  buffer_.out_of_order().clear();
+  buffer_.drop_out_of_order();
 }
 
 receiver::~receiver() {

@@ -45,10 +45,14 @@ class receiver {
   };
   /// `swallows`: text after close() is acknowledged and thrown away; else it is refused.
   [[nodiscard]] taken take(const segment&, frame&& packet, bool swallows);
+  /// Whether the next bytes of the stream can simply stay in their frame, as the only unread input.
+  [[nodiscard]] bool is_ready_for(std::uint32_t bytes) const noexcept;
+  /// A shortcut for take(). requires: is_ready_for().
+  [[nodiscard]] taken take_next(slice bytes);
   /// returns: true once, when everything in front of the peer's FIN is here.
   [[nodiscard]] bool reaches_fin() noexcept;
   /// Whether text waits behind a gap.
-  [[nodiscard]] bool has_gap() const noexcept { return !buffer_.out_of_order().empty(); }
+  [[nodiscard]] bool has_gap() const noexcept { return buffer_.has_gap(); }
   /// Drops that text. The peer still has it, whatever our SACK blocks said (RFC 2018 8).
   void give_up_gap() noexcept;
 
@@ -68,6 +72,7 @@ class receiver {
   /// Copies input that has to wait out of its frames and large segments, if those are scarce.
   void settle();
   [[nodiscard]] std::uint32_t unread_bytes() const noexcept { return buffer_.unread_bytes(); }
+  [[nodiscard]] const slice_queue& queued() const noexcept { return buffer_.queued(); }
   /// Whether the handler is ready for bytes that it has not been offered yet.
   [[nodiscard]] bool has_backlog() const noexcept { return fresh_ && !paused_ && !closed_; }
   /// returns: true once, when the handler is to hear of the end of the stream.
@@ -136,6 +141,8 @@ class receiver {
   [[nodiscard]] taken keep_frame(sequence seq, slice bytes);
   [[nodiscard]] taken keep_large(sequence seq, slice bytes);
   [[nodiscard]] taken keep(sequence seq, slice bytes, bool copy);
+  /// Counts a segment in order. returns: whether its ACK is owed at once.
+  [[nodiscard]] bool count_for_ack(bool is_urgent) noexcept;
   void offer_front(stream::handler&, std::size_t bytes, instant now);
   /// returns: the least distance by which the right edge of the window moves.
   [[nodiscard]] std::uint32_t window_step(std::uint32_t mss) const noexcept;

@@ -114,25 +114,31 @@ std::uint8_t* emit_options(const segment& from, std::uint8_t* at) noexcept {
 
 }  // namespace
 
-std::optional<segment> parse(byte_view bytes) noexcept {
-  if (bytes.size() < header_bytes_min) return std::nullopt;
+bool parse_usual(byte_view bytes, segment& into) noexcept {
   const std::uint8_t* at = bytes.data();
   const std::uint32_t header = (at[12] >> 4) * 4U;
-  if (header < header_bytes_min || header > bytes.size()) return std::nullopt;
-  segment result;
-  result.source_port = load_be16(at);
-  result.destination_port = load_be16(at + 2);
-  result.seq = {load_be32(at + 4)};
-  result.ack = {load_be32(at + 8)};
-  result.flags = at[13];
-  result.window = load_be16(at + 14);
-  result.header_bytes = header;
-  result.payload_bytes = static_cast<std::uint32_t>(bytes.size()) - header;
+  into.source_port = load_be16(at);
+  into.destination_port = load_be16(at + 2);
+  into.seq = {load_be32(at + 4)};
+  into.ack = {load_be32(at + 8)};
+  into.flags = at[13];
+  into.window = load_be16(at + 14);
+  into.header_bytes = header;
+  into.payload_bytes = static_cast<std::uint32_t>(bytes.size()) - header;
   const std::uint8_t* const options = at + header_bytes_min;
-  if (header == header_bytes_min + timestamps_bytes && load_be32(options) == timestamps_prefix)
-    result.stamps = timestamps{load_be32(options + 4), load_be32(options + 8)};
-  else
-    parse_options(result, {options, header - header_bytes_min});
+  if (header != header_bytes_min + timestamps_bytes) return header == header_bytes_min;
+  if (header > bytes.size() || load_be32(options) != timestamps_prefix) return false;
+  into.stamps = timestamps{load_be32(options + 4), load_be32(options + 8)};
+  return true;
+}
+
+std::optional<segment> parse(byte_view bytes) noexcept {
+  if (bytes.size() < header_bytes_min) return std::nullopt;
+  segment result;
+  if (parse_usual(bytes, result)) return result;
+  if (result.header_bytes < header_bytes_min || result.header_bytes > bytes.size())
+    return std::nullopt;
+  parse_options(result, bytes.first(result.header_bytes).subspan(header_bytes_min));
   return result;
 }
 

@@ -76,6 +76,9 @@ inline constexpr std::uint32_t timestamps_bytes = 12;
 /// `bytes`: TCP header to the end of the IP packet. returns: nothing when the header is shorter
 /// than 20 bytes, or its data offset points outside. The checksum is not looked at.
 [[nodiscard]] std::optional<segment> parse(byte_view bytes) noexcept;
+/// A shortcut for a header without options, or with only timestamps in their usual layout.
+/// returns: false for any other. requires: at least header_bytes_min bytes, and a new segment.
+[[nodiscard]] bool parse_usual(byte_view bytes, segment& into) noexcept;
 
 /// returns: bytes that emit() will write for this segment, a multiple of 4 up to 60. SACK blocks
 /// that do not fit beside the other options are left out.

@@ -63,6 +63,12 @@ void loss_recovery::on_ack(const segment& arrived, std::uint32_t count, bool is_
   congestion_.on_ack(count, limited_, rtt_.smoothed(), now);
 }
 
+bool loss_recovery::is_at_rest() const noexcept {
+  return !limited_ && phase_ == phase::open && !has_in_flight() && !flight_.is_troubled() &&
+         !recover_ && !probe_.is_open() && !probe_.is_owed() && duplicates_ == 0 &&
+         overtaken_at_ == never && congestion_.is_at_rest();
+}
+
 // RFC 3168 6.1.2.
 void loss_recovery::on_ecn_feedback(const segment& arrived) noexcept {
   if (marked_until_ && arrived.ack > *marked_until_) marked_until_.reset();
@@ -82,8 +88,8 @@ void loss_recovery::reduce_for_loss_at(sequence lost) noexcept {
   owes_cwr_ = agreed_.ecn;
 }
 
-void loss_recovery::examine(const segment& arrived, std::uint32_t count, bool is_duplicate,
-                            arrivals& news, instant now) {
+[[gnu::noinline]] void loss_recovery::examine(const segment& arrived, std::uint32_t count,
+                                              bool is_duplicate, arrivals& news, instant now) {
   const std::uint32_t acknowledged = news.bytes;
   if (agreed_.sack_permitted) read_blocks(arrived, news, now);
   if (count == 0 && (is_duplicate || news.bytes > 0)) counts_.duplicate_acks.add();

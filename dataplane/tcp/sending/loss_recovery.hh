@@ -63,6 +63,12 @@ class loss_recovery {
   /// Nothing more can be sent: notes whether the congestion window is what stops it.
   void on_stopped() noexcept { limited_ = pipe() + snd_.mss > window(); }
 
+  /// Whether nothing is in flight, and single segments with their ACKs would change nothing here.
+  [[nodiscard]] bool is_at_rest() const noexcept;
+  /// Such segments have moved SND.UNA since is_at_rest().
+  void skip_acknowledged() noexcept { flight_.start(snd_.una); }
+  [[nodiscard]] bool has_grown_window() const noexcept { return congestion_.has_grown(); }
+
   // What may be sent.
 
   /// The first lost bytes, if the congestion window has room for a segment of them; an empty block:

@@ -276,6 +276,49 @@ void sender::take_window(const segment& arrived, instant now) noexcept {
   probes_ = 0;
 }
 
+void sender::try_short_path() noexcept {
+  if (snd_.una != snd_.nxt || !output_.empty() || snd_.wnd == 0 || agreed_.ecn || is_closing_ ||
+      probe_owed_ || probes_ != 0 || timeouts_ != 0 || timed_ || path_mtu_until_ != never ||
+      black_hole_.is_searching() || pacer_.next_at() != never || !losses_.is_at_rest())
+    return;
+  is_on_short_path_ = true;
+  has_grown_window_ = losses_.has_grown_window();
+}
+
+/// Records the segment in flight as if it had taken the general path.
+[[gnu::noinline, gnu::flatten]] void sender::catch_up() noexcept {
+  is_on_short_path_ = false;
+  losses_.skip_acknowledged();
+  if (snd_.una == snd_.nxt) return;
+  const std::uint32_t size = bytes_between(snd_.una, snd_.nxt);
+  snd_.nxt = snd_.una;
+  on_sent({.size = size, .at = snd_.una}, last_sent_at_);
+}
+
+void sender::on_single_sent(instant now) noexcept {
+  if (has_grown_window_ && now - last_sent_at_ > rtt_.rto()) {
+    losses_.on_idle();
+    has_grown_window_ = false;
+  }
+  last_sent_at_ = now;
+  snd_.nxt = snd_.una + static_cast<std::uint32_t>(output_.size());
+}
+
+bool sender::is_plain_ack(const segment& arrived) const noexcept {
+  return (arrived.ack == snd_.nxt || (arrived.ack == snd_.una && arrived.payload_bytes > 0)) &&
+         arrived.sack_count == 0 && arrived.window != 0 && snd_.wl1 <= arrived.seq &&
+         has_sent_all();
+}
+
+bool sender::on_plain_ack(const segment& arrived, instant now) noexcept {
+  take_window(arrived, now);
+  if (arrived.ack == snd_.una) return false;
+  snd_.una = arrived.ack;
+  rtt_.sample(now - last_sent_at_);
+  output_.clear();
+  return true;
+}
+
 // Without timestamps only the back-off finds a round trip that has grown (Karn).
 duration sender::timeout() const noexcept {
   if (!is_open_ || !agreed_.stamps || timeouts_ >= env_.settings.steady_timeouts) return rtt_.rto();

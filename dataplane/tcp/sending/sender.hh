@@ -52,7 +52,10 @@ class sender {
   // What to send.
 
   /// The FIN follows the last byte of the output.
-  void close() noexcept { is_closing_ = true; }
+  void close() noexcept {
+    leave_short_path();
+    is_closing_ = true;
+  }
   /// What may go out now. To be called with `from` at its first value, and again after each
   /// on_sent() until it returns nothing.
   [[nodiscard]] std::optional<piece> next(stage& from, instant now) noexcept;
@@ -91,6 +94,31 @@ class sender {
   /// An ICMP error says that a packet was too big; `mtu`: what would fit, 0: unknown. returns:
   /// whether what is in flight goes again.
   [[nodiscard]] bool on_too_big(std::uint32_t mtu, instant now) noexcept;
+
+  // The short path, for a connection that exchanges single segments without loss. It has at most
+  // one segment in flight, of which loss recovery, pacing and path MTU discovery are not told.
+
+  [[nodiscard]] bool is_on_short_path() const noexcept { return is_on_short_path_; }
+  /// Enters it if nothing is in flight and all of those are at rest. requires: is_open().
+  void try_short_path() noexcept;
+  /// Has to precede every call above that concerns segments, and on_timeout().
+  void leave_short_path() noexcept {
+    if (is_on_short_path_) catch_up();
+  }
+  [[nodiscard]] bool has_sent_all() const noexcept {
+    return output_.size() == static_cast<std::uint32_t>(snd_.nxt - snd_.una);
+  }
+  /// Whether the whole output can leave now as that one segment.
+  [[nodiscard]] bool may_send_single() const noexcept {
+    return snd_.una == snd_.nxt && output_.size() <= std::min(snd_.mss, snd_.wnd);
+  }
+  void on_single_sent(instant now) noexcept;
+  /// Whether an expected segment acknowledges all or nothing, and is no sign of a loss or a stall.
+  [[nodiscard]] bool is_plain_ack(const segment&) const noexcept;
+  /// returns: whether it has acknowledged the output. requires: is_plain_ack().
+  [[nodiscard]] bool on_plain_ack(const segment&, instant now) noexcept;
+  /// The bytes at the front of this object to which the short path is confined.
+  [[nodiscard]] static constexpr std::size_t hot_bytes() noexcept;
 
   // ECN, if the handshake has agreed on it.
 
@@ -145,6 +173,7 @@ class sender {
   [[nodiscard]] std::uint32_t sendable_at_once(instant now) const noexcept;
   [[nodiscard]] sequence data_end() const noexcept;
   [[nodiscard]] bool owes_fin() const noexcept;
+  void catch_up() noexcept;
   void note_sent(sequence at, sequence end, instant now) noexcept;
   /// returns: bytes that have left the output.
   std::uint32_t acknowledge(const segment&, instant now);
@@ -166,19 +195,22 @@ class sender {
   const handshake& agreed_;
   send_variables snd_;
   rtt_estimator rtt_;
+  instant last_sent_at_{};  ///< for the restart after idleness
+  unsigned timeouts_ = 0;   ///< of retransmission since the last new ACK
+  bool is_open_ = false;
+  bool is_on_short_path_ = false;
+  bool has_grown_window_ = false;  ///< on the short path: idleness would reduce it
+  // The short path touches none of the following members.
   loss_recovery losses_;
   pacer pacer_;
   black_hole_detection black_hole_;
   std::optional<sequence> fin_;         ///< our FIN, once sent: the output ends there
   std::optional<timed_segment> timed_;  ///< whose ACK is a round-trip sample
-  instant last_sent_at_{};              ///< for the restart after idleness
   instant path_mtu_until_ = never;      ///< when a lowered mss is no longer believed
   std::uint64_t retransmitted_ = 0;     ///< segments
   unsigned probes_ = 0;                 ///< into a window that is still closed
-  unsigned timeouts_ = 0;               ///< of retransmission since the last new ACK
   bool probe_owed_ = false;             ///< into a closed window
   bool owes_syn_ = true;
-  bool is_open_ = false;
   bool is_closing_ = false;
 };
 
