@@ -111,6 +111,12 @@ frame_pool_dpdk::~frame_pool_dpdk() {
 frame frame_pool_dpdk::take() noexcept {
   rte_mbuf* packet = rte_mbuf_raw_alloc(mempool_);
   if (packet == nullptr) return {};
+  if (const rte_mempool_cache* const cache = rte_mempool_default_cache(mempool_, rte_lcore_id());
+      cache != nullptr && cache->len > 0) {
+    // The next frame may have waited in the send ring for long.
+    constexpr std::size_t front = sizeof(rte_mbuf) + mbuf_private_bytes + frame_headroom_bytes;
+    prefetch_bytes<front + prefetch_stride + 1>(cache->objs[cache->len - 1]);
+  }
   frame_buffer& head = head_of(*packet);
   head.references = 1;
   head.offset = frame_headroom_bytes;

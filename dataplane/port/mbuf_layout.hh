@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/frame.hh"
+#include "dataplane/base/prefetch.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -28,6 +29,13 @@ static_assert(frame_headroom_bytes + frame_data_bytes == RTE_MBUF_DEFAULT_BUF_SI
 [[nodiscard]] inline rte_mbuf& mbuf_of(frame_buffer& head) noexcept {
   void* at = reinterpret_cast<std::uint8_t*>(&head) - sizeof(rte_mbuf);
   return *static_cast<rte_mbuf*>(at);
+}
+
+/// Prefetches the head, and the headers and a short message at their usual place.
+[[gnu::always_inline]] inline void prefetch_received(rte_mbuf& packet) noexcept {
+  const char* const head = reinterpret_cast<const char*>(&head_of(packet));
+  __builtin_prefetch(head);
+  prefetch_bytes<2 * prefetch_stride + 1>(head + mbuf_private_bytes + frame_headroom_bytes);
 }
 
 /// The mbuf of a frame that stays the caller's.

@@ -50,6 +50,9 @@ driver_quirks quirks_of(const rte_eth_dev_info& info) noexcept {
   const std::string_view driver = info.driver_name != nullptr ? info.driver_name : "";
   driver_quirks found;
   found.cleanup = send_cleanup_of(driver);
+  // ixgbe_prep_pkts and its copies. In contrast, eth_ena_prep_pkts tells the device about DF, and
+  // iavf_prep_pkts checks the VLAN priority.
+  found.prepares_only_tso = driver == "net_ixgbe" || driver == "net_i40e" || driver == "net_ice";
   // These drivers write only the table, to registers or with one firmware command. In contrast,
   // hn_rss_reta_update turns RSS off for a moment, bnxt_reta_update_op configures each RSS context
   // anew, and iavf_configure_rss_lut waits up to 2 s for whichever driver runs the PF.

@@ -35,6 +35,8 @@ struct driver_quirks {
   std::uint32_t tso_bytes_max = 0xffff;
   /// It shortens the receive ring to that of the device, and fills the ring when it starts.
   bool hides_ring_size = false;
+  /// Without TSO, its tx_prepare only checks limits that we keep and seeds the checksum, as we do.
+  bool prepares_only_tso = false;
   /// The device learns the MTU only from rte_eth_dev_set_mtu().
   bool needs_mtu_call = false;
   /// The MTU to use unless one is given, where the device does not report the network's; or 0.

@@ -169,6 +169,7 @@ std::size_t ethdev_queue::receive(std::span<frame> into, counters& counts) noexc
       static_cast<std::uint16_t>(std::min<std::size_t>(into.size(), receive_limit_));
   const std::size_t count = rte_eth_rx_burst(place_.device, place_.index, packets.data(), wanted);
   if (count > 0 && interrupt_ != nullptr) interrupt_->disarm();
+  for (rte_mbuf* const packet : std::span(packets).first(count)) prefetch_received(*packet);
   std::size_t kept = 0;
   for (rte_mbuf* const packet : std::span(packets).first(count)) {
     const bool is_external = RTE_MBUF_HAS_EXTBUF(packet) != 0;
@@ -201,7 +202,8 @@ inline void ethdev_queue::ask_for_checksums(rte_mbuf& first, const leaving_packe
   } else {
     finish_ip_header(headers, layout);
   }
-  seed_tcp_checksum(headers, layout, mss == 0);
+  // TCP has seeded the checksum of a segment that leaves as it was built.
+  if (mss != 0 || packet.cut_bytes != 0) seed_tcp_checksum(headers, layout, mss == 0);
 }
 
 /// Takes the frame of a packet without attached payload.
@@ -242,7 +244,8 @@ driver_queue::send_result ethdev_queue::send(std::span<leaving_packet> packets,
   for (std::size_t buffers = 0; count < packets.size(); ++count) {
     leaving_packet& packet = packets[count];
     if (partial_bytes > 0 || buffers >= burst_buffers_max) break;
-    offloads = offloads || packet.needs_checksum();
+    offloads = offloads ||
+               (place_.limits.prepares_every_packet ? packet.needs_checksum() : packet.is_large());
     if (!packet.is_large()) {
       chains[count] = mbuf_for(packet);
       continue;

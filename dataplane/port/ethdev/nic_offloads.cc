@@ -111,6 +111,7 @@ offload_limits limits_of(std::span<const ethdev> devices, const rte_eth_conf& gr
   limits.ipv6_tso = (granted.txmode.offloads & RTE_ETH_TX_OFFLOAD_TCP_TSO) != 0;
   limits.tso_buffers_max = 64;  // more than 64 KiB need in frames of the usual size
   limits.lro = (granted.rxmode.offloads & RTE_ETH_RX_OFFLOAD_TCP_LRO) != 0;
+  limits.prepares_every_packet = devices.size() != 1 || !devices.front().quirks.prepares_only_tso;
   limits.external_buffers = spec.is_hardware();
   for (const ethdev& each : devices) {
     limits.tso_buffers_max = std::min(

@@ -24,6 +24,9 @@ struct offload_limits {
   /// Length of a TSO packet with all its headers.
   std::uint32_t tso_bytes_max = 0xffff;
 
+  /// Whether packets without TSO need rte_eth_tx_prepare(), although their checksum is seeded.
+  bool prepares_every_packet = true;
+
   /// Whether LRO is enabled: a received TCP segment may be a chain of buffers, up to 64 KiB.
   bool lro = false;
   /// Whether the device can read memory outside its frame pool once that is mapped for DMA.
