@@ -14,7 +14,7 @@ inline constexpr std::size_t arena_bytes = std::size_t{16} * 64 * 1024 * 1024;
 /// MiB.
 inline constexpr std::size_t frames_per_queue = 8 * 1024;
 
-/// Frames taken from a port in one iteration: the ACKs for everything that one iteration may send,
+/// Frames that pass TCP in one iteration: the ACKs for everything that one iteration may send,
 /// or the text of four bursts of full segments.
 inline constexpr std::size_t receive_frames_max = 512;
 inline constexpr std::size_t receive_bytes_max = std::size_t{192} * 1024;

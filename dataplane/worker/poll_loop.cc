@@ -12,38 +12,9 @@ namespace wirebird::worker {
 
 namespace {
 
-/// A port that has coalesced frames may leave the last places of a full burst empty.
-constexpr std::size_t burst_slack = 8;
-
-/// Passes received frames through Ethernet, IP and TCP; no session is called yet. It continues
-/// while bursts are full: one iteration may send a thousand segments, whose ACKs arrive together.
-/// returns: their bytes.
-std::size_t receive(port_path& port, stream::scheduler& tasks, instant now) {
-  // The receive ring is a FIFO. For a quiet client to overtake a backlog, the backlog has to move
-  // on to its connections, where their windows limit it. Long reads also coalesce more segments.
-  const std::size_t bytes_max = receive_bytes_max / (port.tcp.has_much_input() ? 4 : 1);
-  std::size_t frames = 0;
-  std::size_t bytes = 0;
-  const counter& sent = port.tcp.counts().segments_out;
-  const std::uint64_t sent_before = sent.value();
-  bool has_more = true;
-  while (has_more && frames < receive_frames_max && bytes < bytes_max) {
-    const std::size_t count = port.queue.receive(port.burst);
-    has_more = count > burst_frames - burst_slack;
-    for (frame& received : std::span(port.burst).first(count)) {
-      bytes += received.size() + received.attached_bytes();
-      std::optional<datagram> segment = port.link.input(frame(std::move(received)), now);
-      if (segment) port.tcp.on_datagram(std::move(*segment), now);
-    }
-    frames += count;
-    // SYN-ACKs and resets belong to no task, so their time has to be limited here.
-    if (sent.value() != sent_before && !tasks.has_time()) break;
-  }
-  port.frames_in.add(frames);
-  if (!has_more && bytes < bytes_max && !tasks.has(stream::work_class::input))
-    port.tcp.on_input_drained(now);
-  return bytes;
-}
+/// A burst is finished before the next one if it has input of so many quiet connections. Other
+/// bursts only pass TCP, because busy connections gain more from long reads than from a warm cache.
+constexpr std::size_t quiet_inputs_min = 4;
 
 [[gnu::noinline]] bool send_within(net::send_limit& limit, port_path& port,
                                    stream::scheduler& tasks) {
@@ -65,6 +36,55 @@ bool send(port_path& port, stream::scheduler& tasks) {
   return send_within(*port.limit, port, tasks);
 }
 
+/// Runs the sessions that a burst has woken, and sends their output, while all are in the cache.
+[[gnu::noinline]] void finish_burst(worker& self, instant now) {
+  self.tasks.run_between_bursts();
+  self.broker.commit();
+  self.port->tcp.flush(now);
+  send(*self.port, self.tasks);
+}
+
+/// Passes received frames through Ethernet, IP and TCP. It continues while bursts are full: one
+/// iteration may send a thousand segments, whose ACKs arrive together. returns: their bytes.
+std::size_t receive(worker& self, instant now) {
+  port_path& port = *self.port;
+  stream::scheduler& tasks = self.tasks;
+  // The receive ring is a FIFO. For a quiet client to overtake a backlog, the backlog has to move
+  // on to its connections, where their windows limit it. Long reads also coalesce more segments.
+  const std::size_t bytes_max = receive_bytes_max / (port.tcp.has_much_input() ? 4 : 1);
+  const counter& sent = port.tcp.counts().segments_out;
+  std::size_t bytes = 0;
+  bool has_more = port.received.fill(port.queue, bytes_max);
+  bool has_finished = false;
+  bool is_late = false;
+  for (std::size_t i = 0; i < burst_queue::bursts_max && !port.received.empty(); ++i) {
+    burst_queue::burst& next = port.received.pop();
+    bytes += next.bytes;
+    port.frames_in.add(next.count);
+    const std::uint64_t sent_before = sent.value();
+    const std::size_t quiet_inputs = port.tcp.on_burst(next.frames(), port.link, now);
+    if (quiet_inputs > 0) self.broker.prefetch_deliveries();
+    if (!next.is_full() && port.received.empty()) break;
+    // SYN-ACKs and resets belong to no task, so their time has to be limited here.
+    if (sent.value() != sent_before && !tasks.has_time()) break;
+    if (quiet_inputs >= quiet_inputs_min && !is_late && !port.received.empty()) {
+      finish_burst(self, now);
+      has_finished = true;
+      is_late = !tasks.has_time();
+    }
+    // An ACK for this iteration's output has to wait for a new `now`, or its round trip would be 0.
+    if (has_more || !has_finished)
+      has_more = port.received.fill(port.queue, bytes_max - std::min(bytes, bytes_max));
+    // The rest waits for the next iteration, unless the ring needs the room.
+    if (is_late && !has_more) break;
+  }
+  if (has_finished) tasks.end_bursts();
+  if (!has_more && bytes < bytes_max && port.received.empty() &&
+      !tasks.has(stream::work_class::input))
+    port.tcp.on_input_drained(now);
+  return bytes;
+}
+
 }  // namespace
 
 bool iterate(worker& self, instant now) {
@@ -76,7 +96,7 @@ bool iterate(worker& self, instant now) {
   if (busy) tasks.after_lanes();
   std::size_t received_bytes = 0;
   if (self.port) {
-    received_bytes = receive(*self.port, tasks, now);
+    received_bytes = receive(self, now);
     busy = received_bytes > 0 || self.port->queue.has_moved() || busy;
   }
   if (self.sockets) self.sockets->poll(now);

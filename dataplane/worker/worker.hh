@@ -14,6 +14,7 @@
 #include "dataplane/net/send_limit.hh"
 #include "dataplane/sockets/transport.hh"
 #include "dataplane/tcp/stack.hh"
+#include "dataplane/worker/burst_queue.hh"
 #include "dataplane/worker/capture.hh"
 #include "dataplane/worker/clock.hh"
 #include "dataplane/worker/dialers.hh"
@@ -27,7 +28,6 @@
 #include "dataplane/worker/tls_stages.hh"
 #include "protocol/server_info.hh"
 
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -68,7 +68,7 @@ struct port_path {
   tcp::stack tcp;
   std::optional<net::send_limit> limit;  ///< without one, the send ring takes all that fits
   counter frames_in;
-  std::array<frame, burst_frames> burst;  ///< empty between iterations
+  burst_queue received;
 };
 
 /// Passes events of filter stages to the log.

@@ -35,6 +35,7 @@ simulator_dep = declare_dependency(link_with: simulator_libs,
 simulator_suites = ['unit', 'simulator']
 # Each scenarios/NAME_test.cc is the program NAME_test and the test simulated_NAME.
 foreach name : [
+  'bursts',
   'latency',
   'mqtt',
   'random',

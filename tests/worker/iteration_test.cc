@@ -38,7 +38,7 @@ class full_ring final : public lone_queue {
 
  private:
   std::uint32_t frame_bytes_;
-  plain_frame_pool pool_{64};
+  plain_frame_pool pool_{receive_frames_max + 64};
   port_capabilities capabilities_;
 };
 
@@ -63,8 +63,8 @@ TEST(receiving, goes_on_while_bursts_are_whole) {
   EXPECT_EQ(taken(3 * burst_frames + 5, 60), 3 * burst_frames + 5);
 }
 
-TEST(receiving, ends_at_so_many_small_frames) {
-  EXPECT_EQ(taken(10 * receive_frames_max, 60), receive_frames_max);
+TEST(receiving, ends_at_so_many_small_frames_and_reads_as_many_ahead) {
+  EXPECT_EQ(taken(10 * receive_frames_max, 60), 2 * receive_frames_max);
 }
 
 TEST(receiving, ends_with_the_burst_in_which_so_many_bytes_were_reached) {
