@@ -128,6 +128,8 @@ void dialled_leaf::finish_handshake(const protocol::leaf_info& confirmation, ins
   if (!is_reported_) return close_for({}, "Too Many Events", now);
   const std::unique_ptr<protocol::leaf_info> first = std::move(first_);
   server_.ids.note_hub_max_payload(first->max_payload);
+  if (first->max_payload > 0 && first->max_payload < UINT32_MAX)
+    output_form_.max_payload = static_cast<std::uint32_t>(first->max_payload);
   permissions_.learn(confirmation.import_rules, confirmation.export_rules,
                      unlisted_mqtt_subjects(*first, rules()));
   permissions_.deny_incoming(remote_rules_.denied_imports);

@@ -39,7 +39,7 @@ link_session::link_session(links& all, const collaborators& with, stream::connec
                            link_class of, std::uint64_t id, instant now)
     : publisher(with.flow, connection, subscriber_kind::route, id, now),
       with_(with),
-      input_(all.limits()),
+      input_(protocol::route_limits),
       links_(all) {
   terms_.link = of;
   output_form_.takes_bare_replies = of == link_class::inner;

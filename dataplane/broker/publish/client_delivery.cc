@@ -7,6 +7,7 @@
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/publish/copy_rules.hh"
 #include "dataplane/broker/publish/hidden_events.hh"
+#include "dataplane/broker/publish/oversized_reply.hh"
 #include "dataplane/broker/subjects/shadow.hh"
 #include "dataplane/broker/trace/message_trace.hh"
 #include "protocol/mqtt/subgroups.hh"
@@ -193,6 +194,11 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
   }
   if (target.terms().is_mqtt) [[unlikely]]
     return mqtt_.deliver(by, message, shown);
+  if (shown.total_size > target.flow().limits.max_payload) [[unlikely]] {
+    message_builder builder(with_.messages);
+    if (auto error = error_for_oversized_reply(message, *by.owner, builder))
+      return deliver_one(by, *error, as_shown_to_clients(*error));
+  }
   if (shown.count == 1) return deliver_one(by, message, shown);
   bool is_taken = false;
   // One of the messages may close the subscriber.

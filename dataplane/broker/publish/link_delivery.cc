@@ -5,6 +5,7 @@
 #include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/publish/copy_rules.hh"
 #include "dataplane/broker/publish/link_text.hh"
+#include "dataplane/broker/publish/oversized_reply.hh"
 #include "dataplane/broker/publish/refusal_marks.hh"
 #include "protocol/route/gateway.hh"
 #include "protocol/route/writer.hh"
@@ -162,6 +163,11 @@ bool link_delivery::write(const target& at, const publication& message) {
   const protocol::batch_item& item = message.item;
   const instant now = with_.batch.now;
   link.close_outlet();
+  if (item.total_size > oversized_reply_bytes_min) [[unlikely]] {
+    message_builder builder(with_.messages);
+    if (const auto error = error_for_oversized_reply(message, link, builder, at.link.max_payload))
+      return write(at, *error);
+  }
   if (link.lags() &&
       link.overflow().drops({at.subject, item.reply, item.count, item.content_bytes()},
                             message.from, now))

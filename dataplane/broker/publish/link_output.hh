@@ -4,6 +4,7 @@
 #include "dataplane/broker/tenants/local_accounts.hh"
 #include "dataplane/crossing/recent_requests.hh"
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 
@@ -65,6 +66,7 @@ struct link_output {
   /// With `replaces_requester`: a JetStream request loses that header instead. The storage engine
   /// would take its account from there, and falls back to the account of the link.
   bool is_storage_engine = false;
+  std::uint32_t max_payload = UINT32_MAX;  ///< the peer refuses larger messages
   std::string remote_account{};
   std::string reply_prefix{};       ///< of a gateway: for replies that recent_interest covers
   bool takes_bare_replies = false;  ///< like a client, the peer gets replies without `_GR_`

@@ -1,0 +1,39 @@
+#include "dataplane/broker/publish/oversized_reply.hh"
+
+#include "dataplane/broker/flow/subscriber.hh"
+
+#include <algorithm>
+#include <string>
+#include <string_view>
+
+namespace wirebird::broker {
+
+std::optional<publication> error_for_oversized_reply(const publication& message,
+                                                     subscriber& receiver, message_builder& builder,
+                                                     std::uint32_t peer_bytes_max) {
+  if (!receiver.is_open() || receiver.terms().is_control || receiver.is_engine())
+    return std::nullopt;
+  const flow_control& flow = receiver.flow();
+  const protocol::batch_item& item = message.item;
+  const bool overflows = item.total_size - item.header_size > flow.limits.max_payload &&
+                         receiver.output().size() + item.total_size > flow.rules.max_pending;
+  if ((!overflows && item.total_size <= peer_bytes_max) || item.count != 1 || !item.reply.empty())
+    return std::nullopt;
+  std::string pieces;
+  publication head = message.view();
+  head.item.total_size =
+      std::min(item.total_size, item.header_size + oversized_reply_bytes_min / 2);
+  const std::string_view front = payload_of(head, pieces);
+  const std::size_t server_end = front.find(R"(},"data":)");
+  if (!front.starts_with(R"({"server":{"name":)") || server_end == std::string_view::npos)
+    return std::nullopt;
+  std::string text(front.substr(0, server_end));
+  text += R"(},"error":{"code":500,"description":"the answer exceeds )";
+  text += overflows ? "max_pending" : "the max_payload of a leaf connection";
+  text += R"(; ask with `limit` and `offset`"}})";
+  std::optional<publication> error = builder.make(item.subject, text);
+  if (error) error->from = message.from;
+  return error;
+}
+
+}  // namespace wirebird::broker
