@@ -74,12 +74,16 @@ void catalogue::ask_all() {
 
 void catalogue::on_answer_to_all(const requester::answer& one, clock::time_point asked_at) {
   if (one.kind == requester::outcome::forbidden) next_round_ = now_ + pause_after_refusal;
+  if (one.body.size() > stats_bytes_max) ++omitted_;
   std::optional<service_instance> said = instance_in(one);
   if (!said) return;
   auto found = entries_.find(key_of(*said));
   const bool is_new = found == entries_.end();
   if (is_new) {
-    if (entries_.size() >= instances_max || !has_room(one.body.size())) return;
+    if (entries_.size() >= instances_max || !has_room(one.body.size())) {
+      ++omitted_;
+      return;
+    }
     found = entries_.try_emplace(key_of(*said)).first;
   }
   entry& known = found->second;

@@ -32,6 +32,8 @@ class catalogue {
 
   /// Every instance that answers has had the time to get here.
   [[nodiscard]] bool is_complete() const noexcept;
+  /// The answers that have exceeded a limit of the catalogue, since the last call.
+  [[nodiscard]] std::uint64_t take_omitted() noexcept { return std::exchange(omitted_, 0); }
   /// By name and id.
   [[nodiscard]] std::vector<service_instance> all() const;
   /// returns: the instances of a service that have answered on their own subjects. So they may
@@ -64,6 +66,7 @@ class catalogue {
   std::string prefix_;
   table entries_;
   std::size_t bytes_ = 0;
+  std::uint64_t omitted_ = 0;
   std::deque<requester::ticket> rounds_;  ///< requests to all whose answers still count
   std::uint64_t now_ = 0;                 ///< ticks since the login
   std::uint64_t last_round_ = 0, next_round_ = 0;

@@ -85,6 +85,14 @@ class services_process {
       close(given);  // it was asked for twice
   }
 
+  void report_omitted() {
+    const std::uint64_t omitted = clock::now() < omitted_report_at_ ? 0 : catalogue_.take_omitted();
+    if (omitted == 0) return;
+    omitted_report_at_ = clock::now() + std::chrono::minutes(1);
+    log_.write("services: instances are not listed, because " + std::to_string(omitted) +
+               " answers have exceeded the limits of the catalogue");
+  }
+
   void on_broker_end(bool was_logged_in, const std::string& error) {
     catalogue_.clear();
     if (!error.empty() && error != last_error_) log_.write("services: the broker says: " + error);
@@ -112,6 +120,7 @@ class services_process {
       login_at_ = clock::now() + login_pause;
     if (settings_.has_gateway && !gateway_) send_packet(services_packet::wants_listener, "");
     catalogue_.tick();
+    report_omitted();
     if (unsent_.empty()) report();
     timer_.expires_after(catalogue::tick_time);
     timer_.async_wait([this](boost::system::error_code) { tick(); });
@@ -159,6 +168,7 @@ class services_process {
   std::string last_error_;
   std::string report_;
   std::string_view unsent_;  ///< the rest of it
+  clock::time_point omitted_report_at_{};
   own_log log_;
 };
 
