@@ -161,7 +161,10 @@ void claims_service::on_list(std::string_view reply) {
     out.element(key);
   out.end_array();
   add_server(out);
-  send(reply, std::move(out).finish());
+  const std::string list = std::move(out).finish();
+  if (!reply.empty() &&
+      !client_.publish({.subject = reply, .reply = {}, .headers = {}, .body = list}))
+    respond(reply, "", "list accounts request failed", "there is no memory for the answer");
 }
 
 void claims_service::on_pack_request(const protocol::message_view& one) {

@@ -1,7 +1,7 @@
 #include "control/server/workers/internal_client.hh"
 
 #include "dataplane/worker/worker.hh"
-#include "protocol/plane/messages.hh"
+#include "protocol/limits.hh"
 #include "protocol/writer.hh"
 
 #include <array>
@@ -37,9 +37,9 @@ void internal_client::subscribe(std::string_view subject, std::string_view queue
 
 bool internal_client::publish(const protocol::message_view& message) {
   const std::size_t bytes = message.headers.size() + message.body.size();
-  if (bytes > protocol::plane::broker_message_bytes_max ||
-      queued_bytes() + bytes > queued_bytes_max)
-    return false;
+  const std::size_t bytes_max =
+      broker::storable_payload(protocol::route_limits.max_payload, worker_.memory.limit_bytes());
+  if (bytes > bytes_max || queued_bytes() > queued_bytes_max) return false;
   protocol::append_publish(output_, message);
   return true;
 }
