@@ -14,6 +14,7 @@ namespace wirebird::control {
 namespace {
 
 constexpr std::size_t broker_input_bytes = 64 * 1024;
+constexpr std::size_t broker_busy_bytes = 256 * 1024;
 
 }  // namespace
 
@@ -48,7 +49,9 @@ void broker_client::read() {
       [this, self = shared_from_this()](boost::system::error_code error, std::size_t bytes) {
         if (error) return end();
         take({input_.data(), bytes});
-        if (socket_.is_open()) read();
+        // Each request gets a reply, so requests wait in the broker while replies wait here.
+        is_reading_paused_ = !user_ && waiting_.size() > 4 * broker_busy_bytes;
+        if (socket_.is_open() && !is_reading_paused_) read();
       });
 }
 
@@ -74,7 +77,7 @@ void broker_client::take(std::string_view input) {
 bool broker_client::publish(std::string_view subject, std::string_view headers,
                             std::string_view body, std::string_view reply) {
   const std::size_t total = headers.size() + body.size();
-  // A buffer above the limit holds the one long message of pass_on(), which must not block others.
+  // A buffer above the limit holds the one long message of send(), which must not block others.
   const auto is_long = [this](const std::string& buffer) {
     return !user_ && buffer.size() > waiting_bytes_max;
   };
@@ -90,13 +93,15 @@ bool broker_client::publish(std::string_view subject, std::string_view headers,
   return true;
 }
 
-bool broker_client::pass_on(std::string_view subject, std::string_view headers,
-                            std::string_view body) {
-  if (!socket_.is_open() || waiting_.size() + being_written_.size() > waiting_bytes_max)
-    return false;
+void broker_client::send(std::string_view subject, std::string_view headers,
+                         std::string_view body) {
+  if (!socket_.is_open()) return;
   append_publish(waiting_, {.subject = subject, .reply = {}, .headers = headers, .body = body});
   if (being_written_.empty()) write_waiting();
-  return true;
+}
+
+bool broker_client::is_busy() const noexcept {
+  return socket_.is_open() && waiting_.size() + being_written_.size() > broker_busy_bytes;
 }
 
 void broker_client::when_taken(std::function<void()> user) {
@@ -117,13 +122,16 @@ void broker_client::write(std::string text) {
 }
 
 void broker_client::write_waiting() {
-  being_written_ = std::exchange(waiting_, {});
+  std::exchange(waiting_, {}).swap(being_written_);  // an assignment could keep a large buffer
   if (being_written_.empty()) return;
   boost::asio::async_write(
       socket_, boost::asio::buffer(being_written_),
       [this, self = shared_from_this()](boost::system::error_code error, std::size_t) {
         // After an error, read() finds the end, and before it the broker's reason.
-        if (!error) write_waiting();
+        if (std::exchange(is_reading_paused_, false)) read();
+        if (error) return;
+        write_waiting();
+        if (on_written) on_written();
       });
 }
 

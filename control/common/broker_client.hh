@@ -42,9 +42,14 @@ class broker_client : public std::enable_shared_from_this<broker_client> {
   /// what was published before, or the connection has ended.
   bool publish(std::string_view subject, std::string_view headers, std::string_view body,
                std::string_view reply = {});
-  /// The same in the system account, for a body that may exceed `broker_message_bytes_max`.
-  /// requires: a message of about this size has come through the broker.
-  bool pass_on(std::string_view subject, std::string_view headers, std::string_view body);
+  /// The same without limits, for a caller that paces itself. requires: the broker accepts the
+  /// size.
+  void send(std::string_view subject, std::string_view headers, std::string_view body);
+  /// Sends whole lines of the protocol.
+  void write(std::string text);
+  /// Whether enough waits to keep the socket busy. `on_written` is called when that may have ended.
+  [[nodiscard]] bool is_busy() const noexcept;
+  [[nodiscard]] bool has_room() const noexcept { return waiting_.size() < waiting_bytes_max; }
   /// Subscribes to one more subject, in place of that of the previous call.
   void follow(std::string_view subject);
 
@@ -54,6 +59,8 @@ class broker_client : public std::enable_shared_from_this<broker_client> {
   /// Closes the connection.
   void end();
 
+  std::function<void()> on_written;  ///< may be empty
+
   /// Of messages that the broker has not taken.
   static constexpr std::size_t waiting_bytes_max = 16 * 1024 * 1024;
   /// Of a message from a client. A longer one is ignored.
@@ -62,7 +69,6 @@ class broker_client : public std::enable_shared_from_this<broker_client> {
  private:
   void read();
   void take(std::string_view input);
-  void write(std::string text);
   void write_waiting();
   void confirm();
 
@@ -74,6 +80,7 @@ class broker_client : public std::enable_shared_from_this<broker_client> {
   std::string waiting_;
   std::string being_written_;
   std::size_t last_sid_ = 0;
+  bool is_reading_paused_ = false;
   bool is_following_ = false;         ///< `last_sid_` belongs to follow()
   std::function<void()> when_taken_;  ///< waits for PONG
 };

@@ -38,8 +38,8 @@ service::service(int link_descriptor)
            .on_unsupported = [this](std::uint32_t id) { orders_.on_unsupported(id); },
            .on_event = [this](plane_event event) { on_event(std::move(event)); },
            .on_account_client =
-               [this](const plane::connection_row& client, std::string_view token) {
-                 if (system_) system_->on_client({client, std::string(token)});
+               [this](client_report client) {
+                 if (system_) system_->on_client(std::move(client));
                },
            .on_lame_duck =
                [this] {
@@ -107,7 +107,7 @@ void service::on_hello(const link::greeting& from) {
   enter_sandbox();
   link_.send(plane::encode(plane::ready{}));
   if (system_) link_.send(plane::encode(plane::serve_requests{}));
-  link_.send(plane::encode(plane::watch{}));
+  link_.send(plane::encode(plane::watch{.follows_clients = system_.has_value()}));
   if (cluster_) cluster_->start(memory_->settings());
   send_heartbeat();
 }
@@ -128,6 +128,12 @@ server_access service::access() {
   server_access made{.accounts = [this] { return memory_->directory(); },
                      .peers = {},
                      .send = [this](std::string_view packet) { return link_.send(packet); }};
+  made.recent = [this]() -> const snapshot& {
+    constexpr std::int64_t age_ns_max = 200'000'000;
+    const std::int64_t now_ns = std::chrono::steady_clock::now().time_since_epoch().count();
+    if (!recent_ || now_ns - recent_->monotonic_now_ns > age_ns_max) recent_ = take_snapshot({});
+    return *recent_;
+  };
   // A reload may add an engine.
   made.engine = [this] { return settings::parse(memory_->settings()).engine; };
   if (cluster_ && memory_->has_accounts())
@@ -224,6 +230,7 @@ void service::on_socket(char purpose, connection_source::socket given) {
     if (services_) services_->pass(purpose, given.native_handle());
   } else if (system_) {
     system_->connect(std::move(given));
+    link_.follow_clients();
   }
 }
 
@@ -331,7 +338,9 @@ std::shared_ptr<const snapshot> service::take_snapshot(const rows_wanted& wanted
     const bool is_late = heartbeat_.expiry() <= std::chrono::steady_clock::now();
     if (is_late) link_.send(plane::encode(plane::heartbeat{}));
   };
+  const bool is_lookup_late = wanted.lookup && !refresher_->has_looked_up();
   auto made = std::make_shared<snapshot>(snapshot::take(*memory_, wanted, on_progress));
+  made->is_lookup_late = is_lookup_late;
   made->requests = router_->requests();
   made->login_refusals = router_->login_refusals();
   if (wanted.events) made->events = events_.kept();

@@ -87,6 +87,7 @@ class service {
   std::optional<router> router_;
   std::optional<admission> allowed_;
   std::vector<std::unique_ptr<http_server>> servers_;
+  std::shared_ptr<const snapshot> recent_;  ///< for server_access::recent
   event_list events_;
   own_log log_;
   std::string configured_cluster_;  ///< the name that a server without routes and gateways shows

@@ -210,7 +210,7 @@ result<> server::open_control() {
                         .routes = cluster_.routes(),
                         .link_ports = cluster_.ports(),
                         .orders = orders(),
-                        .list_bytes = budget_.memory.list_bytes(budget_.workers),
+                        .memory = budget_.memory,
                         .engine = &engine_.status()});
 }
 

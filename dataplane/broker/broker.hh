@@ -180,6 +180,9 @@ class broker final : public stream::acceptor {
   /// As places() and summary(), for the leaf connections that have joined an account.
   [[nodiscard]] std::size_t leaf_places() const noexcept;
   [[nodiscard]] std::optional<session_summary> leaf_summary(std::size_t place) const noexcept;
+  /// returns: the place of the client or leaf connection with this id; SIZE_MAX if there is none.
+  [[nodiscard]] std::size_t place_of(std::uint64_t client) const noexcept;
+  [[nodiscard]] std::size_t leaf_place_of(std::uint64_t link) const noexcept;
   /// The number of these connections, and of the subjects and queue groups that their peers want.
   [[nodiscard]] std::size_t leaf_nodes() const noexcept;
   [[nodiscard]] std::size_t leaf_subscriptions() const noexcept;
@@ -190,6 +193,9 @@ class broker final : public stream::acceptor {
   /// Continues the list by about `slots` of work. It has every subscription that stays, some of
   /// them more than once when sessions go or tables grow. returns: whether the list is complete.
   [[nodiscard]] bool list_subscriptions(std::size_t slots, subscription_sink&);
+  /// The same for one client.
+  [[nodiscard]] bool list_subscriptions_of(std::uint64_t client, subscription_walk&,
+                                           std::size_t slots, subscription_sink&) const;
   /// Continues a walk over the match cache by so many slots. returns: whether it is at its end.
   [[nodiscard]] bool walk_some(cache_walk&, std::size_t slots) const noexcept;
   /// The number of accounts that this worker has used. It only grows, and places stay the same.

@@ -1,6 +1,7 @@
 // What monitoring reads from a broker.
 #include "dataplane/broker/broker_parts.hh"
 #include "dataplane/broker/client/client_session.hh"
+#include "dataplane/broker/leaf/leaf_session.hh"
 
 #include <algorithm>
 
@@ -52,6 +53,16 @@ std::optional<session_summary> broker::leaf_summary(std::size_t place) const noe
   return state_->leaf_nodes.summary(place);
 }
 
+std::size_t broker::place_of(std::uint64_t client) const noexcept {
+  const client_session* const found = find_client(state_->by_id, client);
+  return found == nullptr || found->terms().is_control ? SIZE_MAX : found->position;
+}
+
+std::size_t broker::leaf_place_of(std::uint64_t link) const noexcept {
+  const leaf_session* const found = state_->leaf_nodes.find(link);
+  return found == nullptr ? SIZE_MAX : found->position;
+}
+
 std::size_t broker::leaf_nodes() const noexcept {
   return state_->leaf_nodes.joined;
 }
@@ -89,6 +100,13 @@ bool broker::list_subscriptions(std::size_t slots, subscription_sink& sink) {
     slots -= std::min(slots, std::max(done, slots_per_session));
   }
   return false;
+}
+
+bool broker::list_subscriptions_of(std::uint64_t client, subscription_walk& walk, std::size_t slots,
+                                   subscription_sink& sink) const {
+  client_session* const found = find_client(state_->by_id, client);
+  return found == nullptr || !found->is_open() ||
+         found->subscribed().list_some(client, walk, slots, sink);
 }
 
 bool broker::walk_some(cache_walk& walk, std::size_t slots) const noexcept {

@@ -100,6 +100,8 @@ class event_sink {
   /// failed.
   virtual void on_account_client(const session_summary&, const close_reason* /*why*/,
                                  instant /*now*/) noexcept {}
+  /// wirebird-control has published those events up to this number (plane::follow_clients).
+  virtual void on_client_events_published(std::uint64_t /*number*/) noexcept {}
   /// A link that no wirebird-control manages has come or gone.
   virtual void on_link_news(const client_identity&, std::string_view /*text*/) noexcept {}
   /// Something that an operator should know and that concerns no single client.

@@ -1,6 +1,7 @@
 worker_lib = static_library('worker',
   'capture.cc', 'gap_forecast.cc', 'listeners.cc', 'monitoring.cc', 'orders.cc', 'poll_loop.cc',
-  'route_channel.cc', 'status_writer.cc', 'worker.cc', 'worker_thread.cc', 'tls_stages.cc',
+  'route_channel.cc', 'lookup_writer.cc', 'subscription_writer.cc',
+  'status_writer.cc', 'worker.cc', 'worker_thread.cc', 'tls_stages.cc',
   'proxy_stages.cc', 'time_slice.cc', 'traffic_writer.cc', 'token_writer.cc', 'client_command.cc',
   'dialers.cc', 'closed_ring.cc', 'load_reporter.cc',
   include_directories: root_include, cpp_args: packet_path_args,

@@ -6,7 +6,6 @@
 #include "protocol/plane/messages.hh"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <string_view>
 
@@ -47,21 +46,6 @@ using protocol::plane::worker_record;
   row.name.assign(from.peer_name);
   row.route_flow = from.flow;
   return row;
-}
-
-[[nodiscard]] protocol::plane::path_record path_of(const stream::path_facts& from) noexcept {
-  return {.round_trip_ns = static_cast<std::uint64_t>(from.round_trip.count()),
-          .variation_ns = static_cast<std::uint64_t>(from.variation.count()),
-          .timeout_ns = static_cast<std::uint64_t>(from.timeout.count()),
-          .congestion_window = from.congestion_window,
-          .peer_window = from.peer_window,
-          .in_flight = from.in_flight,
-          .retransmitted = from.retransmitted,
-          .segment_bytes = from.segment_bytes,
-          .threshold = from.threshold,
-          .false_alarms = from.false_alarms,
-          .reordered = from.reordered,
-          .window_closed_ns = static_cast<std::uint64_t>(from.window_closed.count())};
 }
 
 [[nodiscard]] protocol::plane::traffic_record record_of(
@@ -127,17 +111,34 @@ connection_row row_of(const broker::session_summary& from, const broker::close_r
   return row;
 }
 
+protocol::plane::path_record path_of(const stream::path_facts& from) noexcept {
+  return {.round_trip_ns = static_cast<std::uint64_t>(from.round_trip.count()),
+          .variation_ns = static_cast<std::uint64_t>(from.variation.count()),
+          .timeout_ns = static_cast<std::uint64_t>(from.timeout.count()),
+          .congestion_window = from.congestion_window,
+          .peer_window = from.peer_window,
+          .in_flight = from.in_flight,
+          .retransmitted = from.retransmitted,
+          .segment_bytes = from.segment_bytes,
+          .threshold = from.threshold,
+          .false_alarms = from.false_alarms,
+          .reordered = from.reordered,
+          .window_closed_ns = static_cast<std::uint64_t>(from.window_closed.count())};
+}
+
 void status_writer::begin(worker& self, std::uint64_t number) noexcept {
   // These bits may belong to a later request, which gets a sweep of its own.
   const std::uint64_t wanted = wanted_.load(std::memory_order_relaxed);
   at_work_on_ = number;
   rows_ = (wanted & protocol::plane::wanted_no_rows) == 0;
   paths_ = rows_ && (wanted & protocol::plane::wanted_paths) != 0;
-  if (paths_) share_.tokens.clear_open();
+  if (rows_) share_.tokens.clear_open();
+  lookups.begin(self.broker);
   places_left_ = rows_ ? self.broker.places() : 0;
   leaves_left_ = rows_ ? self.broker.leaf_places() : 0;
   rows_written_ = 0;
   rows_missing_ = 0;
+  tokens_missing_ = 0;
   cache_ = (wanted & protocol::plane::wanted_cache) != 0;
   cache_walk_ = {};
   const bool has_accounts = (wanted & protocol::plane::wanted_accounts) != 0;
@@ -146,11 +147,19 @@ void status_writer::begin(worker& self, std::uint64_t number) noexcept {
   lists_ = (wanted & protocol::plane::wanted_subscriptions) != 0;
   if (!lists_) return;
   self.broker.begin_listing();
-  list_written_ = 0;
-  list_missing_ = 0;
-  // Odd until the list is complete; readers ignore it until then.
-  protocol::plane::store_word(share_.list, protocol::plane::load_word(share_.list) | 1);
-  std::atomic_thread_fence(std::memory_order_release);
+  list_.begin();
+}
+
+void status_writer::add_row(const broker::session_summary& client,
+                            const connection_row& row) noexcept {
+  if (rows_written_ == share_.row_count) {
+    ++rows_missing_;
+    return;
+  }
+  if ((paths_ || row.has_long_name()) &&
+      !share_.tokens.add_open(client.id, details_of(client, row)))
+    ++tokens_missing_;
+  write_row(share_.rows, rows_written_++, row);
 }
 
 void status_writer::copy_rows(const worker& self) noexcept {
@@ -160,14 +169,9 @@ void status_writer::copy_rows(const worker& self) noexcept {
   for (std::size_t i = 0; i < rows && places_left_ > 0; ++i) {
     const auto summary = self.broker.summary(--places_left_);
     if (!summary) continue;
-    if (rows_written_ == share_.row_count) {
-      ++rows_missing_;
-      continue;
-    }
     connection_row row = row_of(*summary, nullptr, {});
     if (paths_) row.path = path_of(self.broker.facts(places_left_));
-    if (paths_) share_.tokens.add_open(*summary);
-    write_row(share_.rows, rows_written_++, row);
+    add_row(*summary, row);
   }
 }
 
@@ -175,10 +179,7 @@ void status_writer::copy_leaves(const worker& self) noexcept {
   leaves_left_ = std::min(leaves_left_, self.broker.leaf_places());
   for (std::size_t i = 0; i < rows_per_step && leaves_left_ > 0; ++i) {
     const auto summary = self.broker.leaf_summary(--leaves_left_);
-    if (summary && rows_written_ == share_.row_count)
-      ++rows_missing_;
-    else if (summary)
-      write_row(share_.rows, rows_written_++, row_of(*summary, nullptr, {}));
+    if (summary) add_row(*summary, row_of(*summary, nullptr, {}));
   }
 }
 
@@ -204,45 +205,13 @@ void status_writer::copy_accounts(const worker& self) noexcept {
   if (accounts_left_ == 0) store(offsetof(worker_record, account_rows), accounts_written_);
 }
 
-void status_writer::on_subscription(const broker::subscription_summary& one) noexcept {
-  const protocol::plane::subscription_head head{one.client,
-                                                one.delivered,
-                                                one.max,
-                                                static_cast<std::uint32_t>(one.subject.size()),
-                                                static_cast<std::uint32_t>(one.queue.size()),
-                                                static_cast<std::uint32_t>(one.sid.size())};
-  const std::size_t text_size = one.subject.size() + one.queue.size() + one.sid.size();
-  const std::size_t size = sizeof head + (text_size + 7) / 8 * 8;
-  if (size > share_.list_bytes - list_written_) {
-    ++list_missing_;
-    return;
-  }
-  std::uint8_t* at = share_.list + protocol::plane::sequence_bytes + list_written_;
-  protocol::plane::store_words(at, &head, sizeof head);
-  at += sizeof head;
-  std::array<std::uint8_t, 8> word{};
-  std::size_t filled = 0;
-  for (const std::string_view part : {one.subject, one.queue, one.sid}) {
-    for (const char letter : part) {
-      word[filled++] = static_cast<std::uint8_t>(letter);
-      if (filled < word.size()) continue;
-      protocol::plane::store_words(at, word.data(), word.size());
-      at += word.size();
-      filled = 0;
-      word = {};
-    }
-  }
-  if (filled > 0) protocol::plane::store_words(at, word.data(), word.size());
-  list_written_ += size;
-}
-
 void status_writer::list_subscriptions(worker& self) noexcept {
-  if (!self.broker.list_subscriptions(slots_per_step, *this)) return;
+  if (!self.broker.list_subscriptions(slots_per_step, list_)) return;
   lists_ = false;
-  store(offsetof(worker_record, list_bytes), list_written_);
-  store(offsetof(worker_record, list_missing), list_missing_);
+  store(offsetof(worker_record, list_bytes), list_.bytes());
+  store(offsetof(worker_record, list_missing), list_.missing());
   store(offsetof(worker_record, list_refresh), at_work_on_);
-  protocol::plane::store_word(share_.list, protocol::plane::load_word(share_.list) + 1);
+  list_.end();
 }
 
 void status_writer::count_cache(const worker& self) noexcept {
@@ -275,6 +244,7 @@ void status_writer::beat(worker& self, instant now) noexcept {
     store(offsetof(worker_record, send_ring_bytes), recent.send_bytes);
     store(offsetof(worker_record, recent_ring_drops), recent.dropped_frames);
   }
+  store(offsetof(worker_record, arena_limit), self.memory.limit_bytes());
   store(offsetof(worker_record, heartbeat_ns), static_cast<std::uint64_t>(nanoseconds(now)));
 }
 
@@ -285,6 +255,7 @@ bool status_writer::step(worker& self, instant now) noexcept {
     if (asked == done_) return false;
     begin(self, asked);
   }
+  if (lookups.step(self.broker)) return true;
   if (places_left_ > 0)
     copy_rows(self);
   else if (leaves_left_ > 0)
@@ -316,6 +287,7 @@ void status_writer::finish(worker& self, instant now) noexcept {
   if (rows_) {
     store(offsetof(worker_record, connection_rows), rows_written_);
     store(offsetof(worker_record, rows_missing), rows_missing_);
+    store(offsetof(worker_record, tokens_missing), tokens_missing_);
   }
   copy_routes(self);
   if (paths_) store(offsetof(worker_record, facts_refresh), at_work_on_);
@@ -328,7 +300,6 @@ void status_writer::finish(worker& self, instant now) noexcept {
   store(offsetof(worker_record, leaf_subscriptions), self.broker.leaf_subscriptions());
   const std::size_t unread = self.port ? self.port->tcp.input_bytes() : 0;
   store(offsetof(worker_record, arena_used), self.memory.used_bytes() + unread);
-  store(offsetof(worker_record, arena_limit), self.memory.limit_bytes());
   if (self.port) store(offsetof(worker_record, frames_free), self.port->queue.frames().available());
   store(offsetof(worker_record, subscriptions), self.broker.subscriptions());
   rusage thread{};
@@ -343,8 +314,9 @@ void status_writer::finish(worker& self, instant now) noexcept {
 
 void status_writer::on_closed(const broker::session_summary& summary, broker::close_reason reason,
                               instant now) noexcept {
-  const std::uint64_t number = share_.closed->add(row_of(summary, &reason, now));
-  share_.tokens.add_closed(summary, number, share_.closed->capacity());
+  const connection_row row = row_of(summary, &reason, now);
+  const std::uint64_t number = share_.closed->add(row);
+  share_.tokens.add_closed(summary.id, details_of(summary, row), number, share_.closed->capacity());
 }
 
 std::string counter_names(const worker& self) {

@@ -5,7 +5,9 @@
 #include "dataplane/broker/summaries.hh"
 #include "dataplane/worker/client_command.hh"
 #include "dataplane/worker/closed_ring.hh"
+#include "dataplane/worker/lookup_writer.hh"
 #include "dataplane/worker/ring_history.hh"
+#include "dataplane/worker/subscription_writer.hh"
 #include "dataplane/worker/token_writer.hh"
 #include "dataplane/worker/traffic_writer.hh"
 #include "protocol/plane/memory_layout.hh"
@@ -39,17 +41,21 @@ struct status_area {
   std::uint8_t* listing_steps = nullptr;
   traffic_area traffic;
   token_writer tokens;
+  lookup_area found;
 };
 
 /// Writes one worker's figures into the memory that wirebird-control reads, and never waits.
 ///
 /// It copies connections and counters only when a page needs them (`ask()`), a few rows per
 /// iteration, so they cost nothing otherwise. The row of a closed client is written at once.
-class status_writer final : public broker::closed_sink, private broker::subscription_sink {
+class status_writer final : public broker::closed_sink {
  public:
   /// At start, on the main thread. The memory outlives the worker.
   explicit status_writer(const status_area& share) noexcept
-      : traffic(share.traffic), share_(share) {}
+      : traffic(share.traffic),
+        lookups(share.found),
+        share_(share),
+        list_(share.list, share.list_bytes) {}
 
   /// Any thread: requests new figures. refresh_done becomes `number`, or a later one, when they are
   /// written. Numbers increase. It does not wake the worker. `wanted`: bits of
@@ -82,6 +88,7 @@ class status_writer final : public broker::closed_sink, private broker::subscrip
                  instant now) noexcept override;
 
   traffic_writer traffic;  ///< writes every second, whether or not an endpoint is read
+  lookup_writer lookups;   ///< works at the start of a refresh
 
   /// Rows copied per iteration, so that a step takes less than 20 us. With the transport's figures,
   /// which take a system call on kernel sockets, a row takes 1 us and more when there are
@@ -106,12 +113,12 @@ class status_writer final : public broker::closed_sink, private broker::subscrip
   void copy_accounts(const worker&) noexcept;
   void copy_routes(const worker&) noexcept;
   void finish(worker&, instant now) noexcept;
-  void on_subscription(const broker::subscription_summary&) noexcept override;
+  void add_row(const broker::session_summary&, const protocol::plane::connection_row&) noexcept;
 
   status_area share_;
   ring_history rings_;
   std::atomic<std::uint64_t> asked_{0};
-  spsc_ring<client_command, 256> commands_;
+  spsc_ring<client_command, 1024> commands_;
   std::atomic<std::uint64_t> wanted_{0};  ///< bits of the last request
   std::uint64_t at_work_on_ = 0;          ///< number of the current refresh; 0: none
   std::uint64_t done_ = 0;
@@ -121,13 +128,13 @@ class status_writer final : public broker::closed_sink, private broker::subscrip
   std::size_t accounts_left_ = 0;
   std::size_t accounts_written_ = 0;
   std::uint64_t rows_missing_ = 0;
+  std::uint64_t tokens_missing_ = 0;
   bool rows_ = false;   ///< the current refresh includes connections
   bool paths_ = false;  ///< and the transport's figures of each
   bool lists_ = false;  ///< it includes subscriptions, which are not complete yet
   bool cache_ = false;  ///< it includes figures of the match cache, which are not complete yet
   broker::cache_walk cache_walk_;
-  std::size_t list_written_ = 0;  ///< bytes
-  std::uint64_t list_missing_ = 0;
+  subscription_writer list_;
   instant heartbeat_at_{};
 };
 
@@ -135,6 +142,7 @@ class status_writer final : public broker::closed_sink, private broker::subscrip
 [[nodiscard]] protocol::plane::connection_row row_of(const broker::session_summary&,
                                                      const broker::close_reason* why,
                                                      instant now) noexcept;
+[[nodiscard]] protocol::plane::path_record path_of(const stream::path_facts&) noexcept;
 
 /// The names of a worker's counters, one `room.name` per line, in the order of status_writer. Call
 /// it at start, when the worker has its transport.

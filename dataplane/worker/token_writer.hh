@@ -10,11 +10,12 @@
 
 namespace wirebird::worker {
 
-/// returns: the JSON object of protocol/plane/user_tokens.hh; empty if the client has no token.
-[[nodiscard]] std::string user_token_of(const broker::session_summary&);
+/// returns: the JSON object of protocol/plane/user_tokens.hh; empty if the row says everything.
+[[nodiscard]] std::string details_of(const broker::session_summary&,
+                                     const protocol::plane::connection_row&);
 
-/// Writes the user tokens of one worker's clients into the shared memory. Clients without a token
-/// cost one comparison. The worker's thread.
+/// Writes the user tokens and long names of one worker's clients into the shared memory. The
+/// worker's thread.
 class token_writer {
  public:
   using record = protocol::plane::line_record;
@@ -25,9 +26,11 @@ class token_writer {
       : open_(open), closed_(closed) {}
 
   void clear_open() noexcept { open_.clear(); }
-  void add_open(const broker::session_summary&) noexcept;
+  /// `details`: of details_of(). returns: false if they do not fit.
+  bool add_open(std::uint64_t client, const std::string& details) noexcept;
   /// `row`: the number of the connection's row in the closed_ring, which holds `kept` rows.
-  void add_closed(const broker::session_summary&, std::uint64_t row, std::size_t kept) noexcept;
+  void add_closed(std::uint64_t client, const std::string& details, std::uint64_t row,
+                  std::size_t kept) noexcept;
 
  private:
   record open_;

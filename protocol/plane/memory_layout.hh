@@ -65,6 +65,10 @@ enum class section_id : std::uint32_t {
   subjects = 20,
   busy_clients = 21,
   history = 22,
+  // As connections, subscriptions and open_tokens, for the lookups of the last refresh with any.
+  found_connections = 24,
+  found_subscriptions = 25,
+  found_tokens = 26,
 };
 
 struct section_entry {
@@ -110,6 +114,11 @@ struct worker_record {
   std::uint64_t receive_ring_frames;  ///< the recent peak, as of the heartbeat
   std::uint64_t send_ring_bytes;      ///< likewise
   std::uint64_t recent_ring_drops;    ///< of the whole NIC, at the worker of its first queue
+  std::uint64_t lookup_done;          ///< the refresh that the sections `found_*` are of
+  std::uint64_t found_rows;
+  std::uint64_t found_list_bytes;
+  std::uint64_t tokens_missing;         ///< lines that did not fit into open_tokens
+  std::uint64_t client_events_dropped;  ///< of all workers, in the first record; the agent writes
 };
 
 /// A list_record is a sequence and then entries one behind the other, each this head, subject,
@@ -134,6 +143,7 @@ struct row_text {
   void assign(std::string_view text) noexcept {
     size = static_cast<std::uint8_t>(text.copy(characters.data(), Capacity));
   }
+  [[nodiscard]] bool is_full() const noexcept { return size >= Capacity; }
   /// Never beyond the record, whatever the row contains.
   [[nodiscard]] std::string_view view() const noexcept {
     return {characters.data(), size < Capacity ? size : Capacity};
@@ -228,6 +238,11 @@ struct connection_row {
   void set_user(std::string_view whole) noexcept {
     user.assign(whole);
     user_rest.assign(whole.substr(user.view().size()));
+  }
+  /// A name may be cut. The connection's line of user_tokens.hh then has all names in full.
+  [[nodiscard]] bool has_long_name() const noexcept {
+    return name.is_full() || lang.is_full() || version.is_full() || user_rest.is_full() ||
+           tls.subject.is_full();
   }
   [[nodiscard]] std::string whole_user() const {
     return std::string(user.view()).append(user_rest.view());

@@ -45,11 +45,15 @@ struct refresh {
   std::uint64_t wanted = 0;  ///< besides counters and rows of connections: bits named below
   /// Public keys, without separators, of the accounts that the section account_details is to have.
   std::string_view accounts{};
+  std::string_view lookups{};  ///< the bytes of an array of lookup_key
   static constexpr std::size_t key_bytes = 56;
+  static constexpr std::size_t accounts_max = 512;
+  static constexpr std::size_t lookups_max = 4096;
   static void fields(auto& self, auto& of) {
     of.needs(field_tag::number, self.number);
     of.may_have(field_tag::wanted, self.wanted);
-    of.may_have(field_tag::blob, self.accounts, 512 * key_bytes);
+    of.may_have(field_tag::blob, self.accounts, accounts_max * key_bytes);
+    of.may_have(field_tag::lookup_keys, self.lookups, lookups_max * sizeof(std::uint64_t));
   }
 };
 
@@ -62,6 +66,8 @@ inline constexpr std::uint64_t wanted_no_rows = 4;
 inline constexpr std::uint64_t wanted_cache = 8;
 /// Rows of accounts.
 inline constexpr std::uint64_t wanted_accounts = 16;
+/// The subscriptions of the connections that the lookups find.
+inline constexpr std::uint64_t wanted_found_subscriptions = 32;
 
 /// The next control gets this in its hello.
 struct keep_state {
@@ -154,7 +160,16 @@ struct engine_silent {
 /// Events are wanted from now on.
 struct watch {
   static constexpr message_type type = message_type::watch;
-  static void fields(auto&, auto&) {}
+  bool follows_clients = false;  ///< account_client events wait for follow_clients
+  static void fields(auto& self, auto& of) { of.may_have(field_tag::wanted, self.follows_clients); }
+};
+
+/// Control has a new connection to the broker, and wants all unconfirmed account_client events.
+/// It confirms each on that connection, with `INFO {"client_id":NUMBER}` behind the message.
+struct follow_clients {
+  static constexpr message_type type = message_type::follow_clients;
+  std::uint64_t epoch = 0;  ///< numbers the connections of one control
+  static void fields(auto& self, auto& of) { of.needs(field_tag::epoch, self.epoch); }
 };
 
 /// Lets the clients go and ends. Answered by `taken` or `refused`.
@@ -176,7 +191,7 @@ inline constexpr char connection_of_http_client = '+';
 inline constexpr char connection_to_broker = '$';
 inline constexpr char connection_as_client = 'c';
 inline constexpr char listener_of_gateway = 'g';
-/// Of a message that control sends in the system account, headers and payload.
+/// A message of this size fits into the smallest arena, so every broker accepts it from control.
 inline constexpr std::uint32_t broker_message_bytes_max = 2 * 1024 * 1024;
 
 /// The first message. Descriptors with it: the shared memory; a seqpacket socket that gives a
@@ -259,11 +274,17 @@ struct publishers_stalled : client_event {
 /// A client has logged in to an account or left it, or a login has failed.
 struct account_client {
   static constexpr message_type type = message_type::account_client;
-  std::string_view row{};    ///< a connection_row, which grows at its end
-  std::string_view token{};  ///< the JSON object of user_tokens.hh; empty: it has no token
+  std::string_view row{};      ///< a connection_row, which grows at its end
+  std::string_view token{};    ///< the JSON object of user_tokens.hh; may be empty
+  std::uint64_t number = 0;    ///< counts these events from 1; 0: it needs no confirmation
+  std::uint64_t epoch = 0;     ///< of the follow_clients that it answers
+  bool was_announced = false;  ///< the client has had a CONNECT event
   static void fields(auto& self, auto& of) {
     of.needs(field_tag::blob, self.row, event_text_bytes_max);
     of.may_have(field_tag::user_token, self.token, answer_piece_bytes);
+    of.may_have(field_tag::number, self.number);
+    of.may_have(field_tag::epoch, self.epoch);
+    of.may_have(field_tag::was_announced, self.was_announced);
   }
 };
 
@@ -314,7 +335,7 @@ using from_control =
                  close_connection, capture, lame_duck, reload, follow_routes, route_texts,
                  dial_route, register_route, send_to_route, close_route, client_urls, log_line,
                  serve_requests, end_is_told, connect_client, pass_gateway, ask_to_leave,
-                 remote_connections, engine_silent>;
+                 remote_connections, follow_clients, engine_silent>;
 using from_wirebird =
     std::variant<malformed, unknown, unsupported, hello, taken, refused, resync, opened, closed,
                  slow_consumer, configured, account_client, route_opened, route_info, route_connect,

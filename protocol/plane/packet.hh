@@ -23,7 +23,7 @@ namespace wirebird::protocol::plane {
 inline constexpr std::uint32_t link_version = 2;
 /// The longest text of a route (64 KiB) and a short one beside it.
 inline constexpr std::size_t packet_bytes_max = 80 * 1024;
-/// Flag of an answer: more of its text follows in a packet with the same id.
+/// Flag of an answer or an account_client: more of its text follows in another packet.
 inline constexpr std::uint16_t flag_more = 1;
 
 enum class message_type : std::uint16_t {
@@ -74,6 +74,7 @@ enum class message_type : std::uint16_t {
   engine_silent = 50,
   route_confirmed = 55,
   publishers_stalled = 60,
+  follow_clients = 70,
 };
 
 enum class field_tag : std::uint16_t {
@@ -110,6 +111,9 @@ enum class field_tag : std::uint16_t {
   cluster = 40,
   own_websocket_urls = 50,
   other_websocket_urls = 51,
+  epoch = 70,
+  was_announced = 71,
+  lookup_keys = 72,
 };
 
 /// Builds one packet.

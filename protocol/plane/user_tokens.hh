@@ -8,19 +8,17 @@
 #include <cstdint>
 #include <string>
 
-/// What monitoring shows of the user tokens of connections. It does not fit into a connection_row,
-/// so the sections open_tokens and closed_tokens hold one line for each connection that has a
-/// token: its id, a blank, and a JSON object with `jwt`, `issuer_key` and `tags`.
+/// What does not fit into a connection_row. The sections open_tokens and closed_tokens hold one
+/// line for each connection with a user token or a long name: its id, a blank, and a JSON object
+/// with `jwt`, `issuer_key` and `tags`, and with `name`, `lang`, `version`, `user` and `subject`.
 ///
 /// A record has the form of a text_record. Its writer appends lines, and changes the sequence only
 /// when it empties the record, so a reader succeeds while connections come and go. Each worker has
-/// one record of open connections, which it fills anew in each refresh with wanted_paths, and two
+/// one record of open connections, which it fills anew with its rows, and two
 /// of closed ones, which it fills in turn.
 namespace wirebird::protocol::plane {
 
 inline constexpr std::size_t closed_token_records = 2;
-/// Of the JSON object. A token that would exceed it is left out.
-inline constexpr std::size_t user_token_bytes_max = 16 * 1024;
 
 /// Writes one record. One thread.
 class line_record {

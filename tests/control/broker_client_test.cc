@@ -84,11 +84,14 @@ TEST(system_service, an_account_with_too_many_requests_takes_nothing_from_others
   order_sender orders(loop, wirebird);
   const auto accounts = std::make_shared<const account_directory>(
       std::vector<account_directory::entry>{{"$G"}, {"A"}});
-  system_service service(loop, "N1", orders, {[accounts] { return accounts; }, {}, {}, {}, {}},
-                         [&pages](const page_plan& plan, const auto&) {
-                           // The periodic statistics list no connections, and do not count.
-                           if (plan.rows.open) ++pages;
-                         });
+  const snapshot recent;
+  system_service service(
+      loop, "N1", orders,
+      {[accounts] { return accounts; }, {}, {}, {}, {}, [&]() -> auto& { return recent; }},
+      [&pages](const page_plan& plan, const auto&) {
+        // The periodic statistics list no connections, and do not count.
+        if (plan.rows.open) ++pages;
+      });
   boost::asio::local::stream_protocol::socket control(loop);
   boost::asio::local::stream_protocol::socket broker(loop);
   boost::asio::local::connect_pair(control, broker);
@@ -102,9 +105,9 @@ TEST(system_service, an_account_with_too_many_requests_takes_nothing_from_others
     loop.poll();
     return pages;
   };
-  EXPECT_EQ(ask("ACCOUNT.$G.CONNZ", "_R_.ABCDEF.61", 300), system_service::of_account_max);
-  EXPECT_EQ(ask("ACCOUNT.A.CONNZ", "_R_.ABCDEF.62", 300), system_service::of_account_max);
-  EXPECT_EQ(ask("SERVER.PING.CONNZ", "inbox", 300), system_service::under_way_max);
+  EXPECT_EQ(ask("ACCOUNT.$G.CONNZ", "_R_.ABCDEF.61", 300), request_queue::running_per_account_max);
+  EXPECT_EQ(ask("ACCOUNT.A.CONNZ", "_R_.ABCDEF.62", 300), request_queue::running_per_account_max);
+  EXPECT_EQ(ask("SERVER.PING.CONNZ", "inbox", 300), request_queue::running_max);
 }
 
 TEST(engine_reports, describe_the_engine_until_it_ends_exits_or_falls_silent) {

@@ -2,7 +2,7 @@ test('control', executable('control_test', 'cluster/cluster_test.cc', 'cluster/d
   'cluster/link_table_test.cc', 'cluster/resolver_test.cc',
   'broker_client_test.cc', 'commands/render_test.cc', 'discovery/types_test.cc',
   'go_text_test.cc', 'latency_test.cc', 'link_test.cc', 'memory_view_test.cc', 'networks_test.cc',
-  'own_log_test.cc', 'refresher_test.cc', 'remote_clients_test.cc',
+  'own_log_test.cc', 'refresher_test.cc', 'remote_clients_test.cc', 'request_queue_test.cc',
   'router_test.cc', 'sandbox_test.cc', 'shortage_test.cc', 'monitor_logins_test.cc',
   cpp_args: test_args, dependencies: [commands_dep, control_dep, gtest_dep],
   override_options: in_test_groups), timeout: 300)
@@ -35,7 +35,7 @@ foreach name : ['access', 'capture', 'commands/balancer', 'commands/messages',
   'mixed/core_requests', 'mixed/jetstream_clients', 'mixed/joining',
   'faults', 'load', 'metrics', 'operators', 'pages', 'port', 'requests', 'rights', 'routes',
   'secrets', 'services/abuse', 'services/catalogue', 'services/gateway', 'settings', 'skew',
-  'start', 'xdp_rights', 'insight/login', 'closed', 'io_uring']
+  'start', 'xdp_rights', 'insight/login', 'closed', 'io_uring', 'presence', 'system_requests']
   test('control_' + name.underscorify(), find_program('python3'), args: files(name + '_test.py'),
     env: pages_environment, depends: [wirebird_exe, control_exe, client_exe, wirebird_bench],
     suite: ['system', 'control'], timeout: 300,

@@ -237,8 +237,8 @@ def test_a_server_without_storage_is_no_leader():
                ({'code': 501, 'description': text}, {'error': text}))
     for number in range(700):
         operator.send(f'SUB {number}.{"x" * 3500} long{number}\r\n')
-    error = operator.ask('SERVER.PING.CONNZ', subscriptions=True)['error']
-    assert 'exceeds 2 MiB' in error['description'], error
+    listed, = operator.ask('SERVER.PING.CONNZ', subscriptions=True)['data']['connections']
+    assert len(listed['subscriptions_list']) >= 700
 
 
 if __name__ == '__main__':

@@ -74,7 +74,7 @@ def test_no_token_is_shown_that_could_log_in_or_that_was_refused():
         large = minting.user(user, account.key, name='x' * 20_000, tags=['large'])
         clients = [Client(node, each, user) for each in (by_scope, elsewhere, large)]
         lab.expect([each.outcome for each in clients], ['PONG', REFUSED, 'PONG'])
-        wait_for_row(node, clients[2],
+        wait_for_row(node, clients[2], {'jwt': large} |
                      {'issuer_key': account.public, 'name_tag': 'account', 'tags': ['large']})
         again = account.log_in(node)
         again.send(f'CONNECT {json.dumps({"jwt": elsewhere})}\r\n')

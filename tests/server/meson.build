@@ -1,6 +1,6 @@
 test('server', executable('server_test',
   'access_summary_test.cc', 'broker_rules_test.cc', 'budget_test.cc', 'cgroups_test.cc',
-  'control_connection_test.cc',
+  'control_connection_test.cc', 'client_event_queue_test.cc',
   'event_feed_test.cc', 'event_log_test.cc', 'free_memory_test.cc', 'identity_test.cc',
   'line_limit_test.cc', 'log_file_test.cc', 'log_test.cc', 'log_writer_test.cc',
   'login_helper_test.cc', 'login_turns_test.cc', 'machine_test.cc', 'open_files_test.cc',

@@ -138,12 +138,10 @@ bool is_wanted(const snapshot& from, const row& one, const connz_options& option
   const bool is_member = is_in_account(from, one, options);
   if (options.cid != 0) return one.cid == options.cid && (is_member || !options.is_for_account);
   if (!is_member) return false;
-  if (!options.user.empty() && one.whole_user() != options.user) return false;
-  if (!options.mqtt_client.empty()) {
-    decltype(one.name) wanted{};  // cut as the row has cut it
-    wanted.assign(options.mqtt_client);
-    if (!is_mqtt(one) || one.name.view() != wanted.view()) return false;
-  }
+  if (!options.user.empty() && from.names_of(one).user != options.user) return false;
+  if (!options.mqtt_client.empty() &&
+      (!is_mqtt(one) || from.names_of(one).name != options.mqtt_client))
+    return false;
   if (options.filter_subject.empty() || one.stop_ns != 0) return true;
   return std::ranges::any_of(from.listed_of(one.cid), [&](const listed_subscription& each) {
     return protocol::overlap(each.subject, options.filter_subject);
@@ -154,6 +152,17 @@ struct selection {
   row_list chosen;
   std::size_t total = 0;  ///< connections of the account in that state, before other filters
 };
+
+/// The number of open connections for which is_in_account() holds, without their rows.
+std::size_t count_open(const snapshot& from, const connz_options& options) {
+  if (options.account.empty()) return from.clients();
+  const std::uint64_t members = from.statistics_of(options.account).clients;
+  if (options.account != global_account || options.is_for_account) return members;
+  std::uint64_t without_login = from.clients();
+  for (const account_statistics& each : from.account_totals)
+    without_login -= std::min(without_login, each.clients);
+  return members + without_login;
+}
 
 selection select(const snapshot& from, const connz_options& options) {
   selection made;
@@ -167,6 +176,7 @@ selection select(const snapshot& from, const connz_options& options) {
   // As in nats-server, `cid` with any state finds closed connections only.
   const bool closed_only = options.cid != 0 && options.state == connection_state::all;
   if (options.state != connection_state::closed) look(from.connections, !closed_only);
+  if (from.is_lookup) made.total = std::max(made.total, count_open(from, options));
   if (options.state != connection_state::open) look(from.closed, true);
   return made;
 }
@@ -188,6 +198,7 @@ page no_account(const snapshot& from, const connz_options& options) {
 
 page render_connz(const snapshot& from, const connz_options& options) {
   check_sort(options);
+  if (from.is_lookup_late) throw bad_query(late_lookup_error);
   const bool is_known = options.account.empty() || from.accounts->has(options.account);
   if (!is_known) return no_account(from, options);
   auto [chosen, total] = select(from, options);
@@ -213,12 +224,18 @@ page render_connz(const snapshot& from, const connz_options& options) {
 
 page_plan plan_with(connz_options options) {
   const bool open = options.state != connection_state::closed;
-  const rows_wanted wanted{.open = open,
-                           .paths = open,
-                           .closed = options.state != connection_state::open,
-                           .subscriptions = options.subscriptions != subscription_detail::none ||
-                                            !options.filter_subject.empty(),
-                           .user_tokens = options.with_auth};
+  rows_wanted wanted{.open = open,
+                     .paths = open,
+                     .closed = options.state != connection_state::open,
+                     .subscriptions = open && (options.subscriptions != subscription_detail::none ||
+                                               !options.filter_subject.empty()),
+                     .user_tokens = options.with_auth};
+  const std::string& name = options.mqtt_client.empty() ? options.user : options.mqtt_client;
+  if (open && (options.cid != 0 || !name.empty())) {
+    wanted.lookup =
+        options.cid != 0 ? options.cid : protocol::plane::name_key(options.account, name);
+    wanted.accounts = !options.account.empty();
+  }
   const auto render = [options = std::move(options)](const snapshot& from) {
     return render_connz(from, options);
   };

@@ -55,8 +55,8 @@ void add_event(json_text& out, const snapshot& from, const plane_event& one,
   out.add_unless_empty("ip", one.address);
   out.add_unless_zero("port", one.port);
   if (client != nullptr) {
-    out.add_unless_empty("name", client->name.view());
-    out.add_unless_empty("user", client->whole_user());
+    out.add_unless_empty("name", from.names_of(*client).name);
+    out.add_unless_empty("user", from.names_of(*client).user);
     if (!client->account.view().empty()) out.add("account", from.account_of(*client));
   } else {
     out.add_unless_empty("name", one.name);

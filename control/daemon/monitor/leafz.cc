@@ -18,7 +18,7 @@ void add_leaf(json_text& out, const snapshot& from, const protocol::plane::conne
               bool with_subjects) {
   out.begin_object();
   out.add("id", one.cid);
-  out.add("name", one.name.view());
+  out.add("name", from.names_of(one).name);
   out.add("is_spoke", one.leaf == protocol::plane::leaf_role::spoke);
   out.add("account", from.account_of(one));
   out.add("ip", address_text(one.address));
@@ -38,7 +38,7 @@ void add_leaf(json_text& out, const snapshot& from, const protocol::plane::conne
   out.add("start", go_time(from.wall_ns(one.start_ns)));
   out.add("pending_bytes", one.pending_bytes);
   out.add("is_websocket", one.speaks == protocol::plane::client_protocol::websocket);
-  out.add_unless_empty("user", one.whole_user());
+  out.add_unless_empty("user", from.names_of(one).user);
   out.add_unless_empty("tls_version", one.tls.version.view());
   out.end_object();
   out.end_object();

@@ -154,6 +154,19 @@ void add_server(metrics_text& out, const snapshot& from, const engine_query& eng
       "monitor_login_refusals_total", metric_type::counter,
       "monitoring requests whose login was missing, wrong, or throttled after too many guesses");
   for (const auto& [reason, count] : from.login_refusals) out.add({{"reason", reason}}, count);
+  using record = protocol::plane::worker_record;
+  const auto sum = [&from](std::uint64_t record::*field) {
+    std::uint64_t total = 0;
+    for (const record& each : from.workers) total += each.*field;
+    return total;
+  };
+  out.begin("client_events_dropped_total", metric_type::counter,
+            "client events for $SYS that were dropped because too many were waiting");
+  out.add({}, sum(&record::client_events_dropped));
+  out.begin("monitor_omitted_entries", metric_type::gauge,
+            "connections, subscriptions and tokens for which the latest lists had no memory");
+  out.add({},
+          sum(&record::rows_missing) + sum(&record::list_missing) + sum(&record::tokens_missing));
 }
 
 /// One sample for each route. `value_of`: from the figures of a route.

@@ -14,9 +14,6 @@ namespace {
 
 namespace plane = protocol::plane;
 
-/// An order needs the current list of connections.
-const rows_wanted connections{.open = true, .all_new = true};
-
 page client_page(unsigned status, std::uint64_t client, const char* state) {
   json_text out;
   out.begin_object();
@@ -92,23 +89,26 @@ void operator_orders::start_capture(const capture_order& wanted, http_server::re
 
 bool operator_orders::has_client(std::uint64_t client) const {
   for (std::size_t i = 0; i < memory_.workers(); ++i)
-    if (std::ranges::any_of(memory_.connections(i),
+    if (std::ranges::any_of(memory_.found(i),
                             [client](const auto& row) { return row.cid == client; }))
       return true;
   return false;
 }
 
 void operator_orders::close_client(std::uint64_t client, http_server::respond respond) {
-  refresher_.refresh(connections, [this, client, respond = std::move(respond)](batch&) {
+  const rows_wanted wanted{.open = true, .lookup = client};
+  refresher_.refresh(wanted, [this, client, wanted, respond = std::move(respond)](batch&) {
+    if (!refresher_.has_looked_up()) return respond(error_page(504, late_lookup_error));
     if (!has_client(client)) {
       respond(client_page(404, client, "unknown"));
       return;
     }
     // The answer comes from the list of connections: it says whether the connection has gone.
     sender_.send(plane::close_connection{client}, [](order_result, std::string_view) {});
-    refresher_.refresh(connections, [this, client, respond](batch&) {
-      respond(has_client(client) ? client_page(202, client, "closing")
-                                 : client_page(200, client, "closed"));
+    refresher_.refresh(wanted, [this, client, respond](batch&) {
+      respond(!refresher_.has_looked_up() || has_client(client)
+                  ? client_page(202, client, "closing")
+                  : client_page(200, client, "closed"));
     });
   });
 }

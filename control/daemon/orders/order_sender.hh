@@ -34,7 +34,7 @@ class order_sender {
   template <typename Order>
   void send(const Order& order, callback done) {
     constexpr bool is_reload = std::is_same_v<Order, protocol::plane::reload>;
-    link_.send(protocol::plane::encode(order, open(std::move(done), is_reload)));
+    link_.post(protocol::plane::encode(order, open(std::move(done), is_reload)));
   }
 
   void on_answer(std::uint32_t id, bool is_accepted, std::string_view text);

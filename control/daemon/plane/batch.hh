@@ -16,7 +16,8 @@ class batch {
  public:
   /// `take`: makes a snapshot with these rows; called for the first page that wants them.
   template <typename Take>
-  [[nodiscard]] std::shared_ptr<const snapshot> get(const rows_wanted& wanted, Take take) {
+  [[nodiscard]] std::shared_ptr<const snapshot> get(rows_wanted wanted, Take take) {
+    if (wanted.lookup) wanted.lookup = 0;  // one snapshot has the rows of all lookups
     const auto same = std::ranges::find(taken_, wanted, &picture::first);
     if (same != taken_.end()) return same->second;
     return taken_.emplace_back(wanted, take(wanted)).second;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "protocol/plane/memory_layout.hh"
 #include "protocol/plane/messages.hh"
 
 #include <concepts>
@@ -34,6 +35,13 @@ struct plane_event {
  private:
   [[nodiscard]] static plane_event about_client(protocol::plane::message_type,
                                                 const protocol::plane::client_event&);
+};
+
+/// A client that has come or gone, or whose login has failed; see plane::account_client.
+struct client_report : protocol::plane::connection_row {
+  std::string token;
+  std::uint64_t number = 0;
+  bool was_announced = false;
 };
 
 /// The latest events. On the loop.

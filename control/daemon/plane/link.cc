@@ -93,7 +93,9 @@ void link::take_known(const plane::message_view& message, const plane::from_wire
                  [&](const plane::slow_consumer& one) { note(one); },
                  [&](const plane::publishers_stalled& one) { note(one); },
                  [&](const plane::configured& one) { note(one); },
-                 [&](const plane::account_client& one) { take_client(one); },
+                 [&](const plane::account_client& one) {
+                   take_client(one, (message.flags() & plane::flag_more) != 0);
+                 },
                  [&](const plane::lame_duck_began&) {
                    if (callbacks_.on_lame_duck) callbacks_.on_lame_duck();
                  },
@@ -108,10 +110,21 @@ void link::take_known(const plane::message_view& message, const plane::from_wire
              said);
 }
 
-void link::take_client(const plane::account_client& client) {
+void link::take_client(const plane::account_client& client, bool has_more) {
+  if (client.epoch != 0 && client.epoch != epoch_) return;
+  client_details_.append(client.token);
+  if (has_more) return;
   plane::connection_row row{};
   std::memcpy(&row, client.row.data(), std::min(client.row.size(), sizeof row));
-  if (callbacks_.on_account_client) callbacks_.on_account_client(row, client.token);
+  client_report report{row, std::exchange(client_details_, {}), client.number,
+                       client.was_announced};
+  if (callbacks_.on_account_client) callbacks_.on_account_client(std::move(report));
+}
+
+void link::follow_clients() {
+  client_details_.clear();
+  posted_.push_back(plane::encode(plane::follow_clients{++epoch_}));
+  if (posted_.size() == 1) send_posted();
 }
 
 // The packets of one answer are consecutive.
@@ -122,6 +135,22 @@ void link::take_answer(const plane::message_view& message, bool is_taken, std::s
   if ((message.flags() & plane::flag_more) != 0) return;
   const std::string whole = std::exchange(parts_, {});
   callbacks_.on_answer(message.id(), is_taken, whole);
+}
+
+void link::post(std::string packet) {
+  constexpr std::size_t posted_max = 4096;  // more than the requests that can be in progress
+  if (posted_.size() >= posted_max) return;
+  posted_.push_back(std::move(packet));
+  if (posted_.size() == 1) send_posted();
+}
+
+void link::send_posted() {
+  while (!posted_.empty() && (send(posted_.front()) || errno != EAGAIN)) posted_.pop_front();
+  if (posted_.empty()) return;
+  socket_.async_wait(boost::asio::posix::stream_descriptor::wait_write,
+                     [this](boost::system::error_code error) {
+                       if (!error) send_posted();
+                     });
 }
 
 bool link::send(std::string_view packet) {

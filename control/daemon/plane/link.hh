@@ -5,6 +5,7 @@
 #include "protocol/plane/messages.hh"
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <span>
 #include <string>
@@ -33,10 +34,7 @@ class link {
     /// wirebird is older than the message with this id and does not know its type.
     std::function<void(std::uint32_t id)> on_unsupported;
     std::function<void(plane_event)> on_event;
-    /// A client of an account has come or gone, or a login has failed. `token`: as in
-    /// protocol::plane::account_client.
-    std::function<void(const protocol::plane::connection_row&, std::string_view token)>
-        on_account_client{};
+    std::function<void(client_report)> on_account_client{};
     std::function<void()> on_lame_duck{};
     /// The server is about to end and wants to hear `end_is_told`.
     std::function<void()> on_ending{};
@@ -54,6 +52,11 @@ class link {
   void start() { wait(); }
   /// returns: false when the socket's buffer is full; then nothing was sent.
   bool send(std::string_view packet);
+  /// Sends the packet as soon as the buffer has room. Its sender needs a timeout, because the queue
+  /// is bounded against a wirebird that hangs.
+  void post(std::string packet);
+  /// Asks for all unconfirmed client events, and ignores those that are still on their way.
+  void follow_clients();
 
  private:
   void wait();
@@ -62,7 +65,8 @@ class link {
   void take(std::span<const char> packet, std::vector<int> descriptors);
   void take_hello(const protocol::plane::hello&, std::vector<int> descriptors);
   void take_known(const protocol::plane::message_view&, const protocol::plane::from_wirebird&);
-  void take_client(const protocol::plane::account_client&);
+  void take_client(const protocol::plane::account_client&, bool has_more);
+  void send_posted();
   void take_answer(const protocol::plane::message_view&, bool is_taken, std::string_view text);
 
   boost::asio::posix::stream_descriptor socket_;
@@ -70,6 +74,9 @@ class link {
   bool greeted_ = false;
   std::uint32_t in_parts_ = 0;  ///< id of the answer that has come in part
   std::string parts_;
+  std::deque<std::string> posted_;
+  std::uint64_t epoch_ = 0;
+  std::string client_details_;  ///< of an event that has come in part
 };
 
 }  // namespace wirebird::control

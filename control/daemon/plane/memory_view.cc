@@ -202,6 +202,16 @@ std::vector<plane::connection_row> memory_view::connections(std::size_t worker_i
               worker(worker_index).connection_rows);
 }
 
+bool memory_view::has_lookups() const noexcept {
+  return at(plane::section_id::found_connections).count > 0;
+}
+
+std::vector<plane::connection_row> memory_view::found(std::size_t worker_index) const {
+  if (!has_lookups()) return connections(worker_index);
+  return rows(at(plane::section_id::found_connections), worker_index,
+              worker(worker_index).found_rows);
+}
+
 std::vector<plane::connection_row> memory_view::routes(std::size_t worker_index) const {
   return rows(at(plane::section_id::routes), worker_index, worker(worker_index).route_rows);
 }
@@ -216,10 +226,12 @@ std::vector<std::uint64_t> memory_view::histogram(plane::section_id which,
   return counts;
 }
 
-std::string memory_view::subscriptions(std::size_t worker_index) const {
-  const section& where = at(plane::section_id::subscriptions);
+std::string memory_view::subscriptions(std::size_t worker_index, bool of_lookups) const {
+  const section& where =
+      at(of_lookups ? plane::section_id::found_subscriptions : plane::section_id::subscriptions);
   if (worker_index >= where.count) return "";
-  const std::uint64_t size = worker(worker_index).list_bytes;
+  const std::uint64_t size =
+      of_lookups ? worker(worker_index).found_list_bytes : worker(worker_index).list_bytes;
   if (size % 8 != 0 || size > where.stride - plane::sequence_bytes) return "";
   std::string bytes(size, '\0');
   if (!plane::read_locked(record(where, worker_index), bytes.data(), size)) return "";

@@ -38,6 +38,10 @@ class memory_view {
   [[nodiscard]] std::uint64_t settings_version() const noexcept;
   /// returns: the worker's open connections as of its last refresh.
   [[nodiscard]] std::vector<protocol::plane::connection_row> connections(std::size_t worker) const;
+  /// An older wirebird has no lookups; found() is then the same as connections().
+  [[nodiscard]] bool has_lookups() const noexcept;
+  /// returns: the open connections that the worker's last lookups have found.
+  [[nodiscard]] std::vector<protocol::plane::connection_row> found(std::size_t worker) const;
   /// returns: the worker's closed connections, oldest first, as many as its ring holds.
   [[nodiscard]] std::vector<protocol::plane::connection_row> closed(std::size_t worker) const;
   /// returns: the worker's routes as of its last refresh.
@@ -60,7 +64,7 @@ class memory_view {
                                                      std::size_t worker) const;
   /// returns: the worker's list of subscriptions as of the last refresh that wanted it, unchecked;
   /// see protocol/plane/memory_layout.hh. Empty while the worker writes it.
-  [[nodiscard]] std::string subscriptions(std::size_t worker) const;
+  [[nodiscard]] std::string subscriptions(std::size_t worker, bool of_lookups = false) const;
   /// returns: those that were written of `count` rows in the worker's share of a section of
   /// protocol/plane/traffic_layout.hh. The share is a ring, in which `last` is the last row read.
   template <typename Row>

@@ -18,14 +18,19 @@ std::uint64_t bits_of(const rows_wanted& wanted) noexcept {
 }  // namespace
 
 void refresher::refresh(const rows_wanted& wanted, callback done) {
-  waiting_for_ |= wanted;
-  waiting_.push_back(std::move(done));
+  waiting_.emplace_back(wanted, std::move(done));
   if (served_.empty()) start();
 }
 
 bool refresher::is_done() const noexcept {
   for (std::size_t i = 0; i < memory_.workers(); ++i)
     if (memory_.worker(i).refresh_done != number_) return false;
+  return true;
+}
+
+bool refresher::has_looked_up() const noexcept {
+  for (std::size_t i = 0; i < memory_.workers() && memory_.has_lookups(); ++i)
+    if (memory_.worker(i).lookup_done != number_) return false;
   return true;
 }
 
@@ -39,8 +44,26 @@ rows_wanted refresher::without_those_at_rest(rows_wanted wanted) const noexcept 
 }
 
 void refresher::start() {
-  served_ = std::exchange(waiting_, {});
-  at_work_on_ = without_those_at_rest(std::exchange(waiting_for_, {}));
+  using message = protocol::plane::refresh;
+  rows_wanted all;
+  std::string keys;
+  std::uint64_t lookup_bits = 0;
+  // What exceeds one message waits for the next refresh.
+  for (; !waiting_.empty() && served_.size() < message::lookups_max &&
+         all.account_keys.size() < message::accounts_max * message::key_bytes;
+       waiting_.pop_front()) {
+    auto& [wanted, done] = waiting_.front();
+    if (wanted.lookup && memory_.has_lookups()) {
+      keys.append(reinterpret_cast<const char*>(&*wanted.lookup), sizeof *wanted.lookup);
+      if (wanted.subscriptions) lookup_bits = protocol::plane::wanted_found_subscriptions;
+      wanted.open = wanted.paths = wanted.subscriptions = false;
+    } else if (wanted.lookup) {
+      wanted.all_new = true;
+    }
+    all |= wanted;
+    served_.push_back(std::move(done));
+  }
+  at_work_on_ = without_those_at_rest(std::move(all));
   give_up_at_ = clock::now() + patience;
   // Greater than any number that this control or an earlier one has used.
   number_ =
@@ -48,8 +71,10 @@ void refresher::start() {
   spent_ns_.clear();
   for (std::size_t i = 0; i < memory_.workers(); ++i)
     spent_ns_.push_back(memory_.worker(i).listing_ns);
-  link_.send(protocol::plane::encode(protocol::plane::refresh{
-      .number = number_, .wanted = bits_of(at_work_on_), .accounts = at_work_on_.account_keys}));
+  link_.post(encode(message{.number = number_,
+                            .wanted = bits_of(at_work_on_) | lookup_bits,
+                            .accounts = at_work_on_.account_keys,
+                            .lookups = keys}));
   look();
 }
 
@@ -78,8 +103,10 @@ void refresher::look() {
   if (done || clock::now() >= give_up_at_) {
     if (done) finish();
     batch together;
-    for (const callback& each : std::exchange(served_, {})) each(together);
-    if (!waiting_.empty() && served_.empty()) start();
+    // The next refresh overwrites the rows, so it begins only after the last callback.
+    for (const callback& each : served_) each(together);
+    served_.clear();
+    if (!waiting_.empty()) start();
     return;
   }
   timer_.expires_after(look_every);

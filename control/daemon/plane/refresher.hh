@@ -8,7 +8,9 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <functional>
+#include <utility>
 #include <vector>
 
 #include <boost/asio/io_context.hpp>
@@ -48,6 +50,8 @@ class refresher {
   /// Calls back when every worker has written its figures after this call, or after `patience`;
   /// then some figures are older. Lists that rest stay as they are, unless `wanted.all_new`.
   void refresh(const rows_wanted& wanted, callback);
+  /// During a callback: whether all workers have finished the lookups in time.
+  [[nodiscard]] bool has_looked_up() const noexcept;
 
   /// Longer than a machine stalls in normal operation.
   static constexpr auto patience = std::chrono::seconds(3);
@@ -63,8 +67,7 @@ class refresher {
   link& link_;
   const memory_view& memory_;
   boost::asio::steady_timer timer_;
-  std::vector<callback> waiting_;  ///< for the next refresh
-  rows_wanted waiting_for_;
+  std::deque<std::pair<rows_wanted, callback>> waiting_;  ///< for the next refresh
   rows_wanted at_work_on_;
   rest rows_;
   rest lists_;

@@ -2,8 +2,10 @@
 
 #include "control/daemon/plane/older_accounts.hh"
 #include "control/daemon/plane/route_rows.hh"
+#include "protocol/json_reader.hh"
 
 #include <algorithm>
+#include <array>
 #include <charconv>
 #include <chrono>
 #include <cstdlib>
@@ -77,9 +79,15 @@ void add_tokens(snapshot& to, const memory_view& memory, const rows_wanted& want
   if (!wanted.account_keys.empty())
     to.account_details = std::make_shared<const account_directory>(
         account_directory::parse(memory.account_details()));
-  if (!wanted.user_tokens) return;
+  const auto has_long_name = [](const connection_rows& rows) {
+    return std::ranges::any_of(rows, &protocol::plane::connection_row::has_long_name);
+  };
+  if (!wanted.user_tokens && !has_long_name(to.connections) && !has_long_name(to.leaves) &&
+      !has_long_name(to.closed))
+    return;
   std::vector<std::string> texts;
-  if (wanted.open) texts = memory.user_tokens(section_id::open_tokens);
+  if (wanted.open)
+    texts = memory.user_tokens(to.is_lookup ? section_id::found_tokens : section_id::open_tokens);
   if (wanted.closed)
     for (std::string& each : memory.user_tokens(section_id::closed_tokens))
       texts.push_back(std::move(each));
@@ -127,6 +135,22 @@ subscription_lists in_order(std::vector<std::string> texts) {
 
 }  // namespace
 
+connection_names::connection_names(const protocol::plane::connection_row& row,
+                                   std::string_view details)
+    : name(row.name.view()),
+      lang(row.lang.view()),
+      version(row.version.view()),
+      user(row.whole_user()),
+      certificate_subject(row.tls.subject.view()) {
+  if (!row.has_long_name() || details.empty()) return;
+  const std::array<protocol::json_member, 5> members{{{"name", &name},
+                                                      {"lang", &lang},
+                                                      {"version", &version},
+                                                      {"user", &user},
+                                                      {"subject", &certificate_subject}}};
+  static_cast<void>(protocol::read_json_object(details, members));
+}
+
 settings settings::parse(const std::string& json) {
   return protocol::plane::read_settings<settings>(json);
 }
@@ -142,6 +166,7 @@ std::int64_t snapshot::wall_ns(std::int64_t monotonic_ns) const noexcept {
 snapshot snapshot::take(const memory_view& memory, const rows_wanted& wanted,
                         const std::function<void()>& on_progress) {
   snapshot made;
+  made.is_lookup = wanted.lookup && memory.has_lookups();
   made.now_ns = nanoseconds_now<std::chrono::system_clock>();
   made.monotonic_now_ns = nanoseconds_now<std::chrono::steady_clock>();
   made.server = settings::parse(memory.settings());
@@ -153,7 +178,8 @@ snapshot snapshot::take(const memory_view& memory, const rows_wanted& wanted,
     made.latency.emplace_back(memory.histogram(protocol::plane::section_id::latency, i));
     made.loops.emplace_back(memory.histogram(protocol::plane::section_id::loop_time, i));
     made.listing.emplace_back(memory.histogram(protocol::plane::section_id::listing_time, i));
-    if (wanted.open) append(made.connections, memory.connections(i));
+    if (wanted.open)
+      append(made.connections, made.is_lookup ? memory.found(i) : memory.connections(i));
     if (wanted.closed) append(made.closed, memory.closed(i));
     append(made.routes, memory.routes(i));
     add_traffic_rows(made, memory, i, wanted);
@@ -162,7 +188,7 @@ snapshot snapshot::take(const memory_view& memory, const rows_wanted& wanted,
   if (wanted.subscriptions) {
     std::vector<std::string> texts;
     for (std::size_t i = 0; i < memory.workers(); ++i) {
-      texts.push_back(memory.subscriptions(i));
+      texts.push_back(memory.subscriptions(i, made.is_lookup));
       on_progress();
     }
     made.lists = std::async(std::launch::deferred, in_order, std::move(texts));

@@ -73,6 +73,16 @@ struct user_token_lists {
   std::map<std::uint64_t, std::string_view> by_connection;  ///< views into `texts`
 };
 
+/// The names of a connection in their full length.
+struct connection_names {
+  /// `details`: its JSON object of protocol/plane/user_tokens.hh; may be empty.
+  connection_names(const protocol::plane::connection_row&, std::string_view details);
+
+  std::string name, lang, version, user, certificate_subject;
+};
+
+inline constexpr const char* late_lookup_error = "a worker has not answered in time";
+
 /// The sum of an account's rows over all workers.
 struct account_statistics : protocol::plane::account_row {
   account_statistics() : account_row{} {}
@@ -127,6 +137,8 @@ struct snapshot {
   double cpu_seconds = 0;
   std::uint64_t memory_bytes = 0;                 ///< without the storage engine
   std::shared_ptr<const streams::sample> stored;  ///< null until a storage engine has answered
+  bool is_lookup = false;       ///< the lists of open connections have only what lookups have found
+  bool is_lookup_late = false;  ///< a worker has not finished them in time
   bool is_engine_silent = false;
   /// The JSON object `feature_flags` of the storage engine; empty if the engine has reported none.
   std::string engine_feature_flags;
@@ -144,6 +156,9 @@ struct snapshot {
   [[nodiscard]] std::span<const listed_subscription> listed_of(std::uint64_t cid) const;
   /// returns: the JSON object about a client's token, if rows_wanted has them; else an empty text.
   [[nodiscard]] std::string_view user_token_of(std::uint64_t cid) const;
+  [[nodiscard]] connection_names names_of(const protocol::plane::connection_row& row) const {
+    return {row, row.has_long_name() ? user_token_of(row.cid) : ""};
+  }
   /// Sum over all workers; 0 for an unknown counter. `name`: `room.name`.
   [[nodiscard]] std::uint64_t counter(std::string_view name) const noexcept;
   /// The sum of `broker.route_NAME`, `broker.leaf_NAME` and `broker.gateway_NAME`.

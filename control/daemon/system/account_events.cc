@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <span>
 #include <utility>
 
 namespace wirebird::control {
@@ -32,8 +31,15 @@ account_events::account_events(boost::asio::io_context& loop, snapshot_source sn
       pause_(loop),
       heartbeat_(loop) {}
 
+void account_events::connect(std::shared_ptr<broker_client> broker) {
+  broker_ = std::move(broker);
+  clients_.clear();
+  round_.clear();
+}
+
 void account_events::on_client(client_report client) {
-  if (clients_.size() < clients_waiting_max)
+  constexpr std::size_t unnumbered_max = 4096;  // an older wirebird has no window
+  if (client.number != 0 || (clients_.size() < unnumbered_max && broker_->has_room()))
     clients_.push_back(std::move(client));
   else
     wanted_ = scope::ever_used;
@@ -57,24 +63,33 @@ void account_events::start_round() {
   if (std::exchange(is_busy_, true)) return;
   // Clients that arrive after this call may be missing from the snapshot's numbers, so they wait
   // for the next round.
+  round_.swap(clients_);
   snapshots_({.accounts = true},
-             [this, count = clients_.size(),
-              accounts = std::exchange(wanted_, scope::none)](const snapshot& from) {
+             [this, accounts = std::exchange(wanted_, scope::none)](const snapshot& from) {
                add_accounts(accounts, from);
-               run_round(count, from);
+               run_round(from);
              });
 }
 
-void account_events::run_round(std::size_t count, const snapshot& from) {
-  const auto clients = std::span(clients_).first(count);
-  for (const client_report& each : clients)
-    if (!has_failed(each)) changed_.emplace(from.account_of(each));
-  const bool is_taken = publish_numbers(from);
-  for (const client_report& each : clients) {
-    const system_message event = event_of(each, from, context_);
-    if (fits_in_subject(event.subject)) publish_(event.subject, event.body, "");
+/// Each confirmation travels with its event, so the next control continues where this one ends.
+void account_events::publish_clients(const snapshot& from) {
+  if (round_.empty()) return;
+  std::string lines;
+  for (const client_report& each : round_) {
+    for (const auto& [subject, body] : events_of(each, from, context_))
+      if (fits_in_subject(subject) && body.size() <= protocol::plane::broker_message_bytes_max)
+        append_publish(lines, {.subject = subject, .reply = {}, .headers = {}, .body = body});
+    if (each.number != 0) lines += R"(INFO {"client_id":)" + std::to_string(each.number) + "}\r\n";
   }
-  clients_.erase(clients_.begin(), clients_.begin() + std::ssize(clients));
+  round_.clear();
+  broker_->write(std::move(lines));
+}
+
+void account_events::run_round(const snapshot& from) {
+  for (const client_report& each : round_)
+    if (changes_account(each)) changed_.emplace(from.account_of(each));
+  const bool is_taken = publish_numbers(from);
+  publish_clients(from);
   pause_.expires_after(is_taken ? pause_per_account * std::ssize(from.account_totals)
                                 : retry_pause);
   pause_.async_wait([this](boost::system::error_code) {

@@ -1,14 +1,16 @@
 #pragma once
 
+#include "control/common/broker_client.hh"
 #include "control/daemon/system/client_events.hh"
 #include "control/daemon/system/message_context.hh"
 #include "control/daemon/system/system_access.hh"
 
 #include <cstddef>
 #include <cstdint>
+#include <deque>
+#include <memory>
 #include <set>
 #include <string>
-#include <vector>
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -23,22 +25,21 @@ class account_events {
   /// `context` outlives this object.
   account_events(boost::asio::io_context&, snapshot_source, system_publisher, message_context&);
 
+  /// Client events use this connection from now on. wirebird sends the unconfirmed ones again.
+  void connect(std::shared_ptr<broker_client>);
   /// A client has come or gone, or a login has failed.
   void on_client(client_report);
   /// Publishes the number of clients of every account that has ever had one, because events may
   /// have been lost or a server is new. From then on it repeats those above zero twice a minute.
   void announce_all();
 
-  /// Clients of which nothing was published yet; further ones get no event of their own.
-  static constexpr std::size_t clients_waiting_max = 4096;
-
  private:
   enum class scope : std::uint8_t { none, with_clients, ever_used };
 
   void announce(scope);
   void start_round();
-  /// `count`: the clients that this round is for.
-  void run_round(std::size_t count, const snapshot&);
+  void run_round(const snapshot&);
+  void publish_clients(const snapshot&);
   void add_accounts(scope, const snapshot&);
   /// returns: false if the broker has not taken a message.
   [[nodiscard]] bool publish_numbers(const snapshot&);
@@ -46,7 +47,9 @@ class account_events {
   snapshot_source snapshots_;
   system_publisher publish_;
   message_context& context_;
-  std::vector<client_report> clients_;
+  std::shared_ptr<broker_client> broker_;
+  std::deque<client_report> clients_;  ///< for the next round; wirebird's window bounds them
+  std::deque<client_report> round_;
   std::set<std::string> changed_;   ///< accounts whose clients have come or gone
   std::set<std::string> repeated_;  ///< accounts of announce() that are left
   scope wanted_ = scope::none;

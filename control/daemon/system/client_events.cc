@@ -25,15 +25,16 @@ void begin_event(json_text& out, std::string_view kind, const snapshot& from,
 }
 
 void add_client(json_text& out, const client_report& client, const snapshot& from) {
+  const connection_names names(client, client.token);
   out.begin_object("client");
   out.add("start", go_time(from.wall_ns(client.start_ns)));
   out.add("host", address_text(client.address));
   out.add("id", client.cid);
   out.add("acc", from.account_of(client));
-  out.add_unless_empty("user", client.whole_user());
-  out.add_unless_empty(is_mqtt(client) ? "client_id" : "name", client.name.view());
-  out.add_unless_empty("lang", client.lang.view());
-  out.add_unless_empty("ver", client.version.view());
+  out.add_unless_empty("user", names.user);
+  out.add_unless_empty(is_mqtt(client) ? "client_id" : "name", names.name);
+  out.add_unless_empty("lang", names.lang);
+  out.add_unless_empty("ver", names.version);
   out.add_unless_zero("rtt", client.stop_ns == 0 ? 0 : client.rtt_ns);
   if (client.stop_ns != 0) out.add("stop", go_time(from.wall_ns(client.stop_ns)));
   add_user_token(out, client.token, from.accounts->name_tag_of(from.account_of(client)));
@@ -43,10 +44,10 @@ void add_client(json_text& out, const client_report& client, const snapshot& fro
   out.end_object();
 }
 
-std::string subject_of(const protocol::plane::connection_row& client, const snapshot& from) {
-  if (has_failed(client)) return "$SYS.SERVER." + from.server.server_id + ".CLIENT.AUTH.ERR";
-  return "$SYS.ACCOUNT." + std::string(from.account_of(client)) +
-         (client.stop_ns == 0 ? ".CONNECT" : ".DISCONNECT");
+bool has_failed(const protocol::plane::connection_row& client) {
+  const std::string_view reason = client.reason.view();
+  return reason == "Authentication Failure" || reason == "Proxy Not Trusted" ||
+         reason == "Proxy Required";
 }
 
 std::string client_event(const client_report& client, const snapshot& from,
@@ -75,15 +76,21 @@ std::string connections_event(const std::string& account, const snapshot& from,
   return std::move(out).take();
 }
 
-bool has_failed(const protocol::plane::connection_row& client) {
-  const std::string_view reason = client.reason.view();
-  return reason == "Authentication Failure" || reason == "Proxy Not Trusted" ||
-         reason == "Proxy Required";
+bool changes_account(const client_report& client) {
+  return client.was_announced || !has_failed(client);
 }
 
-system_message event_of(const client_report& client, const snapshot& from,
-                        message_context& context) {
-  return {subject_of(client, from), client_event(client, from, context)};
+std::vector<system_message> events_of(const client_report& client, const snapshot& from,
+                                      message_context& context) {
+  std::vector<system_message> events;
+  if (has_failed(client))
+    events.push_back({"$SYS.SERVER." + from.server.server_id + ".CLIENT.AUTH.ERR",
+                      client_event(client, from, context)});
+  if (changes_account(client))
+    events.push_back({"$SYS.ACCOUNT." + std::string(from.account_of(client)) +
+                          (client.stop_ns == 0 ? ".CONNECT" : ".DISCONNECT"),
+                      client_event(client, from, context)});
+  return events;
 }
 
 }  // namespace wirebird::control

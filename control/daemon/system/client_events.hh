@@ -5,13 +5,9 @@
 #include "protocol/plane/memory_layout.hh"
 
 #include <string>
+#include <vector>
 
 namespace wirebird::control {
-
-/// A client that has come or gone, or whose login has failed.
-struct client_report : protocol::plane::connection_row {
-  std::string token;  ///< as in protocol::plane::account_client
-};
 
 /// A message of this server for the system account.
 struct system_message {
@@ -24,11 +20,11 @@ struct system_message {
 [[nodiscard]] std::string connections_event(const std::string& account, const snapshot&,
                                             message_context&);
 
-/// Whether the row describes a failed login.
-[[nodiscard]] bool has_failed(const protocol::plane::connection_row&);
+/// Whether the client has joined or left an account. Otherwise only its login has failed.
+[[nodiscard]] bool changes_account(const client_report&);
 
-/// returns: the event about a client that has come or gone (`stop_ns` and `reason` are set), or
-/// whose login has failed.
-[[nodiscard]] system_message event_of(const client_report&, const snapshot&, message_context&);
+/// returns: CONNECT, DISCONNECT or AUTH.ERR; the last two for a client that has lost its login.
+[[nodiscard]] std::vector<system_message> events_of(const client_report&, const snapshot&,
+                                                    message_context&);
 
 }  // namespace wirebird::control

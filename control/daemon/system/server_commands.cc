@@ -55,14 +55,14 @@ void server_commands::run(std::string_view subject, std::string_view body, respo
   request_options options("");
   if (std::string fault = options.read(subject.substr(prefix_.size()), body); !fault.empty())
     return answer(request_error{400, std::move(fault)}, std::move(respond));
-  const bool needs_client = wanted != command::reload;
-  snapshots_({.open = needs_client, .all_new = needs_client},
-             [this, wanted, options, respond = std::move(respond)](const snapshot& from) {
-               if (options.names(from))
-                 start(wanted, options.client(), from, respond);
-               else
-                 respond("");
-             });
+  rows_wanted rows;
+  if (wanted != command::reload) rows = {.open = true, .lookup = options.client()};
+  snapshots_(rows, [this, wanted, options, respond = std::move(respond)](const snapshot& from) {
+    if (options.names(from))
+      start(wanted, options.client(), from, respond);
+    else
+      respond("");
+  });
 }
 
 void server_commands::start(command wanted, std::uint64_t client, const snapshot& from,
@@ -72,6 +72,7 @@ void server_commands::start(command wanted, std::uint64_t client, const snapshot
     answer(error_of(result, text), respond);
   };
   if (wanted == command::reload) return orders_.send(protocol::plane::reload{}, done);
+  if (from.is_lookup_late) return fail(late_lookup_error);
   const auto row =
       std::ranges::find(from.connections, client, &protocol::plane::connection_row::cid);
   const bool is_known = row != from.connections.end();

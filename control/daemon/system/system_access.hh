@@ -32,6 +32,8 @@ struct server_access {
   std::function<protocol::plane::engine_settings()> engine{};
   /// Sends a packet to wirebird. returns: false if the link is full.
   std::function<bool(std::string_view packet)> send;
+  /// returns: a recent snapshot without lists, at once. It is valid until the next call.
+  std::function<const snapshot&()> recent{};
 };
 
 }  // namespace wirebird::control

@@ -57,6 +57,13 @@ active_servers::role role_of_sender(std::string_view message) {
       .is_node = false};
 }
 
+/// The budgets of requests and replies follow the size of a worker's arena.
+std::size_t arena_bytes_of(const snapshot& from) {
+  constexpr std::size_t least = std::size_t{8} << 20U;
+  constexpr std::size_t most = std::size_t{1} << 30U;
+  return from.workers.empty() ? least : std::clamp(from.workers[0].arena_limit, least, most);
+}
+
 /// Numbers of messages begin above those of an earlier control of the same server.
 std::uint64_t first_number() {
   const auto now = std::chrono::steady_clock::now().time_since_epoch();
@@ -100,6 +107,8 @@ void system_service::observe(std::string inbox, broker_client::receiver observer
 void system_service::connect(broker_client::socket connected) {
   const auto receive = [this](const broker_client::message& one) { on_message(one); };
   broker_ = std::make_shared<broker_client>(std::move(connected), receive);
+  broker_->on_written = [this] { requests_.advance(); };
+  events_.connect(broker_);
   std::vector<std::string> subjects = subjects_of_requests(server_id_);
   for (std::string& each : commands_.subjects()) subjects.push_back(std::move(each));
   for (const std::string_view suffix : {statsz_suffix, shutdown_suffix, lame_duck_suffix})
@@ -147,16 +156,15 @@ void system_service::with_snapshot(const rows_wanted& rows,
 void system_service::on_message(const broker_client::message& one) {
   if (observer_ && one.subject.starts_with(observer_inbox_)) return observer_(one);
   if (engine_ && engine_->on_message(one)) return;
-  if (one.headers.size() + one.body.size() > broker_client::request_bytes_max) return;
   if (limits_ && limits_->on_message(one.subject, one.body)) return;
   if (one.subject == engine_events_subject_) return on_engine_event(one.body);
   if (one.subject.starts_with(event_prefix)) return on_event(one);
-  if (engine_prefix_.empty() || !one.subject.starts_with(engine_prefix_)) return answer(one);
+  if (engine_prefix_.empty() || !one.subject.starts_with(engine_prefix_)) return on_request(one);
   const std::string subject = std::string(request_prefix) + server_id_ + "." +
                               std::string(one.subject.substr(engine_prefix_.size()));
   broker_client::message renamed = one;
   renamed.subject = subject;
-  answer(renamed);
+  on_request(renamed);
 }
 
 void system_service::on_engine_event(std::string_view json) {
@@ -196,44 +204,43 @@ void system_service::count_servers(active_servers::clock::time_point now) {
   context_.active_servers = others_.count(now) + 1;
 }
 
-bool system_service::begin_request(const std::string& account) {
-  if (!account.empty() && !under_way_.contains(account) && under_way_.size() > asking_accounts_max)
-    return false;
-  std::size_t& waiting = under_way_[account];
-  if (waiting == (account.empty() ? under_way_max : of_account_max)) return false;
-  ++waiting;
-  return true;
-}
-
-void system_service::end_request(const std::string& account) {
-  if (--under_way_[account] == 0) under_way_.erase(account);
-}
-
-void system_service::answer(const broker_client::message& one) {
+void system_service::on_request(const broker_client::message& one) {
   const bool is_for_all = one.reply.empty() && one.subject.ends_with(statsz_suffix);
   if (one.reply.empty() && !is_for_all) return;
   const std::string_view named = account_of_request(one.subject);
   const bool is_imported = one.reply.starts_with(client_reply_prefix);
   const bool is_own_account = is_imported && server_.accounts()->has(named);
   // Other imported requests come from accounts to which the operator has exported them.
-  const std::string asker(is_own_account ? named : is_imported ? " " : "");
-  if (!begin_request(asker)) return;
-  if (is_for_all) return publish_statsz(one.body, [this, asker] { end_request(asker); });
-  const auto respond = [this, asker, to = std::string(one.reply),
-                        headers = accepts_encodings(one.headers) ? identity_encoding : ""](
-                           const std::string& text, std::size_t engine_bytes = 0) {
-    end_request(asker);
-    if (!text.empty()) publish_answer(to, headers, text, engine_bytes);
+  const requester from{std::string(is_own_account ? named
+                                   : is_imported  ? " "
+                                                  : ""),
+                       std::string(one.reply),
+                       accepts_encodings(one.headers) ? identity_encoding : ""};
+  const auto refuse = [&](const request_error& error) {
+    if (!is_for_all) broker_->send(from.inbox, from.headers, error_reply(error));
   };
+  if (one.headers.size() + one.body.size() > broker_client::request_bytes_max)
+    return refuse({400, "the request exceeds 64 KiB"});
+  constexpr std::size_t task_bytes = 256;
+  request_queue::task start{task_bytes + one.subject.size() + one.reply.size() + one.body.size(),
+                            [this, from, subject = std::string(one.subject),
+                             body = std::string(one.body)] { answer(from, subject, body); }};
+  if (!requests_.add(from.account, std::move(start), arena_bytes_of(server_.recent()) / 8))
+    refuse({429, "too many requests are waiting"});
+}
+
+void system_service::answer(const requester& to, const std::string& subject,
+                            const std::string& body) {
+  const auto respond = [this, to](std::string text) { reply(to, std::move(text)); };
+  if (to.inbox.empty()) return publish_statsz(body, [respond] { respond(""); });
+  if (commands_.serves(subject)) return commands_.run(subject, body, respond);
+  const bool is_own_account = !to.account.empty() && to.account == account_of_request(subject);
   const audience readers =
-      one.reply.starts_with(event_prefix) ? audience::servers : audience::requester;
-  if (commands_.serves(one.subject)) return commands_.run(one.subject, one.body, respond);
-  auto plan = plan_answer(one.subject, one.body, context_, is_own_account, readers);
+      to.inbox.starts_with(event_prefix) ? audience::servers : audience::requester;
+  auto plan = plan_answer(subject, body, context_, is_own_account, readers);
   if (!plan) return respond("");
   const std::shared_ptr<const engine_query> engine = plan->engine;
-  const auto on_page = [respond, engine](const page& made) {
-    respond(made.body, engine ? engine->response.size() : 0);
-  };
+  const auto on_page = [respond](page made) { respond(std::move(made.body)); };
   if (!engine || engine->name != "PROFILEZ") return make_page_(std::move(*plan), on_page);
   // A profile occupies the engine for seconds, so the plan first runs without the engine. Its page
   // is empty if the request selects only other servers.
@@ -245,22 +252,25 @@ void system_service::answer(const broker_client::message& one) {
   });
 }
 
-void system_service::publish_answer(const std::string& to, const char* headers,
-                                    const std::string& text, std::size_t engine_bytes) {
-  constexpr std::size_t bytes_max = protocol::plane::broker_message_bytes_max;
-  constexpr std::size_t envelope_bytes = 4096;
-  const std::size_t bytes = text.size() + std::string_view(headers).size();
-  if (bytes <= bytes_max) {
-    broker_->publish(to, headers, text);
-  } else if (bytes <=
-             std::min(engine_bytes + envelope_bytes, engine_requests::response_bytes_max)) {
-    broker_->pass_on(to, headers, text);
-  } else {
-    with_snapshot({}, [this, to](const snapshot& from) {
-      const request_error error{500, "the answer exceeds 2 MiB; ask with `limit` and `offset`"};
-      broker_->publish(to, "", envelope(from, ++context_.number, "", error));
-    });
-  }
+std::string system_service::error_reply(const request_error& error) {
+  return envelope(server_.recent(), ++context_.number, "", error);
+}
+
+void system_service::reply(const requester& to, std::string text) {
+  if (text.empty()) return requests_.finish(to.account, {});
+  constexpr std::size_t short_bytes = 4096;  // an error would save no memory
+  const std::size_t budget = arena_bytes_of(server_.recent()) / 4;
+  const std::size_t bytes_max = std::min(budget, engine_requests::response_bytes_max);
+  std::size_t bytes = text.size() + std::string_view(to.headers).size();
+  if (bytes > bytes_max)
+    text = error_reply({500, "the answer exceeds " + std::to_string(bytes_max >> 20U) +
+                                 " MiB; ask with `limit` and `offset`"});
+  else if (bytes > short_bytes && !requests_.has_room_for_reply(to.account, bytes, budget))
+    text = error_reply({429, "too many large answers are waiting"});
+  bytes = text.size();
+  requests_.finish(to.account, {bytes, [this, to, text = std::move(text)] {
+                                  broker_->send(to.inbox, to.headers, text);
+                                }});
 }
 
 void system_service::publish_statsz(std::string_view filter, std::function<void()> then) {

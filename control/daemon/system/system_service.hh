@@ -7,13 +7,13 @@
 #include "control/daemon/system/connection_limits.hh"
 #include "control/daemon/system/engine_requests.hh"
 #include "control/daemon/system/neighbour_entries.hh"
+#include "control/daemon/system/request_queue.hh"
 #include "control/daemon/system/requests.hh"
 #include "control/daemon/system/server_commands.hh"
 
 #include <chrono>
 #include <cstddef>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -56,27 +56,24 @@ class system_service {
   /// or if there is no way to it.
   void tell_end(std::function<void()> then);
 
-  /// Requests that wait for their answers; further ones get none.
-  static constexpr std::size_t under_way_max = 256;
-  /// The same for each account that asks through an import. An account that reaches this limit
-  /// takes nothing from operators or other accounts.
-  static constexpr std::size_t of_account_max = 16;
-  /// Accounts whose requests wait.
-  static constexpr std::size_t asking_accounts_max = 1024;
-
  private:
+  /// Where the reply to a request goes.
+  struct requester {
+    std::string account;  ///< as in request_queue
+    std::string inbox;
+    const char* headers;
+  };
+
   void on_message(const broker_client::message&);
   void on_event(const broker_client::message&);
   void on_engine_event(std::string_view json);
   /// returns: the engine's settings, after subscribing to the requests that name its ID.
   protocol::plane::engine_settings follow_engine();
-  void answer(const broker_client::message&);
-  /// Publishes an answer, or an error if it is too long. `engine_bytes`: of the engine's response.
-  void publish_answer(const std::string& to, const char* headers, const std::string& text,
-                      std::size_t engine_bytes);
-  /// Counts a request. `account`: empty for operators. returns: false if too many wait.
-  [[nodiscard]] bool begin_request(const std::string& account);
-  void end_request(const std::string& account);
+  void on_request(const broker_client::message&);
+  void answer(const requester&, const std::string& subject, const std::string& body);
+  /// Ends a request with this reply, or with an error if it is too large. An empty one is not sent.
+  void reply(const requester&, std::string text);
+  [[nodiscard]] std::string error_reply(const request_error&);
   void with_snapshot(const rows_wanted&, std::function<void(const snapshot&)>);
   void publish_about_server(std::string_view suffix, const snapshot&);
   /// `filter`: the body of a request for the event. `then` may be empty.
@@ -104,7 +101,7 @@ class system_service {
   account_events events_;
   std::optional<connection_limits> limits_;  ///< absent without a cluster
   std::optional<engine_requests> engine_;
-  std::map<std::string, std::size_t> under_way_;  ///< requests by account
+  request_queue requests_{[this] { return !broker_->is_busy(); }};
   bool is_ending_ = false;
   boost::asio::steady_timer timer_;
   std::chrono::milliseconds pause_;  ///< until the next figures

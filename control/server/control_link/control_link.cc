@@ -14,6 +14,8 @@ namespace wirebird::agent {
 namespace {
 
 constexpr duration control_wait_max = std::chrono::seconds(2);
+/// About two million events, if the heap is large enough.
+constexpr std::size_t client_event_bytes_max = std::size_t{512} << 20U;
 
 std::uint64_t wall_clock_ns() {
   const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
@@ -56,6 +58,7 @@ result<> control_link::open(const config::options& options, const worker::snapsh
   const bool can_reload = !options.config_file.empty();  // and then need it
   if (!can_reload && !needs_control(options)) return {};
   workers_ = around.workers;
+  events_.clients.set_budget(std::min(around.memory.heap / 4, client_event_bytes_max));
   prepare_captures(options);
   prepare_process(options, around);
   if (auto error = process_->open(); !error.empty()) return error_result(error);
@@ -65,7 +68,7 @@ result<> control_link::open(const config::options& options, const worker::snapsh
   open_relays();
   if (options.monitor.http_port)
     if (result<> bound = listen(options, around.connections); !bound) return bound;
-  if (result<> made = make_memory(around.list_bytes, options.limits.max_closed_clients); !made)
+  if (result<> made = make_memory(around.memory, options.limits.max_closed_clients); !made)
     return made;
   const auto now = static_cast<std::uint64_t>(worker::read_clock().time_since_epoch().count());
   times_ = {.start_ns = now, .start_wall_ns = wall_clock_ns(), .load_ns = now};
@@ -118,10 +121,13 @@ void control_link::open_relays() {
   workers_.front()->http->connect_to(workers_.front()->broker);
 }
 
-result<> control_link::make_memory(std::size_t list_bytes, std::size_t closed_rows) {
+result<> control_link::make_memory(const memory_budget& budget, std::size_t closed_rows) {
   const std::string names = worker::counter_names(*workers_.front());
-  status_memory::shape wanted{
-      .workers = workers_.size(), .counter_names = names, .list_bytes = list_bytes};
+  status_memory::shape wanted{.workers = workers_.size(),
+                              .counter_names = names,
+                              .list_bytes = budget.list_bytes(workers_.size())};
+  // One worker may have all clients, and leaf nodes besides. Unused rows take no memory.
+  wanted.connections = std::size_t{budget.connections_max()} * 5 / 4 + 1024;
   // Readers also learn from these rows which connections have ended while they listed open ones.
   constexpr std::size_t spare_closed_rows = 256;
   wanted.closed = closed_rows + spare_closed_rows;
@@ -180,17 +186,46 @@ void control_link::show_accounts() {
   if (memory_) memory_->write_directory(directory_.describe(account_table_()));
 }
 
+void control_link::report_dropped_events() {
+  const std::uint64_t dropped = events_.clients.dropped();
+  if (dropped == reported_drops_) return;
+  memory_->write_client_events_dropped(dropped);
+  if (event_loop::now() < next_drop_report_) return loop_.wake_at(next_drop_report_);
+  next_drop_report_ = event_loop::now() + std::chrono::seconds(1);
+  const std::uint64_t count = dropped - std::exchange(reported_drops_, dropped);
+  log_.warning("Dropped " + std::to_string(count) +
+               " client events for $SYS: too many are waiting for wirebird-control");
+  events_.on_lost(count);
+}
+
 void control_link::tell() {
-  if (process_) process_->send(worker::read_clock());
+  if (!process_) return;
+  events_.clients.collect();
+  report_dropped_events();
+  process_->send(worker::read_clock());
 }
 
 void control_link::tell_end() {
-  if (!process_ || !process_->announce_end()) return;
+  if (!process_) return;
+  // Waiting client events precede the SHUTDOWN event, as long as their number falls.
+  instant deadline{};
+  std::size_t fewest = SIZE_MAX;
+  loop_.run_until([&] {
+    tell();
+    if (events_.clients.size() < fewest) deadline = event_loop::now() + control_wait_max;
+    fewest = std::min(fewest, events_.clients.size());
+    loop_.wake_in(std::chrono::milliseconds(1));
+    return fewest == 0 || !is_up() || event_loop::now() >= deadline;
+  });
+  if (fewest > 0)
+    log_.warning(std::to_string(events_.clients.size()) +
+                 " client events for $SYS are still waiting for wirebird-control");
+  if (!process_->announce_end()) return;
   const auto is_told = [this] {
     tell();
     return !process_->tells_end();
   };
-  loop_.run_until(is_told, event_loop::now() + control_wait_max);
+  loop_.run_until(is_told, std::max(deadline, event_loop::now() + control_wait_max / 4));
 }
 
 void control_link::serve() {

@@ -10,6 +10,7 @@
 #include "control/server/control_link/status_memory.hh"
 #include "control/server/log/log.hh"
 #include "control/server/network/transport.hh"
+#include "control/server/placement/memory_budget.hh"
 #include "dataplane/worker/orders.hh"
 #include "dataplane/worker/worker.hh"
 
@@ -35,7 +36,7 @@ class control_link {
     route_registry* routes;  ///< null if the server can have no links to others
     std::array<std::uint16_t, protocol::link_kinds> link_ports;
     server_orders orders;
-    std::size_t list_bytes;       ///< as of status_memory::shape
+    memory_budget memory;
     const engine_status* engine;  ///< outlives this
   };
 
@@ -87,8 +88,10 @@ class control_link {
   void prepare_captures(const config::options&);
   void prepare_process(const config::options&, surroundings&);
   void open_relays();
-  result<> make_memory(std::size_t list_bytes, std::size_t closed_rows);
+  result<> make_memory(const memory_budget&, std::size_t closed_rows);
   result<> listen(const config::options&, transport&);
+
+  void report_dropped_events();
 
   event_loop& loop_;
   log& log_;
@@ -106,6 +109,8 @@ class control_link {
   server_times times_;
   const engine_status* engine_ = nullptr;
   std::string ocsp_cache_;
+  std::uint64_t reported_drops_ = 0;  ///< of client events
+  instant next_drop_report_{};
   bool has_catalogue_ = false;
   bool has_reload_failed_ = false;
   std::uint16_t port_ = 0;  ///< number of the monitoring port, also if the kernel chose it; 0: none

@@ -17,6 +17,14 @@ namespace {
 namespace plane = protocol::plane;
 using answer = std::optional<order_outcome>;
 
+worker::lookup_writer::request lookups_of(const plane::refresh& order) {
+  std::vector<plane::lookup_key> keys(order.lookups.size() / sizeof(plane::lookup_key));
+  if (!keys.empty()) std::memcpy(keys.data(), order.lookups.data(), keys.size() * sizeof keys[0]);
+  std::sort(keys.begin(), keys.end());
+  keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
+  return {order.number, (order.wanted & plane::wanted_found_subscriptions) != 0, std::move(keys)};
+}
+
 }  // namespace
 
 struct control_orders::visitor {
@@ -25,7 +33,9 @@ struct control_orders::visitor {
   answer operator()(const plane::refresh& order) const {
     // First, because control reads the memory as soon as the workers have finished.
     if (!order.accounts.empty()) self.server_.describe_accounts(order.accounts);
+    const worker::lookup_writer::request lookups = lookups_of(order);
     for (worker::worker* const each : self.workers_) {
+      if (!lookups.keys.empty()) each->status->lookups.ask(lookups);
       each->status->ask(order.number, order.wanted);
       each->wake();
     }
@@ -85,8 +95,13 @@ struct control_orders::visitor {
     return self.captures_.begin(wanted, worker::read_clock());
   }
 
-  answer operator()(const plane::watch&) const {
+  answer operator()(const plane::watch& order) const {
     self.events_.watch();
+    if (!order.follows_clients) self.events_.clients.resume(0);
+    return {};
+  }
+  answer operator()(const plane::follow_clients& order) const {
+    self.events_.clients.resume(order.epoch);
     return {};
   }
   answer operator()(const plane::lame_duck&) const { return self.server_.lame_duck(); }

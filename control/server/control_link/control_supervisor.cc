@@ -140,8 +140,8 @@ void control_supervisor::send(instant now) {
   const auto tell = [this](std::string_view packet) { return link_->tell(packet); };
   if (link_->flush()) events_.flush(tell, now);
   if (routes_ != nullptr) routes_->flush(tell);
-  has_waiting_ =
-      !link_->flush() || events_.has_waiting() || (routes_ != nullptr && routes_->has_waiting());
+  has_waiting_ = !events_.clients.flush(tell) || !link_->flush() || events_.has_waiting() ||
+                 (routes_ != nullptr && routes_->has_waiting());
   watch_.set(link_->descriptor(), watch_.readable | (has_waiting_ ? watch_.writable : 0U));
 }
 
@@ -194,6 +194,7 @@ void control_supervisor::end(instant now, const char* why) {
   const bool was_working = link_->is_ready() && now - link_->heard_at() < silence_max;
   watch_.set(listener_.descriptor());
   link_.reset();
+  events_.clients.pause();
   if (routes_ != nullptr) routes_->on_control_gone();
   if (!is_ours()) {
     log_.warning(std::string("wirebird-control ") + why + "; the next one is waited for");

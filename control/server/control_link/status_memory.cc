@@ -22,7 +22,7 @@ namespace {
 namespace plane = protocol::plane;
 
 constexpr std::size_t alignment = 64;
-constexpr std::size_t section_count = 20;
+constexpr std::size_t section_count = 23;
 
 [[nodiscard]] constexpr std::size_t aligned(std::size_t size) noexcept {
   return (size + alignment - 1) / alignment * alignment;
@@ -67,9 +67,13 @@ status_memory::status_memory(const shape& wanted)
       reserve(end, plane::stride_of<plane::history_row>, wanted.workers * plane::history_rows);
   details_ = reserve(end, aligned(plane::text_head_bytes + directory_bytes_max), 1);
   open_tokens_ =
-      reserve(end, aligned(plane::text_head_bytes + wanted.list_bytes / 4), wanted.workers);
-  closed_tokens_ = reserve(end, aligned(plane::text_head_bytes + wanted.list_bytes / 32),
+      reserve(end, aligned(plane::text_head_bytes + wanted.list_bytes / 2), wanted.workers);
+  const std::size_t closed_token_bytes = std::min(wanted.list_bytes / 32, std::size_t{4} << 20U);
+  closed_tokens_ = reserve(end, aligned(plane::text_head_bytes + closed_token_bytes),
                            wanted.workers * plane::closed_token_records);
+  found_connections_ = reserve(end, connections_.stride, connections_.count);
+  found_lists_ = reserve(end, lists_.stride, lists_.count);
+  found_tokens_ = reserve(end, open_tokens_.stride, open_tokens_.count);
   bytes_ = end;
 
   descriptor_.reset(memfd_create("wirebird-plane", MFD_CLOEXEC | MFD_ALLOW_SEALING));
@@ -128,6 +132,9 @@ void status_memory::write_header() noexcept {
       entry(plane::section_id::account_details, details_),
       entry(plane::section_id::open_tokens, open_tokens_),
       entry(plane::section_id::closed_tokens, closed_tokens_),
+      entry(plane::section_id::found_connections, found_connections_),
+      entry(plane::section_id::found_subscriptions, found_lists_),
+      entry(plane::section_id::found_tokens, found_tokens_),
   };
   const plane::memory_header header{0,
                                     plane::memory_version,
@@ -158,6 +165,11 @@ void status_memory::write_directory(std::string_view lines) noexcept {
   write_text(directory_, lines);
 }
 
+void status_memory::write_client_events_dropped(std::uint64_t total) noexcept {
+  plane::store_word(
+      memory_ + workers_.offset + offsetof(plane::worker_record, client_events_dropped), total);
+}
+
 worker::status_area status_memory::share(std::size_t worker) const noexcept {
   worker::status_area made;
   made.record = memory_ + workers_.offset + worker * workers_.stride;
@@ -184,6 +196,12 @@ worker::status_area status_memory::share(std::size_t worker) const noexcept {
     return plane::line_record(first_row(of) + index * of.stride, of.stride);
   };
   made.tokens = {lines(open_tokens_, 0), {lines(closed_tokens_, 0), lines(closed_tokens_, 1)}};
+  made.found = {.record = made.record,
+                .rows = first_row(found_connections_),
+                .row_count = shape_.connections,
+                .list = first_row(found_lists_),
+                .list_bytes = shape_.list_bytes,
+                .tokens = {lines(found_tokens_, 0), {}}};
   return made;
 }
 

@@ -24,8 +24,8 @@ class status_memory {
     std::size_t routes = 512;          ///< rows of each worker, for routes and gateways
     std::size_t accounts = 65'536;     ///< rows of each worker
     /// Bytes of each worker's list of subscriptions: about 1.5 million entries. The kernel provides
-    /// only the pages that a list has filled. The user tokens of its open clients get a quarter as
-    /// much, and those of its closed clients a sixteenth.
+    /// only the pages that a list has filled. The user tokens of its open clients get half as
+    /// much, and those of its closed clients a sixteenth, up to 8 MiB.
     std::size_t list_bytes = std::size_t{128} << 20;
   };
 
@@ -49,6 +49,7 @@ class status_memory {
   void write_directory(std::string_view lines) noexcept;
   /// The lines of the section account_details. At most directory_bytes_max.
   void write_account_details(std::string_view lines) noexcept { write_text(details_, lines); }
+  void write_client_events_dropped(std::uint64_t total) noexcept;
 
   static constexpr std::size_t settings_bytes_max = 64 * 1024;
   /// The kernel provides only the pages that are filled.
@@ -70,6 +71,7 @@ class status_memory {
   region settings_, names_, workers_, counters_, connections_, closed_, lists_, latency_, loops_,
       steps_, routes_, nic_, directory_, accounts_;
   region subjects_, busy_clients_, history_, details_, open_tokens_, closed_tokens_;
+  region found_connections_, found_lists_, found_tokens_;
   owned_descriptor descriptor_;
   int error_ = 0;
   std::uint8_t* memory_ = nullptr;

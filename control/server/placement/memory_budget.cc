@@ -23,7 +23,7 @@ constexpr std::uint64_t backlogs_per_arena = 16;
 constexpr std::uint64_t heap_least = 8 * mebi;
 /// The kernel's memory for an idle socket.
 constexpr std::uint64_t socket_bytes = 5 * 1024;
-constexpr std::size_t list_bytes_most = 128 * mebi;
+constexpr std::size_t list_bytes_most = 1024 * mebi;
 
 }  // namespace
 

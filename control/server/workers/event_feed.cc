@@ -1,7 +1,5 @@
 #include "control/server/workers/event_feed.hh"
 
-#include "protocol/plane/memory_layout.hh"
-
 #include <utility>
 
 namespace wirebird::agent {
@@ -65,18 +63,13 @@ void event_feed::on_publishers_stalled(std::uint64_t client, const endpoint& rem
   about_client(client, remote, text, now, event);
 }
 
-void event_feed::on_account_client(std::string_view client) {
-  const std::string_view row = client.substr(0, sizeof(plane::connection_row));
-  if (is_watched()) push(plane::encode(plane::account_client{row, client.substr(row.size())}));
-}
-
 void event_feed::on_configured(std::string_view changes, instant now) {
   if (!is_watched()) return;
   push(plane::encode(plane::configured{nanoseconds(now), changes}));
 }
 
 void event_feed::on_lame_duck() {
-  if (is_watched()) push(plane::encode(plane::lame_duck_began{}));
+  if (is_watched()) waiting_.add_always(plane::encode(plane::lame_duck_began{}));
 }
 
 void event_feed::on_lost(std::uint64_t events) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/server/workers/client_event_queue.hh"
 #include "control/server/workers/waiting_messages.hh"
 #include "dataplane/base/address.hh"
 #include "dataplane/base/time.hh"
@@ -44,8 +45,6 @@ class event_feed {
                              std::string_view text, duration length, instant now);
   void on_slow_consumer(std::uint64_t client, const endpoint& remote, std::string_view why,
                         instant now);
-  /// `client`: the row of plane::account_client, followed by its token.
-  void on_account_client(std::string_view client);
   void on_configured(std::string_view changes, instant now);
   void on_lame_duck();
   /// Events that a worker's full ring has dropped.
@@ -65,6 +64,8 @@ class event_feed {
 
   [[nodiscard]] std::size_t waiting_bytes() const noexcept { return waiting_.bytes(); }
   static constexpr std::size_t waiting_bytes_max = 1024 * 1024;
+
+  client_event_queue clients;  ///< the events for `$SYS`, which the others cannot displace
 
  private:
   [[nodiscard]] static std::string resync(std::uint64_t lost, instant now);

@@ -112,6 +112,11 @@ void event_log::push(head event, const broker::client_identity& client,
   }
   events_.commit();
   events_.publish();
+  wake_main_thread();
+}
+
+void event_log::wake_main_thread() noexcept {
+  if (has_rung_.exchange(true)) return;
   // Non-blocking. write() fails only if the count is at its maximum, and then it is readable
   // anyway.
   const std::uint64_t one = 1;
@@ -148,14 +153,17 @@ void event_log::on_publishers_stalled(const broker::client_identity& client,
 
 void event_log::on_account_client(const broker::session_summary& client,
                                   const broker::close_reason* why, instant now) noexcept {
-  if (!feed_.is_watched()) return;
+  if (!feed_.is_watched() && !feed_.shows_global_account()) return;
   const bool has_failed = why != nullptr && broker::is_refused_login(*why);
   if (client.account == accounts::global_name && !has_failed && !feed_.shows_global_account())
     return;
   const protocol::plane::connection_row row = worker::row_of(client, why, now);
-  const std::string_view bytes(reinterpret_cast<const char*>(&row), sizeof row);
-  if (client.token == nullptr) return push({.what = kind::account_client}, {}, bytes);
-  push({.what = kind::account_client}, {}, std::string(bytes) + worker::user_token_of(client));
+  if (feed_.clients.push(row, worker::details_of(client, row), client.was_announced))
+    wake_main_thread();
+}
+
+void event_log::on_client_events_published(std::uint64_t number) noexcept {
+  if (feed_.clients.confirm(number)) wake_main_thread();
 }
 
 void event_log::on_link_news(const broker::client_identity& link, std::string_view text) noexcept {
@@ -173,6 +181,7 @@ void event_log::on_trace(const broker::client_identity& client, std::string_view
 void event_log::write_all(instant now) {
   std::uint64_t rings = 0;
   [[maybe_unused]] const auto taken = read(bell_.get(), &rings, sizeof rings);
+  has_rung_.exchange(false);
   const std::uint64_t end = events_.arrived();
   while (events_.taken() != end) {
     write(events_.front(), now);
@@ -231,7 +240,6 @@ void event_log::write(byte_view record, instant now) {
       feed_.on_publishers_stalled(event.client, event.remote, name, text_of(event.stall),
                                   event.stall.length, now);
       break;
-    case kind::account_client: feed_.on_account_client(text); break;
     case kind::notice: log_.warning(text); break;
     case kind::link_news: tell(log_level::info, client + text); break;
     case kind::trace: tell(log_level::trace, client + text); break;

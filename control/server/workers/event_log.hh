@@ -41,6 +41,7 @@ class event_log final : public broker::event_sink {
 
   void on_account_client(const broker::session_summary&, const broker::close_reason* why,
                          instant now) noexcept override;
+  void on_client_events_published(std::uint64_t number) noexcept override;
   void on_notice(std::string_view text) noexcept override;
   void on_trace(const broker::client_identity&, std::string_view text) noexcept override;
 
@@ -60,7 +61,6 @@ class event_log final : public broker::event_sink {
     refusal,
     slow_consumer,
     publishers_stalled,
-    account_client,
     notice,
     link_news,
     trace
@@ -85,6 +85,7 @@ class event_log final : public broker::event_sink {
   };
 
   void push(head, const broker::client_identity&, std::string_view text = {}) noexcept;
+  void wake_main_thread() noexcept;
   void write(byte_view record, instant now);
   /// Whether the log or control shows each connection.
   [[nodiscard]] bool tells_clients() const noexcept {
@@ -98,6 +99,7 @@ class event_log final : public broker::event_sink {
   crossing::byte_ring events_;
   counter dropped_;
   std::uint64_t dropped_told_ = 0;
+  std::atomic<bool> has_rung_{false};  ///< since the main thread last read the bell
   owned_descriptor bell_;
 };
 

@@ -27,6 +27,11 @@ bool client_session::join(account_state& next, instant now) {
     refuse_for_account(now);
     return false;
   }
+  if (is_announced_) {  // a further CONNECT has named a user of another account
+    const close_reason reason = close_reason::client_closed;
+    flow_.events.on_account_client(summary(), &reason, now);
+    is_announced_ = false;
+  }
   leave_account();
   terms_.account = &next;
   if (listed_ != nullptr) listed_->account.store(next.id, std::memory_order_relaxed);
@@ -41,6 +46,12 @@ bool client_session::join(account_state& next, instant now) {
   if (next.limits.max_payload != flow_.limits.max_payload)
     info_known_ = static_cast<std::uint16_t>(with_.host.info_number - 1);
   return true;
+}
+
+void client_session::announce(instant now) {
+  if (is_announced_) return;
+  is_announced_ = true;
+  flow_.events.on_account_client(summary(), nullptr, now);
 }
 
 void client_session::leave_account() noexcept {

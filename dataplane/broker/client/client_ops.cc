@@ -52,11 +52,10 @@ void client_session::log_in(instant now) {
 
 void client_session::enter(instant now) {
   const protocol::connect_options& said = *connect_;
-  const bool is_first = !is_connected_;
   is_connected_ = true;
   apply_limits();
   if (dialect_ != nullptr) {
-    flow_.events.on_account_client(summary(), nullptr, now);
+    announce(now);
     return dialect_->on_login();
   }
   keepalive_.measure_soon(first_ping_max, with_.choices, now);
@@ -71,7 +70,7 @@ void client_session::enter(instant now) {
   }
   const bool speaks_ours = said.protocol == 0 || said.protocol == 1;
   if (speaks_ours && no_responders_ == said.no_responders) {
-    if (is_first) flow_.events.on_account_client(summary(), nullptr, now);
+    announce(now);
     acknowledge(now);
     return;
   }
@@ -102,6 +101,7 @@ void client_session::refuse_login(instant now, std::string_view reason) {
 
 void client_session::on_info(std::string_view json, instant now) {
   if (protocol::server_info info; protocol::read_info(json, info)) {
+    if (terms_.is_control) return flow_.events.on_client_events_published(info.client_id);
     if (info.has_handover && (is_asked_to_leave_ || with_.identity->ldm))
       with_.host.on_client_moving(id(), now);
     return;

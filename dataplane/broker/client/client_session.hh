@@ -150,6 +150,8 @@ class client_session final : public publisher {
   /// Moves it into the account. returns: false if that is full; then the client is closed.
   /// requires: no subscription, unless it is a member already.
   [[nodiscard]] bool join(account_state&, instant now);
+  /// Reports its login, once for each account that it joins.
+  void announce(instant now);
   void leave_account() noexcept;
   /// Stops counting against the connection limits of the server and the account.
   void release_connection_slots();
@@ -254,6 +256,7 @@ class client_session final : public publisher {
   bool is_member_ : 1 = false;              ///< it has joined account()
   bool is_counted_in_account_ : 1 = false;  ///< towards the limit of connections
   bool is_asked_to_leave_ : 1 = false;
+  bool is_announced_ : 1 = false;  ///< account() has had its CONNECT event
   client_input input_;
   // A plain message touches none of the following members; see prefetch_state().
   instant start_;

@@ -51,6 +51,7 @@ session_summary leaf_session::describe() const noexcept {
   if (const account_state* const account = only_account()) {
     self.account = account->name;
     self.account_id = account->id;
+    self.was_announced = true;
   }
   return self;
 }
@@ -117,7 +118,10 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
   terms_.traces = peer.traces;
   set_border(account, peer.domain);
   report_extension(account, peer);
-  input_.set_limits(all_links().limits());
+  input_.set_limits(protocol::route_limits);
+  // A nats-server that has dialled enforces a limit that it does not announce.
+  if (terms_.link == link_class::leaf && !peer.checks_envelopes)
+    output_form_.max_payload = flow_.limits.max_payload;
   std::string origin = origin_named(peer.cluster.empty() ? peer.name : peer.cluster);
   if (origin.empty() || origin == no_origin) origin = "leaf" + std::to_string(id());
   static_cast<void>(register_link(

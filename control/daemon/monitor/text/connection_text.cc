@@ -77,13 +77,14 @@ std::string digest_text(const std::array<std::uint8_t, 32>& digest) {
   return text;
 }
 
-void add_tls(json_text& out, const protocol::plane::tls_record& tls, bool with_auth) {
+void add_tls(json_text& out, const protocol::plane::tls_record& tls, std::string_view subject,
+             bool with_auth) {
   out.add_unless_empty("tls_version", tls.version.view());
   out.add_unless_empty("tls_cipher_suite", tls.suite.view());
   if (with_auth && tls.has_certificate != 0) {
     out.begin_array("tls_peer_certs");
     out.begin_object();
-    out.add_unless_empty("subject", tls.subject.view());
+    out.add_unless_empty("subject", subject);
     out.add("spki_sha256", digest_text(tls.key_digest));
     out.add("cert_sha256", digest_text(tls.digest));
     out.end_object();
@@ -140,12 +141,13 @@ void add_connection(json_text& out, const snapshot& from,
   out.add("in_bytes", one.in_bytes);
   out.add("out_bytes", one.out_bytes);
   out.add("subscriptions", one.subscriptions);
-  out.add_unless_empty(is_mqtt(one) ? "mqtt_client" : "name", one.name.view());
-  out.add_unless_empty("lang", one.lang.view());
-  out.add_unless_empty("version", one.version.view());
-  add_tls(out, one.tls, with_auth);
+  const connection_names names = from.names_of(one);
+  out.add_unless_empty(is_mqtt(one) ? "mqtt_client" : "name", names.name);
+  out.add_unless_empty("lang", names.lang);
+  out.add_unless_empty("version", names.version);
+  add_tls(out, one.tls, names.certificate_subject, with_auth);
   if (with_auth) {
-    out.add_unless_empty("authorized_user", one.whole_user());
+    out.add_unless_empty("authorized_user", names.user);
     if (from.account_of(one) != global_account) out.add("account", from.account_of(one));
   }
   if (!is_closed) add_subscriptions(out, from.listed_of(one.cid), detail);
