@@ -182,6 +182,37 @@ void warn_of_leaf_options(const options& run, std::vector<std::string>& warnings
         "leafnodes { allow_mqtt_subjects: true }");
 }
 
+void warn_of_literal_tokens(const options& run, std::vector<std::string>& warnings) {
+  const auto warn_if = [&warnings](bool is_misplaced, const std::string& place) {
+    if (is_misplaced) warnings.push_back(auth::literal_token_warning(place));
+  };
+  // Many users may have the same default permissions, so only the first one is named.
+  const auto check_users = [&](const std::vector<auth::user>& users, bool as_leaves) {
+    const auto found = std::ranges::find_if(users, [as_leaves](const auth::user& one) {
+      const bool may_link =
+          (one.connection_kinds & (auth::leafnode | auth::leafnode_websocket)) != 0;
+      return one.may && (may_link || !as_leaves) &&
+             auth::misplaces_literal_token(*one.may, as_leaves);
+    });
+    if (found == users.end()) return;
+    const std::string place = as_leaves ? "the rules for leaf nodes" : "the publish and deny rules";
+    warnings.push_back(auth::literal_token_warning(place + " of user \"" + found->name + '"'));
+  };
+  const auth::rules& rules = run.authorization;
+  check_users(rules.users, false);
+  if (run.leaf.port) check_users(run.leaf.users.empty() ? rules.users : run.leaf.users, true);
+  for (const auto* const may :
+       {&rules.token_may, &rules.over_websocket.holder.may, &run.mqtt.logins.holder.may})
+    warn_if(*may && auth::misplaces_literal_token(**may, false),
+            "the publish and deny rules of an authorization block");
+  warn_if(auth::misplaces_literal_token({run.cluster.imports, run.cluster.exports, {}}, true),
+          "the permissions of the cluster");
+  for (const remote_hub& each : run.leaf.remotes)
+    warn_if(std::ranges::any_of(each.denied_imports, auth::has_literal_token) ||
+                std::ranges::any_of(each.denied_exports, auth::has_literal_token),
+            "deny_imports and deny_exports");
+}
+
 void warn_of_monitor_hashes(const options& run, std::vector<std::string>& warnings) {
   for (const monitor_login& each : run.control.logins)
     if (protocol::is_unverifiable_hash(each.secret.reveal()))
@@ -200,6 +231,7 @@ std::vector<std::string> access_warnings(const options& run) {
   if (run.websocket.port) warn_of_websocket_paths(run, warnings);
   warn_of_missing_passwords(run, warnings);
   if (run.leaf.port) warn_of_leaf_options(run, warnings);
+  warn_of_literal_tokens(run, warnings);
   warn_of_monitor_hashes(run, warnings);
   return warnings;
 }

@@ -14,9 +14,32 @@ using entry_list = std::vector<std::string>;
 
 constexpr const char* too_many_expansions = "the templates expand to more than 4096 subjects";
 
+/// Escapes each literal_token in an expanded entry that its `outline` does not have in that place.
+std::string escape_substituted_tokens(std::string_view entry, std::string_view outline) {
+  const std::string_view subject = entry.substr(0, entry.find(' '));
+  auto written = protocol::tokens(outline.substr(0, outline.find(' '))).begin();
+  std::string escaped;
+  for (const std::string_view token : protocol::tokens(subject)) {
+    const bool is_substituted = token == auth::literal_token && *written != token;
+    escaped.append(is_substituted ? auth::escaped_literal_token : token).push_back('.');
+    ++written;
+  }
+  escaped.pop_back();
+  return escaped.append(entry.substr(subject.size()));
+}
+
+/// returns: a text with as many tokens as the value, none of them empty or special.
+std::string outline_of(std::string_view value) {
+  std::string outline = "x";
+  for (std::size_t left = protocol::count_tokens(value); left > 1; --left) outline += ".x";
+  return outline;
+}
+
 std::optional<auth::subject_rule> rule_of(std::string_view entry, bool may_name_queue) {
   const auto is_pattern = [](std::string_view one) {
-    return has_subject_form(one) && protocol::is_valid_subscription(one);
+    for (const std::string_view token : protocol::tokens(one))
+      if (token != auth::escaped_literal_token && !has_subject_form(token)) return false;
+    return protocol::is_valid_subscription(one);
   };
   const std::size_t blank = entry.find(' ');
   if (!is_pattern(entry.substr(0, blank))) return std::nullopt;
@@ -93,7 +116,8 @@ class expander {
     texts = std::move(longer);
   }
 
-  [[nodiscard]] entry_list expand_entry(std::string_view entry, std::size_t& budget) const {
+  [[nodiscard]] entry_list expand_entry(std::string_view entry, std::size_t& budget,
+                                        bool as_outline = false) const {
     entry_list texts{""};
     for (;;) {
       const std::size_t open = entry.find("{{");
@@ -107,6 +131,8 @@ class expander {
         require(!protocol::has_wildcard(value), "a template value has a wildcard:", value);
         // A blank must make the entry invalid, not turn its rest into the name of a queue group.
         std::ranges::replace(value, ' ', '\t');
+        std::ranges::replace(value, auth::escaped_literal_token.back(), '\t');
+        if (as_outline) value = outline_of(value);
       }
       multiply(texts, values, budget);
       entry.remove_prefix(close + 2);
@@ -120,6 +146,11 @@ class expander {
     for (const std::string& entry : list) {
       entry_list texts = expand_entry(entry, budget);
       require(!denies || !texts.empty(), "a tag is missing for the deny entry", entry);
+      if (std::ranges::any_of(texts, [](const std::string& one) {
+            return one.find(auth::literal_token) != std::string::npos;
+          }))
+        std::ranges::transform(texts, expand_entry(entry, budget, true), texts.begin(),
+                               escape_substituted_tokens);
       for (std::string& text : texts) {
         const bool is_valid = rule_of(text, may_name_queue).has_value();
         require(is_valid || !denies, "invalid subject from the deny entry", entry);

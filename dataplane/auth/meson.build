@@ -1,4 +1,5 @@
-auth_sources = files('permission.cc', 'distinguished_name.cc', 'account_logins.cc')
+auth_sources = files('permission.cc', 'distinguished_name.cc', 'account_logins.cc',
+  'rule_index.cc', 'rule_list.cc')
 auth_lib = static_library('auth', auth_sources,
   include_directories: root_include, cpp_args: packet_path_args,
   dependencies: [base_dep, protocol_dep],

@@ -1,64 +1,66 @@
 #include "dataplane/auth/permission.hh"
 
-#include "protocol/subject.hh"
-#include "protocol/subject_sets.hh"
-
-#include <algorithm>
-
 namespace wirebird::auth {
 
 namespace {
 
-/// Whether a `deny` is about subscriptions of this queue group, or about all.
-bool concerns(const subject_rule& denied, std::string_view queue) noexcept {
-  return denied.queue.empty() || (!queue.empty() && protocol::matches(denied.queue, queue));
+/// The deny rules that are about subscriptions of one queue group, or about all.
+constexpr unsigned denying_kinds = without_queue | with_this_queue;
+
+template <rule_relation Relation>
+bool is_allowed(const rule_list& allow, std::string_view subject, std::string_view queue) noexcept {
+  if (allow.empty()) return true;
+  if (queue.empty()) return allow.has<Relation>(without_queue, subject);
+  const unsigned found = allow.find<Relation>(subject, queue, with_this_queue);
+  return (found & with_this_queue) != 0 || found == without_queue;
 }
 
-bool is_allowed(const permission& rules, std::string_view subject,
-                std::string_view queue) noexcept {
-  bool plainly = false;
-  bool names_groups = false;
-  for (const subject_rule& one : rules.allow) {
-    if (!protocol::includes(one.subject, subject)) continue;
-    if (one.queue.empty()) {
-      plainly = true;
-    } else if (!queue.empty()) {
-      if (protocol::matches(one.queue, queue)) return true;
-      names_groups = true;
-    }
-  }
-  return rules.allow.empty() || (plainly && !names_groups);
+subscribe_verdict apply_deny_list(const rule_list& deny, std::string_view subject,
+                                  std::string_view queue) noexcept {
+  if (!deny.has<rule_relation::overlaps>(denying_kinds, subject, queue))
+    return subscribe_verdict::allowed;
+  return deny.has<rule_relation::includes>(denying_kinds, subject, queue)
+             ? subscribe_verdict::refused
+             : subscribe_verdict::filtered;
 }
 
 }  // namespace
 
 bool may_publish(const permissions& of, std::string_view subject) noexcept {
   const permission& rules = of.publish;
-  const auto matches = [subject](const subject_rule& one) {
-    return one.queue.empty() && protocol::matches(one.subject, subject);
-  };
   const bool open = rules.allow.empty() && !of.responses;
-  return (open || std::ranges::any_of(rules.allow, matches)) &&
-         std::ranges::none_of(rules.deny, matches);
+  return (open || rules.allow.has<rule_relation::matches>(without_queue, subject)) &&
+         !rules.deny.has<rule_relation::matches>(without_queue, subject);
 }
 
 subscribe_verdict may_subscribe(const permission& rules, std::string_view subject,
                                 std::string_view queue) noexcept {
-  if (!is_allowed(rules, subject, queue)) return subscribe_verdict::refused;
-  bool touched = false;
-  for (const subject_rule& one : rules.deny) {
-    if (!concerns(one, queue)) continue;
-    if (protocol::includes(one.subject, subject)) return subscribe_verdict::refused;
-    touched = touched || protocol::overlap(one.subject, subject);
-  }
-  return touched ? subscribe_verdict::filtered : subscribe_verdict::allowed;
+  return is_allowed<rule_relation::includes>(rules.allow, subject, queue)
+             ? apply_deny_list(rules.deny, subject, queue)
+             : subscribe_verdict::refused;
+}
+
+subscribe_verdict may_subscribe(const permissions& of, std::string_view subject,
+                                std::string_view queue) noexcept {
+  return is_allowed<rule_relation::admits>(of.subscribe.allow, subject, queue)
+             ? apply_deny_list(of.subscribe.deny, subject, queue)
+             : subscribe_verdict::refused;
 }
 
 bool may_deliver(const permission& rules, std::string_view subject,
                  std::string_view queue) noexcept {
-  return std::ranges::none_of(rules.deny, [&](const subject_rule& one) {
-    return concerns(one, queue) && protocol::matches(one.subject, subject);
-  });
+  return !rules.deny.has<rule_relation::matches>(denying_kinds, subject, queue);
+}
+
+bool misplaces_literal_token(const permissions& of, bool is_link) noexcept {
+  return of.publish.allow.uses_literal_token() || of.publish.deny.uses_literal_token() ||
+         of.subscribe.deny.uses_literal_token() ||
+         (is_link && of.subscribe.allow.uses_literal_token());
+}
+
+std::string literal_token_warning(std::string_view place) {
+  return "{literal} is plain text in " + std::string(place) +
+         ": it matches other tokens only in a client's subscribe allow list";
 }
 
 }  // namespace wirebird::auth

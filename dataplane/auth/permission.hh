@@ -6,7 +6,7 @@
 #include <string_view>
 
 /// The one predicate about permissions, for every path on which a subject comes in or goes out.
-/// Cost: one pass over the rules, nothing is allocated. Any thread.
+/// Cost: a few steps for each token, however many rules there are; no allocation. Any thread.
 namespace wirebird::auth {
 
 /// Whether a message may be published to this literal subject. Replies that only
@@ -25,11 +25,10 @@ enum class subscribe_verdict : std::uint8_t {
 /// queue subscription must be of a group named where rules that name groups speak of its subject.
 [[nodiscard]] subscribe_verdict may_subscribe(const permission&, std::string_view subject,
                                               std::string_view queue) noexcept;
-[[nodiscard]] inline subscribe_verdict may_subscribe(const permissions& of,
-                                                     std::string_view subject,
-                                                     std::string_view queue) noexcept {
-  return may_subscribe(of.subscribe, subject, queue);
-}
+/// The same for a subscription of a client. Only here is literal_token more than plain text, so
+/// this must not decide whether a message may be read in another way.
+[[nodiscard]] subscribe_verdict may_subscribe(const permissions&, std::string_view subject,
+                                              std::string_view queue) noexcept;
 
 /// Whether a message on this literal subject may go to a subscription that was allowed.
 [[nodiscard]] bool may_deliver(const permission&, std::string_view subject,
@@ -38,5 +37,9 @@ enum class subscribe_verdict : std::uint8_t {
                                       std::string_view queue) noexcept {
   return may_deliver(of.subscribe, subject, queue);
 }
+
+/// Whether literal_token is in a list that reads it as plain text.
+[[nodiscard]] bool misplaces_literal_token(const permissions&, bool is_link) noexcept;
+[[nodiscard]] std::string literal_token_warning(std::string_view place);
 
 }  // namespace wirebird::auth

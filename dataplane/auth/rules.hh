@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/auth/flow_rules.hh"
+#include "dataplane/auth/rule_list.hh"
 #include "dataplane/auth/secret.hh"
 #include "dataplane/base/time.hh"
 #include "protocol/credentials/nkey.hh"
@@ -14,19 +15,11 @@
 
 namespace wirebird::auth {
 
-/// One entry of a list of permissions: subjects, and for subscriptions the queue groups they may
-/// or may not be used with. Both may have wildcards.
-struct subject_rule {
-  std::string subject;
-  std::string queue;  ///< empty: with any queue group or none
-  [[nodiscard]] bool operator==(const subject_rule&) const = default;
-};
-
 /// What may be published or subscribed: what some `allow` has and no `deny` has. `allow` empty:
 /// everything, unless only_replies.
 struct permission {
-  std::vector<subject_rule> allow;
-  std::vector<subject_rule> deny;
+  rule_list allow;
+  rule_list deny;
   [[nodiscard]] bool operator==(const permission&) const = default;
 };
 

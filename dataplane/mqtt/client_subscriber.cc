@@ -62,6 +62,8 @@ std::string client_subscriber::filter_answer(packet_type type, const filter_pack
 bool client_subscriber::may_use_consumers() const noexcept {
   const auth::permissions* const may = port_.permissions();
   return may == nullptr ||
+         !may->subscribe.deny.has<auth::rule_relation::includes>(auth::without_queue,
+                                                                 delivery_subjects) ||
          std::ranges::none_of(may->subscribe.deny, [](const auth::subject_rule& rule) {
            return rule.queue.empty() &&
                   (rule.subject == delivery_subjects || rule.subject == "$MQTT.sub.>");

@@ -79,9 +79,11 @@ class dice {
     const std::size_t drawn = below(wild ? 6 : 4);
     return drawn < 2 ? "" : drawn == 2 ? "q" : drawn == 3 ? "r" : drawn == 4 ? "*" : ">";
   }
-  std::vector<subject_rule> rules(bool queues) {
-    std::vector<subject_rule> made(below(4));
-    for (subject_rule& one : made) one = {pattern(), queues ? queue(true) : ""};
+  rule_list rules(bool queues) {
+    rule_list made;
+    // Some lists are long enough for an index.
+    for (std::size_t left = below(below(4) == 0 ? 14 : 4); left > 0; --left)
+      made.push_back({pattern(), queues ? queue(true) : ""});
     return made;
   }
 
@@ -188,7 +190,7 @@ TEST(permissions, only_replies_when_only_responses_are_allowed) {
 
 TEST(permissions, queue_groups_as_nats_server_documents_them) {
   struct row {
-    std::vector<subject_rule> allow;
+    rule_list allow;
     bool plain, v1, v2;
   };
   for (const row& one : std::vector<row>{{{{"foo", ""}}, true, true, true},

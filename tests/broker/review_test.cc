@@ -41,8 +41,7 @@ class reload : public testing::Test {
     made.auth = &judge_;
     return made;
   }
-  static auth::permissions only(std::vector<auth::subject_rule> publish,
-                                std::vector<auth::subject_rule> subscribe) {
+  static auth::permissions only(auth::rule_list publish, auth::rule_list subscribe) {
     auth::permissions made;
     made.publish.allow = std::move(publish);
     made.subscribe.allow = std::move(subscribe);
@@ -241,7 +240,7 @@ TEST_F(reload, leaves_exactly_what_could_be_subscribed_now) {
     return of[static_cast<std::size_t>(choices.below(of.size()))];
   };
   const auto some_rules = [&] {
-    std::vector<auth::subject_rule> made;
+    auth::rule_list made;
     for (std::uint64_t i = choices.below(3); i > 0; --i) made.push_back({pick(subjects), ""});
     return made;
   };

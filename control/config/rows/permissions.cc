@@ -27,7 +27,7 @@ enum class direction : std::uint8_t { publish, subscribe };
 
 /// `subject` or, for subscriptions, `subject queue`.
 void add_rule(reading& to, place where, const std::string& text, direction of,
-              std::vector<subject_rule>& into) {
+              auth::rule_list& into) {
   std::vector<std::string> words;
   for (std::size_t at = 0; at < text.size();) {
     const auto end = std::min(text.find_first_of(" \t", at), text.size());
@@ -47,7 +47,7 @@ void add_rule(reading& to, place where, const std::string& text, direction of,
 }
 
 void read_subjects(reading& to, place where, const value& from, direction of,
-                   std::vector<subject_rule>& into) {
+                   auth::rule_list& into) {
   if (const auto* text = from.as<std::string>()) {
     add_rule(to, where, *text, of, into);
   } else if (const auto* list = from.as<array>()) {

@@ -31,7 +31,7 @@ namespace {
 namespace plane = protocol::plane;
 using protocol::assign_part;
 
-std::vector<std::string> subjects_of(const std::vector<auth::subject_rule>& rules) {
+std::vector<std::string> subjects_of(const auth::rule_list& rules) {
   std::vector<std::string> subjects;
   for (const auth::subject_rule& each : rules) subjects.push_back(each.subject);
   return subjects;

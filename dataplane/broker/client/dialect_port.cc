@@ -3,6 +3,7 @@
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/client/reserved_replies.hh"
 #include "dataplane/broker/flow/output_trace.hh"
+#include "dataplane/broker/publish/copy_rules.hh"
 #include "dataplane/stream/websocket_link.hh"
 #include "protocol/put_text.hh"
 
@@ -146,9 +147,15 @@ class dialect_port final : public session_port {
     const subscription* const by = find(sid);
     if (by == nullptr || permissions() == nullptr) return by != nullptr;
     const std::string_view queue = by->group == nullptr ? std::string_view() : by->group->text();
-    // The message need not match the subscription, so the allow list is checked too. Its subject
-    // may have the tokens `*` and `>`, which only may_deliver() takes literally.
-    return may_subscribe_to(subject, queue) && auth::may_deliver(*permissions(), subject, queue);
+    // The message need not match the subscription, so the allow list is checked too.
+    const auth::permission& rules = permissions()->subscribe;
+    if (permits_reading(rules, subject, queue)) return true;
+    if (!rules.allow.uses_literal_token()) return false;
+    // Such a rule permits only what the filter names. `a/#` also stands for `a`.
+    std::string_view filter = plain_subject(by->subject->text());
+    if (filter.ends_with(".>") && !protocol::matches(filter, subject)) filter.remove_suffix(2);
+    return protocol::matches(filter, subject) && may_subscribe_to(filter, queue) &&
+           auth::may_deliver(rules, subject, queue);
   }
   bool may_receive_all(std::string_view sid) const noexcept override {
     const subscription* const by = find(sid);

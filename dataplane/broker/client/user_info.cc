@@ -15,7 +15,7 @@ namespace wirebird::broker {
 namespace {
 
 void add_subject_rules(protocol::json_text& out, std::string_view key,
-                       const std::vector<auth::subject_rule>& rules) {
+                       const auth::rule_list& rules) {
   if (rules.empty()) return;
   out.begin_array(key);
   for (const auth::subject_rule& each : rules)

@@ -4,7 +4,6 @@
 #include "dataplane/broker/link_class.hh"
 #include "protocol/mqtt/envelopes.hh"
 #include "protocol/subject.hh"
-#include "protocol/subject_sets.hh"
 
 #include <algorithm>
 #include <utility>
@@ -19,8 +18,7 @@ bool is_unrestricted(const auth::permission& rules) noexcept {
 
 /// Rules that are no valid subjects are left out of a list to deny. In a list to allow they become
 /// a rule that allows nothing, since an empty list would allow everything.
-void append_rules(std::vector<auth::subject_rule>& rules, std::span<const std::string> texts,
-                  bool allows) {
+void append_rules(auth::rule_list& rules, std::span<const std::string> texts, bool allows) {
   for (const std::string_view text : texts) {
     const std::string_view subject = text.substr(0, text.find(' '));
     const std::string_view queue = text.substr(std::min(subject.size() + 1, text.size()));
@@ -61,21 +59,18 @@ bool permits_some(const auth::permission& rules, std::string_view subject, std::
                   bool with_allow = true) {
   if (is_unrestricted(rules)) return true;
   if (with_allow && !protocol::has_wildcard(subject)) return permits_all(rules, subject, queue);
-  const auto overlaps = [&](const auth::subject_rule& one) {
-    return protocol::overlap(one.subject, subject);
-  };
-  const auto covers = [&](const auth::subject_rule& one) {
-    return one.queue.empty() && protocol::includes(one.subject, subject);
-  };
-  return (!with_allow || rules.allow.empty() || std::ranges::any_of(rules.allow, overlaps)) &&
-         std::ranges::none_of(rules.deny, covers);
+  constexpr unsigned any_rule = auth::without_queue | auth::with_any_queue;
+  return (!with_allow || rules.allow.empty() ||
+          rules.allow.has<auth::rule_relation::overlaps>(any_rule, subject)) &&
+         !rules.deny.has<auth::rule_relation::includes>(auth::without_queue, subject);
 }
 
 void allow_mqtt_subjects(auth::permissions& may, mqtt_subjects which) {
-  const auto extend = [which](std::vector<auth::subject_rule>& list) {
+  const auto extend = [which](auth::rule_list& list) {
     if (which == mqtt_subjects::all) list.push_back({"$MQTT.>", {}});
     if (which == mqtt_subjects::deliveries)
-      list.insert(list.end(), {{"$MQTT.sub.*", {}}, {"$MQTT.deliver.pubrel.*", {}}});
+      for (const char* const each : {"$MQTT.sub.*", "$MQTT.deliver.pubrel.*"})
+        list.push_back({each, {}});
   };
   // An empty list allows everything, except that `allow_responses` limits it to replies.
   if (!may.publish.allow.empty() || may.responses) extend(may.publish.allow);
@@ -85,7 +80,7 @@ void allow_mqtt_subjects(auth::permissions& may, mqtt_subjects which) {
 }  // namespace
 
 protocol::subject_rules as_subject_rules(const auth::permission& rules) {
-  const auto texts = [](const std::vector<auth::subject_rule>& list) {
+  const auto texts = [](const auth::rule_list& list) {
     std::vector<std::string> subject_rules;
     subject_rules.reserve(list.size());
     for (const auth::subject_rule& one : list)
