@@ -1,5 +1,27 @@
 #include "dataplane/base/heap.hh"
 
+#include <algorithm>
+#include <atomic>
+
+namespace {
+
+std::atomic<std::size_t> reclaimable_total{0};
+
+}  // namespace
+
+std::size_t wirebird::reclaimable_heap_bytes() noexcept {
+  return reclaimable_total.load(std::memory_order_relaxed);
+}
+
+void wirebird::add_reclaimable_heap_bytes(std::size_t bytes) noexcept {
+  reclaimable_total.fetch_add(bytes, std::memory_order_relaxed);
+}
+
+std::size_t wirebird::committed_heap_bytes() noexcept {
+  const std::size_t all = heap_bytes();
+  return all - std::min(all, reclaimable_heap_bytes());
+}
+
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #define WIREBIRD_SANITIZER_COUNTS 1
 #elif defined(__has_feature)
@@ -19,8 +41,6 @@ std::size_t wirebird::heap_bytes() noexcept {
 
 #else
 
-#include <algorithm>
-#include <atomic>
 #include <cstdint>
 #include <cstdlib>
 #include <new>

@@ -9,6 +9,13 @@ namespace wirebird {
 /// took and gave back in steps of heap_step_bytes, so the sum may be off by one step per thread.
 [[nodiscard]] std::size_t heap_bytes() noexcept;
 
+/// The part of heap_bytes() that its owners free as soon as the heap is needed for anything else.
+[[nodiscard]] std::size_t reclaimable_heap_bytes() noexcept;
+/// The sum wraps, so this can also lower it.
+void add_reclaimable_heap_bytes(std::size_t) noexcept;
+/// The rest of heap_bytes().
+[[nodiscard]] std::size_t committed_heap_bytes() noexcept;
+
 inline constexpr std::size_t heap_step_bytes = std::size_t{64} * 1024;
 
 }  // namespace wirebird

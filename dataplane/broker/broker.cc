@@ -229,6 +229,7 @@ void broker::shutdown(instant now) {
   for (const auto& open : state_->sessions) open->close(close_reason::server_shutdown, now);
   for (const auto& open : state_->internals) open->close(close_reason::server_shutdown, now);
   if (state_->control != nullptr) state_->control->close(close_reason::server_shutdown, now);
+  state_->flow.replies->clear();
 }
 
 void broker::judge_logins_at(auth_client& service) noexcept {

@@ -52,7 +52,8 @@ engine_host make_engine_host(auto& of, links& all) {
     if (of.is_shut_down) return nullptr;
     return std::make_unique<inner_link>(all, of.for_links, peer, of.ids.next_client_id(), rest...);
   };
-  return engine_host({of.tenants, of.limits, of.by_id, of.peers, of.own, of.traces, make_link});
+  return engine_host(
+      {of.tenants, of.limits, of.by_id, of.peers, of.own, of.traces, *of.flow.replies, make_link});
 }
 
 leaves make_leaves(auto& of, links& all) {
@@ -84,7 +85,7 @@ broker::parts::parts(broker& owner, const options& settings, const protocol::ser
       secret(key),
       ids(numbers),
       subject_buffer(control_line_bytes_max),
-      flow({rules, limits, memory, timers, tasks, events, counts, tenants, heap}, place.self),
+      flow({rules, limits, memory, timers, tasks, events, counts, tenants, heap}, place.self, key),
       directory(place.interest, place.hash_key, place.self),
       interest(place.others.empty() ? key : place.hash_key, counts),
       linked(interest, place.self),
@@ -93,7 +94,7 @@ broker::parts::parts(broker& owner, const options& settings, const protocol::ser
       latency({rules, tenants, interest, own, names, choices},
               worker_name(key, info.server_id, place.self)),
       bridge({rules, taps, counts, tenants, heap, timers, flow.messages, interest, linked, output,
-              fanouts, mapper, names, latency},
+              fanouts, mapper, names, latency, *flow.replies},
              secret, worker_name(key, info.server_id, place.self)),
       traces({rules, counts, tenants, heap, own, choices, message_builder(flow.messages)}, info),
       all_links(make_links(*this, place.ending)),
@@ -123,7 +124,9 @@ broker::parts::parts(broker& owner, const options& settings, const protocol::ser
   };
 }
 
-broker::parts::~parts() = default;
+broker::parts::~parts() {
+  flow.replies->clear();  // its entries refer to other parts
+}
 
 void broker::parts::apply(const options& next, const protocol::server_info& next_identity) {
   rules = next;

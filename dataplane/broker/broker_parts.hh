@@ -63,7 +63,7 @@ struct broker::parts {
   /// Counts the changes of this worker's interest that routes may announce.
   std::uint64_t interest_changes = 0;
   flow_control flow;
-  routed_replies routed;
+  routed_replies routed{*flow.replies};
   message_taps taps{rules.trace};
   std::unique_ptr<recent_interest> recent;  ///< null without gateways
 
@@ -79,7 +79,7 @@ struct broker::parts {
     own.post(in, std::string(to), std::string(payload));
   };
   batch_output output{{rules, taps, counts, tenants, flow.batch, flow.messages, flow.memory_use,
-                       heap, flow.eviction, routed, subject_buffer, recent, post},
+                       flow.eviction, routed, subject_buffer, recent, post},
                       linked,
                       peers};
   receiver_choice choice{{routes, linked, output.clients, output.links, counts, choices},

@@ -50,7 +50,7 @@ struct counters {
   counter subscriptions_refused;  ///< SUBs refused: reserved queue name, or no permission
   counter subscriptions_revoked;  ///< subscriptions ended by a new configuration
   counter deliveries_refused;     ///< messages that a subscriber has no permission to get
-  counter reply_permissions_dropped;  ///< permissions to reply that ended early: too many open
+  counter reply_permissions_dropped;  ///< permissions to reply that ended early: no memory
   counter subscriptions_exceeded;     ///< SUBs refused: max_subscriptions
   counter subscriptions_no_memory;    ///< SUBs refused: no memory
 
@@ -85,8 +85,8 @@ struct counters {
   counter clients_paused_queue_full;  ///< clients paused after SUB or UNSUB: queue to a worker full
   counter pongs_delayed;              ///< PONGs that waited until other workers knew the last SUB
   counter worker_notices_lost;        ///< 503s and throttles not sent to another worker: queue full
-  counter no_responders_skipped;   ///< 503s not sent: too many requests to other workers were open
-  counter queue_members_vanished;  ///< queue members gone when a message for them arrived
+  counter no_responders_skipped;      ///< requests that may have missed their 503: no memory
+  counter queue_members_vanished;     ///< queue members gone when a message for them arrived
   counter queue_messages_lost;  ///< messages for a vanished queue member that no other member got
 
   counter match_cache_hits;    ///< subjects found in the match cache
@@ -99,9 +99,15 @@ struct counters {
   counter traces_skipped;  ///< messages not traced: an invalid destination, or no memory
   counter import_cycles;   ///< requests dropped: they met an export twice, or too many imports
   counter import_messages_lost;    ///< mapped or imported messages dropped: too long, or no memory
-  counter reply_mappings_evicted;  ///< reply mappings that ended early: too many in their account
+  counter reply_mappings_evicted;  ///< reply mappings that ended early: no memory
   counter reply_mappings_expired;  ///< reply mappings that ended with their response threshold
   counter account_connections_exceeded;  ///< clients refused or closed: limit of their account
+
+  counter gateway_reply_prefixes_dropped;  ///< return paths to other clusters dropped: no memory
+  counter engine_reply_interest_dropped;   ///< reply subjects withdrawn from the engine: no memory
+  counter mqtt_correlations_dropped;  ///< correlation data of MQTT 5 requests dropped: no memory
+  counter no_responders_delayed;      ///< 503s that waited for space in the queue to another worker
+  counter latency_samples_lost;       ///< tracked requests whose responder's measurement never came
 
   counter route_in_msgs;            ///< messages received from routes
   counter route_in_bytes;           ///< headers and payload of messages received from routes
@@ -211,6 +217,11 @@ struct counters {
     visit("import_messages_lost", import_messages_lost);
     visit("reply_mappings_evicted", reply_mappings_evicted);
     visit("reply_mappings_expired", reply_mappings_expired);
+    visit("gateway_reply_prefixes_dropped", gateway_reply_prefixes_dropped);
+    visit("engine_reply_interest_dropped", engine_reply_interest_dropped);
+    visit("mqtt_correlations_dropped", mqtt_correlations_dropped);
+    visit("no_responders_delayed", no_responders_delayed);
+    visit("latency_samples_lost", latency_samples_lost);
     visit("account_connections_exceeded", account_connections_exceeded);
     visit("rate_limit_pauses", rate_limit_pauses);
     visit("input_discarded_bytes", input_discarded_bytes);

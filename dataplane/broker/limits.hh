@@ -69,18 +69,12 @@ inline constexpr std::size_t shared_walk_links_max = 512;
 /// reader refuses cycles; these bound the stack and the time if it misses one.
 inline constexpr std::size_t import_depth_max = 32;
 inline constexpr std::size_t imports_per_request_max = 1024;
-/// Open reply mappings of one account's requests on one worker: about 12 MiB.
-inline constexpr std::size_t reply_mappings_max = std::size_t{64} * 1024;
 /// After an UNSUB, mappings whose reply subject has no subscriber end after this time. They are
 /// checked in steps of about 30 us, one per tick of the timers.
 inline constexpr duration reply_sweep_pause = 100ms;
 inline constexpr std::size_t reply_mappings_per_sweep_step = 128;
 /// Tracked requests whose arrival a worker remembers for the responders of one account.
 inline constexpr std::size_t tracked_arrivals_max = 8192;
-/// Responses from other workers, and messages of the server itself, that may wait for a full lane.
-/// No connection is paused for them, so more are dropped. An account may use as many places as are
-/// free, which is half of them at most.
-inline constexpr std::size_t unattended_fanouts_max = std::size_t{32} * 1024;
 
 /// Of one line of the trace; the rest is cut.
 inline constexpr std::size_t trace_bytes_max = 32 * 1024;

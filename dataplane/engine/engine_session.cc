@@ -49,7 +49,8 @@ engine_session::engine_session(engine_links& owner, stream::connection& connecti
       port_(owner.port),
       gate_(owner.gate()),
       traces_(*this, port_, owner.timers),
-      provisional_(*this, owner.timers),
+      provisional_(port_.replies(), owner.timers,
+                   [this](std::string_view lines) { link_->write(lines); }),
       link_(port_.open_link(connection, is_route(), *this, traces_, now)) {}
 
 stream::handler* engine_session::greet(const endpoint& local, instant now) {
@@ -210,7 +211,8 @@ void engine_session::on_routed_request(std::string_view account, std::string_vie
   if (!is_route()) return;
   std::string lines;
   append_account_load(lines, account);
-  provisional_.add(lines, account, reply, now);
+  if (const auto id = port_.table().id_of(account))
+    provisional_.add(lines, port_.table().record(*id), reply, now);
   link_->write(lines);
 }
 

@@ -81,8 +81,7 @@ bool client_publisher::read_lines(const property_set& properties, std::string& l
 }
 
 client_publisher::version_5_state& client_publisher::version_5() {
-  if (v5_ == nullptr)
-    v5_ = std::make_unique<version_5_state>(version_5_state{request_inbox(client_)});
+  if (v5_ == nullptr) v5_ = std::make_unique<version_5_state>(client_);
   return *v5_;
 }
 
@@ -238,7 +237,10 @@ bool client_publisher::is_permitted_response(const mqtt::message& message, std::
   if (!client_.is_version_5() || is_to_be_retained(message)) return false;
   if (message.flags.qos < 2) return port_.use_response_permit(message.subject);
   auto& permitted = version_5().permitted_responses;
-  return permitted.size() < request_inbox::requests_max &&
+  constexpr std::size_t node_bytes = 48;
+  constexpr std::size_t unchecked_max = 1024;
+  return (permitted.size() < unchecked_max ||
+          worker_.has_spare_heap(permitted.size() * node_bytes)) &&
          port_.use_response_permit(message.subject) && permitted.insert(id).second;
 }
 

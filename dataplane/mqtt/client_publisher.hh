@@ -34,6 +34,8 @@ class client_publisher : client_part {
 
  private:
   struct version_5_state {
+    explicit version_5_state(mqtt_client& client) noexcept : inbox(client) {}
+
     request_inbox inbox;
     std::map<std::uint16_t, std::string> aliases{};  ///< subjects
     /// The packet identifiers of responses with QoS 2, until PUBREL. The permission of

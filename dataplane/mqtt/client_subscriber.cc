@@ -117,8 +117,8 @@ void client_subscriber::encode(const outgoing_message& message, std::string& pac
     const bool retains = sparkplug_kind_of(content.subject) == sparkplug_kind::birth_certificate;
     return append_packet(packets, message, std::move(properties), {.retains = retains}, 0);
   }
-  const request_inbox::request* const request = client_.publisher.inbox().find(content.subject);
-  if (request == nullptr) return worker_.counts.deliveries_refused.add();
+  const auto request = client_.publisher.inbox().on_response(content.subject);
+  if (!request) return worker_.counts.deliveries_refused.add();
   properties.correlation_data = request->correlation_data;
   for (const std::string& sid : sids_for(request->response_subject))
     append_packet(packets, {sid, {request->response_subject, content.payload, {}, content.reply}},

@@ -3,6 +3,36 @@
 
 namespace wirebird::mqtt {
 
+namespace {
+
+/// A request may get any number of responses. It stays for this time after its last use, and then
+/// for as long as it is one of the client's latest requests.
+constexpr duration correlation_lifetime = accounts::default_response_threshold;
+constexpr std::uint64_t latest_requests_kept = 1024;
+
+}  // namespace
+
+struct request_inbox::entry final : broker::reply_entry {
+  entry(request_inbox& of, request asked) : inbox(of), content(std::move(asked)) {}
+  void on_dropped(broker::counters& counts) override { counts.mqtt_correlations_dropped.add(); }
+  void on_expired(instant now) override {
+    if (inbox.last_number_ - number < latest_requests_kept)
+      inbox.worker_.replies().renew(*this, correlation_lifetime, now);
+  }
+
+  request_inbox& inbox;
+  std::uint64_t number = inbox.last_number_;
+  request content;
+};
+
+request_inbox::request_inbox(mqtt_client& client) noexcept
+    : client_part(client),
+      holder_{nullptr, broker::reply_kind::mqtt_request, worker_.replies().new_holder_number()} {}
+
+request_inbox::~request_inbox() {
+  worker_.replies().release(holder_);
+}
+
 std::string request_inbox::reply_for(const mqtt::message& message) {
   WIREBIRD_ASSERT(has_response_topic(message));
   const std::string block = block_of(message.properties);
@@ -13,19 +43,25 @@ std::string request_inbox::reply_for(const mqtt::message& message) {
   if (prefix_.empty()) prefix_ = "_INBOX." + unique_name(worker_) + ".";
   if (!port_.is_subscribed(broker::inbox_sid) && !port_.subscribe_to_inbox(prefix_ + "*"))
     return asked.response_subject;
-  const std::size_t count_max = worker_.has_spare_heap() ? requests_max : 16;
-  for (; requests_.size() >= count_max || bytes_ > bytes_max; requests_.erase(requests_.begin())) {
-    const request& oldest = requests_.begin()->second;
-    bytes_ -= oldest.response_subject.size() + oldest.correlation_data.size();
-  }
-  bytes_ += asked.response_subject.size() + asked.correlation_data->size();
-  requests_[++last_number_] = {asked.response_subject, *asked.correlation_data};
-  return prefix_ + std::to_string(last_number_);
+  std::string reply = prefix_ + std::to_string(++last_number_);
+  auto added =
+      std::make_unique<entry>(*this, request{asked.response_subject, *asked.correlation_data});
+  entry& kept = *added;
+  broker::reply_store& store = worker_.replies();
+  holder_.account = &worker_.rules.account_table->record(port_.account());
+  store.add(holder_, store.key_of(holder_.number, reply), std::move(added),
+            sizeof kept + kept.content.response_subject.capacity() +
+                kept.content.correlation_data.capacity());
+  store.renew(kept, correlation_lifetime, worker_.now);
+  return reply;
 }
 
-const request_inbox::request* request_inbox::find(std::string_view reply) const {
-  const auto found = requests_.find(last_number_in(reply));
-  return found == requests_.end() ? nullptr : &found->second;
+std::optional<request_inbox::request> request_inbox::on_response(std::string_view reply) {
+  broker::reply_store& store = worker_.replies();
+  broker::reply_entry* const found = store.find(holder_.kind, store.key_of(holder_.number, reply));
+  if (found == nullptr) return std::nullopt;
+  store.renew(*found, correlation_lifetime, worker_.now);
+  return static_cast<entry*>(found)->content;
 }
 
 }  // namespace wirebird::mqtt

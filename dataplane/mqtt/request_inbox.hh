@@ -12,22 +12,23 @@ class request_inbox : client_part {
     std::string response_subject;
     std::string correlation_data;
   };
-  /// A request may get several responses, so it stays until newer requests need its place.
-  static constexpr std::size_t requests_max = 1024;
-  static constexpr std::size_t bytes_max = 256 * 1024;
 
-  using client_part::client_part;
+  explicit request_inbox(mqtt_client&) noexcept;
+  ~request_inbox();
+  request_inbox(const request_inbox&) = delete;
+  request_inbox& operator=(const request_inbox&) = delete;
 
   /// requires: has_response_topic().
   [[nodiscard]] std::string reply_for(const mqtt::message&);
-  /// returns: null if the request with this reply subject is forgotten.
-  [[nodiscard]] const request* find(std::string_view reply) const;
+  /// returns: nothing if the request with this reply subject is forgotten.
+  [[nodiscard]] std::optional<request> on_response(std::string_view reply);
 
  private:
+  struct entry;
+
+  broker::reply_holder holder_;
   std::string prefix_;  ///< with the number of a request, it is the reply subject
-  std::map<std::uint64_t, request> requests_;
   std::uint64_t last_number_ = 0;
-  std::size_t bytes_ = 0;
 };
 
 }  // namespace wirebird::mqtt

@@ -1,5 +1,5 @@
 test('auth', executable('auth_test', 'authenticator_test.cc', 'nkey_test.cc', 'password_test.cc',
-  'permission_test.cc', 'signature_test.cc',
+  'permission_test.cc', 'signature_test.cc', 'rule_index_test.cc',
   cpp_args: test_args, dependencies: [login_dep, auth_dep, base_dep, gtest_dep],
   override_options: in_test_groups))
 

@@ -85,6 +85,20 @@ TEST(access_warnings, invalid_domain_of_a_server_without_jetstream_is_ignored) {
   EXPECT_FALSE(valid.jetstream.is_on);
 }
 
+TEST(access_warnings, literal_token_is_plain_text) {
+  const std::string end = "only in a client's subscribe allow list";
+  expect_warnings("authorization {users: [{user: a, password: b, permissions: ",
+                  {{"{subscribe: 'a.{literal}'}}]}", ""},
+                   {"{publish: 'a.x{literal}'}}]}", ""},
+                   {"{publish: 'a.{literal}'}}]}", end},
+                   {"{publish: {deny: '{literal}'}}}]}", end},
+                   {"{subscribe: {deny: '{literal}'}}}]}", end},
+                   {"{subscribe: 'a.{literal}'}}]}, leafnodes {port: 1}", end}});
+  expect_warnings("",
+                  {{"cluster {port: 1, permissions {export: '{literal}'}}", end},
+                   {"leafnodes {remotes: [{url: 'nats://h', deny_exports: '{literal}'}]}", end}});
+}
+
 /// returns: the second word of each warning, which names a port.
 std::string open_ports(const std::string& file) {
   std::string names;

@@ -1,5 +1,6 @@
 #include "control/jwt/permissions.hh"
 #include "control/jwt/time_windows.hh"
+#include "dataplane/auth/permission.hh"
 
 #include <string>
 #include <vector>
@@ -56,6 +57,23 @@ TEST(templates, value_cannot_name_a_queue_group_or_hold_another_template) {
   EXPECT_EQ(expanded(lists, "{{tag(team)}}")->subscribe_allow.at(0), "{{tag(team)}}.own");
   lists.subscribe_deny = {"{{name()}}"};
   EXPECT_FALSE(expanded(lists, "secret q"));
+}
+
+TEST(templates, substituted_text_never_becomes_the_literal_token) {
+  const auto admits = [](const char* rule, const char* name, const char* subject) {
+    auth::permission_lists lists;
+    lists.subscribe_allow = {rule};
+    return auth::may_subscribe(*permissions_of(*expanded(lists, name)), subject, "q") ==
+           auth::subscribe_verdict::allowed;
+  };
+  for (const auto& [rule, name] : {std::pair{"a.{{name()}}.{literal}", "{literal}"},
+                                   {"{{name()}}.{literal} q", "a.{literal}"},
+                                   {"a.{lit{{name()}}.{literal}", "eral}"},
+                                   {"a.{lit{{name()}}eral}.{literal}", ""}}) {
+    EXPECT_TRUE(admits(rule, name, "a.{literal}.b")) << rule;
+    EXPECT_FALSE(admits(rule, name, "a.other.b")) << rule;
+    EXPECT_FALSE(admits(rule, name, "a.{literal}.*")) << rule;
+  }
 }
 
 TEST(templates, expansion_is_limited_in_bytes) {

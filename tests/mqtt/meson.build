@@ -19,5 +19,5 @@ endif
 test('mqtt_unit', executable('mqtt_unit_test', 'unit/session_test.cc', 'unit/store_test.cc',
     'unit/import_test.cc',
     include_directories: root_include, cpp_args: [test_args, '-fno-rtti'],
-    dependencies: [mqtt_dep, gtest_dep], override_options: in_test_groups),
+    dependencies: [mqtt_dep, broker_dep, gtest_dep], override_options: in_test_groups),
   suite: 'unit')

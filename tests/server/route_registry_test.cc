@@ -253,7 +253,7 @@ TEST_F(route_registry_test, reload_closes_routes_whose_rules_changed) {
   last.set_handler(*routes.on_accepted(last, {}));
   registry_.on_leaving();
   EXPECT_EQ(told(), (texts{"leaving", "opened 6"}));
-  cluster_.imports.deny.clear();
+  cluster_.imports.deny = {};
   EXPECT_EQ(reload(), texts{}) << "nothing connects to a lame duck again";
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/broker/api/reply_store.hh"
 #include "dataplane/broker/summaries.hh"
 #include "protocol/route/parser.hh"
 
@@ -167,6 +168,7 @@ class engine_port {
   [[nodiscard]] virtual const account_summary* find_account(std::string_view name) = 0;
   [[nodiscard]] virtual const account_summary& system_account() const noexcept = 0;
   [[nodiscard]] virtual std::uint32_t max_payload() const noexcept = 0;
+  [[nodiscard]] virtual reply_store& replies() noexcept = 0;
   /// Publishes in the system account from a later task, so this may be called at any time.
   virtual void post(std::string subject, std::string payload) = 0;
 

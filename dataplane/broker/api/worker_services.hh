@@ -2,6 +2,7 @@
 
 #include "dataplane/base/heap.hh"
 #include "dataplane/base/timer_wheel.hh"
+#include "dataplane/broker/api/reply_store.hh"
 #include "dataplane/broker/counters.hh"
 #include "dataplane/broker/options.hh"
 
@@ -70,10 +71,11 @@ class worker_services : public worker_state {
   [[nodiscard]] virtual bool may_take(std::size_t held, std::size_t more) const noexcept = 0;
   /// Whether half of the heap stays free. For caches, and for buffers that only save time.
   [[nodiscard]] bool has_spare_heap(std::size_t more = 0) const noexcept {
-    return may_take(heap_bytes(), more);
+    return may_take(committed_heap_bytes(), more);
   }
   [[nodiscard]] bool is_heap_full() const noexcept { return !may_take(0, 0); }
 
+  [[nodiscard]] virtual reply_store& replies() noexcept = 0;
   /// The result lives as long as this object.
   [[nodiscard]] virtual account_port& account(accounts::account_id) = 0;
   [[nodiscard]] virtual server_description server() const noexcept = 0;

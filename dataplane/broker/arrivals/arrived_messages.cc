@@ -294,12 +294,10 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
 }
 
 void arrived_messages::on_no_responders(const crossing::no_responders& report, instant now) {
-  using outcome = pending_requests::outcome;
-  const outcome known = with_.lanes.requests().on_no_responders(report.question);
-  if (known == outcome::forgotten) with_.counts.no_responders_skipped.add();
-  if (known != outcome::refused) return;
   publisher* const asker = with_.connections.find(report.origin);
-  if (asker != nullptr && asker->is_open())
+  if (asker != nullptr && asker->is_open() &&
+      pending_requests::on_no_responders(report.question, *asker->flow().replies,
+                                         asker->terms().account->record.get(), now))
     with_.bridge.send_no_responders(*asker, report.subject, report.reply, now);
 }
 

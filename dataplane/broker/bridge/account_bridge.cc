@@ -51,7 +51,7 @@ bool is_served_in_cluster(const subject_table& table, std::string_view subject,
 account_bridge::account_bridge(const collaborators& with, const siphash_key& secret,
                                std::string_view worker_name)
     : with_(with),
-      replies_({with.counts, with.heap, with.timers, with.interest, with.latency}, secret,
+      replies_({with.counts, with.replies, with.timers, with.interest, with.latency}, secret,
                worker_name.substr(0, reply_name_bytes)) {
   with.fanouts.answer_through(*this);
 }
@@ -236,8 +236,8 @@ std::optional<publication> account_bridge::make_request(message_builder& builder
   reply_mapping* mapping = nullptr;
   reply_.clear();
   if (const std::string_view reply = message.item.reply; !reply.empty()) {
-    mapping = open_mapping(message, reply, with_.tenants[service.exporter], way);
-    if (mapping == nullptr) return std::nullopt;
+    mapping =
+        &open_mapping(message, reply, with_.tenants[service.exporter], way, std::move(sample));
     // Between clusters a request can overtake new interest, and JetStream would discard the pull.
     if (pull_inboxes::is_pull(subject) &&
         (!with_.rules.gateway.is_on() ||
@@ -246,7 +246,6 @@ std::optional<publication> account_bridge::make_request(message_builder& builder
           pulls_.announce(way.client->id, message.from.account->id, reply, service.exporter);
     mapping->threshold = service.offer->response_threshold;
     mapping->is_streamed = service.offer->responses != accounts::response_type::singleton;
-    mapping->sample = std::move(sample);
     replies_.renew(*mapping, way.now);
     replies_.append_subject(reply_, *mapping);
   } else if (sample != nullptr) {
@@ -276,8 +275,7 @@ std::string account_bridge::headers_for_exporter(const publication& message, std
   const std::string_view destination =
       request ? request->destination : std::string_view(message.from.trace->destination());
   reply_mapping* const mapping =
-      open_mapping(message, destination, with_.tenants[service.exporter], way);
-  if (mapping == nullptr) return without_trace(block);
+      &open_mapping(message, destination, with_.tenants[service.exporter], way);
   mapping->threshold = trace_reply_threshold;
   mapping->is_streamed = true;
   replies_.renew(*mapping, way.now);
@@ -288,12 +286,18 @@ std::string account_bridge::headers_for_exporter(const publication& message, std
   return protocol::with_header(block, protocol::trace_destination_header, subject);
 }
 
-reply_mapping* account_bridge::open_mapping(const publication& message, std::string_view reply,
-                                            account_state& responder, const passage& way) {
-  reply_mapping* const mapping = replies_.open(way.origin, message.item.subject, reply);
-  if (mapping == nullptr) return nullptr;
-  mapping->requester = message.from.account;
-  mapping->responder = &responder;
+reply_mapping& account_bridge::open_mapping(const publication& message, std::string_view reply,
+                                            account_state& responder, const passage& way,
+                                            std::unique_ptr<latency_sample> sample) {
+  const std::size_t sample_bytes = sample == nullptr ? 0
+                                                     : sizeof *sample + sample->subject.capacity() +
+                                                           sample->requester.capacity() +
+                                                           sample->headers.capacity();
+  reply_mapping& mapping = replies_.open(way.origin, way.client == nullptr ? 0 : way.client->id,
+                                         message.item.subject, reply, sample_bytes);
+  mapping.sample = std::move(sample);
+  mapping.requester = message.from.account;
+  mapping.responder = &responder;
   // The interest precedes the request on every lane and route.
   if (!std::exchange(responder.has_reply_interest, true)) {
     std::string prefix;

@@ -50,6 +50,7 @@ class account_bridge final : public no_responders_sink {
     subject_mapper& mapper;
     const server_names& names;
     latency_tracker& latency;
+    reply_store& replies;
   };
   /// `worker_name`: eight characters that no other worker in the cluster has.
   account_bridge(const collaborators& with, const siphash_key& secret,
@@ -136,8 +137,9 @@ class account_bridge final : public no_responders_sink {
                                                         const service_target&, const passage&);
   void on_reply_of_server(publication&, instant now);
   /// Opens a mapping from `responder` back to `reply`, without starting its threshold.
-  [[nodiscard]] reply_mapping* open_mapping(const publication&, std::string_view reply,
-                                            account_state& responder, const passage&);
+  [[nodiscard]] reply_mapping& open_mapping(const publication&, std::string_view reply,
+                                            account_state& responder, const passage&,
+                                            std::unique_ptr<latency_sample> = nullptr);
   /// Ends the mapping of a request that no responder took.
   void abandon(reply_mapping&, instant now);
   /// returns: null if the passage is too long; that is counted.

@@ -68,12 +68,10 @@ bool account_bridge::return_response(const publication& responses, account_state
   reply_.assign(responses.item.reply);
   // Acknowledgements of JetStream keep their subject; the importer needs an import for them.
   if (!reply_.empty() && !reply_.starts_with("$JS.ACK.")) {
-    reply_mapping* const back = open_mapping(responses, reply_, requester, way);
+    reply_mapping& back = open_mapping(responses, reply_, requester, way);
     reply_.clear();
-    if (back != nullptr) {
-      replies_.renew(*back, way.now);
-      replies_.append_subject(reply_, *back);
-    }
+    replies_.renew(back, way.now);
+    replies_.append_subject(reply_, back);
   }
   std::optional<publication> rebuilt =
       headers ? step->builder.rebuild(responses, reply, reply_, *headers)

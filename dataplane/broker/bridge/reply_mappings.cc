@@ -1,6 +1,5 @@
 #include "dataplane/broker/bridge/reply_mappings.hh"
 
-#include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/limits.hh"
 #include "protocol/put_text.hh"
 
@@ -18,12 +17,6 @@ constexpr std::size_t id_letters = 11;
 constexpr std::size_t inbox_letters = 7;
 constexpr std::uint64_t id_context = 0x796c706572;  // "reply"
 
-/// With its slot in the index and the allocator's overhead.
-std::size_t heap_bytes_of(std::size_t name_bytes) noexcept {
-  constexpr std::size_t overhead = 64;
-  return sizeof(reply_mapping) + name_bytes + overhead;
-}
-
 void spell_bits(std::uint64_t bits, std::span<char> token) noexcept {
 #pragma GCC unroll 11
   for (char& letter : token) {
@@ -40,8 +33,12 @@ std::string token_of(std::uint64_t bits, std::size_t size) {
   return token;
 }
 
-void reply_mapping::on_timer(instant now) {
-  owner.expire(*this, now);
+void reply_mapping::on_dropped(counters& counts) {
+  counts.reply_mappings_evicted.add();
+}
+
+void reply_mapping::on_expired(instant now) {
+  owner.report_expiry(*this, now);
 }
 
 reply_mappings::reply_mappings(const collaborators& with, const siphash_key& secret,
@@ -59,21 +56,9 @@ void reply_mappings::clear() {
   }
 }
 
-reply_mapping* reply_mappings::open(account_state& payer, std::string_view subject,
-                                    std::string_view reply) {
-  debts& owed = debts_of(payer);
-  const std::size_t bytes = heap_bytes_of(reply.size() + subject.size());
-  const auto has_room = [&] {
-    return payer.open_responses < reply_mappings_max && with_.heap.may_take(owed.bytes, bytes);
-  };
-  // Others may have filled the heap, so a new mapping displaces no more than twice its size.
-  std::size_t freed = 0;
-  while (!has_room() && freed < 2 * bytes && owed.oldest() != nullptr) {
-    freed += heap_bytes_of(owed.oldest()->names.size());
-    with_.counts.reply_mappings_evicted.add();
-    close(*owed.oldest());
-  }
-  if (freed < bytes && !has_room()) return nullptr;
+reply_mapping& reply_mappings::open(account_state& payer, std::uint64_t connection,
+                                    std::string_view subject, std::string_view reply,
+                                    std::size_t extra_bytes) {
   auto mapping = std::make_unique<reply_mapping>(*this);
   // A client of the exporter that did not get the request cannot guess its reply subject.
   const std::array<std::uint64_t, 2> words{id_context, ++opened_};
@@ -88,15 +73,17 @@ reply_mapping* reply_mappings::open(account_state& payer, std::string_view subje
   char* const names = mapping->long_names ? mapping->long_names.get() : mapping->short_names.data();
   mapping->names = {names, protocol::put(protocol::put(names, reply), subject)};
   mapping->reply = {names, reply.size()};
-  by_id_.insert(mapping->id, *mapping);
-  owed.mappings.push_back(*mapping);
-  owed.bytes += bytes;
+  reply_mapping& opened = *mapping;
+  debts_of(payer).mappings.push_back(opened);
   ++payer.open_responses;
-  return mapping.release();
+  const std::size_t bytes = sizeof opened + (opened.long_names ? names_bytes : 0) + extra_bytes;
+  with_.store.add({payer.record.get(), reply_kind::mapping, connection}, opened.id,
+                  std::move(mapping), bytes);
+  return opened;
 }
 
-void reply_mappings::renew(reply_mapping& mapping, instant now) noexcept {
-  with_.timers.arm(mapping, mapping.threshold < never - now ? now + mapping.threshold : never);
+void reply_mappings::renew(reply_mapping& mapping, instant now) {
+  with_.store.renew(mapping, std::max(mapping.threshold, duration::zero()), now);
 }
 
 void reply_mappings::append_prefix(std::string& out, std::uint32_t inbox) const {
@@ -127,18 +114,14 @@ reply_mapping* reply_mappings::find(std::string_view subject) const noexcept {
     if (!is_digit && (letter < 'A' || letter > 'Z')) return nullptr;
     id = id << bits_per_letter | static_cast<unsigned>(is_digit ? letter - '2' + 26 : letter - 'A');
   }
-  reply_mapping* const found =
-      by_id_.find(id, [id](const reply_mapping& one) { return one.id == id; });
+  auto* const found = static_cast<reply_mapping*>(with_.store.find(reply_kind::mapping, id));
   if (found == nullptr) return nullptr;
   const std::string_view suffix = found->sample == nullptr ? "" : with_.latency.reply_suffix();
   return subject.substr(id_letters) == suffix ? found : nullptr;
 }
 
 void reply_mappings::close(reply_mapping& mapping) {
-  const std::unique_ptr<reply_mapping> owned(&mapping);
-  by_id_.erase(mapping.id, mapping);
-  debts_of(*mapping.payer).bytes -= heap_bytes_of(mapping.names.size());
-  --mapping.payer->open_responses;
+  with_.store.erase(mapping);
 }
 
 reply_mapping* reply_mappings::debts::oldest() noexcept {
@@ -182,13 +165,14 @@ bool reply_mappings::is_abandoned(const reply_mapping& mapping) {
   return with_.interest.match(mapping.reply, mapping.requester->id)->fan_out() == 0;
 }
 
-void reply_mappings::expire(reply_mapping& mapping, instant now) {
+void reply_mappings::report_expiry(const reply_mapping& mapping, instant now) {
   if (mapping.sample == nullptr || !mapping.sample->is_answered()) {
     with_.counts.reply_mappings_expired.add();
     if (mapping.sample != nullptr)
       with_.latency.report(*mapping.sample, latency_status::service_timeout, now);
+  } else {
+    with_.counts.latency_samples_lost.add();
   }
-  close(mapping);
 }
 
 }  // namespace wirebird::broker

@@ -4,8 +4,8 @@
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/siphash.hh"
 #include "dataplane/base/timer_wheel.hh"
+#include "dataplane/broker/api/reply_store.hh"
 #include "dataplane/broker/bridge/latency.hh"
-#include "dataplane/broker/subjects/hash_index.hh"
 #include "dataplane/broker/tenants/account_state.hh"
 
 #include <array>
@@ -18,15 +18,16 @@
 
 namespace wirebird::broker {
 
-class heap_rules;
 class reply_mappings;
 struct reply_mapping_tag;
 
 /// Where the responses to one forwarded request go. It refers to no configuration, so it survives
 /// a reload.
-struct reply_mapping final : timer, list_hook<reply_mapping_tag> {
+struct reply_mapping final : reply_entry, list_hook<reply_mapping_tag> {
   explicit reply_mapping(reply_mappings& all) noexcept : owner(all) {}
-  void on_timer(instant now) override;
+  ~reply_mapping() override { --payer->open_responses; }
+  void on_dropped(counters&) override;
+  void on_expired(instant now) override;
 
   reply_mappings& owner;
   std::uint64_t id = 0;
@@ -48,13 +49,11 @@ struct reply_mapping final : timer, list_hook<reply_mapping_tag> {
 /// The open reply mappings of one worker. The reply subject of a forwarded request is
 /// `_R_.<worker>.<id>`, so that responses find this worker from anywhere in the cluster.
 /// That of a pull is `_R_.<worker>-<inbox>.<id>`.
-///
-/// An account that has too many, by count or by the rules of the heap, loses its own oldest ones.
 class reply_mappings {
  public:
   struct collaborators {
     counters& counts;
-    const heap_rules& heap;
+    reply_store& store;
     timer_wheel& timers;
     subscriptions& interest;
     latency_tracker& latency;
@@ -68,17 +67,18 @@ class reply_mappings {
 
   /// Appends what the reply subjects for this reply_mapping::inbox have in front of the id.
   void append_prefix(std::string& out, std::uint32_t inbox) const;
-  /// Opens a mapping, whose other members the caller sets before renew(). returns: null if there
-  /// is no memory, even after the payer has lost its older ones.
-  [[nodiscard]] reply_mapping* open(account_state& payer, std::string_view subject,
-                                    std::string_view reply);
+  /// Opens a mapping, whose other members the caller sets before renew(). `connection`: the id of
+  /// the requester, or 0. `extra_bytes`: the memory that the caller will add.
+  [[nodiscard]] reply_mapping& open(account_state& payer, std::uint64_t connection,
+                                    std::string_view subject, std::string_view reply,
+                                    std::size_t extra_bytes);
   /// Its threshold begins again.
-  void renew(reply_mapping&, instant now) noexcept;
+  void renew(reply_mapping&, instant now);
   void append_subject(std::string& out, const reply_mapping&) const;
   /// returns: null unless the subject is that of an open mapping.
   [[nodiscard]] reply_mapping* find(std::string_view subject) const noexcept;
   void close(reply_mapping&);
-  void expire(reply_mapping&, instant now);
+  void report_expiry(const reply_mapping&, instant now);
   /// A subscription of the account has ended. Its mappings whose reply subject has no subscriber
   /// left end soon. requires: it has open mappings.
   void on_unsubscribed(const account_state&);
@@ -99,9 +99,8 @@ class reply_mappings {
     [[nodiscard]] reply_mapping* oldest() noexcept;
 
     reply_mappings& owner;
-    mapping_list swept;     ///< those that the present sweep has kept, oldest first
-    mapping_list mappings;  ///< the newer ones, likewise
-    std::size_t bytes = 0;
+    mapping_list swept;          ///< those that the present sweep has kept, oldest first
+    mapping_list mappings;       ///< the newer ones, likewise
     std::uint64_t sweep_to = 0;  ///< the number of the last mapping to look at; 0: no sweep runs
     bool needs_sweep = false;    ///< a subscription has ended since the last one began
   };
@@ -116,7 +115,6 @@ class reply_mappings {
   siphash_key secret_;
   std::string prefix_;  ///< `_R_.<worker>`
   std::uint64_t opened_ = 0;
-  hash_index<reply_mapping> by_id_;
   std::unordered_map<account_id, debts> by_payer_;
 };
 

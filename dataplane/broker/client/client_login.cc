@@ -150,6 +150,15 @@ auth::subscribe_verdict may_subscribe(const auth::permissions* may, std::string_
   return may_get_denied ? auth::subscribe_verdict::filtered : verdict;
 }
 
+void warn_of_token_rules(const auth::user& user, bool is_link, const account_state& account,
+                         event_sink& log) {
+  if (user.token == nullptr || !user.may || !auth::misplaces_literal_token(*user.may, is_link) ||
+      account.record->has_literal_token_warning.exchange(true))
+    return;
+  const std::string place = is_link ? "the rules for leaf nodes" : "the publish and deny rules";
+  log.on_notice(auth::literal_token_warning(place + " of user " + quoted(user.name)));
+}
+
 std::string_view claimed_name(const client_login* login,
                               const protocol::connect_options* said) noexcept {
   const std::string_view name = name_of(login);

@@ -21,6 +21,7 @@
 namespace wirebird::broker {
 
 class client_session;
+class event_sink;
 struct review_tag;
 
 /// The login of one client and the permissions that follow from it. Exists only where a login is,
@@ -107,6 +108,10 @@ class client_login final : public login_party, public list_hook<review_tag> {
 [[nodiscard]] auth::subscribe_verdict may_subscribe(const auth::permissions* may,
                                                     std::string_view subject,
                                                     std::string_view queue) noexcept;
+
+/// Warns once for each account of a token with auth::misplaces_literal_token(). The reader of the
+/// configuration warns of the other users.
+void warn_of_token_rules(const auth::user&, bool is_link, const account_state&, event_sink&);
 
 /// returns: the name that a client logged in with, or the one that it claims; never a secret key.
 /// Either may be null.

@@ -87,15 +87,16 @@ void client_login::set_user(std::shared_ptr<const auth::user> user, bool same_pe
   const auth::permissions* const may = user_->may ? &*user_->may : nullptr;
   owner_.terms_.may = may;
   publish_rules_id_ = 0;
-  if (same_permissions) return;
+  warn_of_token_rules(*user_, false, owner_.account(), owner_.flow_.events);
+  accounts::account_record* const account = owner_.account().record.get();
   if (may == nullptr || !may->responses)
     replies_.reset();
-  else if (replies_ != nullptr)
-    replies_->change(*may->responses);
+  else if (replies_ != nullptr && replies_->account() == account)
+    replies_->change(*may);
   else
-    replies_ = std::make_unique<reply_permits>(*may->responses, owner_.with_.secret);
+    replies_ = std::make_unique<reply_permits>(*owner_.flow_.replies, account, *may);
   owner_.terms_.replies = replies_.get();
-  begin_review();
+  if (!same_permissions) begin_review();
 }
 
 void client_login::follow_imports() {

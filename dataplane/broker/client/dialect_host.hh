@@ -36,6 +36,7 @@ class dialect_host final : public worker_services, private timer, private stream
   bool may_take(std::size_t held, std::size_t more) const noexcept override {
     return with.flow.heap.may_take(held, more);
   }
+  reply_store& replies() noexcept override { return *with.flow.replies; }
   account_port& account(account_id) override;
   server_description server() const noexcept override;
   bool has_links() const noexcept override;

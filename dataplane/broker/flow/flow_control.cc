@@ -1,5 +1,6 @@
 #include "dataplane/broker/flow/flow_control.hh"
 
+#include "dataplane/broker/flow/memory/budgeted_replies.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/publisher.hh"
 
@@ -8,8 +9,12 @@
 
 namespace wirebird::broker {
 
-flow_control::flow_control(const flow_collaborators& with, unsigned worker_number)
-    : flow_collaborators(with), worker(worker_number) {
+flow_control::flow_control(const flow_collaborators& with, unsigned worker_number,
+                           const siphash_key& secret)
+    : flow_collaborators(with),
+      worker(worker_number),
+      replies(make_reply_store({rules.heap_bytes_max, counts, timers,
+                                [this] { return tenants.has_several(); }, secret, worker})) {
   weigh_output();
 }
 

@@ -2,7 +2,9 @@
 
 #include "dataplane/base/arena.hh"
 #include "dataplane/base/intrusive_list.hh"
+#include "dataplane/base/siphash.hh"
 #include "dataplane/base/timer_wheel.hh"
+#include "dataplane/broker/api/reply_store.hh"
 #include "dataplane/broker/counters.hh"
 #include "dataplane/broker/events.hh"
 #include "dataplane/broker/flow/flush_queue.hh"
@@ -42,7 +44,7 @@ struct flow_collaborators {
 /// The flow control of one worker (dataplane/FLOW_CONTROL.md): the memory of messages, and the
 /// connections that wait for a flush, for memory or for a subscriber.
 struct flow_control : flow_collaborators {
-  flow_control(const flow_collaborators&, unsigned worker_number);
+  flow_control(const flow_collaborators&, unsigned worker_number, const siphash_key& secret = {});
   ~flow_control();
 
   /// Sets `marks` by the memory that is free. Once per iteration.
@@ -73,6 +75,7 @@ struct flow_control : flow_collaborators {
   rate_allowance::table allowances;
   remote_publishers* elsewhere = nullptr;  ///< set before the first connection
   worker_progress* progress = nullptr;     ///< likewise
+  const std::unique_ptr<reply_store> replies;
 };
 
 }  // namespace wirebird::broker

@@ -1,75 +1,58 @@
 #include "dataplane/broker/flow/reply_permits.hh"
 
-#include "dataplane/base/bytes.hh"
-
-#include <algorithm>
-#include <limits>
-#include <utility>
+#include "dataplane/auth/permission.hh"
+#include "dataplane/broker/counters.hh"
 
 namespace wirebird::broker {
 
-reply_permits::reply_permits(const auth::response_permission& rules, const siphash_key& secret)
-    : rules_(rules), secret_(secret), entries_(entries_min) {}
+namespace {
 
-std::uint64_t reply_permits::hash_of(std::string_view reply) const noexcept {
-  return siphash(secret_, as_bytes(reply));
-}
+constexpr std::size_t spare_permit_bytes_max = 384 * 1024;
 
-reply_permits::entry* reply_permits::places_of(std::uint64_t hash) noexcept {
-  return &entries_[hash % (entries_.size() / ways) * ways];
-}
-
-reply_permits::entry* reply_permits::find(std::uint64_t hash) noexcept {
-  entry* const places = places_of(hash);
-  entry* const end = places + ways;
-  entry* const found = std::find_if(
-      places, end, [hash](const entry& one) { return one.left != 0 && one.hash == hash; });
-  return found == end ? nullptr : found;
-}
-
-reply_permits::entry& reply_permits::worst_of(std::uint64_t hash, instant now) noexcept {
-  entry* const places = places_of(hash);
-  // All live equally long, so what expires first is the oldest.
-  const auto end_of = [now](const entry& one) {
-    return one.left == 0 || one.expires <= now ? instant::min() : one.expires;
-  };
-  return *std::min_element(places, places + ways, [&](const entry& one, const entry& other) {
-    return end_of(one) < end_of(other);
-  });
-}
-
-void reply_permits::grow() {
-  const std::vector<entry> old = std::exchange(entries_, std::vector<entry>(entries_.size() * 2));
-  for (const entry& one : old) {
-    if (one.left == 0) continue;
-    worst_of(one.hash, instant::min()) = one;  // twice the places: one of the eight is free
+struct reply_permit final : reply_entry {
+  reply_permit(bool spare, std::int64_t count) noexcept : is_spare(spare), uses_left(count) {}
+  void on_dropped(counters& counts) override {
+    if (!is_spare) counts.reply_permissions_dropped.add();
   }
+
+  bool is_spare;
+  std::int64_t uses_left;  ///< negative: no limit
+};
+
+}  // namespace
+
+reply_permits::reply_permits(reply_store& store, accounts::account_record* account,
+                             const auth::permissions& may) noexcept
+    : store_(store),
+      may_(&may),
+      needed_{account, reply_kind::permit, store.new_holder_number()},
+      spare_{account, reply_kind::permit, store.new_holder_number()} {}
+
+reply_permits::~reply_permits() {
+  store_.release(needed_);
+  store_.release(spare_);
 }
 
-bool reply_permits::grant(std::string_view reply, instant now, bool may_grow) {
-  const std::uint64_t hash = hash_of(reply);
-  entry* place = find(hash);
-  const auto is_full = [&] {
-    const entry& worst = worst_of(hash, now);
-    return worst.left != 0 && worst.expires > now;
-  };
-  while (may_grow && place == nullptr && is_full() && entries_.size() < entries_max) grow();
-  const bool forgets = place == nullptr && is_full();
-  if (place == nullptr) place = &worst_of(hash, now);
-  constexpr auto no_limit = std::numeric_limits<std::int64_t>::max();
-  const bool ever = rules_.expires < duration::zero() || rules_.expires >= never - now;
-  *place = {hash, ever ? never : now + rules_.expires, rules_.max < 0 ? no_limit : rules_.max};
-  return !forgets;
+void reply_permits::grant(std::string_view reply, instant now) {
+  const auth::response_permission& rules = *may_->responses;
+  const std::uint64_t key = store_.key_of(needed_.number, reply);
+  if (reply_entry* const earlier = store_.find(reply_kind::permit, key)) store_.erase(*earlier);
+  if (rules.max == 0) return;
+  auto added = std::make_unique<reply_permit>(auth::may_publish(*may_, reply), rules.max);
+  reply_permit& permit = *added;
+  store_.add(permit.is_spare ? spare_ : needed_, key, std::move(added), sizeof permit);
+  store_.renew(permit, rules.expires, now);
+  if (permit.is_spare) store_.shrink(spare_, spare_permit_bytes_max);
 }
 
 bool reply_permits::use(std::string_view reply, instant now) {
-  entry* const known = find(hash_of(reply));
-  if (known == nullptr) return false;
-  if (known->expires <= now) {
-    known->left = 0;
-    return false;
-  }
-  --known->left;
+  auto* const permit = static_cast<reply_permit*>(
+      store_.find(reply_kind::permit, store_.key_of(needed_.number, reply)));
+  if (permit == nullptr || permit->expiry() <= now) return false;
+  if (permit->uses_left > 0 && --permit->uses_left == 0)
+    store_.erase(*permit);
+  else
+    store_.touch(*permit);
   return true;
 }
 

@@ -1,44 +1,46 @@
 #include "dataplane/broker/flow/routed_replies.hh"
 
+#include "dataplane/broker/counters.hh"
+#include "dataplane/broker/tenants/account_state.hh"
 #include "protocol/route/gateway.hh"
 
-#include <iterator>
+#include <string>
 
 namespace wirebird::broker {
 
 namespace {
 
-/// The nodes of the list and of the index.
-constexpr std::size_t routed_entry_bytes = 160;
+struct prefixed_reply final : reply_entry {
+  prefixed_reply(std::string_view text, std::size_t& all) : subject(text), count(++all) {}
+  ~prefixed_reply() override { --count; }
+  void on_dropped(counters& counts) override { counts.gateway_reply_prefixes_dropped.add(); }
+
+  std::string subject;
+  std::size_t& count;
+};
 
 }  // namespace
 
-void routed_replies::remember(std::uint64_t connection, std::string_view reply, instant now) {
-  const auto known = index_.find({connection, protocol::bare_reply(reply)});
-  if (known != index_.end()) forget(known->second);
-  entries_.push_back({connection, std::string(reply), now + recent_interest::lifetime});
-  index_.emplace(key(connection, protocol::bare_reply(entries_.back().reply)),
-                 std::prev(entries_.end()));
-  bytes_ += routed_entry_bytes + reply.size();
-  forget_old(now);
+void routed_replies::remember(const account_state& account, std::uint64_t connection,
+                              std::string_view reply, instant now) {
+  constexpr reply_kind kind = reply_kind::gateway_prefix;
+  const std::uint64_t key = store_.key_of(connection, protocol::bare_reply(reply));
+  auto added = std::make_unique<prefixed_reply>(reply, count_);
+  prefixed_reply& entry = *added;
+  if (reply_entry* const earlier = store_.find(kind, key)) store_.erase(*earlier);
+  store_.add({account.record.get(), kind, connection}, key, std::move(added),
+             sizeof entry + reply.size());
+  store_.renew(entry, recent_interest::lifetime, now);
 }
 
 std::string_view routed_replies::find(std::uint64_t connection, std::string_view subject,
                                       instant now) {
-  forget_old(now);
-  const auto found = index_.find({connection, subject});
-  return found == index_.end() ? std::string_view() : found->second->reply;
-}
-
-void routed_replies::forget(entry_list::iterator gone) noexcept {
-  bytes_ -= routed_entry_bytes + gone->reply.size();
-  index_.erase({gone->connection, protocol::bare_reply(gone->reply)});
-  entries_.erase(gone);
-}
-
-void routed_replies::forget_old(instant now) noexcept {
-  while (!entries_.empty() && (entries_.front().until <= now || bytes_ > bytes_max))
-    forget(entries_.begin());
+  if (empty()) return {};
+  reply_entry* const found =
+      store_.find(reply_kind::gateway_prefix, store_.key_of(connection, subject));
+  if (found == nullptr || found->expiry() <= now) return {};
+  store_.touch(*found);
+  return static_cast<prefixed_reply*>(found)->subject;
 }
 
 }  // namespace wirebird::broker

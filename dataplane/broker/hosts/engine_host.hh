@@ -22,6 +22,7 @@ class engine_host final : public engine_port {
     worker_links& peers;
     own_messages& own;
     tracer& traces;
+    reply_store& replies;
     /// As open_link().
     std::function<std::unique_ptr<engine_link>(stream::connection&, bool, engine_handler&,
                                                trace_collector&, instant)>
@@ -62,6 +63,7 @@ class engine_host final : public engine_port {
   }
   const account_summary& system_account() const noexcept override { return with_.tenants.system(); }
   std::uint32_t max_payload() const noexcept override { return with_.limits.max_payload; }
+  reply_store& replies() noexcept override { return with_.replies; }
   void post(std::string subject, std::string payload) override {
     with_.own.post(with_.tenants.system(), std::move(subject), std::move(payload));
   }

@@ -1,5 +1,6 @@
 #include "dataplane/broker/leaf/accepted_leaf.hh"
 
+#include "dataplane/broker/client/client_login.hh"
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/leaf/leaves.hh"
 #include "dataplane/broker/publish/message_builder.hh"
@@ -159,14 +160,14 @@ void accepted_leaf::admit(account_state& account, instant now) {
   info.remote_account = account.name;
   if (const auth::permissions* const may =
           user_ != nullptr && user_->may ? &*user_->may : nullptr) {
+    warn_of_token_rules(*user_, true, account, flow_.events);
     const auth::permissions& applied = permissions_.set_user(
         *may, rules().allows_mqtt_subjects ? mqtt_subjects::all : mqtt_subjects::deliveries);
     info.import_rules = as_subject_rules(applied.subscribe);
     info.export_rules = as_subject_rules(applied.publish);
     if (may->responses) {
       info.export_rules.allow.clear();  // or the peer would hold back the replies
-      replies_ = std::make_unique<reply_permits>(*may->responses, server_.secret);
-      replies_->charge_to(account.record);
+      replies_ = std::make_unique<reply_permits>(*flow_.replies, account.record.get(), applied);
       terms_.replies = replies_.get();
     }
   }

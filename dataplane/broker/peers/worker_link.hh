@@ -56,6 +56,7 @@ struct worker_link {
   std::uint64_t barrier = 0;        ///< the other worker must take records up to here
   std::uint64_t arrived = 0;        ///< this worker must take records up to here
   report_filter reports;
+  std::size_t backlog_bytes = 0;
 };
 
 /// The links to all other workers, and the sets of those that need attention. An iteration visits

@@ -13,6 +13,9 @@ namespace {
 /// Detached records of all lanes together: enough for two lanes at full speed.
 constexpr std::size_t detached_total_max = 2 * lane_capacity_bytes;
 
+/// Enough to refuse all requests of a full lane. A worker reads its lanes before it sends more.
+constexpr std::size_t report_backlog_bytes_max = 2 * lane_capacity_bytes;
+
 std::size_t deliveries_max(const worker_link& to) noexcept {
   return to.to.out->delays_quiet_clients() ? quiet_lane_deliveries_max : bulk_lane_deliveries_max;
 }
@@ -35,7 +38,11 @@ worker_links::worker_links(const collaborators& with, const options& rules,
 }
 
 void worker_links::tell_no_responders(unsigned worker, const crossing::no_responders& report) {
-  if (!push(links_[worker], report)) with_.counts.worker_notices_lost.add();
+  worker_link& to = links_[worker];
+  if (to.backlog.empty() && push(to, report)) return;
+  if (to.backlog_bytes > report_backlog_bytes_max) return with_.counts.worker_notices_lost.add();
+  with_.counts.no_responders_delayed.add();
+  crossing::write(add_to_backlog(to, crossing::size_of(report)), report);
 }
 
 void worker_links::tell_leaf_joined(std::uint64_t link, std::string_view identity) {
@@ -57,6 +64,7 @@ mutable_bytes worker_links::add_to_backlog(worker_link& to, std::size_t size) {
     with_.counts.worker_queues_full.add();
   }
   links_.holding.add(to.to.worker);
+  to.backlog_bytes += size;
   to.backlog.push_back(std::string(size, '\0'));
   return {reinterpret_cast<std::uint8_t*>(to.backlog.back().data()), size};
 }
@@ -72,6 +80,7 @@ void worker_links::push_backlog(worker_link& to) {
     }
     std::memcpy(room.data(), oldest.data(), oldest.size());
     commit(to);
+    to.backlog_bytes -= oldest.size();
     to.backlog.pop_front();
   }
   --backed_up_;

@@ -122,7 +122,7 @@ class worker_links final : public interest_listener,
   /// The fan-out of a message from this worker is finished: its lane continues.
   void on_arrived_done(unsigned worker) noexcept;
   /// Reports to another worker that a request found no responder there. Without room on the lane
-  /// the request times out; counted.
+  /// the report waits, and the requester's next PONG may then precede the 503.
   void tell_no_responders(unsigned worker, const crossing::no_responders&);
 
   // remote_publishers (worker_links_pace.cc).

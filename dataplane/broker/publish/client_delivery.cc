@@ -224,8 +224,8 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
   permit_reply(target, shown.reply, now);
   if (!shown.reply.empty() && target.is_open()) target.on_request(shown.reply);
   if (const char* const reply = message.item.reply.data(); shown.reply.data() != reply)
-    with_.routed.remember(target.id(), {reply, protocol::routed_prefix_bytes + shown.reply.size()},
-                          now);
+    with_.routed.remember(*target.terms().account, target.id(),
+                          {reply, protocol::routed_prefix_bytes + shown.reply.size()}, now);
   if (is_written)
     writer_.on_written(target, *message.from.account, 1, line_for(by, shown).total_size);
   else
@@ -281,12 +281,7 @@ bool client_delivery::make_room_and_write(subscription& by, const publication& m
 void client_delivery::permit_reply(const subscriber& target, std::string_view reply,
                                    instant now) const {
   reply_permits* const permits = target.terms().replies;
-  if (permits == nullptr || reply.empty()) return;
-  const account_state& payer = *target.terms().account;
-  const bool may_grow =
-      with_.heap.may_take(with_.tenants.charged_heap_bytes(payer), permits->bytes());
-  if (!permits->grant(reply, now, may_grow)) with_.counts.reply_permissions_dropped.add();
-  permits->charge_to(payer.record);
+  if (permits != nullptr && !reply.empty()) permits->grant(reply, now);
 }
 
 }  // namespace wirebird::broker

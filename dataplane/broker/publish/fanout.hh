@@ -168,7 +168,7 @@ class fanout final : private stream::task {
     match_ref plan;                        ///< keeps that of `at`
     link_source source;                    ///< keeps that of `message`
     std::vector<std::vector<char>> names;  ///< keeps the subject, the reply and the groups in `to`
-    std::size_t places = 0;                ///< of unattended_fanouts_max
+    std::size_t held_bytes = 0;            ///< counted only without a waiter
     std::uint64_t number = 0;              ///< see oldest()
 
     [[nodiscard]] bool needs_time() const noexcept {
@@ -264,7 +264,7 @@ class fanout final : private stream::task {
   intrusive_list<unfinished, age_tag> unfinished_;  ///< oldest first
   intrusive_list<unfinished, queue_tag> runnable_;  ///< these wait for time
   intrusive_list<unfinished, queue_tag> blocked_;   ///< these wait for a lane, flushes or the NIC
-  std::size_t unattended_ = 0;  ///< places of unfinished fan-outs without a waiter
+  std::size_t unattended_ = 0;  ///< bytes of unfinished fan-outs without a waiter
   std::ptrdiff_t untimed_ = stream::policy::untimed_deliveries;  ///< until run() reads the clock
   bool was_taken_ = false;  ///< the last result of the sliced fan-out
 };

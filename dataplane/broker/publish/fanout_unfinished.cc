@@ -28,9 +28,11 @@ bool outruns_nic(std::span<subscription* const> targets, const memory_budget& me
 
 }  // namespace
 
+/// No connection can be paused for these. An account may hold as much of the arena's share for
+/// output as such fan-outs leave free.
 bool fanout::admits_unattended(const publication& message) noexcept {
-  const std::size_t held = message.from.account->unattended_places;
-  if (!with_.is_shut_down && (held == 0 || held + unattended_ < unattended_fanouts_max))
+  const std::size_t held = message.from.account->unattended_bytes;
+  if (!with_.is_shut_down && (held == 0 || held + unattended_ < with_.memory_use.shares().output))
     return true;
   with_.counts.import_messages_lost.add(message.item.count);
   return false;
@@ -41,7 +43,7 @@ bool fanout::admits_unattended(const publication& message) noexcept {
   // A large payload for a single subscriber is not shared.
   if (message.item.is_large() && at.steps + to.own_links.size() > 1)
     static_cast<void>(message.store(with_.messages));
-  if (at.waits == waiter::none) at.yields_lanes = message.from.account->unattended_places > 0;
+  if (at.waits == waiter::none) at.yields_lanes = message.from.account->unattended_bytes > 0;
   const bool is_behind = at.waits == waiter::connection && holds(*message.from.here);
   // A few links come first, so that other messages for them need not wait for a wide fan-out.
   if (!to.own_links.empty() && may_be_confirmed(at, message) && !is_behind &&
@@ -150,13 +152,10 @@ void fanout::unfinished::keep_names(std::size_t own_links, std::size_t elsewhere
     last_waiting_ = kept;
   } else if (at.waits == waiter::none) {
     kept->older = std::exchange(message.from.account->last_unattended, kept);
-    // All places together stand for the arena's share for output.
-    const std::size_t place_bytes =
-        std::max<std::size_t>(with_.memory_use.shares().output / unattended_fanouts_max, 1);
-    const std::size_t bytes = std::max(message.stored->block_bytes(), kept->names.front().size());
-    kept->places = (bytes + place_bytes - 1) / place_bytes;
-    unattended_ += kept->places;
-    message.from.account->unattended_places += kept->places;
+    kept->held_bytes =
+        sizeof *kept + std::max(message.stored->block_bytes(), kept->names.front().size());
+    unattended_ += kept->held_bytes;
+    message.from.account->unattended_bytes += kept->held_bytes;
   }
   with_.counts.fanouts_split.add();
   track_confirmed(*kept);
@@ -226,8 +225,8 @@ void fanout::finish(unfinished& done, instant now) {
   } else if (done.at.waits == waiter::connection && from.here != nullptr) {
     from.here->on_fanout_finished(now);
   }
-  unattended_ -= done.places;
-  from.account->unattended_places -= done.places;
+  unattended_ -= done.held_bytes;
+  from.account->unattended_bytes -= done.held_bytes;
   if (from.trace != nullptr) --from.trace->unfinished_fanouts;
   delete &done;
   if (with_.routes.is_switching())

@@ -186,16 +186,14 @@ bool link_delivery::write(const target& at, const publication& message) {
   if (done > 0) {
     if (is_reply_of_client(item.reply)) at.link.on_request(with_.tenants, at.account, now);
     if (at.link.takes_bare_replies && protocol::is_routed_reply(item.reply))
-      with_.routed.remember(link.id(), item.reply, now);
+      with_.routed.remember(at.account, link.id(), item.reply, now);
     if (with_.taps.requests != nullptr && !at.queues.empty() &&
         link.terms().link == link_class::leaf)
       for (std::uint32_t i = 0; i < done; ++i)
         with_.batch.guard.call(with_.taps.requests)
             ->on_delivered({link.id(), at.subject, line.reply, now}, true);
     reply_permits* const permits = item.reply.empty() ? nullptr : link.terms().replies;
-    for (std::uint32_t i = 0; permits != nullptr && i < done; ++i)
-      if (!permits->grant(item.reply, now, !with_.heap.is_full()))
-        with_.counts.reply_permissions_dropped.add();
+    if (permits != nullptr) permits->grant(line.reply, now);
     writer_.on_written(link, at.account, done, done * item.total_size);
   }
   if (done < item.count) link.on_delivery_failed(now);

@@ -27,7 +27,6 @@ struct delivery_collaborators {
   open_batch& batch;
   stored_message_pool& messages;
   const memory_budget& memory_use;
-  const heap_rules& heap;
   slow_consumer_eviction& eviction;
   routed_replies& routed;
   std::vector<char>& subject_buffer;

@@ -125,7 +125,7 @@ inline bool mqtt_delivery::prepare(const publication& message, std::string_view 
         packets_);
   }
   if (const char* const reply = message.item.reply.data(); shown.reply.data() != reply)
-    with_.routed.remember(by.owner->id(),
+    with_.routed.remember(*by.owner->terms().account, by.owner->id(),
                           {reply, protocol::routed_prefix_bytes + shown.reply.size()}, now);
 }
 

@@ -60,7 +60,7 @@ struct account_state : account_summary {
   /// Null: the configuration lacks the account, or this worker's snapshot does not have it yet.
   std::shared_ptr<const accounts::account> defined;
   std::shared_ptr<accounts::account_record> record;  ///< null until a snapshot has the id
-  std::size_t unattended_places = 0;               ///< of its unfinished fan-outs without a waiter
+  std::size_t unattended_bytes = 0;                ///< of its unfinished fan-outs without a waiter
   struct waiter_chain* last_unattended = nullptr;  ///< the newest of them
   // Arena memory of its clients on this worker (memory_budget.hh).
   std::size_t output_bytes = 0;   ///< pinned by output; a shared block counts for each client

@@ -102,9 +102,10 @@ TEST(account_shares, a_flood_of_responses_drops_none_of_another_account) {
   const std::string to_distant = ask("B", "far");
   const std::string to_local = ask("B", "near");
 
+  constexpr std::size_t flood_size = 32 * 1024;
   // The responses pass worker 0 on their way to worker 2, which does not read its lane.
   std::string flood;
-  for (std::size_t i = 0; i < unattended_fanouts_max; ++i) flood += to_flooded + "x\r\n";
+  for (std::size_t i = 0; i < flood_size; ++i) flood += to_flooded + "x\r\n";
   responder.on_wire().send(flood + to_local + "3\r\n" + to_distant + "1\r\n" + to_distant +
                            "2\r\n");
   std::string at_once;
@@ -119,7 +120,7 @@ TEST(account_shares, a_flood_of_responses_drops_none_of_another_account) {
   EXPECT_EQ(distant.take(), "MSG far 1 1\r\n1\r\nMSG far 1 1\r\n2\r\n");
   const std::size_t lost = cluster.worker(0).counts().import_messages_lost.value();
   EXPECT_GT(lost, 0U);
-  EXPECT_EQ(flooded.messages().size(), unattended_fanouts_max - lost);
+  EXPECT_EQ(flooded.messages().size(), flood_size - lost);
 }
 
 constexpr std::size_t tenant_heap_bytes = std::size_t{16} * 1024 * 1024;

@@ -1,4 +1,5 @@
 // Service imports, their reply mappings and latency tracking.
+#include "dataplane/base/heap.hh"
 #include "dataplane/broker/limits.hh"
 #include "tests/broker/accounts/placed.hh"
 
@@ -343,10 +344,15 @@ TEST(service_bounds, an_account_with_too_many_open_requests_loses_only_its_own) 
   modest.send("SUB inbox 1\r\nPUB s inbox 0\r\n\r\n");
   const std::string reply = responder.message().reply;
   std::string flood;
-  for (std::size_t i = 0; i < reply_mappings_max + 10; ++i) flood += "PUB s r 0\r\n\r\n";
+  for (std::size_t i = 0; i < 70'000; ++i) flood += "PUB s r 0\r\n\r\n";
   cluster.connect("A").send(flood);
-  EXPECT_EQ(cluster.statistics("A").open_responses, reply_mappings_max);
-  EXPECT_EQ(cluster.worker(0).counts().reply_mappings_evicted.value(), 10U);
+  EXPECT_EQ(cluster.statistics("A").open_responses, 70'000U);
+  cluster.rules.heap_bytes_max = heap_bytes();
+  cluster.reload();
+  cluster.advance(200ms);
+  const std::uint64_t evicted = cluster.worker(0).counts().reply_mappings_evicted.value();
+  EXPECT_GT(evicted, 0U);
+  EXPECT_EQ(cluster.statistics("A").open_responses, 70'000 - evicted);
   responder.publish(reply, "a");
   EXPECT_EQ(modest.message().payload, "a");
 }

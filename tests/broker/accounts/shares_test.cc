@@ -93,7 +93,7 @@ TEST_F(memory_of_accounts, reply_permits_count_against_their_account) {
   auto readers = connect_many("responder", 32);
   for (auto& each : readers) each.send("SUB a 1\r\n");
   auto greedy = cluster.connect("GREEDY");
-  const std::size_t before = heap_of("GREEDY");
+  const auto& held = cluster.table().record(*cluster.table().id_of("GREEDY")).reply_bytes;
   cluster.rules.heap_bytes_max = heap_bytes() + 2 * kib * kib;
   cluster.reload();
   for (int i = 0; i < 40; ++i) {
@@ -103,14 +103,14 @@ TEST_F(memory_of_accounts, reply_permits_count_against_their_account) {
     for (auto& each : readers) static_cast<void>(each.take());
   }
   EXPECT_GT(counts().reply_permissions_dropped.value(), 0U);
-  EXPECT_GT(heap_of("GREEDY"), before + 256 * kib);
-  EXPECT_LT(heap_of("GREEDY"), 3 * kib * kib / 2);
+  EXPECT_GT(held, 64 * kib);
+  EXPECT_LT(held, 256 * kib);
   auto modest = cluster.connect("MODEST");
   modest.send("SUB a 1\r\nPING\r\n");
   EXPECT_EQ(modest.take(), "PONG\r\n");
   for (auto& each : readers) each.on_wire().reset();
-  cluster.settle();
-  EXPECT_LT(heap_of("GREEDY"), before);
+  for (int i = 0; i < 10; ++i) cluster.advance(1ms);
+  EXPECT_LT(held, 8 * kib);
 }
 
 class memory_of_accounts_of_routes : public memory_of_accounts {

@@ -2,6 +2,7 @@
 #include "dataplane/broker/peers/pending_requests.hh"
 
 #include "dataplane/crossing/mesh.hh"
+#include "tests/broker/reply_worker.hh"
 #include "tests/broker/world.hh"
 
 #include <array>
@@ -10,34 +11,21 @@
 namespace wirebird::broker {
 namespace {
 
-using outcome = pending_requests::outcome;
-
-TEST(pending_requests, end_with_the_last_target) {
+TEST(pending_requests, end_with_the_last_target_however_many_follow) {
+  reply_worker worker;
+  const auto is_last = [&](std::uint64_t number) {
+    return pending_requests::on_no_responders(number, *worker.store, nullptr, worker.now);
+  };
   pending_requests asked;
   const std::uint64_t three = asked.ask(3);
   const std::uint64_t two = asked.ask(2);
-  EXPECT_EQ(asked.on_no_responders(three), outcome::open);
-  EXPECT_EQ(asked.on_no_responders(two), outcome::open);
-  EXPECT_EQ(asked.on_no_responders(three), outcome::open);
-  EXPECT_EQ(asked.on_no_responders(three), outcome::refused);
-  EXPECT_EQ(asked.on_no_responders(two), outcome::refused);
-}
-
-TEST(pending_requests, to_one_target_end_with_it_and_are_never_forgotten) {
-  pending_requests asked;
-  const std::uint64_t one = asked.ask(1);
-  for (std::size_t i = 0; i < pending_requests::remembered; ++i) static_cast<void>(asked.ask(2));
-  EXPECT_EQ(asked.on_no_responders(one), outcome::refused);
-}
-
-TEST(pending_requests, are_forgotten_when_there_are_too_many_newer_ones) {
-  pending_requests asked;
-  const std::uint64_t first = asked.ask(2);
-  const std::uint64_t second = asked.ask(2);
-  for (std::size_t i = 0; i < pending_requests::remembered - 1; ++i)
-    static_cast<void>(asked.ask(2));
-  EXPECT_EQ(asked.on_no_responders(first), outcome::forgotten);
-  EXPECT_EQ(asked.on_no_responders(second), outcome::open);
+  EXPECT_FALSE(is_last(three));
+  EXPECT_FALSE(is_last(two));
+  for (int i = 0; i < 10'000; ++i) ASSERT_FALSE(is_last(asked.ask(2)));
+  EXPECT_FALSE(is_last(three));
+  EXPECT_TRUE(is_last(three));
+  EXPECT_TRUE(is_last(two));
+  EXPECT_TRUE(is_last(asked.ask(1)));
 }
 
 class three_workers : public testing::Test {
@@ -118,21 +106,20 @@ TEST_F(three_workers, request_to_vanished_group_and_subscriber_gets_one_503) {
   EXPECT_EQ(all[0].counts().queue_messages_lost.value(), 1U) << "by way of the asker's worker";
 }
 
-TEST_F(three_workers, too_many_open_requests_may_lose_their_503) {
+TEST_F(three_workers, each_of_many_open_requests_gets_its_503) {
   asker.send("SUB inbox 9\r\n");
   left.send("SUB service 1\r\n");
   right.send("SUB service 1\r\n");
   settle();
   std::string requests;
-  for (std::size_t i = 0; i < pending_requests::remembered + 10; ++i)
-    requests += "PUB service inbox 0\r\n\r\n";
+  for (std::size_t i = 0; i < 2000; ++i) requests += "PUB service inbox 0\r\n\r\n";
   const auto both_leave = [&] {
     left.send("UNSUB 1\r\n");
     right.send("UNSUB 1\r\n");
   };
   const std::string said = ask_while(both_leave, requests);
-  EXPECT_EQ(said.size(), pending_requests::remembered * no_responders.size());
-  EXPECT_EQ(all[0].counts().no_responders_skipped.value(), 20U);
+  EXPECT_EQ(said.size(), 2000 * no_responders.size());
+  EXPECT_EQ(all[0].counts().no_responders_skipped.value(), 0U);
 }
 
 }  // namespace

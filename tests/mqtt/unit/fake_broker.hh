@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/broker/flow/memory/budgeted_replies.hh"
 #include "dataplane/mqtt/mqtt_service.hh"
 #include "protocol/subject.hh"
 #include "tests/mqtt/unit/fake_jetstream.hh"
@@ -14,6 +15,8 @@ struct worker_data {
   broker::counters counters;
   timer_wheel wheel{instant()};
   std::size_t holds = 0;
+  std::unique_ptr<broker::reply_store> reply_entries =
+      broker::make_reply_store({options.heap_bytes_max, counters, wheel, [] { return false; }});
 };
 
 class fake_worker final : worker_data, public worker_services, public broker::account_port {
@@ -101,6 +104,7 @@ class fake_worker final : worker_data, public worker_services, public broker::ac
   void after_other_workers(continuation next) override { soon(std::move(next)); }
   bool was_stalled_at(instant) const noexcept override { return false; }
   bool may_take(std::size_t, std::size_t) const noexcept override { return true; }
+  broker::reply_store& replies() noexcept override { return *reply_entries; }
   account_port& account(accounts::account_id) override { return *this; }
   broker::server_description server() const noexcept override {
     return {"ID", "name", {}, true, 1};

@@ -184,7 +184,9 @@ class no_responders_rule final : public counted_loss_rule {
     if (sent.no_responders > 1) return "got more than one 503";
     if (sent.no_responders == 1) {
       // Guarantee 4: a PONG confirms the request, so no worker can still be working on it.
-      if (world.nodes.size() == 1 && sent.confirmed < sent.refused)
+      // Only a report that has waited for a full lane may come later.
+      if (world.nodes.size() == 1 && sent.confirmed < sent.refused &&
+          world.count("no_responders_delayed") == 0)
         return "got its 503 after the PONG";
       return sent.first_delivered ? "was delivered and got a 503" : "";
     }

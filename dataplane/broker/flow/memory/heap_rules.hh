@@ -22,8 +22,9 @@ struct interest_copies {
 [[nodiscard]] std::size_t subscription_bytes(std::string_view subject, std::string_view queue,
                                              std::string_view sid, interest_copies) noexcept;
 
-/// Limits what clients hold outside the arena: subscriptions, texts of CONNECT, reply permits,
-/// lists of output. `options::heap_bytes_max` is for the heap of the whole process.
+/// Limits what clients hold outside the arena: subscriptions, texts of CONNECT, lists of output.
+/// `options::heap_bytes_max` is for the heap of the whole process. The entries of a reply_store
+/// count as free memory here.
 ///
 /// A client may hold as much as is free (the dynamic threshold of Choudhury and Hahne, 1998): one
 /// greedy client gets half, two get a third each, and the next client still finds room. Any thread.
@@ -34,10 +35,12 @@ class heap_rules {
 
   /// Whether a client that holds `held` bytes may take `more`.
   [[nodiscard]] bool may_take(std::size_t held, std::size_t more) const noexcept {
-    return fits(rules_.heap_bytes_max, heap_bytes(), held, more);
+    return fits(rules_.heap_bytes_max, committed_heap_bytes(), held, more);
   }
   /// Nothing is left for another client.
-  [[nodiscard]] bool is_full() const noexcept { return heap_bytes() >= rules_.heap_bytes_max; }
+  [[nodiscard]] bool is_full() const noexcept {
+    return committed_heap_bytes() >= rules_.heap_bytes_max;
+  }
   /// A seventh more than the limit is in use. Only lists of output grow so far.
   [[nodiscard]] bool is_overfull() const noexcept {
     const std::size_t used = heap_bytes();
