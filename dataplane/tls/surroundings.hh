@@ -32,7 +32,9 @@ struct surroundings {
   std::size_t heap_bytes_max = std::numeric_limits<std::size_t>::max();  ///< of the process
   counters counts{};
 
-  [[nodiscard]] bool is_heap_full() const noexcept { return heap_bytes() > heap_bytes_max; }
+  [[nodiscard]] bool is_heap_full() const noexcept {
+    return committed_heap_bytes() > heap_bytes_max;
+  }
 };
 
 }  // namespace wirebird::tls

@@ -63,7 +63,7 @@ void tls_stage::enqueue(tls_connection& one) {
 }
 
 void tls_stage::hand_over() {
-  const bool is_short = heap_bytes() > around_.heap_bytes_max / 4 * 3;
+  const bool is_short = committed_heap_bytes() > around_.heap_bytes_max / 4 * 3;
   const std::size_t most = is_short ? begun_handshakes_in_shortage_max : begun_handshakes_max;
   for (; queued_ < queued_steps_max; ++queued_) {
     auto& waiting = later_steps_.empty() && begun_ < most ? first_steps_ : later_steps_;
