@@ -97,6 +97,7 @@ struct counters {
 
   counter trace_events;    ///< events that were published about traced messages
   counter traces_skipped;  ///< messages not traced: an invalid destination, or no memory
+  counter traces_cut;      ///< lists of steps or headers that were too long for a trace event
   counter import_cycles;   ///< requests dropped: they met an export twice, or too many imports
   counter import_messages_lost;    ///< mapped or imported messages dropped: too long, or no memory
   counter reply_mappings_evicted;  ///< reply mappings that ended early: no memory
@@ -213,6 +214,7 @@ struct counters {
   void for_each_of_accounts_and_routes(Visitor& visit) const {
     visit("trace_events", trace_events);
     visit("traces_skipped", traces_skipped);
+    visit("traces_cut", traces_cut);
     visit("import_cycles", import_cycles);
     visit("import_messages_lost", import_messages_lost);
     visit("reply_mappings_evicted", reply_mappings_evicted);

@@ -81,6 +81,7 @@ bool tracer::begin(publication& message, const protocol::trace_request& request,
   record->destination = request.destination;
   record->hop = request.hop.substr(0, traced_hop_bytes_max);
   record->is_trace_only = request.is_trace_only;
+  if (headers_.size() > traced_header_bytes_max) with_.counts.traces_cut.add();
   record->request = describe_traced_message(headers_, size);
   join(message, *record.release(), now);
   arriving_ = message.from.trace;
@@ -130,6 +131,7 @@ void tracer::publish_event(const trace_record& record, instant now) {
   event.add_json("request", record.request);
   event.add_unless_zero("hops", record.hops.load());
   event.add_json("events", "[" + record.first_entries + "]");
+  if (record.entry_bytes > trace_entry_bytes_max) with_.counts.traces_cut.add();
   with_.counts.trace_events.add();
   with_.own.publish(with_.tenants[record.account], record.destination, std::move(event).finish(),
                     now);
