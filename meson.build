@@ -98,4 +98,5 @@ subdir('perf')
 subdir('tools/packaging')
 if dependency('gmock', required: get_option('tests')).found()
   subdir('tests')
+  subdir('perf/ice')
 endif

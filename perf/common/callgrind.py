@@ -10,6 +10,7 @@ from common.processes import Failure
 
 # `meson test` sets this variable, which makes the allocator fill every block.
 COMMAND = ('env', '-u', 'MALLOC_PERTURB_', 'valgrind', '-q', '--tool=callgrind')
+CACHES = ('--cache-sim=yes', '--I1=32768,8,64', '--D1=32768,8,64', '--LL=1048576,16,64')
 # The programs give this prefix to the functions that do the server's work.
 MEASURED = '--toggle-collect=wirebird::*::measured_*'
 
@@ -19,6 +20,12 @@ def total_of(profile: pathlib.Path) -> int:
     if not found:
         raise Failure('Callgrind has counted nothing; was a measured function renamed?')
     return int(found[1])
+
+
+def misses_of(profile: pathlib.Path) -> int:
+    """Returns the misses of the last of the CACHES: by instructions, reads and writes."""
+    totals = profile.read_text(errors='replace').rpartition('totals:')[2].split()
+    return sum(map(int, totals[6:9]))
 
 
 def count(*command: object, profile: pathlib.Path | None = None) -> tuple[int, str]:

@@ -1,77 +1,122 @@
-"""One worker on DPDK's virtio and memif drivers, beside kernel sockets.
+"""One worker on the real rings of DPDK's ice driver, beside kernel sockets and nats-server.
 
-It needs root. With --before, the worker's busy time for each delivery may be at most 1.1 times that
-of the earlier build. With fewer than seven rounds, the placement of the cores decides that ratio.
+The NIC and the clients are a model without PCIe, whose time is not charged (perf/ice/README.md).
+It needs root. The parts are:
+
+times    Microseconds for each delivery. On sockets, that is the server's CPU time.
+counts   Instructions and misses of a 1 MiB cache for each delivery, from Callgrind.
+latency  The latency between two real processes, on sockets, virtio-user and memif.
+
+With --before, the first two compare both builds on the rings, and judge the targets. Those for
+time refer to release 0.3.0. Against any other version, a row may take 1.1 times as long.
 """
 
-from collections.abc import Iterator
+import functools
+import pathlib
+from collections.abc import Callable
+from typing import NamedTuple
 
-from common.options import BEFORE, WIREBIRD, Options, Parser
-from common.processes import Report
-from common.rounds import ratio
-from common.tables import Output, Row, Table, digits, number
-from comparison import paths, placement, runs
-from comparison.residence import BUSY
-from comparison.summary import median
-from comparison.workloads import WORKLOADS, Results, Workload
+from common import machine, rounds
+from common.options import BEFORE, NATS_SERVER, WIREBIRD, Options, Parser
+from common.tables import Output, Row, Table, digits, number, series
+from comparison import ice, paths, runs, summary
+from comparison.workloads import WORKLOADS
 
-BUSY_RATIO_MAX = 1.1
-SATURATED = 0.9  # A worker that is busy for less of the time has waited for the generator.
-COLUMNS = {paths.LOOPBACK: 'Kernel sockets', paths.VIRTIO: 'virtio-user', paths.MEMIF: 'memif'}
-ROWS = {title: WORKLOADS[name] for title, name in {
-    'ticks': 'ticks, 1 worker',
-    'one subscriber, 1 KiB': '1→1 1 KiB',
-    'one subscriber, 64 KiB': '1→1 64 KiB',
-    '1000 subscribers, 128 B': '1→1000 128 B',
-    'requests of 1000 clients, with two deliveries each': '1000 req / 4 resp',
-    'median latency at 100,000 messages per second': 'open loop 100k/s',
-    'median round trip beside 32 publishers': 'quiet client beside 32 publishers'}.items()}
+PARTS = ('times', 'counts', 'latency')
+TARGET_RELEASE, RATIO_MAX = '0.3.0', 1.1
+PATHS = {paths.LOOPBACK: 'Kernel sockets', paths.VIRTIO: 'virtio-user', paths.MEMIF: 'memif'}
+PACKETS = 'Packets in / out'
+
+
+class Load(NamedTuple):
+    settings: str
+    ratio_max: float = RATIO_MAX
+    instructions_max: int | None = None
+    key: str = 'ns'
+
+
+ROWS = {
+    'relay, 100 clients': Load('relay senders=100', 0.95),
+    'relay, 1,000 clients': Load('relay senders=1000', 0.65, 5000),
+    'relay, 10,000 clients': Load('relay senders=10000', 0.85),
+    'fan-in, 1,000 clients': Load('fan-in senders=1000', 0.65),
+    'requests, 1,000 clients': Load('requests senders=1000'),
+    'requests with TLS, 1,000 clients': Load('requests senders=1000 tls=1'),
+    'ticks': Load('ticks senders=8', 1.05),
+    'one subscriber, 1 KiB': Load('pairs size=1024'),
+    "a quiet client's median round trip beside 32 publishers":
+        Load('pairs senders=32 size=16 quiet=1', key='round_trip_ns')}
 
 
 def add_options(parser: Parser) -> None:
-    parser.servers(peer=False)
-    parser.rounds(7)
-    runs.add_options(parser)
+    parser.servers()
+    parser.program('--model', 'perf/ice/libice_model.so')
+    parser.program('--socket-load', 'perf/ice/socket_load')
+    parser.rounds()
+    runs.add_options(parser, seconds=0.3)
+    parser.add_argument('--parts', nargs='+', choices=PARTS, default=PARTS)
+    parser.add_argument('--profile', type=pathlib.Path, help="keep Callgrind's last file here")
     parser.rows(ROWS)
 
 
-def cell(workload: Workload, reports: list[Report]) -> str:
-    key = workload.keys[0]
-    value, busy = median(reports, key), median(reports, BUSY)
-    if key == 'latency_p50_us':  # at a fixed rate, which is not meant to saturate the worker
-        return number(value, 'µs')
-    rate = 2 * value if key == 'requests_per_second' else median(reports, 'delivered_per_second')
-    mark = ' †' if rate * busy < SATURATED * 1e9 else ''
-    if key.endswith('_us'):
-        return number(value, 'µs') + mark
-    time = number(busy, 'ns') if busy < 1000 else number(busy / 1000, 'µs')
-    return f'{number(value)}, {time}{mark}'
+def times(options: Options, title: str) -> Row:
+    def median(name: str, key: str) -> float:
+        return rounds.median(run[key] for run in results[name])
+
+    load, program = ROWS[title], options.path_of('binary')
+    on_rings = functools.partial(ice.on_rings, options, load.settings)
+    on_sockets = functools.partial(ice.on_sockets, options, load.settings)
+    columns: dict[str, Callable[[], ice.Figures]] = {
+        BEFORE: lambda: on_rings(options.before), WIREBIRD: lambda: on_rings(program),
+    } if options.before else {
+        'bare': lambda: ice.on_rings(options, f'{load.settings} bare=1 ms=30 warm_ms=10', program),
+        WIREBIRD: lambda: on_rings(program),
+        # CPU time must not include polling, but a round trip is taken as users get it.
+        'sockets': lambda: on_sockets(program, *(['--idle', 'sleep'] if load.key == 'ns' else [])),
+        NATS_SERVER: lambda: on_sockets(options.peer())}
+    results = rounds.alternate(options.rounds, columns, lambda run: run())
+    # Bare forwarding fills the wire, so its round trip would be that of a queue, and no floor.
+    cells = ['' if name == 'bare' and load.key != 'ns' else digits(median(name, load.key) / 1000)
+             for name in columns]
+    if options.before:
+        ratio = rounds.median(now[load.key] / before[load.key]
+                              for before, now in zip(results[BEFORE], results[WIREBIRD]))
+        most = load.ratio_max if machine.version_of(options.before) == TARGET_RELEASE else RATIO_MAX
+        cells += [f'{ratio:.2f}', f'{most}: {options.check(ratio <= most, title)}']
+    packets = series(round(median(WIREBIRD, key), 3) for key in ('packets_in', 'packets_out'))
+    return title, *cells, packets + ''.join(
+        f', {key.replace("_", " ")}' for key in ('full_rings', 'retransmissions')
+        if median(WIREBIRD, key))
 
 
-def busy_ratios(options: Options, results: Results, titles: list[str]) -> Iterator[Row]:
-    for title in (each for each in titles if ROWS[each].keys[0].endswith('_per_second')):
-        for path in paths.VIRTIO, paths.MEMIF:
-            before, now = (median(reports, BUSY) for reports in placement.comparable(
-                results[path, BEFORE, ROWS[title]], results[path, WIREBIRD, ROWS[title]], 2))
-            yield (title, COLUMNS[path], *map(digits, (before, now, ratio(now, before))),
-                   options.check(now <= BUSY_RATIO_MAX * before, f'{title}, {COLUMNS[path]}'))
+def counts(options: Options, title: str) -> Row:
+    load = ROWS[title]
+    found = [ice.counted(options, load.settings, program, options.profile)
+             for program in reversed(options.servers(with_peer=False).values())]
+    if options.before and load.instructions_max:
+        options.check(found[-1]['instructions'] <= load.instructions_max,
+                      f'{title}: {load.instructions_max} instructions')
+    return title, *(' → '.join(digits(each[key]) for each in found)
+                    for key in ('instructions', 'misses'))
+
+
+def latency(options: Options) -> Row:
+    results = runs.run(options, [runs.Contender(WIREBIRD, options.path_of('binary'), path=path)
+                                 for path in PATHS], WORKLOADS['open loop 100k/s'])
+    runs.require_no_faults(results)
+    return 'median latency at 100,000 messages per second', *(
+        number(summary.median(reports, 'latency_p50_us'), 'µs') for reports in results.values())
 
 
 def measure(options: Options) -> Output:
-    contenders = [runs.Contender(name, program, path=path) for path in COLUMNS
-                  for name, program in options.servers().items()]
-    titles = options.select(ROWS, brief=['ticks'])
-    results: Results = {}
-
-    def rows() -> Iterator[Row]:
-        for title in titles:
-            workload = ROWS[title]
-            results.update(runs.run(options, contenders, workload))
-            runs.require_no_faults(results)
-            yield title, *(cell(workload, results[path, WIREBIRD, workload]) for path in COLUMNS)
-
-    yield Table(('Workload', *COLUMNS.values()), rows())
-    yield placement.describe(results)
-    if options.before:
-        yield Table(('Workload', 'Path', 'Busy ns before', 'Now', 'Ratio', 'Target'),
-                    busy_ratios(options, results, titles))
+    titles = options.select(ROWS, brief=['relay, 100 clients'])
+    if 'times' in options.parts:
+        columns = (('Before', 'Now', 'Ratio', 'Target') if options.before else
+                   ('Bare forwarding', 'ice rings (model)', 'Kernel sockets', NATS_SERVER))
+        yield Table(('µs for each delivery', *columns, PACKETS),
+                    (times(options, title) for title in titles))
+    if 'counts' in options.parts:
+        yield Table(('For each delivery on the ice rings', 'Instructions', 'Cache misses'),
+                    (counts(options, title) for title in titles if ROWS[title].key == 'ns'))
+    if 'latency' in options.parts and not options.before:
+        yield Table(('Two real processes', *PATHS.values()), [latency(options)])

@@ -63,11 +63,11 @@ def add_device(bus, name, driver, iommu='', vendor='0x8086'):
 class Bench(server.Server):
     """Starts the server. `pci`: arguments of add_device(); `fake`: FAKE_NIC_* without the prefix.
     `kernel_mtu`: the kernel has an interface eth0 on the NIC, with this MTU and KERNEL_IPV4.
-    `library`: another build of the fake."""
+    `library`: another build of the fake. `program`: the words that start another server."""
 
     def __init__(self, cleanup, profile, options='', *, workers=1, ip=IPV4, more=(), pci=None,
                  fake=None, wire_mtu=1500, kernel_mtu=None, vmbus_driver='uio_hv_generic',
-                 idle='adaptive', library=None):
+                 idle='adaptive', library=None, program=None):
         prepare_wire(wire_mtu)
         folder = pathlib.Path(cleanup.enter_context(tempfile.TemporaryDirectory()))
         os.mkfifo(folder / 'commands')
@@ -94,7 +94,8 @@ class Bench(server.Server):
         script += 'exec ' + shlex.join([
             'env', 'LD_PRELOAD=' + os.path.abspath(library or os.environ['WIREBIRD_FAKE_NIC']),
             *(f'FAKE_NIC_{key}={value}' for key, value in (settings | (fake or {})).items()),
-            os.environ['WIREBIRD_BINARY'], '--nic', nic + options, '--ip', f'{ip}/24,{IPV6}/64',
+            *(program or [os.environ['WIREBIRD_BINARY']]),
+            '--nic', nic + options, '--ip', f'{ip}/24,{IPV6}/64',
             '--workers', str(workers), '--cores', 'any',
             '--idle', idle, '-m', '8222', *more])
         super().__init__('unshare', '-mn', 'sh', '-ec', script, wait=None, listen=False, host=ip,

@@ -166,13 +166,17 @@ char* mixed_traffic::write_publish(char* at, const description& what) const {
   return text.at;
 }
 
+std::uint16_t mixed_traffic::sid_of(const description& what, std::size_t subscriber) const {
+  const subscriber_entry& entry = subscribers_[subscriber];
+  return entry.delivery == by_literal ? what.subject->literal_sid : entry.last_sid;
+}
+
 bool mixed_traffic::is_delivery_line(const char* at, const description& what,
                                      std::size_t subscriber) const {
-  const subscriber_entry& entry = subscribers_[subscriber];
   text_comparer text{at};
   text.add(delivery_verbs_[what.has_headers]);
   add_subject(text, what);
-  text.add(numbers_[entry.delivery == by_literal ? what.subject->literal_sid : entry.last_sid]);
+  text.add(numbers_[sid_of(what, subscriber)]);
   add_reply_and_sizes(text, what);
   return text.difference == 0;
 }

@@ -64,6 +64,8 @@ class mixed_traffic {
   [[nodiscard]] description describe(std::uint64_t stamp_word) const;
   /// Writes the PUB or HPUB. returns: its end. requires: room for frame_bytes_max.
   [[nodiscard]] char* write_publish(char* at, const description&) const;
+  /// requires: the subscriber gets this message.
+  [[nodiscard]] std::uint16_t sid_of(const description&, std::size_t subscriber) const;
   /// returns: whether `at` begins with the control line that the subscriber must get.
   /// requires: frame_bytes_max may be read.
   [[nodiscard]] bool is_delivery_line(const char* at, const description&,

@@ -28,9 +28,10 @@ Function* original(const char* name) {
   return reinterpret_cast<Function*>(dlsym(RTLD_NEXT, name));
 }
 
-/// The server's child processes need no NIC.
+/// The server's child processes need no NIC. A launcher such as Valgrind passes it on.
 [[gnu::constructor]] void hide_from_children() {
-  unsetenv("LD_PRELOAD");
+  if (std::string_view(program_invocation_short_name).starts_with("wirebird"))
+    unsetenv("LD_PRELOAD");
 }
 
 bool has_huge_pages() {
