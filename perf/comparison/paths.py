@@ -9,9 +9,9 @@ from common.servers import Server
 from tests import harness
 
 LOOPBACK, VETH_OFF, VETH_ON = 'loopback', 'veth, offloads off', 'veth, offloads on'
-TAP, MEMIF, VIRTIO, MEMORY_NIC = 'TAP', 'dataplane only', 'virtio-user', 'NIC in memory'
+TAP, MEMIF, VIRTIO = 'TAP', 'dataplane only', 'virtio-user'
 BY_OPTION = {'loopback': LOOPBACK, 'veth-off': VETH_OFF, 'veth-on': VETH_ON, 'tap': TAP,
-             'dataplane': MEMIF, 'virtio': VIRTIO, 'nic': MEMORY_NIC}
+             'dataplane': MEMIF, 'virtio': VIRTIO}
 SERVER_IP, GENERATOR_IP, PORT, HTTP_PORT = '10.222.0.2', '10.222.0.1', 4222, 8222
 TAP_DEVICE = 'wirebird0'
 

@@ -11,8 +11,7 @@ from comparison import paths, residence, threads
 from comparison.workloads import PAYLOADS, RATES, Results, Workload
 
 # Where only Wirebird's own stack runs, it is compared with nats-server on another path.
-PEER_PATHS = {paths.TAP: paths.VETH_ON, paths.MEMIF: paths.LOOPBACK, paths.VIRTIO: paths.LOOPBACK,
-              paths.MEMORY_NIC: paths.LOOPBACK}
+PEER_PATHS = {paths.TAP: paths.VETH_ON, paths.MEMIF: paths.LOOPBACK, paths.VIRTIO: paths.LOOPBACK}
 PLOTS = {  # the title and the axes, the place of each workload, and the figures
     'payload': (('One publisher to one subscriber', 'payload (bytes)', 'messages per second'),
                 PAYLOADS, {'delivered_per_second': ''}),

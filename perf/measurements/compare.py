@@ -18,11 +18,11 @@ import shutil
 import sys
 from collections.abc import Iterator
 
-from common import machine, processes
+from common import cli, machine, processes
 from common.options import NATS_SERVER, ROOT, Options, Parser, matching
 from common.processes import Failure
 from common.tables import Output, lines_of
-from comparison import memory_nic, paths, placement, regressions, runs, summary, threads
+from comparison import paths, placement, regressions, runs, summary, threads
 from comparison.runs import Contender, Kind
 from comparison.workloads import GROUPS, WORKLOADS, Results, Workload
 from tests import harness
@@ -38,11 +38,10 @@ def add_options(parser: Parser) -> None:
     parser.epilog = ('By default, every nats-server of this machine takes part, in 5 rounds of 2 s '
                      'after 0.5 s.')
     parser.program('--reference', 'perf/reference/reference-broker')
-    parser.program('--nic-path', 'perf/nic/nic_path')
     parser.add_argument('--quick', action='store_true',
                         help='default to 2 rounds (3 with --before) of 0.5 s after 0.2 s')
     parser.add_argument('--paths', default=','.join(paths.BY_OPTION),
-                        help='of %(default)s; dataplane is memif, and nic is a NIC in memory')
+                        help='of %(default)s; dataplane is memif, and nic alone runs dpdk_table')
     parser.add_argument('--workloads', default='',
                         help='parts of names, such as "1→1 16,req", of: ' + '; '.join(WORKLOADS))
     parser.add_argument('--groups', nargs='+', choices=GROUPS, default=GROUPS,
@@ -101,13 +100,10 @@ def run_all(options: Options) -> Iterator[Results]:
     if paths.TAP in chosen and not os.access('/dev/net/tun', os.W_OK):
         print('compare: TAP is left out, because /dev/net/tun cannot be used', file=sys.stderr)
         chosen.remove(paths.TAP)
-    contenders = [each for path in chosen if path != paths.MEMORY_NIC
-                  for each in contenders_on(options, path)]
+    contenders = [each for path in chosen for each in contenders_on(options, path)]
     for workload in chosen_workloads(options):
         print(f'compare: {workload.name}', file=sys.stderr)
         yield runs.run(options, contenders, workload)
-        if paths.MEMORY_NIC in chosen:
-            yield memory_nic.run(options, workload)
 
 
 def jitter(options: Options) -> str:
@@ -149,6 +145,10 @@ def as_json(results: Results) -> str:
 
 
 def measure(options: Options) -> Output:
+    if options.paths == 'nic':
+        yield from cli.output_of('dpdk_table', cli.inherit(
+            options, 'dpdk_table', ['--parts', 'times'], 'rounds', 'before', 'missed_targets'))
+        return
     complete(options)
     jitter_before, early_end = jitter(options), None
     results: Results = {}

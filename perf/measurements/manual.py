@@ -36,6 +36,9 @@ def add_options(parser: Parser) -> None:
     parser.program('--core-round-trip', 'perf/core_round_trip')
     parser.add_argument('--page', type=pathlib.Path, default=PAGE, help='a copy of the page')
     parser.rows()
+    parser.epilog = 'rows, one for each block:\n' + '\n'.join(
+        textwrap.fill(', '.join(commands), 100, initial_indent='  ', subsequent_indent='      ',
+                      break_on_hyphens=False) for commands in blocks_of(PAGE.read_text('utf-8')))
 
 
 def blocks_of(text: str) -> list[list[str]]:
@@ -53,9 +56,7 @@ def replace_block(text: str, commands: list[str], body: str) -> str:
 def run(options: Options, command: str) -> tuple[list[Table], list[Plot]]:
     print(f'manual: {command}', file=sys.stderr)
     name, *arguments = shlex.split(command)
-    own = cli.parser_of(name).read(arguments + (['--brief'] if options.brief else []))
-    vars(own).update({key: getattr(options, key) for key in (
-        'build', 'binary', 'nats_server', 'core_round_trip') if key in own})
+    own = cli.inherit(options, name, arguments)
     tables, plots = [], []
     for item in cli.output_of(name, own):
         if isinstance(item, Table):

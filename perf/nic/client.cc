@@ -78,7 +78,7 @@ bool client::put(std::uint8_t flags, std::string_view payload) {
   std::ranges::copy(as_bytes(payload), &bytes[headers]);
   const byte_view frame(bytes.data(), size);
   if (settings_.offloads == 0) store_be16(tcp + 16, tcp_checksum_of(frame));
-  if (!nic_.receive(frame, {.is_cold = settings_.cold != 0})) return false;
+  if (!nic_.receive(frame, {})) return false;
   announced_ = expected_;
   next_ += flags == syn ? 1 : static_cast<std::uint32_t>(payload.size());
   return true;

@@ -1,6 +1,6 @@
-// Measures workers on a NIC in memory. Everything from the driver's burst functions upwards is the
-// server's code and is measured. DMA, segmentation, checksums by the NIC and the clients run
-// between the iterations and are not. Every delivered byte is checked.
+// Runs workers on a NIC in memory, for perf/nic_instructions. Everything from the driver's burst
+// functions upwards is the server's code and is counted. DMA, segmentation, checksums by the NIC
+// and the clients run between the iterations and are not. Every delivered byte is checked.
 #include "perf/nic/workload.hh"
 
 #include <algorithm>
@@ -34,7 +34,6 @@ constexpr auto arguments = std::to_array<argument>({
     {"offloads", &settings::offloads, 0, 1, "the NIC has checksum offloads and TSO"},
     {"lend", &settings::lend, 0, 1, "the NIC reads payloads from the arena"},
     {"late", &settings::late, 0, 1, "the driver frees sent buffers only when it must"},
-    {"cold", &settings::cold, 0, 1, "received frames are in no cache"},
     {"ack", &settings::ack, 1, 1 << 20, "bytes for which a subscriber sends an ACK"},
     {"burst", &settings::burst, 1, 1024, "segments that a client sends in a row"},
 });
@@ -60,19 +59,10 @@ int fail(std::string_view cause) {
   workload load(chosen);
   load.run(chosen.count / 2, false);
   const std::uint64_t items = load.run(chosen.count, true);
-  double all_ns = 0;
-  double busiest_ns = 0;
   std::uint64_t retransmitted = 0;
-  for (const server::core& one : load.cores()) {
-    all_ns += one.busy_ns;
-    busiest_ns = std::max(busiest_ns, one.busy_ns);
+  for (const server::core& one : load.cores())
     retransmitted += one.self->port->tcp.counts().retransmitted.value();
-  }
-  const auto count = static_cast<double>(items);
-  std::cout << R"({"items": )" << items << R"(, "ns_per_item": )" << all_ns / count
-            << R"(, "items_per_second": )" << static_cast<std::uint64_t>(count * 1e9 / all_ns)
-            << R"(, "busiest_worker_ns_per_item": )" << busiest_ns / count
-            << R"(, "retransmitted": )" << retransmitted << "}\n"
+  std::cout << R"({"items": )" << items << R"(, "retransmitted": )" << retransmitted << "}\n"
             << std::flush;
   std::_Exit(0);  // the connections are still open
 }

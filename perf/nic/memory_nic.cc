@@ -10,10 +10,6 @@
 #include <rte_ethdev.h>
 #include <rte_net.h>
 
-#if defined(__x86_64__)
-#include <immintrin.h>
-#endif
-
 namespace wirebird::bench {
 
 namespace {
@@ -25,17 +21,6 @@ constexpr std::size_t mapped_bytes = std::size_t{32} << 20;
 // DPDK's inline burst functions find the queues and their callbacks here.
 std::array<void*, memory_nic::queues_max> queue_data;
 std::array<void*, memory_nic::queues_max> no_callbacks;
-
-#if defined(__x86_64__)
-[[gnu::target("clflushopt")]] void flush_unordered(std::uint8_t* bytes, std::size_t size) noexcept {
-  for (std::size_t at = 0; at < size; at += RTE_CACHE_LINE_SIZE) _mm_clflushopt(bytes + at);
-}
-#else
-void flush_unordered(std::uint8_t* bytes, std::size_t size) noexcept {
-  for (std::size_t at = 0; at < size; at += RTE_CACHE_LINE_MIN_SIZE)
-    asm volatile("dc civac, %0" : : "r"(bytes + at) : "memory");
-}
-#endif
 
 }  // namespace
 
@@ -192,7 +177,6 @@ bool memory_nic::receive(byte_view bytes, const arrival& how) noexcept {
     auto* const to =
         static_cast<std::uint8_t*>(self.receive_buffers[at]->buf_addr) + RTE_PKTMBUF_HEADROOM;
     std::memcpy(to, bytes.data(), size);
-    if (how.is_cold) flush_unordered(to, size);
     bytes = bytes.subspan(size);
     rings::descriptor& entry = self.receive_ring[at];
     entry.length = static_cast<std::uint16_t>(size);

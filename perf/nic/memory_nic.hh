@@ -41,7 +41,6 @@ class memory_nic {
   };
   /// What the hardware reports with a received packet.
   struct arrival {
-    bool is_cold = false;  ///< its bytes are not in any cache, as after DMA to memory
     bool has_bad_checksum = false;
     std::uint16_t stripped_vlan = 0;
   };

@@ -3,9 +3,7 @@
 #include "dataplane/worker/limits.hh"
 #include "dataplane/worker/poll_loop.hh"
 
-#include <algorithm>
 #include <atomic>
-#include <ctime>
 
 namespace wirebird::bench {
 
@@ -18,12 +16,6 @@ steering::toeplitz::key flow_key() {
   random dice(1);
   for (std::uint8_t& each : key) each = static_cast<std::uint8_t>(dice.next());
   return key;
-}
-
-double nanoseconds_of(clockid_t clock) {
-  timespec time{};
-  clock_gettime(clock, &time);
-  return static_cast<double>(time.tv_sec) * 1e9 + static_cast<double>(time.tv_nsec);
 }
 
 void run_iteration(worker::worker& self, instant now) {
@@ -90,14 +82,7 @@ unsigned server::worker_of(std::uint16_t client_port) const noexcept {
 
 void server::iterate(core& one, instant now, bool is_measured) {
   if (!is_measured) return run_iteration(*one.self, now);
-  std::atomic_thread_fence(std::memory_order_seq_cst);  // cold frames have left the cache
-  // The precise clock goes on while another process runs; the thread's clock includes a system
-  // call.
-  const double thread_before = nanoseconds_of(CLOCK_THREAD_CPUTIME_ID);
-  const double before = nanoseconds_of(CLOCK_MONOTONIC);
   measured_iteration(*one.self, now);
-  const double passed = nanoseconds_of(CLOCK_MONOTONIC) - before;
-  one.busy_ns += std::min(passed, nanoseconds_of(CLOCK_THREAD_CPUTIME_ID) - thread_before);
 }
 
 }  // namespace wirebird::bench

@@ -24,7 +24,6 @@ class server {
     std::optional<worker::worker> self;
     std::optional<memory_nic> nic;
     std::optional<steering::steered_queue> steered;
-    double busy_ns = 0;  ///< in measured iterations
   };
 
   server(const settings&, instant start);

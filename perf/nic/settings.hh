@@ -20,7 +20,6 @@ struct settings {
   std::size_t offloads = 1;
   std::size_t lend = 1;
   std::size_t late = 0;
-  std::size_t cold = 0;
   std::size_t ack = 16'384;
   std::size_t burst = 45;
 };
