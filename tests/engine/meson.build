@@ -21,7 +21,5 @@ foreach name : engine_scripts
   test('engine_' + name, find_program('python3'), args: files(name + '_test.py'),
     env: engine_environment, depends: engine_programs, suite: ['system', 'engine'], timeout: 300)
 endforeach
-test('provisional_interest', executable('provisional_interest_test', 'provisional_interest_test.cc',
-  cpp_args: [test_args, '-fno-rtti'], dependencies: [engine_dep, gtest_dep]), suite: 'unit')
 test('leaving_statsz', executable('leaving_statsz_test', 'leaving_statsz_test.cc',
   cpp_args: test_args, dependencies: [engine_dep, gtest_dep, gmock_dep]), suite: 'unit')

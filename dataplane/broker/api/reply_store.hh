@@ -27,7 +27,7 @@ enum class reply_kind : std::uint8_t {
   engine_interest,  ///< engine/provisional_interest.hh
 };
 
-/// Whom entries are kept for; usually one connection.
+/// The connection, or other part of the server, that entries are kept for.
 struct reply_holder {
   accounts::account_record* account;  ///< pays for them; null if the worker does not know it yet
   reply_kind kind;
@@ -39,24 +39,19 @@ struct reply_use_tag;
 struct reply_expiry_tag;
 
 /// Something that the server remembers for a reply. Its functions must not add or erase entries.
-class reply_entry : public list_hook<reply_use_tag>, public list_hook<reply_expiry_tag> {
- public:
+struct reply_entry : list_hook<reply_use_tag>, list_hook<reply_expiry_tag> {
   virtual ~reply_entry() = default;
   /// It is about to be erased for lack of memory, which this has to count.
   virtual void on_dropped(counters&) = 0;
   /// Its lifetime has passed. It is erased unless this renews it.
   virtual void on_expired(instant) {}
 
-  /// The store erases it soon after this time.
-  [[nodiscard]] instant expiry() const noexcept { return expiry_; }
-
- private:
-  friend class budgeted_replies;
-  reply_holding* holding_ = nullptr;
-  std::uint64_t key_ = 0;
-  instant expiry_ = never;
-  std::uint32_t bytes_ = 0;
-  reply_kind kind_{};
+  // Only the store writes these.
+  instant expiry = never;  ///< the store erases it soon after this time
+  reply_holding* holding = nullptr;
+  std::uint64_t key = 0;
+  std::uint32_t bytes = 0;
+  reply_kind kind{};
 };
 
 /// Owns all that one worker remembers for replies. The entries of an account take at most a quarter

@@ -48,7 +48,7 @@ void reply_permits::grant(std::string_view reply, instant now) {
 bool reply_permits::use(std::string_view reply, instant now) {
   auto* const permit = static_cast<reply_permit*>(
       store_.find(reply_kind::permit, store_.key_of(needed_.number, reply)));
-  if (permit == nullptr || permit->expiry() <= now) return false;
+  if (permit == nullptr || permit->expiry <= now) return false;
   if (permit->uses_left > 0 && --permit->uses_left == 0)
     store_.erase(*permit);
   else

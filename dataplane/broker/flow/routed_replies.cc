@@ -38,7 +38,7 @@ std::string_view routed_replies::find(std::uint64_t connection, std::string_view
   if (empty()) return {};
   reply_entry* const found =
       store_.find(reply_kind::gateway_prefix, store_.key_of(connection, subject));
-  if (found == nullptr || found->expiry() <= now) return {};
+  if (found == nullptr || found->expiry <= now) return {};
   store_.touch(*found);
   return static_cast<prefixed_reply*>(found)->subject;
 }

@@ -26,39 +26,39 @@ class budgeted_replies final : public reply_store, private timer {
     const auto is_latest = [&] { return latest_ != nullptr && latest_->holder == holder; };
     reply_share& share = is_latest() ? latest_->share : share_of(holder);
     reply_entry& entry = *added.release();
-    entry.bytes_ = static_cast<std::uint32_t>(bytes + entry_overhead_bytes);
-    share.make_space(entry.bytes_);
+    entry.bytes = static_cast<std::uint32_t>(bytes + entry_overhead_bytes);
+    share.make_space(entry.bytes);
     if (!is_latest())
       if (reply_holding* const before = std::exchange(latest_, &share.find_or_add(holder)))
         remove_if_empty(*before);
-    entry.holding_ = latest_;
-    entry.key_ = key;
-    entry.kind_ = holder.kind;
+    entry.holding = latest_;
+    entry.key = key;
+    entry.kind = holder.kind;
     latest_->entries.push_back(entry);
-    share.charge(*latest_, entry.bytes_);
+    share.charge(*latest_, entry.bytes);
     by_key_.insert(key, entry);
   }
   reply_entry* find(reply_kind kind, std::uint64_t key) const noexcept override {
-    return by_key_.find(
-        key, [=](const reply_entry& one) { return one.key_ == key && one.kind_ == kind; });
+    return by_key_.find(key,
+                        [=](const reply_entry& one) { return one.key == key && one.kind == kind; });
   }
   void touch(reply_entry& entry) noexcept override {
     entry.list_hook<reply_use_tag>::unlink();
-    entry.holding_->entries.push_back(entry);
+    entry.holding->entries.push_back(entry);
   }
   void renew(reply_entry& entry, duration lifetime, instant now) override {
     touch(entry);
     entry.list_hook<reply_expiry_tag>::unlink();
-    entry.expiry_ = lifetime < duration::zero() || lifetime >= never - now ? never : now + lifetime;
-    if (entry.expiry_ == never) return;
+    entry.expiry = lifetime < duration::zero() || lifetime >= never - now ? never : now + lifetime;
+    if (entry.expiry == never) return;
     expiry_queue& queue = by_lifetime_.try_emplace(lifetime, *this, lifetime).first->second;
     queue.entries.push_back(entry);
     if (!queue.is_armed()) schedule(queue, now);
   }
   void erase(reply_entry& entry) override {
-    reply_holding& holding = *entry.holding_;
-    by_key_.erase(entry.key_, entry);
-    holding.share.refund(holding, entry.bytes_);
+    reply_holding& holding = *entry.holding;
+    by_key_.erase(entry.key, entry);
+    holding.share.refund(holding, entry.bytes);
     delete &entry;
     remove_if_empty(holding);
   }
@@ -116,15 +116,15 @@ class budgeted_replies final : public reply_store, private timer {
     if (holding.entries.empty() && &holding != latest_) holding.share.remove(holding);
   }
   void schedule(expiry_queue& queue, instant now) noexcept {
-    const instant next = queue.entries.front().expiry_;
+    const instant next = queue.entries.front().expiry;
     with_.timers.arm(queue, next <= now ? instant{} : std::min(next, now + queue_check_interval));
   }
   void expire(expiry_queue& queue, instant now) {
     for (std::size_t left = entries_per_step; !queue.entries.empty(); --left) {
       reply_entry& oldest = queue.entries.front();
-      if (left == 0 || oldest.expiry_ > now) return schedule(queue, now);
-      if (!oldest.holding_->is_released()) oldest.on_expired(now);
-      if (oldest.expiry_ <= now) erase(oldest);
+      if (left == 0 || oldest.expiry > now) return schedule(queue, now);
+      if (!oldest.holding->is_released()) oldest.on_expired(now);
+      if (oldest.expiry <= now) erase(oldest);
     }
     by_lifetime_.erase(by_lifetime_.find(queue.lifetime));
   }
