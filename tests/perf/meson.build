@@ -8,3 +8,6 @@ foreach name : ['baseline', 'regressions', 'program']
   test('perf_' + name, find_program('python3'), args: files(name + '_test.py'),
     env: {'PYTHONPATH': meson.project_source_root() / 'perf'}, suite: 'lint')
 endforeach
+
+# perf/ice declares this test, after the programs that it runs.
+ice_test_script = files('ice_test.py')
