@@ -1,13 +1,11 @@
 #include "dataplane/mqtt/import_quota.hh"
 
-#include "dataplane/mqtt/mqtt_store.hh"
+#include "dataplane/mqtt/mqtt_service.hh"
 
 namespace wirebird::mqtt {
 
 namespace {
 
-/// So many workers can write at once without exceeding the free space.
-constexpr std::uint64_t quota_shares = 16;
 /// What JetStream's file store adds to each message.
 constexpr std::size_t record_overhead_bytes = 34;
 /// JetStream drops requests during an election, so an unanswered one is repeated.
@@ -24,10 +22,13 @@ std::uint64_t server_limit_of(const mqtt_store& store) noexcept {
   return store.is_local() ? store.rules().max_file_store : 0;
 }
 
-std::uint64_t free_for_imports(std::uint64_t limit, std::uint64_t used) noexcept {
-  // Imports leave a quarter of the limit to the account's own messages.
-  const std::uint64_t usable = limit - limit / 4;
-  return usable - std::min(usable, used);
+/// `info`: the response to STREAM.INFO.
+bool has_replica_on(std::string_view server, std::string_view info) {
+  raw_members cluster = split_object(split_object(info)["cluster"]);
+  const std::string named = object_of("name", server);
+  const std::string_view quoted = split_object(named)["name"];
+  return cluster["leader"].empty() || cluster["leader"] == quoted ||
+         cluster["replicas"].find(quoted) != std::string_view::npos;
 }
 
 }  // namespace
@@ -45,8 +46,10 @@ import_quota::decision import_quota::take(const kept_message& copy, bool is_sett
   if (is_settled && (!fits || !is_current)) request_usage();
   if (!fits)
     return free_ && open_requests_ > usage_requests_max ? decision::refuse : decision::wait;
-  taken_ += bytes;
-  return decision::store;
+  const decision result =
+      shares_server_limit_ ? store_.service.file_store.take(bytes, on_update_) : decision::store;
+  if (result == decision::store) taken_ += bytes;
+  return result;
 }
 
 bool import_quota::has_api() const noexcept {
@@ -87,9 +90,13 @@ void import_quota::on_usage(std::string_view account, std::string_view stream) {
   const std::uint64_t limit =
       number_at(account, "limits", "max_storage") / (tier.empty() ? replicas : 1);
   const std::uint64_t server_limit = server_limit_of(store_);
+  const bool has_stream = split_object(stream).contains("state");
+  shares_server_limit_ =
+      limit == 0 && server_limit > 0 && has_stream &&
+      (store_.worker.rules.is_standalone || has_replica_on(store_.worker.server().name, stream));
   if (limit == 0 && server_limit == 0) return set_free(unlimited);
   // The write will show that the account has no stream.
-  if (!split_object(stream).contains("state")) return set_free(limit > 0 ? limit : server_limit);
+  if (!has_stream) return set_free(limit > 0 ? limit : server_limit);
   // In a cluster, the usage of the account lags behind a burst, but the size of the stream does
   // not.
   const std::uint64_t reported = number_in(split_object(account)["storage"]) / replicas;

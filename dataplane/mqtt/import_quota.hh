@@ -4,6 +4,16 @@
 
 namespace wirebird::mqtt {
 
+/// So many workers can write at once without exceeding the free space.
+inline constexpr std::uint64_t quota_shares = 16;
+
+[[nodiscard]] inline std::uint64_t free_for_imports(std::uint64_t limit,
+                                                    std::uint64_t used) noexcept {
+  // Imports leave a quarter of the limit to the account's own messages.
+  const std::uint64_t usable = limit - limit / 4;
+  return usable - std::min(usable, used);
+}
+
 /// Keeps imported messages out of the last quarter of an account's JetStream file storage, which
 /// its logins and its own streams need. Workers do not know of each other's writes, so each takes
 /// only a part of the free space before it asks JetStream for the usage again.
@@ -43,6 +53,7 @@ class import_quota {
   instant repeat_at_{};
   unsigned open_requests_ = 0;  ///< since the last update
   bool has_api_ = false;
+  bool shares_server_limit_ = false;  ///< it has no limit of its own, and its stream is here
 };
 
 }  // namespace wirebird::mqtt

@@ -7,7 +7,8 @@ mqtt_lib = static_library('mqtt',
   'group_member.cc', 'last_will.cc', 'mqtt_service.cc', 'request_inbox.cc', 'retained_catch_up.cc',
   'retained_reader.cc', 'session_groups.cc', 'session_handover.cc', 'session_opener.cc',
   'shared_group.cc', 'stored_deliveries_recovery.cc', 'stream_setup.cc', 'subscribe_job.cc',
-  'import_queue.cc', 'import_quota.cc', 'will_transfer.cc', 'imported_copies.cc',
+  'import_queue.cc', 'import_quota.cc', 'server_quota.cc', 'will_transfer.cc',
+  'imported_copies.cc',
   include_directories: root_include, cpp_args: packet_path_args + ['-fno-plt'],
   dependencies: [accounts_dep, login_dep], override_options: in_groups)
 mqtt_dep = declare_dependency(link_with: mqtt_lib, dependencies: [accounts_dep, login_dep])

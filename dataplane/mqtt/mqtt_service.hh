@@ -2,6 +2,7 @@
 
 #include "dataplane/auth/user_mapping.hh"
 #include "dataplane/mqtt/mqtt_store.hh"
+#include "dataplane/mqtt/server_quota.hh"
 #include "dataplane/mqtt/will_transfer.hh"
 
 namespace wirebird::mqtt {
@@ -23,6 +24,7 @@ class mqtt_service final : public broker::dialect_module {
 
   worker_services& worker;
   will_transfer wills{*this};
+  server_quota file_store{worker};
   std::shared_ptr<const auth::user_mapping> last_reload;  ///< null before the first one
   bool is_stopping = false;    ///< it is too late for a new client with a retained will
   std::string subject_buffer;  ///< for reuse by the client that is reading

@@ -138,6 +138,26 @@ def test_an_importer_without_a_quota_has_that_of_its_server():
         Broker(mqtt=OPTIONS, more=imports('stream', 't.>'), jetstream='max_file: 400KB'))
 
 
+def test_importers_without_a_quota_share_that_of_their_server():
+    users = [f'i{number}' for number in range(6)]
+    importers = ''.join(
+        f'{each} {{ jetstream: true, users: [{{user: {each}, password: {each}}}]\n'
+        'imports: [{stream: {account: A, subject: t.a}}] }\n' for each in users)
+    server = Broker(mqtt=OPTIONS, jetstream='max_file: 2MB', more=accounts(
+        a='exports: [{stream: t.a}]').replace('  SYS {', importers + 'SYS {'))
+    engines.add_stream(client := server.client('b'), 'OWN')
+    for each in users:
+        server.device('absent', each, clean=False).subscribe('t/a', qos=1).disconnect()
+    source = server.device(user='a')
+    for _ in range(50):
+        source.publish('t/a', 10000 * 'x', 1)
+    counts = [count_of(server.client(each), '$MQTT_msgs') for each in users]
+    assert 150 <= sum(counts) <= 170, counts
+    engines.store_message(client, 'OWN', 200_000 * 'x')
+    for each in users:
+        expect(server.device('absent', each, clean=False).take().qos, 1)
+
+
 def check_feed_within_400_kb(server):
     client, source = server.client('b'), server.device(user='a')
     engines.add_stream(client, 'OWN')
