@@ -106,7 +106,7 @@ void group_member::announce_load() {
 
 /// Each member gets an equal part of `max_ack_pending`, and one part stays free for a new member.
 /// Others may hang with the larger windows of an earlier time, so it also takes at most half of
-/// what they have left.
+/// what they have left, and only the smallest window until its client has acknowledged something.
 std::size_t group_member::window() {
   if (worker_.now < window_expires_at_) return window_;
   window_expires_at_ = worker_.now + pass_on_interval;
@@ -115,10 +115,13 @@ std::size_t group_member::window() {
   for (const std::string& each : store_.announced(member_prefix(group), "members"))
     loads[each.substr(0, each.rfind('.'))] = last_number_in(each);
   loads[address()] = 0;
+  const std::size_t part = total / (loads.size() + 1);
   std::size_t left = total;
-  for (const auto& [member, load] : loads) left -= std::min(left, load);
-  window_ =
-      std::max(std::min(total / (loads.size() + 1), left / 2), smallest_window(store_.rules()));
+  for (const auto& [member, load] : loads) {
+    left -= std::min(left, load);
+    if (load > part && !session_.deliveries.has_acknowledged()) left = 0;
+  }
+  window_ = std::max(std::min(part, left / 2), smallest_window(store_.rules()));
   return window_;
 }
 

@@ -33,6 +33,7 @@ class stored_deliveries : session_part {
   [[nodiscard]] bool may_be_answered(std::uint16_t id, packet_type);
   /// PUBACK, PUBREC or PUBCOMP.
   void on_acknowledged(packet_type, std::uint16_t id);
+  [[nodiscard]] bool has_acknowledged() const noexcept { return acknowledged_position_ > 0; }
   /// The sent messages of this consumer no longer count against `max_ack_pending`.
   void free_window(const std::string& consumer);
   /// Sends the PUBRELs that an earlier connection has left open.

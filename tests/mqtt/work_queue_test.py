@@ -56,14 +56,15 @@ def test_hung_members_in_a_cluster():
 
 def test_members_that_hang_one_after_another_leave_room_for_the_next():
     server, members = Broker(mqtt=OPTIONS, workers=1), []
-    for window in 32, 16, 8, 4:
+    windows = [32] + 7 * [4]
+    for window in windows:
         (hung := server.device()).acknowledges = False
         members.append(hung.subscribe('$share/g/t', qos=1))
         if len(members) == 1:
             publish_many(server.device(), 100)
         wait_for(f'a window of {window}', lambda: len(hung.flush().messages) == window)
     expect_once([*members, server.device().subscribe('$share/g/t', qos=1)], 100)
-    expect([len(each.messages) for each in members], [32, 16, 8, 4])
+    expect([len(each.messages) for each in members], windows)
 
 
 def test_a_skipped_job_returns_while_the_client_acknowledges_others():

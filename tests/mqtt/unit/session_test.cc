@@ -205,6 +205,16 @@ TEST_F(sessions, the_window_of_a_member_grows_as_the_others_leave) {
   }
 }
 
+TEST_F(sessions, beside_a_hung_member_the_window_grows_with_the_first_acknowledgement) {
+  worker.announced["members"] = {"store.1.512"};
+  const device client = connect(false);
+  client.subscribe(1, "$share/g/t");
+  for (unsigned sequence = 1; sequence <= 400; ++sequence) deliver(sequence, "job");
+  const std::size_t job_bytes = publish({1}, 1, "job").size();
+  EXPECT_EQ(client.send({}, 100ms).size() / job_bytes, 64U);
+  EXPECT_EQ(client.send(ack_packet(packet_type::puback, 1), 100ms).size() / job_bytes, 256U - 63);
+}
+
 TEST_F(sessions, passes_between_members_do_not_use_up_ack_wait) {
   /// Returns each job to its sender, with its age or, like release 0.3.0, without.
   struct busy_member final : broker::local_client::listener {
