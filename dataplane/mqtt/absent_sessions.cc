@@ -6,6 +6,15 @@
 
 namespace wirebird::mqtt {
 
+namespace {
+
+/// returns: the headers of a write that fails unless the record still has this sequence.
+std::string only_after(std::uint64_t sequence) {
+  return header_writer().add(expected_sequence_header, std::to_string(sequence)).finish();
+}
+
+}  // namespace
+
 void absent_sessions::publish_delayed(delayed_will& will) {
   if (will.source) std::exchange(will.source, {})->publish(store_, nullptr);
 }
@@ -53,7 +62,32 @@ void absent_sessions::pass_on(const std::string& hash) {
     delayed_will will = std::exchange(found->second.will, {});
     if (!is_adopted) publish_delayed(will);
   };
-  store_.service.wills.pass(store_, hash, own.sequence, own.will, on_passed);
+  const auto on_outcome = [=, this, sequence = own.sequence](will_transfer::outcome result) {
+    if (result == will_transfer::outcome::unconfirmed)
+      return revoke_transfer(hash, sequence, on_passed);
+    on_passed(result == will_transfer::outcome::adopted);
+  };
+  store_.service.wills.pass(store_, hash, own.sequence, own.will, on_outcome);
+}
+
+void absent_sessions::revoke_transfer(const std::string& hash, std::uint64_t sequence,
+                                      const std::function<void(bool)>& done) {
+  ++store_.worker.shutdown_holds;
+  const auto finish = [this, done, is_open = std::make_shared<bool>(true)](bool has_other_owner) {
+    if (!std::exchange(*is_open, false)) return;
+    done(has_other_owner);
+    --store_.worker.shutdown_holds;
+  };
+  // If JetStream cannot decide, a second will is better than none.
+  store_.worker.after(1s, [finish] { finish(false); });
+  store_.load_session(hash, [=, this](const api_response& found) {
+    const auto record = read_session(found.message.payload);
+    if (!record || found.message.sequence != sequence)
+      return finish(record && record->owner != store_.id());
+    store_.append_session(
+        {store_.session_subject(hash), found.message.payload, only_after(sequence)}, {},
+        [finish](const api_response& written) { finish(written.is_conflict()); });
+  });
 }
 
 void absent_sessions::adopt(const std::string& hash, std::uint64_t sequence,
@@ -72,15 +106,14 @@ void absent_sessions::adopt(const std::string& hash, std::uint64_t sequence,
     record->owner = store_.id();
     record->is_local = store_.is_local();
     const auto on_written = [=, this, expiry = record->expiry()](const api_response& written) {
-      if (written.failed()) return retry(written);
-      watch(hash, written.sequence, expiry, will);
+      // The other server may have seen a write whose response is lost. on_record() finds that out.
+      if (written.failed() && written.error != api_error::timeout) return retry(written);
+      watch(hash, std::max(sequence, written.sequence), expiry, will);
       done(true);
     };
-    const std::string condition =
-        header_writer().add(expected_sequence_header, std::to_string(sequence)).finish();
-    store_.append_session(
-        {store_.session_subject(hash), session_json(*record, store_.origin()), condition}, {},
-        on_written);
+    store_.append_session({store_.session_subject(hash), session_json(*record, store_.origin()),
+                           only_after(sequence)},
+                          {}, on_written);
   });
 }
 
@@ -125,15 +158,15 @@ void absent_sessions::on_record(const std::string& hash, const api_response& fou
   if (const auto open = store_.sessions.find(hash);
       !own.will.source && open != store_.sessions.end() && open->second->client() == nullptr)
     return schedule(hash, now + 5s);
+  const bool is_adopted = own.will.source && own.will.source->is_adopted();
   // The stop of the will's first server may have caused an election.
-  if (found.is_outage() && own.will.source && own.will.source->is_adopted() &&
-      now < own.will.due + election_time_max)
+  if (found.is_outage() && is_adopted && now < own.will.due + election_time_max)
     return schedule(hash, now + 1s);
-  // A write of the last connection may have succeeded without an answer.
+  // A write of the last connection or of adopt() may have succeeded without an answer.
   const bool is_same =
       record && (found.message.sequence == own.sequence ||
-                 ((record->ended_at != 0 || record->is_clean) && record->owner == store_.id() &&
-                  !store_.sessions.contains(hash)));
+                 ((record->ended_at != 0 || record->is_clean || is_adopted) &&
+                  record->owner == store_.id() && !store_.sessions.contains(hash)));
   if (is_same || !record || record->is_clean) publish_delayed(own.will);
   if (!is_same && !found.is_outage()) {
     entries_.erase(hash);

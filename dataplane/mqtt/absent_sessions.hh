@@ -44,6 +44,10 @@ class absent_sessions {
 
   void publish_delayed(delayed_will&);
   void pass_on(const std::string& hash);
+  /// Rewrites the record, after which no adoption of this sequence can succeed. `done` is called
+  /// once, and says whether another owner was faster.
+  void revoke_transfer(const std::string& hash, std::uint64_t sequence,
+                       const std::function<void(bool)>& done);
   void schedule(const std::string& hash, instant not_before);
   void check_later();
   void on_record(const std::string& hash, const api_response&);

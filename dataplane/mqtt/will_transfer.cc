@@ -20,6 +20,7 @@ constexpr duration offer_check_interval = 5ms;
 /// The time in which other servers store their wills before this one ends the quorum.
 constexpr duration last_wills_time = 500ms;
 constexpr std::size_t unconfirmed_wills_max = 256;
+constexpr std::size_t nonce_size = 22;
 
 std::string will_subject(std::string_view address, std::string_view rest) {
   return std::string(reply_root).append(address).append(live_envelope).append(rest);
@@ -37,9 +38,19 @@ bool is_unique_name(std::string_view text) {
 
 /// The input of the outer hash has a fixed size, so it cannot be extended.
 std::string signature_of(const mqtt_rules& rules, std::string key, const internal_message& will) {
-  for (const std::string_view part : {will.subject, will.reply, will.headers, will.payload})
+  for (const std::string_view part : {will.subject, will.reply, will.payload})
     key.append(rules.short_hash(part, 32));
   return rules.short_hash(key, 32);
+}
+
+/// Encrypts or decrypts with SHA-256 in counter mode. No two texts may have the same `key`.
+std::string apply_key_stream(const mqtt_rules& rules, const std::string& key, std::string text) {
+  std::array<std::uint8_t, 32> block{};
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    if (i % block.size() == 0) block = rules.sha256(key + std::to_string(i));
+    text[i] = static_cast<char>(static_cast<std::uint8_t>(text[i]) ^ block[i % block.size()]);
+  }
+  return text;
 }
 
 /// Whether most replicas of the stream in this response to STREAM.INFO run on other servers.
@@ -150,7 +161,7 @@ void will_transfer::search(mqtt_store& store) {
   const auto on_confirmed = [this, &store, &own](const internal_message& answer, std::string_view) {
     raw_members members = split_object(answer.payload);
     if (const auto found = own.unconfirmed.extract(number_in(members["record"])))
-      found.mapped()(members["adopted"] == "true");
+      found.mapped()(members["adopted"] == "true" ? outcome::adopted : outcome::refused);
     send_wills(store);
   };
   std::ignore = store.listen(confirmation_subject(inbox_), on_confirmed);
@@ -193,10 +204,10 @@ void will_transfer::await_adopter(mqtt_store& store, unsigned checks_left) {
 
 void will_transfer::pass(mqtt_store& store, const std::string& hash, std::uint64_t sequence,
                          delayed_will will, handler done) {
-  if (readiness_for(store) == readiness::impossible) return done(false);
+  if (readiness_for(store) == readiness::impossible) return done(outcome::refused);
   ++worker_.shutdown_holds;
-  const auto on_done = [this, next = std::move(done)](bool is_adopted) {
-    next(is_adopted);
+  const auto on_done = [this, next = std::move(done)](outcome result) {
+    next(result);
     --worker_.shutdown_holds;
   };
   departures_.at(store.account.id()).unsent.push_back({hash, sequence, std::move(will), on_done});
@@ -211,26 +222,30 @@ void will_transfer::send_wills(mqtt_store& store) {
     own.unsent.pop_front();
     last_will& will = *next.will.source;
     if (!will.authorize(store) || !own.unconfirmed.emplace(next.sequence, next.done).second) {
-      next.done(false);
+      next.done(outcome::refused);
       continue;
     }
     protocol::json_object_writer will_json = will.describe(store);
     add_members(will_json, "session", next.hash, "record", next.sequence, "inbox", inbox_,
                 "ms_left", std::max<duration>(next.will.due - worker_.now, 0s) / 1ms);
-    // As a part of the envelope's subject, these do not count against `max_payload`.
-    const std::string encoded = protocol::to_base64(std::move(will_json).finish());
-    const std::string headers = block_of(will.content.properties);
-    const internal_message sent{will.content.subject, will.content.payload, headers, encoded};
-    store.post(
-        {own.adopter.address, live_envelope, signature_of(store.rules(), own.adopter.key, sent)},
-        sent);
+    will_json.add("property_bytes", will.content.properties.size());
+    const std::string json = std::move(will_json).finish();
+    const std::string body = will.content.properties + will.content.payload;
+    const std::string& key = own.adopter.key;
+    const std::string nonce = unique_name(worker_, nonce_size);
+    const std::string sealed = apply_key_stream(store.rules(), nonce + key, json + body);
+    // As a part of the envelope's subject, the JSON does not count against `max_payload`.
+    const std::string encoded = nonce + protocol::to_base64(sealed.substr(0, json.size()));
+    const internal_message sent{
+        will.content.subject, std::string_view(sealed).substr(json.size()), {}, encoded};
+    store.post({own.adopter.address, live_envelope, signature_of(store.rules(), key, sent)}, sent);
   }
 }
 
 void will_transfer::give_up(departure& of) {
   of.state = readiness::impossible;
-  for (const auto& [sequence, done] : std::exchange(of.unconfirmed, {})) done(false);
-  for (const outgoing_will& each : std::exchange(of.unsent, {})) each.done(false);
+  for (const auto& [sequence, done] : std::exchange(of.unconfirmed, {})) done(outcome::unconfirmed);
+  for (const outgoing_will& each : std::exchange(of.unsent, {})) each.done(outcome::refused);
 }
 
 void will_transfer::make_offer(mqtt_store& store, const std::string& reply) {
@@ -245,15 +260,24 @@ void will_transfer::make_offer(mqtt_store& store, const std::string& reply) {
       {reply, object_of("account", store.account.name(), "address", own.address, "key", own.key)});
 }
 
-void will_transfer::on_will(mqtt_store& store, const internal_message& received,
+void will_transfer::on_will(mqtt_store& store, const internal_message& sealed,
                             std::string_view signature) {
   using protocol::json_member;
   const mqtt_rules& rules = store.rules();
+  const std::string& key = offers_.at(store.account.id()).key;
   // Comparing hashes takes a time that says nothing about the valid signature.
-  if (rules.sha256(signature) !=
-      rules.sha256(signature_of(rules, offers_.at(store.account.id()).key, received)))
+  if (rules.sha256(signature) != rules.sha256(signature_of(rules, key, sealed)) ||
+      sealed.reply.size() < nonce_size)
     return;
-  const std::string will_json = protocol::from_base64(received.reply);
+  const std::string opened = apply_key_stream(
+      rules, std::string(sealed.reply.substr(0, nonce_size)) + key,
+      protocol::from_base64(sealed.reply.substr(nonce_size)).append(sealed.payload));
+  const std::string will_json = opened.substr(0, opened.size() - sealed.payload.size());
+  const std::string_view body = std::string_view(opened).substr(will_json.size());
+  const std::string_view properties =
+      body.substr(0, number_in(split_object(will_json)["property_bytes"]));
+  const std::string headers = block_of(std::string(properties));
+  const internal_message received{sealed.subject, body.substr(properties.size()), headers};
   std::string hash, inbox;
   std::uint64_t sequence = 0;
   std::int64_t left = 0;

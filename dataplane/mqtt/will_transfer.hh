@@ -9,12 +9,14 @@ namespace wirebird::mqtt {
 /// Passes the delayed wills of a server that stops to another server of its cluster, the adopter.
 ///
 /// The adopter is found through the system account, because it may not have had a client of the
-/// will's account. The wills stay within their account. They are signed with a key from the
-/// adopter's offer, so that no user of the account can make the server publish in its place.
+/// will's account. The wills stay within their account. They are signed and encrypted with a key
+/// from the adopter's offer, so that no user of the account can read one, or make the server
+/// publish in its place. Only the topic is readable, because the rules of routes apply to it.
 class will_transfer final : broker::local_client::listener {
  public:
   enum class readiness : std::uint8_t { pending, ready, impossible };
-  using handler = std::function<void(bool is_adopted)>;
+  enum class outcome : std::uint8_t { adopted, refused, unconfirmed };
+  using handler = std::function<void(outcome)>;
 
   explicit will_transfer(mqtt_service&);
 
