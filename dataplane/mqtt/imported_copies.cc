@@ -1,6 +1,6 @@
 #include "dataplane/mqtt/imported_copies.hh"
 
-#include "dataplane/auth/permission.hh"
+#include "dataplane/accounts/imported_subjects.hh"
 #include "dataplane/mqtt/shared_group.hh"
 #include "protocol/mqtt/guarded_copy.hh"
 
@@ -10,18 +10,15 @@ static_assert(shared_group::queue == members_queue);
 
 bool rules_allow_storing(worker_services& worker, std::string_view published,
                          const broker::import_target& target) {
-  const auto permits = [](const auth::permission& rules, std::string_view subject) {
-    return auth::may_subscribe(rules, subject, {}) != auth::subscribe_verdict::refused &&
-           auth::may_deliver(rules, subject, {});
-  };
-  const auto crosses_routes = [&](std::string_view subject) {
-    return permits(worker.rules.route.exports, subject) &&
-           permits(worker.rules.route.imports, subject);
-  };
+  using accounts::permits_imported;
+  const auto& routes = worker.rules.route;
+  broker::account_port& importer = worker.account(target.account);
   const std::string stored = message_stream.subject(target.subject);
   // A stream import renames the live message only after it has crossed the route.
-  return crosses_routes(target.subject) && (target.services > 0 || crosses_routes(published)) &&
-         worker.account(target.account).mapped(stored) == stored;
+  return permits_imported(routes.exports, nullptr, target.subject) &&
+         (target.services > 0 || permits_imported(routes.exports, nullptr, published)) &&
+         permits_imported(routes.imports, importer.definition(), target.subject) &&
+         importer.mapped(stored) == stored;
 }
 
 std::string imported_headers(const mqtt_store& importer, const mqtt::message& content,

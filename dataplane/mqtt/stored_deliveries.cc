@@ -1,5 +1,6 @@
 #include "dataplane/mqtt/stored_deliveries.hh"
 
+#include "dataplane/accounts/imported_subjects.hh"
 #include "dataplane/mqtt/mqtt_client.hh"
 #include "protocol/mqtt/guarded_copy.hh"
 
@@ -35,7 +36,10 @@ void stored_deliveries::on_message(const std::string& sid, const std::string& co
   qos = std::min(qos, qos_in(message.headers));
   std::uint16_t id = ledger.id_of(consumer, info->sequence);
   if (qos == 0 || !subscriber.may_receive(sid, subject) ||
-      (has_imported_header(message.headers) && is_confined(message.headers)))
+      (has_imported_header(message.headers) &&
+       (is_confined(message.headers) ||
+        !accounts::permits_imported(worker_.rules.route.imports, store_.account.definition(),
+                                    subject))))
     return acknowledge(message.reply);
   if (id == 0 && !is_shared(sid))
     session_.consumers.count_copy(sid, copy_event::delivered,

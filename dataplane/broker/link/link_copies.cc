@@ -131,7 +131,9 @@ bool link_session::lets_copy_out(const publication& message, std::string_view qu
     if (!leads_to_stream(account, *copy)) return false;
   } else {
     if (!is_addressee(message, *copy, queue)) return false;
-    if (addressee_takes_copy(account, *copy, queue)) return true;
+    if (addressee_takes_copy(account, *copy, queue) &&
+        (!copy->is_imported || routes_admit(flow_.rules.route.imports, message, *copy)))
+      return true;
   }
   if (queue.empty()) with_.output.links.answer_refused_copy(message);
   return false;
@@ -145,10 +147,11 @@ link_session::admission link_session::admission_of(const publication& message,
       !permits(protocol::mqtt::deliver_subject_of_job(copy.reply), in))
     return refused;
   if (!copy.is_imported && copy.kind != copy_form::relay) return unchanged;
-  if (terms_.link == link_class::route) return permits(copy.subject, in) ? unchanged : refused;
+  if (terms_.link == link_class::route)
+    return routes_admit(flow_.rules.route.imports, message, copy) ? unchanged : refused;
   // Any server of the cluster may hold the stream, and deliver the message to any other.
   if (copy.is_imported && !(permits_reading(flow_.rules.route.exports, copy.subject) &&
-                            permits_reading(flow_.rules.route.imports, copy.subject)))
+                            routes_admit(flow_.rules.route.imports, message, copy)))
     return refused;
   if (terms_.link == link_class::gateway || (!copy.is_confined && permits(copy.subject, in) &&
                                              is_mapped_alike(with_.mapper, message, copy)))

@@ -1,5 +1,6 @@
 #include "dataplane/broker/publish/copy_rules.hh"
 
+#include "dataplane/accounts/imported_subjects.hh"
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/flow/subscriber.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
@@ -46,6 +47,11 @@ bool permits_everything(const auth::permission& rules, std::string_view queue) n
   return auth::may_subscribe(rules, ">", queue) == auth::subscribe_verdict::allowed;
 }
 
+bool routes_admit(const auth::permission& rules, const publication& message,
+                  const guarded_copy& copy) {
+  return accounts::permits_imported(rules, message.from.account->defined.get(), copy.subject);
+}
+
 [[gnu::noinline]] bool client_may_get_copy(const subscription& by, const publication& message) {
   const delivery_terms& conditions = by.owner->terms();
   // The server's own MQTT sessions acknowledge what their devices may not get.
@@ -53,6 +59,8 @@ bool permits_everything(const auth::permission& rules, std::string_view queue) n
   std::string buffer;
   const std::optional<guarded_copy> copy = guarded_copy_of(message, buffer);
   if (!copy) return true;
+  if (copy->is_imported && !routes_admit(by.owner->flow().rules.route.imports, message, *copy))
+    return false;
   if (copy->is_confined || conditions.may == nullptr) return !copy->is_confined;
   const auth::permission& rules = conditions.may->subscribe;
   const std::string_view queue = by.group == nullptr ? "" : by.group->text();

@@ -22,6 +22,10 @@ using protocol::mqtt::guarded_copy, protocol::mqtt::may_be_guarded;
                                    std::string_view queue = {}) noexcept;
 [[nodiscard]] bool permits_everything(const auth::permission&, std::string_view queue) noexcept;
 
+/// Whether the live message of the copy would pass these import rules of routes. A replica of the
+/// stream brings a copy to this server without their check, so they also apply where it leaves.
+[[nodiscard]] bool routes_admit(const auth::permission&, const publication&, const guarded_copy&);
+
 [[nodiscard]] bool client_may_get_copy(const subscription&, const publication&);
 /// `renamed`: the subject that the import gives the message.
 [[nodiscard]] bool stream_import_takes_copy(const publication&, const account_state& importer,
