@@ -189,7 +189,8 @@ bool lame_duck::is_serving(std::uint64_t id, const connection_state& client, ins
   const auto& [state, has_irreplaceable, withdrawn_at] = handover_.hand_over(id);
   if (state == serving || state == irreplaceable) return state == serving;
   // The ledger sees no MQTT packets, and does not tell the groups of a client apart.
-  if (client.is_mqtt) return now < std::min(client.last_delivery, withdrawn_at) + grace_;
+  if (client.is_mqtt)
+    return client.may_answer && now < std::min(client.last_delivery, withdrawn_at) + grace_;
   return ledger_->may_owe_answer(id, now) && (!has_irreplaceable || now < withdrawn_at + grace_);
 }
 
@@ -197,8 +198,9 @@ bool lame_duck::is_serving(std::uint64_t id, const connection_state& client, ins
 /// has read those that it does not answer. requires: !is_serving().
 bool lame_duck::awaits_receipt(due_client& due, const connection_state& client, instant now) {
   const queue_handover::members& members = handover_.hand_over(due.id);
-  if (members.state == member_state::irreplaceable || !ledger_->has_jobs_without_answer(due.id))
-    return false;
+  const bool has_jobs =
+      client.is_mqtt ? !client.may_answer : ledger_->has_jobs_without_answer(due.id);
+  if (members.state == member_state::irreplaceable || !has_jobs) return false;
   if (due.receipt_requested_at < members.withdrawn_at && now < client.last_delivery + grace_) {
     port_.request_receipt(due.id, now);
     due.receipt_requested_at = std::max(now, members.withdrawn_at);

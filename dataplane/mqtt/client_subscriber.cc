@@ -144,7 +144,10 @@ void client_subscriber::append_packet(std::string& out, const outgoing_message& 
   const std::string section = properties.section(options.identifier, worker_.unix_ms());
   if (!append_publish(out, {flags, id, topic, content.payload, section}, client_.packet_bytes_max))
     return worker_.counts.deliveries_refused.add();
-  port_.permit_response(response);
+  if (!response.empty()) {
+    has_got_request_ = true;
+    port_.permit_response(response);
+  }
   // A message of a consumer waits behind the retained ones.
   if (flags.qos == 0 && !is_from_lookup) session.deliveries.drop_waiting_retained(topic);
 }

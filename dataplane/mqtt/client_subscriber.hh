@@ -35,6 +35,7 @@ class client_subscriber : client_part {
   /// returns: the subscriptions, but no shared ones, through which it receives this subject.
   [[nodiscard]] std::vector<std::string> sids_for(std::string_view subject) const;
 
+  [[nodiscard]] bool has_got_request() const noexcept { return has_got_request_; }
   /// As client_dialect::encode().
   void encode(const outgoing_message&, std::string& packets);
   /// returns: a PUBLISH; an empty text if No Local or the Maximum Packet Size excludes the message.
@@ -73,6 +74,7 @@ class client_subscriber : client_part {
 
   std::unique_ptr<withheld_messages> withheld_;  ///< null unless it is subscribing
   std::size_t bytes_in_shortage_ = 0;  ///< of stored messages, since it has waited for memory
+  bool has_got_request_ = false;
 };
 
 }  // namespace wirebird::mqtt

@@ -259,6 +259,12 @@ void mqtt_client::give_way(duration limit) {
   if (is_first) port->close_after_input(reason, limit);
 }
 
+void mqtt_client::stop_jobs() {
+  if (session == nullptr) return;
+  has_stopped_jobs_ = true;
+  session->soon([this] { session->groups.stop_deliveries(); });
+}
+
 bool mqtt_client::publish_retained_will() {
   if (awaits_connack() || !has_retained_will()) return false;
   if (will_->delay_in(session->record) > 0s) {

@@ -25,6 +25,11 @@ class mqtt_client final : public broker::client_dialect, private timer {
   bool is_busy() const noexcept override {
     return !answers.empty() || after_workers_ || reader.is_waiting();
   }
+  bool has_got_request() const noexcept override { return subscriber.has_got_request(); }
+  void stop_jobs() override;
+  bool is_finishing_jobs() const noexcept override {
+    return has_stopped_jobs_ && session->groups.has_open_jobs();
+  }
   bool offer(const broker::live_message& live) override { return session->on_live(live); }
   void encode(const outgoing_message& of, std::string& to) override { subscriber.encode(of, to); }
   bool withhold(std::string_view sid, std::string_view subject, std::string_view packets) override {
@@ -128,6 +133,7 @@ class mqtt_client final : public broker::client_dialect, private timer {
   bool starts_clean_ = false;
   bool has_assigned_id_ = false;
   bool is_stopped_ = false;  ///< its will is published, which no message may follow
+  bool has_stopped_jobs_ = false;
   bool is_mute_ = false;
   bool is_replaced_ = false;
 };

@@ -23,6 +23,12 @@ void session_groups::remove_member(const std::string& sid) {
   store_.groups.remove_member(member.mapped()->group.hash(), session_);
 }
 
+bool session_groups::has_open_jobs() const {
+  return std::ranges::any_of(members_, [this](const auto& each) {
+    return session_.deliveries.ledger.count_of(each.second->group.consumer()) > 0;
+  });
+}
+
 void session_groups::join(const std::string& sid, const std::function<void(bool)>& done) {
   constexpr std::size_t groups_max = 256;
   const auto member = members_.at(sid);

@@ -30,6 +30,8 @@ class session_groups : session_part {
   void stop_deliveries() const {
     for (const auto& [sid, member] : members_) member->stop();
   }
+  /// Whether the client has yet to acknowledge a message of a group.
+  [[nodiscard]] bool has_open_jobs() const;
   void update_announcements() const {
     for (const auto& [sid, member] : members_) member->update_announcement();
   }

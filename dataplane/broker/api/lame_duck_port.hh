@@ -16,6 +16,8 @@ namespace wirebird::broker {
 /// An open client or leaf connection.
 struct connection_state {
   bool is_mqtt = false;
+  /// An MQTT client has got a request, or has published. Its answers may have any topic.
+  bool may_answer = false;
   bool has_interest = false;  ///< always set for a leaf node
   bool is_peer_gone = false;  ///< its output is dropped
   bool waits_for_subscriber = false;
@@ -107,7 +109,8 @@ class lame_duck_port {
   virtual void request_receipts(instant now) = 0;
   /// returns: the links that lack their receipt and have made progress since that time.
   [[nodiscard]] virtual std::size_t missing_receipts(instant progress_since) = 0;
-  /// Asks one NATS client or leaf node to confirm that it has read its messages.
+  /// Asks one NATS client or leaf node to confirm that it has read its messages. An MQTT client
+  /// gets no more stored jobs, and its acknowledgements are the receipt.
   virtual void request_receipt(std::uint64_t id, instant now) = 0;
   [[nodiscard]] virtual bool awaits_receipt(std::uint64_t id) const noexcept = 0;
 

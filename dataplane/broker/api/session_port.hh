@@ -165,6 +165,14 @@ class client_dialect {
   /// Whether packets that have been read still need the connection, which delays an orderly close.
   [[nodiscard]] virtual bool is_busy() const noexcept = 0;
 
+  // A planned stop.
+  /// Whether the client has ever got a message that asks for a response.
+  [[nodiscard]] virtual bool has_got_request() const noexcept = 0;
+  /// The client takes no further stored jobs of its groups.
+  virtual void stop_jobs() = 0;
+  /// Whether it has stopped taking jobs, and has yet to acknowledge one.
+  [[nodiscard]] virtual bool is_finishing_jobs() const noexcept = 0;
+
   // The next four are called within a fan-out. They may send and close, but must not publish, which
   // the broker checks. worker_services::soon() and local_client::send() are safe.
   /// For a message with QoS 1 or 2, and for any message of a queue subscription. returns: true if

@@ -1,5 +1,6 @@
 #include "dataplane/broker/hosts/lame_duck_host.hh"
 
+#include "dataplane/broker/api/session_port.hh"
 #include "dataplane/broker/link/link_session.hh"
 #include "protocol/mqtt/subgroups.hh"
 #include "protocol/subject_sets.hh"
@@ -37,6 +38,8 @@ std::optional<connection_state> lame_duck_host::state_of(std::uint64_t id) const
   if (found == nullptr) return std::nullopt;
   return connection_state{
       .is_mqtt = found->terms().is_mqtt,
+      .may_answer = found->dialect() != nullptr &&
+                    (found->published_bytes() > 0 || found->dialect()->has_got_request()),
       .has_interest = found->kind() != subscriber_kind::client ||
                       static_cast<client_session*>(found)->subscribed().size() > 0,
       .is_peer_gone = found->is_peer_gone(),
@@ -157,7 +160,9 @@ std::size_t lame_duck_host::missing_receipts(instant progress_since) {
 void lame_duck_host::request_receipt(std::uint64_t id, instant now) {
   publisher* const found = find_open(id);
   if (found == nullptr || found->is_peer_gone()) return;
-  if (found->kind() == subscriber_kind::client)
+  if (found->dialect() != nullptr)
+    found->dialect()->stop_jobs();
+  else if (found->kind() == subscriber_kind::client)
     static_cast<client_session*>(found)->request_receipt(now);
   else
     static_cast<link_session*>(found)->request_receipt(now);
@@ -166,6 +171,7 @@ void lame_duck_host::request_receipt(std::uint64_t id, instant now) {
 bool lame_duck_host::awaits_receipt(std::uint64_t id) const noexcept {
   const publisher* const found = find_open(id);
   if (found == nullptr) return false;
+  if (found->dialect() != nullptr) return found->dialect()->is_finishing_jobs();
   return found->kind() == subscriber_kind::client
              ? static_cast<const client_session*>(found)->awaits_receipt()
              : static_cast<const link_session*>(found)->awaits_receipt();
