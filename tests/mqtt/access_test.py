@@ -2,7 +2,7 @@
 
 from tests.harness import WIREBIRD, expect, free_port, main, newest, settle
 from tests.mqtt.brokers import Broker, consumers, wait_until_acknowledged, wait_until_offline
-from tests.mqtt.imports_test import OPTIONS, imports
+from tests.mqtt.imports_test import OPTIONS, imports, move_leader, start_cluster
 
 FEED = imports('stream', 't.>')  # from A to B
 
@@ -67,6 +67,37 @@ def test_a_job_goes_to_the_site_that_may_have_it():
     for name, member in 5 * list(zip('ab', members)):
         publisher.publish('t/' + name, name, 1)
         expect(member.take()[1:5], (name, 1, False, False))
+
+
+def test_a_job_that_no_connected_member_may_have_reaches_nobody():
+    """An absent member misses it, as it would miss the live message."""
+    hub = Hub(more=FEED)
+    hub.device('absent', 'b', clean=False).subscribe('$share/g/t/+', qos=1).disconnect()
+    site = hub.site('deny_imports: t.secret', imports('stream', 'x'))
+    member = site.device(user='b').subscribe('$share/g/t/+', qos=1)
+    reader = site.client('b').subscribe('>')
+    hub.device(user='a').publish('t/secret', 'secret', 1).publish('t/open', 'open', 1)
+    expect(member.take().body, 'open')
+    wait_until_acknowledged(hub.client('b'))
+    assert not any('secret' in one.body for each in (member, reader)
+                   for one in each.flush().messages)
+
+
+def test_the_route_rules_of_one_node_hold_for_a_renaming_import():
+    near, far = start_cluster(2, imports('stream', 't.>', more='prefix: p'), 2,
+                              'import: {deny: t.secret}')
+    # JetStream spreads the consumers, so some deliver from the far node's own replica.
+    filters = 3 * ['p/t/+'] + ['$share/g/p/t/+', '$share/h/p/t/+']
+    devices = [far.device(user='b').subscribe(each, qos=1) for each in filters]
+    permitted = near.device(user='b').subscribe('p/t/secret', qos=1)
+    reader, publisher = far.client('b').subscribe('>'), near.device(user='a')
+    for leader, qos in (near, 1), (far, 0):
+        move_leader(leader.client('b'))
+        publisher.publish('t/secret', 'private', 1).publish('t/open', 'open', 1)
+        expect(permitted.take()[1:3], ('private', qos))
+        expect({each.take().body for each in devices}, {'open'})
+    assert not any('private' in one.body for each in (*devices, reader)
+                   for one in each.flush().messages)
 
 
 def check_refused_deliveries(hub, source, site):

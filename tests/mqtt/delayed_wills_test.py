@@ -1,7 +1,6 @@
 """A delayed will is published only while the login of its device is valid, also after a stop."""
 
 import base64
-import json
 import time
 
 from tests.auth.token_lab import Trust
@@ -11,6 +10,8 @@ from tests.harness import (certificates, cleanup, expect, free_port, main, minti
 from tests.harness.mqtt5 import Device5
 from tests.mqtt.brokers import Broker, accounts
 from tests.mqtt.logins_test import SECRET_HASH, STORAGE, bearer, operator_settings
+
+NONCE_SIZE = 22
 
 
 def test_a_delayed_will_ends_with_its_token():
@@ -112,27 +113,27 @@ def test_a_delayed_will_keeps_the_login_of_the_mqtt_block():
     expect(published_wills(server, ['d'], 'secret'), ['d'])
 
 
-def start_nodes():
-    """Only the first of the three has had an MQTT client."""
+def start_cluster(settings, rules=''):
+    """`settings` returns the top-level text of a node."""
     ports = [free_port() for _ in range(3)]
     routes = ', '.join(f'"nats://127.0.0.1:{each}"' for each in ports)
-    nodes = [Broker(more=f'cluster {{ name: c, listen: "127.0.0.1:{own}", routes: [{routes}] }}\n'
-                    + accounts('permissions: {publish: "s.*"}'), mqtt='stream_replicas: 3',
-                    name=f'n{own}', wait='monitoring') for own in ports]
+    return [Broker(more=f'cluster {{ name: c, listen: "127.0.0.1:{own}", routes: [{routes}]\n'
+                   f'{rules} }}\n{settings()}', mqtt='stream_replicas: 3', name=f'n{own}',
+                   wait='monitoring') for own in ports]
+
+
+def start_nodes(rules=''):
+    """Only the first of the three has had an MQTT client."""
+    nodes = start_cluster(lambda: accounts('permissions: {publish: "s.*"}'), rules)
     engines.insist(nodes[0].client('a'), 'STREAM.CREATE.PROBE', name='PROBE', num_replicas=3)
     nodes[0].device_soon(user='a').disconnect()
     return nodes
 
 
-def forge_will(client, envelope):
-    """Sends an envelope again with another will, for the present record of its session."""
-    *front, size, rest = envelope.subject.split('.', 6)
-    facts = json.loads(base64.b64decode(rest[:int(size)]))
-    facts |= {'ms_left': 0, 'record': engines.call(
-        client, 'STREAM.MSG.GET.$MQTT_sess',
-        last_by_subj='$MQTT.sess.' + facts['session'])['message']['seq']}
-    encoded = base64.b64encode(json.dumps(facts).encode()).decode()
-    client.publish('.'.join([*front, str(len(encoded)), encoded + 's.forged']), 'forged')
+def expect_unreadable(envelope):
+    size, rest = envelope.subject.split('.', 6)[5:]
+    description = base64.b64decode(rest[NONCE_SIZE:int(size)])
+    assert b'"user"' not in description and envelope.body != rest.split('.')[-1], envelope
 
 
 def test_a_node_that_stays_waits_out_the_delay():
@@ -157,7 +158,11 @@ def check_adopted_wills():
         return False
     for name in 'resumes', 'left':
         second.device_soon(name, 'a', clean=False)
-    forge_will(observer, observer.take(lambda each: each.body == 'last'))
+    expect_unreadable(envelope := observer.take(lambda each: each.subject.endswith('s.last')))
+    # The adopter answers each envelope with a valid signature, even if it refuses the will.
+    answers = third.client('a').subscribe('$MQTT.JSA.*.WA')
+    settle([answers], [second.client('a')])
+    observer.publish(envelope.subject, 'fake').flush()
     for each in second, third:
         assert each.reload_with('publish: "s.*"', 'publish: other')
     for name in 'denied', 'clean':
@@ -167,7 +172,64 @@ def check_adopted_wills():
     # One node has no quorum, so the remaining will cannot wait.
     second.stop()
     expect(watcher.take().body, 'last')
-    expect(watcher.flush().messages, [])
+    expect(watcher.flush().messages + answers.flush().messages, [])
+    return True
+
+
+def test_a_will_without_a_confirmation_is_published_once():
+    retry('a stop without a pause of the machine', check_unconfirmed_wills)
+
+
+def check_unconfirmed_wills():
+    """The routes lose all confirmations, and the envelope of one will."""
+    cleanup.close()
+    first, second, _ = start_nodes('permissions { export: {deny: ["$MQTT.JSA.*.WA", s.lost]} }')
+    watcher = second.client('a').subscribe('$MQTT.rmsgs.s.*')
+    settle([watcher], [first.client('a')])
+    for name in 'adopted', 'lost':
+        first.device5(name, 'a', session=3600,
+                      will=('s/' + name, name, 1, True, {'delay': 3600})).leave(4)
+    first.stop()
+    if watcher.take().body != 'lost' or watcher.flush().messages:
+        return False
+    for name in 'lost', 'adopted':
+        second.device_soon(name, 'a')
+    expect((watcher.take().body, watcher.flush().messages), ('adopted', []))
+    return True
+
+
+def test_a_node_without_a_client_of_an_operators_account_adopts_its_wills():
+    retry('a stop without a pause of the machine', check_wills_of_tokens)
+
+
+def check_wills_of_tokens():
+    cleanup.close()
+    trust, key = Trust(), minting.Key('U')
+    first, *others = start_cluster(lambda: operator_settings(trust))
+
+    def push(nodes, account):
+        for each in nodes:
+            each.client(jwt=bearer(trust.system)).request('$SYS.REQ.CLAIMS.UPDATE',
+                                                          trust.accounts[account.public])
+    push([first, *others], account := trust.account(limits=STORAGE))
+    engines.insist(first.client(jwt=(token := bearer(account))), 'STREAM.CREATE.PROBE',
+                   name='PROBE', num_replicas=3)
+    first.device_soon('', 'x', token).disconnect()
+    for name, own in ('revoked', bearer(account, key)), ('valid', token):
+        first.device5(name, own, session=3600, will=(
+            's/' + name, name, 1, True, {'delay': 3600, 'response': 'back'})).leave(4)
+    first.stop()
+    connected = [each.device_soon('', 'x', bearer(account, key)) for each in others]
+    watcher = others[0].device5('', token).subscribe('s/+', qos=1)
+    if watcher.flush().messages:
+        return False
+    push(others, trust.account(account, limits=STORAGE, revocations={key.public: 2 ** 32}))
+    for each in connected:
+        each.ending()
+    for name in 'revoked', 'valid':
+        others[0].device_soon(name, 'x', token)
+    will = watcher.take()
+    expect((will.body, will.retain, will.properties['response']), ('valid', False, 'back'))
     return True
 
 

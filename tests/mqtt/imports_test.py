@@ -60,11 +60,13 @@ def test_absent_and_present_subscribers_get_each_message_once():
         check_absent_and_present(server, server, topic)
 
 
-def start_cluster(size, more, replicas):
+def start_cluster(size, more, replicas, rules=''):
+    """`rules` are the route permissions of the last node."""
     ports = [free_port() for _ in range(size)]
     routes = ', '.join(f'"nats://127.0.0.1:{each}"' for each in ports)
     nodes = [
-        Broker(WIREBIRD, f'cluster {{ name: c, listen: "127.0.0.1:{own}", routes: [{routes}] }}\n'
+        Broker(WIREBIRD, f'cluster {{ name: c, listen: "127.0.0.1:{own}", routes: [{routes}]\n'
+               + (f'permissions {{ {rules} }}' if rules and own == ports[-1] else '') + '}\n'
                + more, f'{OPTIONS}, stream_replicas: {replicas}', name=f'n{own}', wait='monitoring')
         for own in ports]
     for user in 'ab':

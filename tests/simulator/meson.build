@@ -38,6 +38,7 @@ foreach name : [
   'bursts',
   'latency',
   'mqtt',
+  'mqtt_workers',
   'random',
   'storage',
   'routes',

@@ -42,7 +42,9 @@ mqtt_client::mqtt_client(simulation& world, node& server, const client_options& 
                          const mqtt_options& session)
     : client(world, server, given, mqtt_port), login(session) {
   const auto flags = static_cast<char>((session.is_clean ? 0x02 : 0) | (user.empty() ? 0 : 0xc0));
-  std::string body = with_length("MQTT") + '\4' + flags + two_bytes(0);
+  const bool is_version_5 = session.receive_maximum != 0;
+  std::string body = with_length("MQTT") + (is_version_5 ? '\5' : '\4') + flags + two_bytes(0);
+  if (is_version_5) body += "\3\x21" + two_bytes(session.receive_maximum);
   body += with_length(session.client_id.empty() ? "device" + std::to_string(number)
                                                 : session.client_id);
   if (!user.empty()) body += with_length(user) + with_length("secret");
@@ -67,8 +69,10 @@ subscription& mqtt_client::subscribe(const std::string& filter, unsigned qos) {
       world_.record.add(subscription{.owner = this, .subject = subject_of(filter), .qos = qos});
   if (subscription* const replaced = std::exchange(filters_[filter], &made))
     replaced->ended = made.sent;
-  send_packet(first_byte_of(packet_type::subscribe, 2),
-              expect(made.confirmed) + with_length(filter) + static_cast<char>(qos));
+  const std::string no_properties(login.receive_maximum != 0 ? 1 : 0, '\0');
+  send_packet(
+      first_byte_of(packet_type::subscribe, 2),
+      expect(made.confirmed) + no_properties + with_length(filter) + static_cast<char>(qos));
   return made;
 }
 
@@ -132,6 +136,7 @@ std::size_t mqtt_client::parse(std::string_view unparsed) {
 void mqtt_client::on_packet(unsigned first_byte, std::string_view body) {
   const auto type = static_cast<packet_type>(first_byte >> 4U);
   if (type == packet_type::publish) return on_publish(first_byte % 16, body);
+  if (type == packet_type::disconnect) return;
   if (type == packet_type::pingresp)
     return world_.expect(pings_-- > 0, "protocol", "a PINGRESP without a PINGREQ");
   const std::uint16_t id = take_two_bytes(body);
@@ -162,6 +167,7 @@ void mqtt_client::on_publish(unsigned flags, std::string_view body) {
   const std::size_t topic_bytes = take_two_bytes(body);
   got.topic = std::exchange(body, body.substr(topic_bytes)).substr(0, topic_bytes);
   if (got.qos > 0) got.id = take_two_bytes(body);
+  if (login.receive_maximum != 0) body.remove_prefix(1U + as_bytes(body)[0]);  // the properties
   message* const what = world_.record.find_message(body);
   got.what = what;
   if (body != (what != nullptr ? payload_of(*what) : ""))

@@ -8,6 +8,7 @@ namespace wirebird::simulator {
 struct mqtt_options {
   std::string client_id{};  ///< empty: one of its own
   bool is_clean = true;
+  std::uint16_t receive_maximum = 0;  ///< unless 0, it uses MQTT 5, and can only subscribe
 };
 
 struct mqtt_delivery {
