@@ -36,8 +36,8 @@ def growth(options: Options, program: str) -> Figures:
     for count in options.clients, 10 * options.clients:
         with processes.scope():
             fleet.allow_open_files(count)
-            nodes = servers.cluster(program, fleet.NODES, config=lambda: fleet.config(count),
-                                    workers=1)
+            nodes = servers.cluster(program, fleet.NODES, workers=1,
+                                    config=lambda: str(fleet.config(count)))
             meter = usage.Meter(*nodes)
             fleet.run(nodes, count)
             figures[Metric(f'CPU time for {count:,} clients', 's', 1)] = meter.cpu_seconds()
