@@ -339,7 +339,8 @@ std::shared_ptr<const snapshot> service::take_snapshot(const rows_wanted& wanted
     if (is_late) link_.send(plane::encode(plane::heartbeat{}));
   };
   const bool is_lookup_late = wanted.lookup && !refresher_->has_looked_up();
-  auto made = std::make_shared<snapshot>(snapshot::take(*memory_, wanted, on_progress));
+  auto made =
+      std::make_shared<snapshot>(snapshot::take(*memory_, wanted, on_progress, refresher_->keys()));
   made->is_lookup_late = is_lookup_late;
   made->requests = router_->requests();
   made->login_refusals = router_->login_refusals();

@@ -238,14 +238,18 @@ std::string memory_view::subscriptions(std::size_t worker_index, bool of_lookups
   return bytes;
 }
 
-std::vector<plane::connection_row> memory_view::closed(std::size_t worker_index) const {
+std::vector<plane::connection_row> memory_view::closed(
+    std::size_t worker_index,
+    const std::function<bool(const plane::connection_row&)>& is_wanted) const {
   const section& where = at(plane::section_id::closed);
   const std::size_t share = where.count / workers();
   const std::uint64_t total = worker(worker_index).closed_total;
   std::vector<plane::connection_row> rows;
   if (share == 0) return rows;
   for (std::uint64_t i = total - std::min<std::uint64_t>(total, share); i < total; ++i)
-    if (const auto found = row(where, worker_index * share + i % share)) rows.push_back(*found);
+    if (const auto found = row(where, worker_index * share + i % share);
+        found && (!is_wanted || is_wanted(*found)))
+      rows.push_back(*found);
   return rows;
 }
 

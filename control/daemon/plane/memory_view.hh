@@ -7,6 +7,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -43,7 +44,9 @@ class memory_view {
   /// returns: the open connections that the worker's last lookups have found.
   [[nodiscard]] std::vector<protocol::plane::connection_row> found(std::size_t worker) const;
   /// returns: the worker's closed connections, oldest first, as many as its ring holds.
-  [[nodiscard]] std::vector<protocol::plane::connection_row> closed(std::size_t worker) const;
+  [[nodiscard]] std::vector<protocol::plane::connection_row> closed(
+      std::size_t worker,
+      const std::function<bool(const protocol::plane::connection_row&)>& is_wanted = {}) const;
   /// returns: the worker's routes as of its last refresh.
   [[nodiscard]] std::vector<protocol::plane::connection_row> routes(std::size_t worker) const;
   /// An older wirebird has neither directory() nor accounts().

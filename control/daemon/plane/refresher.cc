@@ -46,7 +46,7 @@ rows_wanted refresher::without_those_at_rest(rows_wanted wanted) const noexcept 
 void refresher::start() {
   using message = protocol::plane::refresh;
   rows_wanted all;
-  std::string keys;
+  keys_.clear();
   std::uint64_t lookup_bits = 0;
   // What exceeds one message waits for the next refresh.
   for (; !waiting_.empty() && served_.size() < message::lookups_max &&
@@ -54,7 +54,7 @@ void refresher::start() {
        waiting_.pop_front()) {
     auto& [wanted, done] = waiting_.front();
     if (wanted.lookup && memory_.has_lookups()) {
-      keys.append(reinterpret_cast<const char*>(&*wanted.lookup), sizeof *wanted.lookup);
+      keys_.push_back(*wanted.lookup);
       if (wanted.subscriptions) lookup_bits = protocol::plane::wanted_found_subscriptions;
       wanted.open = wanted.paths = wanted.subscriptions = false;
     } else if (wanted.lookup) {
@@ -71,10 +71,13 @@ void refresher::start() {
   spent_ns_.clear();
   for (std::size_t i = 0; i < memory_.workers(); ++i)
     spent_ns_.push_back(memory_.worker(i).listing_ns);
+  std::ranges::sort(keys_);
+  const std::string_view key_bytes(reinterpret_cast<const char*>(keys_.data()),
+                                   keys().size_bytes());
   link_.post(encode(message{.number = number_,
                             .wanted = bits_of(at_work_on_) | lookup_bits,
                             .accounts = at_work_on_.account_keys,
-                            .lookups = keys}));
+                            .lookups = key_bytes}));
   look();
 }
 

@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -52,6 +53,8 @@ class refresher {
   void refresh(const rows_wanted& wanted, callback);
   /// During a callback: whether all workers have finished the lookups in time.
   [[nodiscard]] bool has_looked_up() const noexcept;
+  /// During a callback: the keys of those lookups, ascending.
+  [[nodiscard]] std::span<const protocol::plane::lookup_key> keys() const noexcept { return keys_; }
 
   /// Longer than a machine stalls in normal operation.
   static constexpr auto patience = std::chrono::seconds(3);
@@ -69,6 +72,7 @@ class refresher {
   boost::asio::steady_timer timer_;
   std::deque<std::pair<rows_wanted, callback>> waiting_;  ///< for the next refresh
   rows_wanted at_work_on_;
+  std::vector<protocol::plane::lookup_key> keys_;
   rest rows_;
   rest lists_;
   std::vector<std::uint64_t>

@@ -25,7 +25,7 @@ struct rows_wanted {
   bool user_tokens = false;         ///< of the wanted connections; those of open ones need `paths`
   std::string
       account_keys{};  ///< accounts from tokens whose details are wanted, without separators
-  /// The lists of open connections are up to date, but need to have only those with this key.
+  /// The lists of connections are up to date, but need to have only those with this key.
   std::optional<protocol::plane::lookup_key> lookup{};
 
   [[nodiscard]] bool operator==(const rows_wanted&) const = default;

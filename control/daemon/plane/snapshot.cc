@@ -164,7 +164,8 @@ std::int64_t snapshot::wall_ns(std::int64_t monotonic_ns) const noexcept {
 }
 
 snapshot snapshot::take(const memory_view& memory, const rows_wanted& wanted,
-                        const std::function<void()>& on_progress) {
+                        const std::function<void()>& on_progress,
+                        std::span<const protocol::plane::lookup_key>) {
   snapshot made;
   made.is_lookup = wanted.lookup && memory.has_lookups();
   made.now_ns = nanoseconds_now<std::chrono::system_clock>();

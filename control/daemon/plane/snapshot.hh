@@ -108,6 +108,8 @@ struct snapshot {
   std::vector<protocol::plane::connection_row> connections;
   std::vector<protocol::plane::connection_row> leaves;  ///< by id, if rows_wanted has `open`
   std::vector<protocol::plane::connection_row> closed;  ///< newest last
+  /// With `is_lookup`: the number of all closed connections, by connection_row::account_id.
+  std::map<std::uint32_t, std::size_t> closed_counts;
   std::shared_ptr<const account_directory> accounts = std::make_shared<const account_directory>();
   std::vector<account_statistics> account_totals;  ///< by id, if rows_wanted has them
   /// The accounts that rows_wanted names, unless wirebird has not answered in time. May be null.
@@ -137,7 +139,7 @@ struct snapshot {
   double cpu_seconds = 0;
   std::uint64_t memory_bytes = 0;                 ///< without the storage engine
   std::shared_ptr<const streams::sample> stored;  ///< null until a storage engine has answered
-  bool is_lookup = false;       ///< the lists of open connections have only what lookups have found
+  bool is_lookup = false;       ///< the lists of connections have only what lookups have found
   bool is_lookup_late = false;  ///< a worker has not finished them in time
   bool is_engine_silent = false;
   /// The JSON object `feature_flags` of the storage engine; empty if the engine has reported none.
@@ -149,7 +151,8 @@ struct snapshot {
 
   /// `on_progress`: called after each worker's rows, because copying many takes time.
   [[nodiscard]] static snapshot take(
-      const memory_view&, const rows_wanted&, const std::function<void()>& on_progress = [] {});
+      const memory_view&, const rows_wanted&, const std::function<void()>& on_progress = [] {},
+      std::span<const protocol::plane::lookup_key> sorted_keys = {});
   /// returns: all subscriptions by connection and sid, if rows_wanted has them.
   [[nodiscard]] std::span<const listed_subscription> listed() const;
   /// returns: the subscriptions of that client or route, if rows_wanted has them.
