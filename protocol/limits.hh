@@ -14,10 +14,11 @@ struct limits {
   std::uint32_t max_payload = 1024 * 1024;
 };
 
-/// What another server of the cluster may send. nats-server has no limit there, neither for a line
-/// (INFO, a message with many queue groups) nor for a message: these are above all that its clients
-/// can make it send.
+/// What another server may send. nats-server 2.15 has the same limit for a line by default, and
+/// none for a message: this one is above all that its clients can make it send.
 inline constexpr limits route_limits{.max_control_line = 64 * 1024,
                                      .max_payload = 64 * 1024 * 1024};
+/// The line of a message from a registered link may be this long, to name many queue groups.
+inline constexpr std::uint32_t long_line_bytes = 1024 * 1024;
 
 }  // namespace wirebird::protocol

@@ -64,7 +64,8 @@ line_event line_parser::in_blanks(std::string_view& input) noexcept {
 /// The limit of this line. A buffer that was lent under a smaller limit keeps its own.
 std::size_t line_parser::line_bytes_max() const noexcept {
   const std::size_t limit = limits_->max_control_line;
-  return line_buffer_ == nullptr ? limit : std::min<std::size_t>(limit, line_capacity_);
+  if (line_buffer_ == nullptr) return limit;
+  return is_long_line_ ? line_capacity_ : std::min<std::size_t>(limit, line_capacity_);
 }
 
 line_event line_parser::in_arguments(std::string_view& input) noexcept {
@@ -195,8 +196,23 @@ line_event line_parser::refuse(protocol_error error) noexcept {
 
 void line_parser::lend_line_buffer(std::span<char> buffer) noexcept {
   line_buffer_ = buffer.data();
+  is_long_line_ = false;
   line_capacity_ = static_cast<std::uint32_t>(
       std::min<std::size_t>(buffer.size(), std::numeric_limits<std::uint32_t>::max()));
+}
+
+bool line_parser::needs_long_line(std::string_view input) const noexcept {
+  if (phase_ != phase::arguments || line_buffer_ == nullptr || is_long_line_) return false;
+  const verb begun = verbs_[spelling_].name;
+  return (begun == verb::rmsg || begun == verb::hmsg || begun == verb::lmsg) &&
+         line_size_ <= line_capacity_ &&
+         line_size_ + std::min(input.find('\n'), input.size()) > line_capacity_;
+}
+
+void line_parser::lend_long_line(char* buffer) noexcept {
+  std::memcpy(buffer, line_buffer_, line_size_);
+  lend_line_buffer({buffer, long_line_bytes});
+  is_long_line_ = true;
 }
 
 }  // namespace wirebird::protocol

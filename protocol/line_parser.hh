@@ -36,6 +36,11 @@ class line_parser {
   /// True while a lent buffer holds the beginning of a line, or the views of the last event.
   [[nodiscard]] bool line_buffer_in_use() const noexcept { return line_buffer_ != nullptr; }
 
+  /// Whether this input makes the line of another server's message too long for the lent buffer.
+  [[nodiscard]] bool needs_long_line(std::string_view input) const noexcept;
+  /// Continues that line in a buffer of long_line_bytes. lifetime: as long as the line's views.
+  void lend_long_line(char* buffer) noexcept;
+
   /// Lies in the input given to next().
   [[nodiscard]] std::string_view payload() const noexcept { return text_; }
   /// The closing CR LF was seen and checked: only now the message exists.
@@ -105,7 +110,8 @@ class line_parser {
   verb name_{};                ///< of the last line
   protocol_error error_ = protocol_error::none;
   bool payload_complete_ = false;
-  std::string_view text_;  ///< the arguments or the piece of payload that was found last
+  bool is_long_line_ = false;  ///< the buffer is that of lend_long_line()
+  std::string_view text_;      ///< the arguments or the piece of payload that was found last
 };
 
 }  // namespace wirebird::protocol

@@ -87,7 +87,7 @@ struct counters {
   counter worker_notices_lost;        ///< 503s and throttles not sent to another worker: queue full
   counter no_responders_skipped;      ///< requests that may have missed their 503: no memory
   counter queue_members_vanished;     ///< queue members gone when a message for them arrived
-  counter queue_messages_lost;  ///< messages for a vanished queue member that no other member got
+  counter queue_messages_lost;        ///< messages that reached no member of their queue group
 
   counter match_cache_hits;    ///< subjects found in the match cache
   counter match_cache_misses;  ///< subjects looked up in the subject table

@@ -1,8 +1,7 @@
 #pragma once
 
-#include "protocol/json_reader.hh"
-
-#include <array>
+#include <string>
+#include <string_view>
 
 /// NATS serves one member for each queue name, but MQTT serves one for each name and filter. So the
 /// members of a shared subscription also join a subgroup, which is a queue group with the name
@@ -30,20 +29,6 @@ inline constexpr std::string_view restricted_key = "restricted";
 [[nodiscard]] inline std::string_view parent_queue(std::string_view name) noexcept {
   if (!is_subgroup(name)) return name;
   return name.substr(0, name.find(subgroup_separator)).substr(subgroup_prefix.size());
-}
-
-/// Adds a member to the last JSON object of a link's greeting, which is INFO or CONNECT. Only peers
-/// that send it learn of subgroups, because others would serve them beside their queue group.
-[[nodiscard]] inline std::string with_subgroup_offer(std::string greeting) {
-  if (const std::size_t end = greeting.rfind('}'); end != std::string::npos)
-    greeting.insert(end, R"(,"wirebird_subgroups":true)");
-  return greeting;
-}
-
-[[nodiscard]] inline bool offers_subgroups(std::string_view json) {
-  bool offers = false;
-  const std::array wanted{json_member{"wirebird_subgroups", &offers}};
-  return read_json_object(json, wanted) && offers;
 }
 
 }  // namespace wirebird::protocol::mqtt

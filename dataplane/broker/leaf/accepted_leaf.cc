@@ -6,8 +6,8 @@
 #include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "dataplane/stream/websocket_link.hh"
-#include "protocol/mqtt/subgroups.hh"
 #include "protocol/request_info.hh"
+#include "protocol/route/group_offer.hh"
 
 #include <algorithm>
 #include <utility>
@@ -130,7 +130,7 @@ void accepted_leaf::on_connect(std::string_view json, instant now) {
     return refuse("Protocol Violation: malformed CONNECT", now);
   }
   set_peer_name(said_->name);
-  terms_.knows_subgroups = protocol::mqtt::offers_subgroups(json);
+  read_group_offer(json);
   if (const std::string objection = objection_to(*said_); !objection.empty())
     return refuse(objection, now);
   if (!rules().login.required) {
@@ -172,7 +172,7 @@ void accepted_leaf::admit(account_state& account, instant now) {
     }
   }
   permissions_.deny_outgoing(said->deny_pub);
-  write(protocol::mqtt::with_subgroup_offer(line_of(info)));
+  write(protocol::with_group_offer(line_of(info)));
   join(account,
        {.name = said->name,
         .cluster = said->cluster,

@@ -2,7 +2,7 @@
 
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/leaf/leaves.hh"
-#include "protocol/mqtt/subgroups.hh"
+#include "protocol/route/group_offer.hh"
 
 #include <array>
 #include <utility>
@@ -70,7 +70,7 @@ void dialled_leaf::on_info(std::string_view json, instant now) {
   if (!protocol::read_info(json, info)) return refuse("Protocol Violation: malformed INFO", now);
   if (is_registered()) return report_urls(info, now);
   if (!info.connect_info) return;
-  terms_.knows_subgroups = protocol::mqtt::offers_subgroups(json);
+  read_group_offer(json);
   finish_handshake(info, now);
 }
 
@@ -113,7 +113,7 @@ void dialled_leaf::on_first_info(std::string_view json, instant now) {
   said.protocol = protocol::tracing_route_proto;
   said.checks_envelopes = true;
   said.back_pressure = offers_back_pressure_ = flow_.rules.leaf_back_pressure;
-  write("CONNECT " + protocol::mqtt::with_subgroup_offer(protocol::to_json(said)) + "\r\n");
+  write("CONNECT " + protocol::with_group_offer(protocol::to_json(said)) + "\r\n");
   first_ = std::move(info);
   if (first_->info_on_connect) return flow_.timers.arm(*this, now + leaf_confirmation_time_max);
   finish_handshake({}, now);

@@ -19,6 +19,7 @@ void link_input::parse(link_session& owner, const slice& piece, std::string_view
     if (!input.empty() && input_.parser().at_boundary() && !owner.may_begin(input.front(), now))
       return;
     if (input_.is_at_boundary() && take_batch(owner, input, now)) continue;
+    if (input_.has_line() && !extend_line(owner, input, now)) return owner.pause_for_memory(now);
     if (!take_event(owner, input_.next(owner, input), now)) return;
   }
 }
@@ -113,7 +114,10 @@ bool link_input::take_event(link_session& owner, protocol::route_event found, in
     case protocol::route_event::info: owner.on_info(parser.json(), now); break;
     case protocol::route_event::subscribe: owner.take_subscribe(parser.subscribe(), now); break;
     case protocol::route_event::unsubscribe: owner.on_unsubscribe(parser.unsubscribe(), now); break;
-    case protocol::route_event::message: begin_message(owner, now); break;
+    case protocol::route_event::message:
+      begin_message(owner, now);
+      release_long_line(owner);
+      break;
     case protocol::route_event::payload: skips_ = skips_ && !parser.payload_complete(); break;
     case protocol::route_event::ping: owner.on_ping(now); break;
     case protocol::route_event::pong: owner.on_pong(now); break;
@@ -124,6 +128,24 @@ bool link_input::take_event(link_session& owner, protocol::route_event found, in
     case protocol::route_event::error: owner.on_protocol_error(parser.error(), now); break;
   }
   return true;
+}
+
+bool link_input::extend_line(link_session& owner, std::string_view input, instant now) {
+  if (!owner.is_registered() || !parser().needs_long_line(input)) return true;
+  memory_budget& budget = owner.flow().memory_use;
+  if (budget.lines_are_full(owner.terms().account)) return false;
+  long_line_ = std::make_unique_for_overwrite<char[]>(protocol::long_line_bytes);
+  budget.on_line(owner, protocol::long_line_bytes, now);
+  parser().lend_long_line(long_line_.get());
+  return true;
+}
+
+void link_input::release_long_line(publisher& owner) noexcept {
+  if (long_line_ == nullptr) return;
+  long_line_.reset();
+  // The first buffer of the line is still lent, so the input stays partial.
+  owner.flow().memory_use.on_whole_line(owner, owner.terms().account, protocol::long_line_bytes,
+                                        true);
 }
 
 void link_input::begin_message(link_session& owner, instant now) {
@@ -153,6 +175,7 @@ bool link_input::gather(link_session& owner, const slice& piece, std::string_vie
   complete.from.account = account_;
   complete.hash_subject(owner.with_.interest);
   owner.publish_gathered(complete, queues_, now);
+  if (queues_.size() > arena::block_bytes_max) std::string().swap(queues_);
   owner.with_.output.end();
   return true;
 }

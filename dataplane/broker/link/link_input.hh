@@ -7,6 +7,7 @@
 #include "protocol/limits.hh"
 #include "protocol/route/parser.hh"
 
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -35,7 +36,10 @@ class link_input {
   [[nodiscard]] protocol::route_parser& parser() noexcept { return input_.parser(); }
   [[nodiscard]] const protocol::route_parser& parser() const noexcept { return input_.parser(); }
   /// Frees the memory of unfinished input. requires: the session is closed, and not within parse().
-  void release(publisher& owner) noexcept { input_.release(owner); }
+  void release(publisher& owner) noexcept {
+    release_long_line(owner);
+    input_.release(owner);
+  }
 
  private:
   /// Publishes the messages at the front that lie whole in this input, as far as they have one
@@ -48,6 +52,10 @@ class link_input {
                                              const char* line, instant now);
   /// returns: whether to continue with this input.
   [[nodiscard]] bool take_event(link_session&, protocol::route_event, instant now);
+  /// Makes room if the input continues a line that names very many queue groups. returns: false if
+  /// the link has to wait for memory.
+  [[nodiscard]] bool extend_line(link_session&, std::string_view input, instant now);
+  void release_long_line(publisher& owner) noexcept;
   void begin_message(link_session&, instant now);
   [[nodiscard]] bool gather(link_session&, const slice& piece, std::string_view& input,
                             instant now);
@@ -57,6 +65,7 @@ class link_input {
   account_state* account_ = nullptr;  ///< of that message
   bool skips_ = false;                ///< the payload of a message that is ignored
   gathering_parser<protocol::route_parser> input_;
+  std::unique_ptr<char[]> long_line_;
 };
 
 }  // namespace wirebird::broker

@@ -6,6 +6,7 @@
 #include "dataplane/broker/subjects/account.hh"
 #include "dataplane/broker/subjects/other_clusters.hh"
 #include "protocol/mqtt/subgroups.hh"
+#include "protocol/route/group_offer.hh"
 #include "protocol/route/writer.hh"
 #include "protocol/writer.hh"
 
@@ -58,6 +59,12 @@ link_session::~link_session() {
 void link_session::speak_as_leaf() noexcept {
   input_.parser().expect_leaf();
   output_form_.names_account = false;
+}
+
+void link_session::read_group_offer(std::string_view greeting_json) {
+  const protocol::group_offer offer = protocol::read_group_offer(greeting_json);
+  terms_.knows_subgroups = offer.has_subgroups;
+  output_form_.has_extended_groups = offer.has_extended_groups;
 }
 
 void link_session::set_source(std::string_view origin) {

@@ -143,6 +143,7 @@ class link_session : public publisher,
 
   /// The link has the spelling of a leaf connection. Before any input.
   void speak_as_leaf() noexcept;
+  void read_group_offer(std::string_view greeting_json);
   /// Begins to exchange interest. returns: false if it is a route and the server has too many.
   [[nodiscard]] bool register_link(const link_role& = {});
   /// `key` is equal for links that replace each other (link_succession.hh).

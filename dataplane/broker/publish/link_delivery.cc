@@ -15,6 +15,11 @@
 namespace wirebird::broker {
 namespace {
 
+/// Every peer reads a line with so many bytes of queue names, whatever its subject.
+constexpr std::size_t short_names_bytes_max = 16 * 1024;
+/// For the sizes and the reply prefix of a line, and for an origin that the next server adds.
+constexpr std::size_t line_reserve_bytes = 512;
+
 /// returns: the origin cluster that the lines on this link name; empty if they name none.
 std::string_view origin_on(const link_output& link, const publication& message) noexcept {
   const link_source* const source = message.from.link;
@@ -56,6 +61,8 @@ bool needs_inspection(const link_output& link, std::string_view subject) noexcep
       (link.filter == nullptr || link.filter->lets_out(message.item.subject, first.group))) {
     const link_text text{message.item, link.names_account ? message.from.account->name : "",
                          is_single ? first.group : join_groups(of_one_peer)};
+    if (!is_single && text.queues.size() > short_names_bytes_max)
+      return deliver(*peer, of_one_peer, message);
     if (char* const room = take(first.peer, text.bytes(), message.item.has_headers(),
                                 is_reply_of_client(message.item.reply),
                                 outlet::tally_of(1, message.item.total_size))) {
@@ -139,12 +146,57 @@ bool link_delivery::is_verbatim(const link_output& link,
             peer.is_import ? *peer.importer : *message.from.account, subject, join_groups(list)};
   // A message that loses its headers gets a new size, and its mark at the next refusal.
   if (!is_refused(list) || (message.item.has_headers() && !at.connection.terms().headers))
-    return write_for(peer, at, message);
+    return at.queues.size() <= short_names_bytes_max ? write_for(peer, at, message)
+                                                     : write_in_parts(peer, at, list, message);
   const refusal_marks marks(message.item);
   publication stripped = message.view();
   marks.strip(stripped.item);
   at.refusals = marks.count() + 1;
-  return write_for(peer, at, stripped);
+  return write_in_parts(peer, at, list, stripped);
+}
+
+[[gnu::noinline]] bool link_delivery::write_in_parts(const link_peer& peer, target at,
+                                                     std::span<const destination> list,
+                                                     const publication& message) {
+  const std::size_t line_max = at.link.has_extended_groups
+                                   ? protocol::long_line_bytes
+                                   : protocol::route_limits.max_control_line;
+  const std::size_t fixed = line_reserve_bytes + origin_on(at.link, message).size() +
+                            at.account.name.size() + at.subject.size() + message.item.reply.size();
+  const std::size_t room = line_max - std::min(line_max, fixed);
+  if (at.queues.size() <= std::max(room, short_names_bytes_max))
+    return write_for(peer, at, message);
+  // A later line repeats its first name, as for a pass, so that plain subscriptions do not get it.
+  // nats-server ignores that, and would serve them again.
+  const delivery_terms& terms = at.connection.terms();
+  const bool may_continue =
+      terms.knows_subgroups || terms.counts_passes ||
+      std::ranges::none_of(list, [](const destination& one) { return one.group.empty(); });
+  const std::uint8_t passes = std::ranges::min(list, {}, &destination::passes).passes;
+  bool is_taken = false;
+  queues_.clear();
+  const auto write_line = [&] {
+    at.queues = queues_;
+    is_taken = write_for(peer, at, message);
+    queues_.clear();
+    return is_taken;
+  };
+  for (const destination& one : list) {
+    const std::string_view name = one.group;
+    if (name.empty()) continue;
+    if (!queues_.empty() && queues_.size() + 1 + name.size() > room && !write_line()) return false;
+    const std::size_t repeats =
+        !queues_.empty()
+            ? 0
+            : std::max<std::size_t>(is_taken ? 1 : 0, std::min(passes, passes_max_of(name)));
+    if ((is_taken && !may_continue) || repeats * (name.size() + 1) + name.size() > room) {
+      with_.counts.queue_messages_lost.add();
+      continue;
+    }
+    for (std::size_t i = 0; i <= repeats; ++i)
+      queues_.append(queues_.empty() ? "" : " ").append(name);
+  }
+  return queues_.empty() && (is_taken || passes > 0) ? is_taken : write_line();
 }
 
 bool link_delivery::write_for(const link_peer& peer, const target& at, const publication& message) {

@@ -68,6 +68,9 @@ class link_delivery {
                                             std::string_view queue);
   /// returns: the names of the groups as a line has them.
   [[nodiscard]] std::string_view join_groups(std::span<const destination>);
+  /// Divides the groups among as many lines as the peer needs.
+  [[nodiscard]] bool write_in_parts(const link_peer&, target, std::span<const destination>,
+                                    const publication&);
   /// Whether the link gets the reply subject and the headers as they are, and no origin.
   [[nodiscard]] bool is_verbatim(const link_output&, const publication&) const noexcept;
   [[nodiscard]] bool open(subscriber&, bool has_headers, std::size_t bytes);

@@ -79,6 +79,7 @@ struct link_output {
   crossing::recent_requests* requests = nullptr;  ///< set for gateways, and routes with FLOW
   trace_collector* engine_trace = nullptr;        ///< set on a link of the engine
   copy_filter* copies = nullptr;                  ///< null on a link of the engine
+  bool has_extended_groups = false;               ///< see protocol::group_offer
 };
 
 }  // namespace wirebird::broker

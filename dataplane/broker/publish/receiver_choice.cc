@@ -102,10 +102,7 @@ bool may_count_refusal(const publication& message) noexcept {
 [[gnu::noinline]] bool receiver_choice::add(destinations& to,
                                             const std::optional<destination>& chosen) const {
   if (!chosen) return false;
-  if (chosen->is_link() && !chosen->group.empty()) {
-    if (to.link_names_bytes + chosen->group.size() > link_names_bytes_max) return false;
-    to.link_names_bytes += chosen->group.size() + 1;
-  }
+  if (chosen->is_link()) to.link_names_bytes += chosen->group.size();
   (chosen->worker() == worker_ ? to.own_links : to.elsewhere).push_back(*chosen);
   return true;
 }

@@ -113,8 +113,7 @@ class receiver_choice {
   }
   /// Adds all peers that have plain subscriptions and may get the message.
   void add_plain(destinations&, const publication&, const match_result&) const;
-  /// returns: false if there is no destination, or if the names of the groups at links would not
-  /// fit one line. A second line would reach the peer's plain subscriptions again.
+  /// returns: false if there is no destination.
   bool add(destinations& to, const std::optional<destination>& chosen) const;
 
   /// Whether the worker of a queue member's route may have another link with plain interest. If it
@@ -152,7 +151,8 @@ class receiver_choice {
                                                        std::uint64_t tried);
 
  private:
-  static constexpr std::size_t link_names_bytes_max = 16 * 1024;
+  /// Beyond this, groups prefer other members to a peer that can get only one line.
+  static constexpr std::size_t crowded_names_bytes = 32 * 1024;
 
   [[nodiscard]] static group_members members_in(const group_members& group,
                                                 member_scope scope) noexcept {
@@ -181,6 +181,8 @@ class receiver_choice {
       at.is_taken = true;
       return true;
     }
+    if (to.link_names_bytes > crowded_names_bytes && takes_one_copy(*member, *at.plan))
+      return false;
     if (!add(to, member_at(member))) return false;
     (member->filtered ? at.has_filtered_member : at.has_unfiltered_member) = true;
     return true;
@@ -207,6 +209,13 @@ class receiver_choice {
                                                              const match_result&,
                                                              std::size_t group_index,
                                                              std::uint8_t passes);
+  /// Whether the entry is that of a route whose peer would give a second copy of the message to its
+  /// plain subscriptions too.
+  [[nodiscard]] bool takes_one_copy(const subscription& entry,
+                                    const match_result& plan) const noexcept {
+    return entry.kind == subscriber_kind::route && !with_.routes.state_of(entry.number).has_flow &&
+           plan.routes().contains(entry.number);
+  }
   /// Whether the publisher's worker may have sent the peer a copy on a connection of its own.
   [[nodiscard]] bool may_have_copy(unsigned route, const match_result& plan) const noexcept {
     return with_.routes.state_of(route).has_flow && plan.routes().contains(route);

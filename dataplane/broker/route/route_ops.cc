@@ -3,7 +3,6 @@
 #include "dataplane/broker/route/route_session.hh"
 #include "dataplane/broker/route/routes.hh"
 #include "protocol/mqtt/envelopes.hh"
-#include "protocol/mqtt/subgroups.hh"
 #include "protocol/route/connect.hh"
 #include "protocol/route/info.hh"
 
@@ -93,7 +92,7 @@ void route_session::on_info(std::string_view json, instant now) {
     if (!own_offer_.empty()) peer_offer_ = info.flow;
     if (!peer_offer_.empty()) input_.parser().expect_flow();
     terms_.counts_passes = peer_offer_.counts_passes;
-    terms_.knows_subgroups = !peer_offer_.empty() && protocol::mqtt::offers_subgroups(json);
+    if (!peer_offer_.empty()) read_group_offer(json);
     output_form_.takes_origins = info.lnoc;
     terms_.traces = info.proto >= protocol::tracing_route_proto;
   }

@@ -5,7 +5,7 @@
 #include "dataplane/broker/route/route_flow.hh"
 #include "dataplane/broker/route/routes.hh"
 #include "dataplane/broker/subjects/reply_targets.hh"
-#include "protocol/mqtt/subgroups.hh"
+#include "protocol/route/group_offer.hh"
 
 #include <utility>
 
@@ -57,7 +57,7 @@ std::string route_session::own_info_line() const {
     own.append(R"(,"compression":")").append(compression_.offer()).append("\"");
   if (!own_offer_.empty()) {
     own.append(R"(,"wirebird_flow":)").append(to_json(own_offer_));
-    return protocol::mqtt::with_subgroup_offer(own.append(line, end));
+    return protocol::with_group_offer(own.append(line, end));
   }
   return own.append(line, end);
 }
