@@ -15,8 +15,8 @@ WANTED = [[number for number, topic in enumerate(TOPICS) if topic != other]
           for other in ('u/a', 't/b')]
 
 
-def publish_all(client):
-    client.send(''.join(f'PUB {topic.replace("/", ".")} 3\r\n{number:03}\r\n'
+def publish_all(client, prefix=''):
+    client.send(''.join(f'PUB {prefix}{topic.replace("/", ".")} 3\r\n{number:03}\r\n'
                         for number, topic in enumerate(TOPICS)))
 
 
@@ -119,6 +119,32 @@ def test_a_nats_member_gets_what_all_groups_are_denied():
     publish_all(server.client('a'))
     wait_for('all denied messages', lambda: len(numbers_of(service)) == TOPICS.count('t/a'))
     expect([{each.take().topic for _ in range(50)} for each in members], [{'t/b'}, {'u/a'}])
+
+
+def test_a_topic_that_one_member_is_denied_keeps_its_order():
+    server = Broker(mqtt=OPTIONS, workers=3, more=accounts('permissions: {subscribe: {deny: t.a}}'))
+    groups = [[server.device(user='a').subscribe(each)] for each in FILTERS]
+    denied = server.device(user='u').subscribe('$share/g/t/a')
+    service = server.client('a').subscribe('t.a g')
+    for _ in range(3):  # a publisher on each worker
+        publish_all(server.client('a'))
+        expect_order([[*each, service] for each in groups])
+    expect(numbers_of(denied), [])
+
+
+def test_a_topic_with_a_dollar_keeps_its_order():
+    server = Broker(mqtt=OPTIONS, workers=3)
+    hidden = [server.device().subscribe(f'$share/g/+/{each}') for each in ('+/a', 't/+')]
+    service = server.client().subscribe('$x.t.a g')
+    publish_all(server.client(), '$x.')
+    wait_for('all hidden messages', lambda: len(numbers_of(service)) == TOPICS.count('t/a'))
+    expect(numbers_of(service), list(range(0, len(TOPICS), 2)))
+    service.messages.clear()
+    groups = [[server.device().subscribe(each.replace('/g/', '/g/$x/'))] for each in FILTERS]
+    for _ in range(3):
+        publish_all(server.client(), '$x.')
+        expect_order([[*each, service] for each in groups])
+    expect([numbers_of(each) for each in hidden], [[], []])
 
 
 def test_the_queue_permissions_of_a_leaf_node_apply_by_name():

@@ -22,7 +22,8 @@ std::uint32_t outsiders_at(const subscription& entry, const match_result& plan,
   for (std::size_t index = subgroups.begin; index < subgroups.end; ++index)
     for (const auto entries : {plan.group(index).remote(), plan.link_members(index)})
       for (const subscription* const one : entries)
-        if (!one->retired && is_same_place(entry, *one)) count -= std::min(count, one->weight);
+        if (index != subgroups.restricted && !one->retired && is_same_place(entry, *one))
+          count -= std::min(count, one->weight);
   return count;
 }
 
@@ -39,25 +40,24 @@ subscription* draw_outsider(std::span<subscription* const> entries, const match_
   return chosen;
 }
 
-/// An outsider has to get a message that all subgroups refuse, but other workers and servers do not
-/// report a refusal. A filter that begins with a wildcard refuses topics that begin with `$`.
-bool may_miss_refusal(const publication& message, const match_result& plan,
-                      std::size_t group_index) noexcept {
-  const subgroup_range subgroups = plan.subgroups(group_index);
-  const group_members members = plan.group(group_index);
-  const auto at_links = plan.link_members(group_index);
-  const auto begins_with_wildcard = [](const subscription* one) {
-    return !one->retired && plain_subject(one->subject->text()).find_first_of("*>") == 0;
-  };
-  const auto any_member = [&](const auto& test) {
-    return std::ranges::any_of(members.all, test) || std::ranges::any_of(at_links, test);
-  };
-  const auto has_outsider = [&](const subscription* one) {
-    return outsiders_at(*one, plan, subgroups) > 0;
-  };
-  const bool may_refuse = subgroups.is_restricted || (message.item.subject.starts_with('$') &&
-                                                      any_member(begins_with_wildcard));
-  return may_refuse && (members.remotes > 0 || !at_links.empty()) && any_member(has_outsider);
+/// Whether every member of every subgroup may refuse the message, because its permissions deny the
+/// topic, or because the topic begins with `$` and its filter with a wildcard.
+bool may_all_refuse(const publication& message, const match_result& plan,
+                    const subgroup_range& subgroups) noexcept {
+  const bool is_reserved = message.item.subject.starts_with('$');
+  if (!is_reserved && subgroups.restricted == 0) return false;
+  std::uint64_t members = 0;
+  std::uint64_t denied = 0;
+  for (std::size_t index = subgroups.begin; index < subgroups.end; ++index)
+    for (const auto entries : {plan.group(index).all, plan.link_members(index)})
+      for (const subscription* const one : entries) {
+        if (one->retired) continue;
+        if (index == subgroups.restricted)
+          denied += one->weight;
+        else if (!is_reserved || plain_subject(one->subject->text()).find_first_of("*>") != 0)
+          members += one->weight;
+      }
+  return members <= denied;
 }
 
 }  // namespace
@@ -68,8 +68,10 @@ bool receiver_choice::reaches_subgroups(const publication& message, const match_
   if (scope == member_scope::worker) return false;
   if (message.from.link == nullptr) return true;
   for (std::size_t index = subgroups.begin; index < subgroups.end; ++index)
-    if (draw(message, plan, index, scope).entry == nullptr ||
-        (scope == member_scope::server && subgroups.is_restricted && plan.group(index).routes > 0))
+    if (index != subgroups.restricted &&
+        (draw(message, plan, index, scope).entry == nullptr ||
+         (scope == member_scope::server && subgroups.restricted != 0 &&
+          plan.group(index).routes > 0)))
       return false;
   return true;
 }
@@ -78,7 +80,6 @@ bool receiver_choice::reaches_subgroups(const publication& message, const match_
                                                         destinations& to, std::size_t group_index,
                                                         member_scope scope) {
   const match_result& plan = *at.plan;
-  if (may_miss_refusal(message, plan, group_index)) return false;
   const subgroup_range subgroups = plan.subgroups(group_index);
   const auto members = members_in(plan.group(group_index), scope).all;
   const publisher_ref& from = message.from;
@@ -86,8 +87,15 @@ bool receiver_choice::reaches_subgroups(const publication& message, const match_
   const bool is_for_outsider =
       scope == member_scope::worker ||
       (at.has_named_groups && from.here != nullptr && from.here->terms().knows_subgroups);
-  subscription* outsider =
-      is_for_outsider ? draw_outsider(members, plan, subgroups, with_.choices) : nullptr;
+  // An outsider has to get what all subgroups refuse, but other workers do not report a refusal.
+  const bool needs_outsider = may_all_refuse(message, plan, subgroups);
+  subscription* outsider = is_for_outsider || needs_outsider
+                               ? draw_outsider(members, plan, subgroups, with_.choices)
+                               : nullptr;
+  if (outsider == nullptr && needs_outsider && scope != member_scope::worker)
+    if (subscription* const far =
+            draw_outsider(plan.link_members(group_index), plan, subgroups, with_.choices))
+      outsider = link_member(message, {&far, 1});
   if (outsider == nullptr) {
     subscription* const drawn = draw(message, plan, group_index, scope).entry;
     const std::uint32_t count = drawn == nullptr ? 0 : outsiders_at(*drawn, plan, subgroups);
@@ -95,10 +103,12 @@ bool receiver_choice::reaches_subgroups(const publication& message, const match_
       outsider = drawn;
   }
   if (offer_to(outsider, at, message, to)) return true;
+  if (needs_outsider && outsider != nullptr) return false;
   if (!reaches_subgroups(message, plan, subgroups, scope)) return false;
   bool is_served = false;
   for (std::size_t index = subgroups.begin; index < subgroups.end; ++index)
-    if (serve_group(at, message, to, index, scope)) is_served = true;
+    if (index != subgroups.restricted && serve_group(at, message, to, index, scope))
+      is_served = true;
   return is_served;
 }
 

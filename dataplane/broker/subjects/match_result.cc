@@ -81,12 +81,12 @@ void match_result::finish(bool with_cluster) {
     if (!protocol::mqtt::is_subgroup(name)) return;
     const bool is_marker = name.ends_with(protocol::mqtt::restricted_key);
     const auto index = static_cast<std::uint32_t>(group_ends_.size());
-    if (!is_marker) add_groups(of_one_name, with_cluster);
+    add_groups(of_one_name, with_cluster);
     // The subgroups of one group are neighbours, because their names begin alike.
     subgroup_range& range = group_ends_[index_of(protocol::mqtt::parent_queue(name))].subgroups;
     if (range.begin == 0) range.begin = index;
     range.end = static_cast<std::uint32_t>(group_ends_.size());
-    range.is_restricted = range.is_restricted || is_marker;
+    if (is_marker && range.end > index) range.restricted = index;
   });
 }
 

@@ -49,10 +49,14 @@ struct group_members {
 struct subgroup_range {
   std::uint32_t begin = 0;
   std::uint32_t end = 0;
-  bool is_restricted = false;  ///< the permissions of a member may deny the message
+  /// The index in this range that is no subgroup, but has the members whose permissions may deny
+  /// the message; 0 if there are none.
+  std::uint32_t restricted = 0;
 
   /// A single subgroup needs no treatment, because its queue group serves it.
-  [[nodiscard]] bool has_several() const noexcept { return end - begin > 1; }
+  [[nodiscard]] bool has_several() const noexcept {
+    return end - begin > (restricted == 0 ? 1U : 2U);
+  }
 };
 
 /// The plan for the messages to a subject. It lists the matching subscriptions: plain ones, then
