@@ -13,6 +13,14 @@
 
 namespace wirebird::protocol {
 
+/// Some queue groups by their names, or all of them.
+struct group_selection {
+  bool has_all = false;
+  std::vector<std::string> names{};  ///< sorted
+
+  [[nodiscard]] bool operator==(const group_selection&) const = default;
+};
+
 /// The top level of the file. A row of any other block may also name a member of this struct.
 struct broker_client_options {
   std::uint64_t max_pending = 64 * 1024 * 1024;  ///< unacknowledged bytes of one client
@@ -29,6 +37,7 @@ struct broker_client_options {
   std::optional<std::chrono::nanoseconds> max_publisher_wait{};
   bool leaf_back_pressure = false;  ///< publishers wait for subscribers behind leaf connections
   bool gateway_back_pressure = false;
+  group_selection local_queue_groups{};  ///< these prefer the members on this server
 };
 
 /// The block `leafnodes`.

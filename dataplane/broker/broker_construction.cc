@@ -109,6 +109,7 @@ broker::parts::parts(broker& owner, const options& settings, const protocol::ser
   flow.elsewhere = &peers;
   flow.progress = &peers.barriers();
   interest.limit_exports(rules.route.exports);
+  interest.set_local_groups(rules.local_queue_groups);
   if (rules.gateway.is_on())
     interest.note_in(*(recent = std::make_unique<recent_interest>(place.interest)));
   interest.use(tenants, place.self);
@@ -130,6 +131,7 @@ broker::parts::~parts() {
 
 void broker::parts::apply(const options& next, const protocol::server_info& next_identity) {
   rules = next;
+  interest.set_local_groups(rules.local_queue_groups);
   taps.is_any = rules.trace || taps.requests != nullptr;
   limits = enforceable(next.limits, memory);
   flow.memory_use.set_message_bytes_max(limits.max_payload);

@@ -83,7 +83,8 @@ struct broker::parts {
                       linked,
                       peers};
   receiver_choice choice{{routes, linked, output.clients, output.links, counts, choices},
-                         peers.self()};
+                         peers.self(),
+                         identity->server_id};
   fanout fanouts{{tasks, interest, peers, output, choice, routes, counts, flow.messages,
                   flow.memory_use, flow.flushes, flow.marks, recent, is_shut_down}};
   /// The bridge publishes latency reports, and such a report may be a response that it has to take.

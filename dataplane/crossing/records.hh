@@ -83,6 +83,8 @@ struct route_state {
   bool is_leaving = false;      ///< one of the two servers shuts down
   bool is_rejected = false;     ///< closed for a cause, so its data connections discard their input
   bool is_lame_duck = false;    ///< the peer is in lame duck mode
+  bool ranks_members = false;   ///< the peer supports sticky queue groups
+  std::uint32_t server = 0;     ///< the same number for the peer on all servers
   std::uint64_t link = 0;       ///< connection id
 };
 

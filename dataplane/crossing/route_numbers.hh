@@ -44,11 +44,17 @@ class route_numbers {
   /// A gateway has one connection for each direction, and they do not know each other.
   [[nodiscard]] recent_requests& requests_on_gateways() noexcept { return gateway_requests_; }
 
+  /// returns: true for one caller, which logs that a peer does not support sticky queue groups.
+  [[nodiscard]] bool claim_affinity_warning() noexcept {
+    return !has_warned_.load(std::memory_order_relaxed) && !has_warned_.exchange(true);
+  }
+
  private:
   std::array<std::atomic<std::uint8_t>, count> holders_{};
   std::array<std::atomic<std::uint64_t>, count> announcements_{};
   std::array<recent_requests, count> requests_{};
   recent_requests gateway_requests_;
+  std::atomic<bool> has_warned_{false};
 };
 
 }  // namespace wirebird::crossing

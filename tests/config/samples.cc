@@ -112,6 +112,7 @@ const std::map<std::string_view, std::string> samples{
     {"leafnodes.write_timeout", "close"},
     {"leafnodes.dial_timeout", "5"},
     {"no_fast_producer_stall", "true"},
+    {"local_queue_groups", "[jobs, mail]"},
     {"max_closed_clients", "5"},
     {"trace_headers", "true"},
     {"proxies", "{trusted: [{key: " + account_key + "}]}"},

@@ -54,6 +54,24 @@ std::optional<value> no_headers(const options& of) {
   return as_value(!of.limits.headers);
 }
 
+void read_local_groups(reading& to, const entry& one, protocol::group_selection& field) {
+  const bool* const truth = one.content.as<bool>();
+  field = {.has_all = truth != nullptr && *truth};
+  if (truth != nullptr) return;
+  field.names = read_texts(to, one);
+  std::ranges::sort(field.names);
+  for (const std::string& name : field.names)
+    if (name.empty() || name == "*" || name == ">" ||
+        name.find_first_of(" \t\r\n") != std::string::npos)
+      to.error(one.content.where,
+               one.key + " takes whole names of queue groups, or true for all groups, but not \"" +
+                   name + "\"");
+}
+
+std::optional<value> local_groups_value(const protocol::group_selection& field) {
+  return field.names.empty() ? as_value(field.has_all) : as_value(field.names);
+}
+
 /// nats-server shows no limit as 0.
 void judge_max_sub_tokens(reload_plan& plan, const options& now, const options& next) {
   plan.refuse_change("MaxSubTokens", std::to_string(now.limits.max_sub_tokens),
@@ -95,6 +113,11 @@ constexpr auto limit_rows = rows_for<options, &options::limits>({
     {"no_fast_producer_stall", as_boolean<&client_limits::no_fast_producer_stall>,
      "Drop messages for a client that lags, instead of slowing down its publishers", applied,
      lenient},
+    {"local_queue_groups",
+     custom<read_local_groups, local_groups_value, &client_limits::local_queue_groups>(
+         "boolean or list of names"),
+     "Queue groups that prefer members on the publisher's server; true: all", applied, omit_default,
+     unless_variable},
     {"max_closed_clients",
      read_by<read_max_closed, &client_limits::max_closed_clients>(
          "number up to 100000; 0: the default"),

@@ -253,6 +253,10 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
       return links_.own_links.push_back({other->peer, chosen.group, chosen.passes});
   with_.output.enter(message, now);
   const std::size_t index = plan->index_of(chosen.group);
+  // A message returns to its publisher's worker after each refusal, whatever that worker's rank.
+  if (origin_.tried != 0 && origin_.worker == with_.lanes.self() &&
+      with_.choice.next_in_server(message, *plan, index, origin_.tried) != nullptr)
+    return on_member_gone(message, chosen, question, now, true);
   selection at{.plan = &*plan, .drawn = drawn};
   if (index == plan->groups() ||
       !with_.choice.serve_group(at, message, links_, index, member_scope::worker))
@@ -261,11 +265,12 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
 
 [[gnu::noinline]] void arrived_messages::on_member_gone(publication& message,
                                                         const destination& chosen,
-                                                        std::uint64_t question, instant now) {
+                                                        std::uint64_t question, instant now,
+                                                        bool skips_self) {
   const unsigned self = with_.lanes.self();
-  with_.counts.queue_members_vanished.add();
+  if (!skips_self) with_.counts.queue_members_vanished.add();
   const message_origin origin{origin_.worker, origin_.connection,
-                              origin_.tried | std::uint64_t{1} << self};
+                              origin_.tried | (skips_self ? 0 : std::uint64_t{1} << self)};
   // After its shutdown a worker sends no messages: others could not know which one is the last.
   // A redirect to a route was the last chance of a message, which bounds its way.
   const bool gives_up =

@@ -59,8 +59,10 @@ class arrived_messages {
   /// Serves a queue group, or adds the link that does to `links_`.
   void serve_group(publication&, const destination&, std::uint64_t question, instant now,
                    drawn_member = {});
-  /// Tries the other members one after another; then reports to the publisher.
-  void on_member_gone(publication&, const destination& chosen, std::uint64_t question, instant now);
+  /// Tries the other members one after another; then reports to the publisher. `skips_self`: the
+  /// members of this worker have not had their turn yet.
+  void on_member_gone(publication&, const destination& chosen, std::uint64_t question, instant now,
+                      bool skips_self = false);
 
   collaborators with_;
   // These describe the record that is being read.

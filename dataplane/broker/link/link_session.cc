@@ -94,6 +94,8 @@ bool link_session::register_link(const link_role& role) {
     with_.routes.on_registered({.peer = wanted_.own()->number,
                                 .route = static_cast<std::uint16_t>(*number_),
                                 .has_flow = role.has_flow,
+                                .ranks_members = output_form_.has_extended_groups,
+                                .server = member_ranking::hash_of_server(role.server_id),
                                 .link = id()});
   if (is_withdrawn_) return true;
   if (!role.announces) {

@@ -41,6 +41,7 @@ struct link_role {
   bool takes_text = false;       ///< see link_peer; no permission may depend on an ordinary subject
   bool takes_standby = false;    ///< see announcement::has_standby; FLOW implies it
   bool checks_envelopes = true;  ///< see protocol::mqtt::asks_for_envelopes()
+  std::string_view server_id{};  ///< of the peer of a route
 };
 
 /// One connection to another server, with all that routes, leaf nodes and gateways have in common:

@@ -42,6 +42,10 @@ class route_table {
 
   /// Whether queue groups avoid the peer.
   [[nodiscard]] bool is_silent(unsigned route) const noexcept { return silences_[route]; }
+  /// returns: true once in the life of the process, while some peer picks all members at random.
+  [[nodiscard]] bool claim_affinity_warning() noexcept {
+    return random_peers_ > 0 && numbers_.claim_affinity_warning();
+  }
   /// The state of a closed route stays until its number is used again.
   [[nodiscard]] const crossing::route_state& state_of(unsigned route) const noexcept {
     return states_[route];
@@ -144,6 +148,7 @@ class route_table {
   worker_links& lanes_;
   crossing::route_numbers own_numbers_;
   crossing::route_numbers& numbers_;
+  int random_peers_ = 0;  ///< open routes without route_state::ranks_members
   std::array<std::uint64_t, routes_max> peers_{};
   std::array<bool, routes_max> silences_{};
   std::array<crossing::route_state, routes_max> states_{};

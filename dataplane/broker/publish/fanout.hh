@@ -84,7 +84,9 @@ class fanout final : private stream::task {
     drawn_member member{};  ///< has not got it yet
   };
 
-  explicit fanout(const collaborators& with) noexcept : with_(with) {}
+  explicit fanout(const collaborators& with) noexcept : with_(with) {
+    with.choice.charge_to(untimed_);
+  }
   ~fanout() override;
   /// Before the first message.
   void answer_through(no_responders_sink& sink) noexcept { no_responders_ = &sink; }

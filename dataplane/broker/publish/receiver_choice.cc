@@ -121,8 +121,13 @@ void receiver_choice::add_plain(destinations& to, const publication& message,
                                                     destinations& to, std::size_t group_index,
                                                     member_scope scope) {
   const match_result& plan = *at.plan;
-  if (plan.subgroups(group_index).has_several()) [[unlikely]]
-    if (serve_subgroups(at, message, to, group_index, scope)) return true;
+  if (!plan.is_ordinary(group_index)) [[unlikely]] {
+    if (plan.subgroups(group_index).has_several() &&
+        serve_subgroups(at, message, to, group_index, scope))
+      return true;
+    if (!plan.policy(group_index).is_random())
+      return serve_by_policy(at, message, to, group_index, scope);
+  }
   if (scope == member_scope::cluster && plan.group(group_index).route_weight > 0) {
     const auto engine =
         draw_engine(plan.link_members(group_index), plan.group(group_index).weight, with_.choices);
@@ -287,7 +292,9 @@ std::optional<destination> receiver_choice::next_member(const publication& messa
   const auto is_untried = [tried](const subscription& one) {
     return one.kind == subscriber_kind::worker && (tried >> one.number & 1U) == 0;
   };
-  const subscription* at_worker = choose_weighted(members.remote(), with_.choices, is_untried);
+  const subscription* at_worker = next_in_server(message, plan, index, tried);
+  if (at_worker == nullptr)
+    at_worker = choose_weighted(members.remote(), with_.choices, is_untried);
   for (const subscription* const one : plan.standby(index))
     if (at_worker == nullptr && is_untried(*one)) at_worker = one;
   const std::uint64_t self = std::uint64_t{1} << worker_;
@@ -347,10 +354,12 @@ bool receiver_choice::takes_requests_back(unsigned route) const noexcept {
   };
   const auto is_candidate = [&](const subscription& one) { return may_use(one.number); };
   const group_members group = plan.group(group_index);
-  const subscription* chosen =
-      choose_weighted(group.cluster(), with_.choices, [&](const subscription& one) {
-        return !with_.routes.is_silent(one.number) && is_candidate(one);
-      });
+  const auto answers = [&](const subscription& one) {
+    return !with_.routes.is_silent(one.number) && is_candidate(one);
+  };
+  const subscription* chosen = plan.policy(group_index).is_sticky()
+                                   ? next_in_cluster(message, plan, group_index, std::cref(answers))
+                                   : choose_weighted(group.cluster(), with_.choices, answers);
   if (chosen == nullptr) chosen = choose_weighted(group.cluster(), with_.choices, is_candidate);
   std::optional<destination> next;
   const auto choose = [&](const subscription& one) {

@@ -5,10 +5,12 @@
 #include "dataplane/broker/publish/client_delivery.hh"
 #include "dataplane/broker/publish/destinations.hh"
 #include "dataplane/broker/publish/link_delivery.hh"
+#include "dataplane/broker/publish/member_ranking.hh"
 #include "dataplane/broker/subjects/match_result.hh"
 
 #include <algorithm>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -71,18 +73,22 @@ class receiver_choice {
     counters& counts;
     random& choices;
   };
-  receiver_choice(const collaborators& with, unsigned worker) noexcept
-      : with_(with), worker_(worker) {}
+  receiver_choice(const collaborators& with, unsigned worker, std::string_view server_id) noexcept
+      : with_(with), worker_(worker), ranking_(with.routes, server_id, worker) {}
+  /// Rankings count against the deliveries that the fan-out makes between two readings of the
+  /// clock.
+  void charge_to(std::ptrdiff_t& untimed_deliveries) noexcept { untimed_ = &untimed_deliveries; }
 
-  /// Draws the member of a group. Every member has the same chance, wherever it is. A caller that
-  /// cannot write to this member passes it on in selection::drawn. returns: no entry if only the
-  /// last resorts are left.
+  /// Draws the member of a group. Without a policy, every member has the same chance, wherever it
+  /// is. A caller that cannot write to this member passes it on in selection::drawn. returns: no
+  /// entry if only serve_group() can choose.
   [[nodiscard]] drawn_member draw(const publication& message, const match_result& plan,
                                   std::size_t group_index, member_scope scope) {
-    const group_members members = members_in(plan.group(group_index), scope);
-    if (members.all.empty()) [[unlikely]]
-      return {scope == member_scope::worker ? nullptr
-                                            : link_member(message, plan.link_members(group_index))};
+    group_members group = plan.group(group_index);
+    group.all = {group.all.data(), plan.random_entries(group_index)};
+    if (group.all.size() <= entries_outside(group, scope)) [[unlikely]]
+      return draw_by_policy(message, plan, group_index, scope);
+    const group_members members = members_in(group, scope);
     const std::size_t position = members.all.size() == 1 ? 0 : draw_position(members);
     return {members.all[position], position};
   }
@@ -150,6 +156,11 @@ class receiver_choice {
                                                        const destination& gone, unsigned origin,
                                                        std::uint64_t tried);
 
+  /// returns: the entry of the worker that is next in the rank of a sticky group, after those in
+  /// `tried`. It is null for any other group, and if this worker or none is next.
+  [[nodiscard]] const subscription* next_in_server(const publication&, const match_result&,
+                                                   std::size_t group_index, std::uint64_t tried);
+
  private:
   /// Beyond this, groups prefer other members to a peer that can get only one line.
   static constexpr std::size_t crowded_names_bytes = 32 * 1024;
@@ -159,6 +170,22 @@ class receiver_choice {
     if (scope == member_scope::cluster) return group;
     return scope == member_scope::server ? group.clients() : group.own_clients();
   }
+  [[nodiscard]] static std::size_t entries_outside(const group_members& group,
+                                                   member_scope scope) noexcept {
+    if (scope == member_scope::cluster) return 0;
+    return scope == member_scope::server ? group.routes : group.remotes;
+  }
+  /// The rest of draw(), for a group that has a policy or no member in scope.
+  [[nodiscard]] drawn_member draw_by_policy(const publication&, const match_result&,
+                                            std::size_t group_index, member_scope);
+  bool serve_by_policy(selection&, publication&, destinations&, std::size_t group_index,
+                       member_scope);
+  void rank(const group_members&, std::uint32_t slot, bool prefers_own_server = false);
+  /// returns: the entry of the route that follows this server in the rank of a sticky group, or
+  /// null.
+  [[nodiscard]] const subscription* next_in_cluster(
+      const publication&, const match_result&, std::size_t group_index,
+      const std::function<bool(const subscription&)>& is_eligible);
   /// Each entry has the chance of its weight.
   [[nodiscard]] std::size_t draw_position(const group_members& group) const noexcept {
     std::uint64_t drawn = with_.choices.below(group.weight);
@@ -233,6 +260,8 @@ class receiver_choice {
   collaborators with_;
   unsigned worker_;
   std::vector<std::size_t> named_;  ///< for reuse
+  member_ranking ranking_;
+  std::ptrdiff_t* untimed_ = nullptr;
 };
 
 }  // namespace wirebird::broker

@@ -69,7 +69,8 @@ bool receiver_choice::reaches_subgroups(const publication& message, const match_
   if (message.from.link == nullptr) return true;
   for (std::size_t index = subgroups.begin; index < subgroups.end; ++index)
     if (index != subgroups.restricted &&
-        (draw(message, plan, index, scope).entry == nullptr ||
+        ((members_in(plan.group(index), scope).all.empty() &&
+          link_member(message, plan.link_members(index)) == nullptr) ||
          (scope == member_scope::server && subgroups.restricted != 0 &&
           plan.group(index).routes > 0)))
       return false;
@@ -97,7 +98,10 @@ bool receiver_choice::reaches_subgroups(const publication& message, const match_
             draw_outsider(plan.link_members(group_index), plan, subgroups, with_.choices))
       outsider = link_member(message, {&far, 1});
   if (outsider == nullptr) {
-    subscription* const drawn = draw(message, plan, group_index, scope).entry;
+    // The policy of the group applies only within each subgroup.
+    subscription* const drawn =
+        members.empty() ? draw(message, plan, group_index, scope).entry
+                        : members[draw_position(members_in(plan.group(group_index), scope))];
     const std::uint32_t count = drawn == nullptr ? 0 : outsiders_at(*drawn, plan, subgroups);
     if (count > 0 && (is_for_outsider || with_.choices.below(std::max(drawn->weight, 1U)) < count))
       outsider = drawn;

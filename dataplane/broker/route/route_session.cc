@@ -126,8 +126,9 @@ route_summary route_session::summary() const noexcept {
 void route_session::register_peer(const route_peer& peer, instant now) {
   if (peer.data_of != 0) return register_data_connection(peer, now);
   // Both abilities exist since release 0.3.0.
-  if (!register_link(
-          {.has_flow = !peer_offer_.empty(), .checks_envelopes = peer_offer_.counts_passes}))
+  if (!register_link({.has_flow = !peer_offer_.empty(),
+                      .checks_envelopes = peer_offer_.counts_passes,
+                      .server_id = peer.id}))
     return close_for({}, "Maximum Connections Exceeded", now);
   if (const std::optional<unsigned> number = route_number(); number && !peer_offer_.empty()) {
     output_form_.requests = &with_.routes.requests_on(*number);

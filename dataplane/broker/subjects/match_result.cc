@@ -1,5 +1,6 @@
 #include "dataplane/broker/subjects/match_result.hh"
 
+#include "dataplane/base/random.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/subjects/link_peer.hh"
 #include "protocol/mqtt/subgroups.hh"
@@ -19,6 +20,10 @@ void for_each_queue_name(std::span<queue_group* const> sorted, const Visitor& vi
     visit(name, sorted.first(count));
     sorted = sorted.subspan(count);
   }
+}
+
+bool is_engine_entry(const subscription* one) noexcept {
+  return peer_of(*one).of == link_class::inner;
 }
 
 }  // namespace
@@ -83,10 +88,12 @@ void match_result::finish(bool with_cluster) {
     const auto index = static_cast<std::uint32_t>(group_ends_.size());
     add_groups(of_one_name, with_cluster);
     // The subgroups of one group are neighbours, because their names begin alike.
-    subgroup_range& range = group_ends_[index_of(protocol::mqtt::parent_queue(name))].subgroups;
+    group_end& parent = group_ends_[index_of(protocol::mqtt::parent_queue(name))];
+    subgroup_range& range = parent.subgroups;
     if (range.begin == 0) range.begin = index;
     range.end = static_cast<std::uint32_t>(group_ends_.size());
     if (is_marker && range.end > index) range.restricted = index;
+    if (range.has_several()) parent.is_ordinary = false;
   });
 }
 
@@ -124,13 +131,10 @@ void match_result::set_literal(bool may_be_reserved) noexcept {
   is_literal_ = true;
   const auto takes_text = [](const subscription* one) { return peer_of(*one).takes_text; };
   // Only the sliced fan-out draws between the storage engine and the other members.
-  const auto is_engine = [](const subscription* one) {
-    return peer_of(*one).of == link_class::inner;
-  };
   const auto is_direct_group = [&] {
     return first_group_name().size() <= UINT8_MAX && !subgroups(0).has_several() &&
            (group_ends_.front().weight > 0
-                ? std::ranges::none_of(link_members(0), is_engine)
+                ? std::ranges::none_of(link_members(0), is_engine_entry)
                 : !has_servers_ && std::ranges::all_of(link_members(0), takes_text));
   };
   is_direct_ = !may_be_reserved && !crosses_accounts_ && fan_out() > 0 &&
@@ -222,7 +226,22 @@ void match_result::add_groups(std::span<queue_group* const> of_one_name, bool wi
   if (made.weight == 0 && made.standby_end == links_begin) return;
   made.end = targets_.size();
   made.name = of_one_name.front()->text();
+  made.random_entries = static_cast<std::uint32_t>(made.end - begin);
   group_ends_.push_back(made);
+  if (!of_one_name.front()->policy.is_random()) set_policy(of_one_name);
+}
+
+[[gnu::noinline]] void match_result::set_policy(
+    std::span<queue_group* const> of_one_name) noexcept {
+  if (std::ranges::any_of(link_members(group_ends_.size() - 1), is_engine_entry)) return;
+  group_end& last = group_ends_.back();
+  last.policy = of_one_name.front()->policy;
+  last.is_ordinary = false;
+  last.random_entries = 0;
+  last.signature = last.routes;
+  for (const queue_group* const each : of_one_name)
+    last.signature =
+        random(last.signature ^ each->hash ^ std::uint64_t{each->version} << 32U).next();
 }
 
 std::span<subscription* const> match_result::link_members(std::size_t index) const noexcept {

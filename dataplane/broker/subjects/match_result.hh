@@ -96,6 +96,23 @@ class match_result {
             at.routes,
             at.route_weight};
   }
+  // The next four functions have the requirement of group().
+  [[nodiscard]] group_policy policy(std::size_t index) const noexcept {
+    return group_ends_[index].policy;
+  }
+  /// The size of group().all if the policy is random, and otherwise 0. One comparison thus finds
+  /// both an empty group and a policy.
+  [[nodiscard]] std::size_t random_entries(std::size_t index) const noexcept {
+    return group_ends_[index].random_entries;
+  }
+  /// Whether the policy is random, and there is at most one subgroup.
+  [[nodiscard]] bool is_ordinary(std::size_t index) const noexcept {
+    return group_ends_[index].is_ordinary;
+  }
+  /// For a group with a policy: a hash that is equal in the plans in which group() is equal.
+  [[nodiscard]] std::uint64_t signature(std::size_t index) const noexcept {
+    return group_ends_[index].signature;
+  }
   /// returns: the group of this name; without members if there is none. requires: nothing was
   /// retired since the match.
   [[nodiscard]] group_members group_named(std::string_view name) const noexcept;
@@ -194,6 +211,10 @@ class match_result {
     std::uint32_t standby_end = 0;  ///< likewise; these entries follow the group's link members
     std::string_view name;          ///< valid until a member is retired
     subgroup_range subgroups;
+    std::uint32_t random_entries = 0;
+    std::uint64_t signature = 0;
+    group_policy policy;
+    bool is_ordinary = true;
   };
 
   [[nodiscard]] std::size_t search_group(std::string_view name) const noexcept;
@@ -202,6 +223,8 @@ class match_result {
   void move_standby(group_end&, std::size_t begin);
   void add_groups(std::span<queue_group* const> of_one_name, bool with_cluster);
   void add_subgroups(bool with_cluster);
+  /// Completes the group that was added last.
+  void set_policy(std::span<queue_group* const> of_one_name) noexcept;
 
   // The members that every message reads come first.
   std::vector<subscription*> targets_;

@@ -1,8 +1,10 @@
 #include "dataplane/broker/subjects/subject_table.hh"
 
+#include "protocol/mqtt/subgroups.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 #include <vector>
 
@@ -40,15 +42,50 @@ queue_group* subject_table::find_group(const subject_entry& entry, std::string_v
   });
 }
 
+group_policy subject_table::policy_of(const queue_group& group) const noexcept {
+  using choice = group_policy::choice;
+  // The server's own groups for MQTT spread stored jobs, and some end in the name of a user's
+  // group.
+  if (plain_subject(group.subject->text()).starts_with("$MQTT.")) return {};
+  const std::string_view name = protocol::mqtt::parent_queue(group.text());
+  std::string_view suffix = name.substr(std::min(name.rfind('~'), name.size()));
+  if (suffix == "~local") return {choice::local};
+  if (suffix == "~subject") return {choice::sticky};
+  if (constexpr std::string_view word = "~token"; suffix.starts_with(word)) {
+    suffix.remove_prefix(word.size());
+    const char* const end = suffix.data() + suffix.size();
+    std::uint16_t token = 0;  // It stays 0 for a number that is too high for any subject.
+    if (!suffix.empty() && suffix.front() != '0' &&
+        std::from_chars(suffix.data(), end, token).ptr == end)
+      return {choice::sticky, token};
+  }
+  const bool is_local =
+      local_groups_.has_all ||
+      std::binary_search(local_groups_.names.begin(), local_groups_.names.end(), name);
+  return {is_local ? choice::local : choice::random};
+}
+
+bool subject_table::set_local_groups(const protocol::group_selection& next) {
+  if (next == local_groups_) return false;
+  local_groups_ = next;
+  groups_.for_each([this](queue_group& group) { group.policy = policy_of(group); });
+  return true;
+}
+
 queue_group& subject_table::group_for(subject_entry& entry, std::string_view queue) {
   const std::uint64_t hash = hash_(queue, entry.hash);
-  if (queue_group* const found = find_group(entry, queue, hash)) return *found;
-  queue_group& made = queue_group::make(queue);
-  made.subject = &entry;
-  made.hash = hash;
-  groups_.insert(hash, made);
-  entry.groups.add(made);
-  return made;
+  queue_group* group = find_group(entry, queue, hash);
+  if (group == nullptr) {
+    group = &queue_group::make(queue);
+    group->subject = &entry;
+    group->hash = hash;
+    if (!queue.empty()) group->policy = policy_of(*group);
+    if (group->policy.is_sticky()) ++sticky_groups_;
+    groups_.insert(hash, *group);
+    entry.groups.add(*group);
+  }
+  group->version = ++group_changes_;
+  return *group;
 }
 
 void subject_table::add(subscription& added, std::string_view subject, std::string_view queue) {
@@ -189,7 +226,9 @@ void subject_table::leave_group(subscription& removed) {
     group.members.remove(removed);
   else
     group.remotes.remove(removed);
+  group.version = ++group_changes_;
   if (!group.members.empty() || !group.remotes.empty()) return;
+  if (group.policy.is_sticky()) --sticky_groups_;
   group.subject->groups.remove(group);
   groups_.erase(group.hash, group);
   queue_group::end(group);

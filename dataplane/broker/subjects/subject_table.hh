@@ -5,6 +5,7 @@
 #include "dataplane/broker/subjects/subject_hash.hh"
 #include "dataplane/broker/subjects/subscription.hh"
 #include "dataplane/broker/subjects/wildcard_trie.hh"
+#include "protocol/broker_options.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -36,6 +37,14 @@ class subject_table {
   void add_remote(subscription&, std::string_view subject, std::string_view queue);
   /// requires: it is in this table.
   void remove(subscription&);
+  /// requires: it is in a queue group of this table.
+  void set_weight(subscription& entry, std::uint32_t weight) noexcept {
+    entry.weight = weight;
+    entry.group->version = ++group_changes_;
+  }
+  /// Applies the option `local_queue_groups`. returns: whether it has changed.
+  bool set_local_groups(const protocol::group_selection&);
+  [[nodiscard]] bool has_sticky_groups() const noexcept { return sticky_groups_ > 0; }
   /// `wants`: whether another worker has plain subscriptions to this subject. `filtered`: all of
   /// them may refuse a message. requires: a subject that SUB accepts.
   void set_worker(std::string_view subject, unsigned worker, bool wants, bool filtered = false);
@@ -107,6 +116,7 @@ class subject_table {
   [[nodiscard]] subject_entry* literal(std::string_view subject, std::uint64_t hash) const noexcept;
   [[nodiscard]] queue_group& group_for(subject_entry&, std::string_view queue);
   void leave_group(subscription&);
+  [[nodiscard]] group_policy policy_of(const queue_group&) const noexcept;
 
   const subject_hash& hash_;
   hash_index<subject_entry> literals_;
@@ -114,6 +124,9 @@ class subject_table {
   wildcard_trie patterns_;
   hash_index<subject_entry> all_patterns_;  ///< for walks
   std::size_t subscriptions_ = 0;
+  std::size_t sticky_groups_ = 0;
+  std::uint32_t group_changes_ = 0;
+  protocol::group_selection local_groups_;
 };
 
 template <typename Visitor, typename GroupVisitor>

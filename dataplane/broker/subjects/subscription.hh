@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/broker/subjects/group_policy.hh"
 #include "dataplane/broker/subjects/pointer_list.hh"
 #include "dataplane/broker/subjects/route_set.hh"
 #include "dataplane/broker/subjects/text_tail.hh"
@@ -50,6 +51,8 @@ struct queue_group final : with_text<queue_group> {
   std::uint64_t hash = 0;              ///< of name and subject
   std::uint32_t position = 0;          ///< in subject->groups
   std::uint32_t standby = 0;           ///< of `members`
+  std::uint32_t version = 0;           ///< changes with the members and their weights
+  group_policy policy;
 };
 
 /// One SUB; its text is the sid. The session makes it, the subject table has it until it is

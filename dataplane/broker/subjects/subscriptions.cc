@@ -132,7 +132,7 @@ void subscriptions::set_filtered(subscription& changed, bool filtered) {
 void subscriptions::set_standby(subscription& member, bool is_standby) {
   if (member.is_standby() == is_standby) return;
   const counted before = count_beside(member);
-  member.weight = is_standby ? 0 : 1;
+  table_.set_weight(member, is_standby ? 0 : 1);
   member.group->standby += is_standby ? 1U : -1U;
   on_change(*member.subject);
   tell(member, before, count_beside(member));
@@ -296,7 +296,7 @@ void subscriptions::set_group(subscriber_kind kind, unsigned number, const inter
     return;
   }
   if (known != nullptr) {
-    known->weight = told.weight();
+    table_.set_weight(*known, told.weight());
     known->filtered = told.filtered;
     on_change(*known->subject);
     return;

@@ -140,6 +140,9 @@ class subscriptions {
   }
   /// The service imports have changed.
   void clear_cache() noexcept { cache_.clear(); }
+  void set_local_groups(const protocol::group_selection& groups) {
+    if (table_.set_local_groups(groups)) clear_cache();
+  }
 
   /// This worker wants the subject for itself from now on; see match_result::has_responses().
   void add_own_interest(std::string_view subject, account_id);
