@@ -181,6 +181,7 @@ void receiver_choice::add_plain(destinations& to, const publication& message,
   const member_scope scope = contains(message.receivers(), link_class::route)
                                  ? member_scope::cluster
                                  : member_scope::server;
+  bool must_wait = false;
   std::uint8_t passes = 0;
   const auto pass_on = [&](std::size_t index) {
     if (scope == member_scope::server && queues) {
@@ -192,7 +193,8 @@ void receiver_choice::add_plain(destinations& to, const publication& message,
   };
   const auto serve = [&](std::size_t index) {
     if (!serve_group(at, message, to, index, scope)) pass_on(index);
-    at.has_filtered_member = false;  // a link waits for no other worker
+    if (at.has_filtered_member)
+      at.has_filtered_member = must_wait = must_wait || link_must_wait(message, plan, index);
   };
   if (!queues) {
     for (std::size_t index = 0; index < plan.groups(); ++index) serve(index);
@@ -223,7 +225,7 @@ void receiver_choice::add_plain(destinations& to, const publication& message,
     if (!add(to, member_at(link_member(message, plan.link_members(index), UINT64_MAX, &plan))) &&
         !serve_last_resort(at, message, to, index, member_scope::server))
       pass_on(index);
-    at.has_filtered_member = false;
+    at.has_filtered_member = must_wait;
   });
   if (is_for_plain) return true;
   // The next servers may have got the first copy for another group.

@@ -180,6 +180,10 @@ class receiver_choice {
                                             std::size_t group_index, member_scope);
   bool serve_by_policy(selection&, publication&, destinations&, std::size_t group_index,
                        member_scope);
+  /// Notes that a member on another worker may refuse this message of a link. returns: whether the
+  /// link has to wait until the refused messages have found their members.
+  [[nodiscard]] bool link_must_wait(const publication&, const match_result&,
+                                    std::size_t group_index) noexcept;
   void rank(const group_members&, std::uint32_t slot, bool prefers_own_server = false);
   /// returns: the entry of the route that follows this server in the rank of a sticky group, or
   /// null.
@@ -261,6 +265,7 @@ class receiver_choice {
   unsigned worker_;
   std::vector<std::size_t> named_;  ///< for reuse
   member_ranking ranking_;
+  std::size_t refusable_bytes_ = 0;  ///< since link_must_wait() last returned true
   std::ptrdiff_t* untimed_ = nullptr;
 };
 

@@ -84,6 +84,21 @@ void receiver_choice::rank(const group_members& members, std::uint32_t slot,
          serve_last_resort(at, message, to, group_index, scope);
 }
 
+bool receiver_choice::link_must_wait(const publication& message, const match_result& plan,
+                                     std::size_t group_index) noexcept {
+  // A policy may send a whole burst to a member that refuses it. Each message then returns in a
+  // record of its own, which cannot wait for room, so all of them have to fit the smallest lane.
+  constexpr std::size_t refusable_bytes_max = 12 * 1024;
+  constexpr std::size_t record_overhead_bytes = 192;
+  if (plan.policy(group_index).is_random()) return false;
+  const protocol::batch_item& item = message.item;
+  refusable_bytes_ +=
+      record_overhead_bytes + item.subject.size() + item.reply.size() + item.body_bytes;
+  if (refusable_bytes_ < refusable_bytes_max) return false;
+  refusable_bytes_ = 0;
+  return true;
+}
+
 const subscription* receiver_choice::next_in_server(const publication& message,
                                                     const match_result& plan,
                                                     std::size_t group_index, std::uint64_t tried) {
