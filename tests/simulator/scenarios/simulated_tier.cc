@@ -20,7 +20,7 @@ int main(int count, char** words) {
   named_numbers given{{"ticks", 0},         {"requests", 0},    {"nodes", 1},
                       {"workers", 1},       {"connections", 0}, {"transfer_ns", 100},
                       {"warm_up_us", 3000}, {"length_us", 3000}};
-  given.insert({{"large", 0}, {"random_placement", 0}});
+  given.insert({{"large", 0}, {"random_placement", 0}, {"local_groups", 0}});
   if (!read_numbers(count, words, given, {"nodes", "workers", "length_us"})) return 2;
   if (given["workers"] > 64 || given["nodes"] > 9) {
     std::cerr << words[0] << ": a simulated tier has at most 9 nodes of 64 workers\n";
@@ -36,6 +36,7 @@ int main(int count, char** words) {
   if (given["requests"] != 0) load.kind = tier_load::traffic::requests;
   if (given["large"] != 0) load.kind = tier_load::traffic::large;
   load.places_randomly = given["random_placement"] != 0;
+  load.has_local_groups = given["local_groups"] != 0;
   const tier_figures seen = measure(load);
   std::cout << R"({"rate": )" << seen.rate << R"(, "mean_busy": )" << seen.mean_busy
             << R"(, "clock_use": )" << seen.clock_use << R"(, "drops": )" << seen.ring_drops

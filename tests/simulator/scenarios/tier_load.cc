@@ -25,7 +25,9 @@ constexpr std::size_t request_bytes = 128;
 constexpr std::size_t large_bytes = 8192;
 
 std::vector<node_options> nodes_of(const tier_load& load) {
-  const auto configure = [most = load.connections_per_peer](broker::options& rules) {
+  const auto configure = [most = load.connections_per_peer,
+                          is_local = load.has_local_groups](broker::options& rules) {
+    rules.local_queue_groups.has_all = is_local;
     rules.route.connections_max = std::max(most, 1U);
     if (most != 1) rules.route.separating_workers_min = protocol::separating_workers_min;
   };

@@ -23,6 +23,7 @@ struct tier_load {
   duration warm_up = 3ms;
   duration length = 3ms;
   bool places_randomly = false;  ///< on each node, as a fixed RSS hash does
+  bool has_local_groups = false;
 };
 
 /// What one worker has done in the measured time.
