@@ -5,7 +5,7 @@ import shutil
 
 from tests.docs import manual
 from tests.docs.shell import Shell
-from tests.harness import Skipped, is_privileged, main, programs
+from tests.harness import Server, Skipped, expect, is_privileged, main, programs
 
 
 def guide(name, without=None):
@@ -36,6 +36,14 @@ def test_the_tutorial_the_restore_and_the_clients_print_what_the_manual_shows():
     assert (shell.home / 'backup.tar.gz').exists()
     run_client_examples(shell)
     shell.follow(guide('resizing.md'))
+
+
+def test_the_example_of_a_sticky_group_prints_what_the_manual_shows():
+    programs.require_node()
+    text, shell = guide('queue-groups.md'), Shell(NATS_URL=f'127.0.0.1:{Server().port}')
+    (shell.home / 'node_modules').symlink_to(manual.ROOT / 'tests/system/node/node_modules')
+    (shell.home / 'orders.mjs').write_text(manual.blocks(text, 'js')[0])
+    expect(shell.run('node orders.mjs'), (0, manual.blocks(text, 'text')[0]))
 
 
 if __name__ == '__main__':
