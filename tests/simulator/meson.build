@@ -46,6 +46,7 @@ foreach name : [
   'data_connections',
   'planned_stop',
   'pressure',
+  'queue_policies',
   'requests',
 ]
   program = executable(name + '_test', 'scenarios' / name + '_test.cc', cpp_args: test_args,

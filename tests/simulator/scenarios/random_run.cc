@@ -141,7 +141,10 @@ void random_run::change_interest() {
   const std::string subject = one_in(8) ? "maybe" : any_subject(true);
   // As in nats-server, an importer's member would join the exporter's group of the same name.
   const std::string queue = any_of(queues);
-  changing_.push_back(&owner.subscribe(subject, queue.empty() ? queue : queue + owner.account));
+  static constexpr std::array policies{"", "~local", "~subject", "~token2"};
+  const std::string suffix =
+      owner.account + policies[queue == "g" ? sim.seed % policies.size() : 0];
+  changing_.push_back(&owner.subscribe(subject, queue.empty() ? queue : queue + suffix));
   if (!one_in(4)) return;
   // A message that follows the PONG at once must find the subscription.
   const subscription& fresh = owner.subscribe("fresh." + std::to_string(sim.record.events()));
