@@ -21,7 +21,10 @@ ONE_NODE, THREE_NODES, PARALLEL = '1 node', '3 nodes', '3 nodes, parallel connec
 SINGLE, FOUR = '3 nodes, 1 connection', '3 nodes, 4 connections'
 # Nodes and `connections_per_peer`, where 0 stands for `auto`.
 LAYOUTS = {ONE_NODE: (1, 0), THREE_NODES: (3, 0), SINGLE: (3, 1), FOUR: (3, 4), PARALLEL: (3, 16)}
+LOCAL = '3 nodes, local groups'
+LAYOUTS[LOCAL] = LAYOUTS[THREE_NODES]
 TARGETS = {  # times the rate of one worker
+    ('jobs', LOCAL, 16): 14, ('requests', LOCAL, 16): 15,
     ('ticks', THREE_NODES, 16): 3.4, ('jobs', THREE_NODES, 16): 4.6,
     ('requests', THREE_NODES, 16): 13, ('jobs', FOUR, 16): 7, ('jobs', PARALLEL, 16): 12}
 VARIANTS = {  # the traffic, and a further argument
@@ -55,7 +58,7 @@ def simulate(options: Options, traffic: str, layout: str, workers: int, *more: s
     return processes.run_json(
         options.path_of('program'), TRAFFIC[traffic], f'nodes={nodes}', f'workers={workers}',
         f'connections={connections}', f'transfer_ns={options.transfer_ns}', f'warm_up_us={time_us}',
-        f'length_us={time_us}', *more)
+        f'local_groups={int(layout == LOCAL)}', f'length_us={time_us}', *more)
 
 
 def describe_worker(report: Report) -> Row:
