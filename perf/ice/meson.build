@@ -12,9 +12,12 @@ if is_variable('intel_drivers') and cpp.has_header('valgrind/callgrind.h')
     '../../tests/nics/intel/descriptors.cc', '../../tests/nics/intel/driver.cc',
     link_whole: fake_device, link_with: ice_clients, link_args: intel_link_args,
     dependencies: intel_drivers + [dpdk_dep, threads_dep], kwargs: ice_target)
-  test('perf_ice', find_program('python3'), args: ice_test_script,
-    env: {'PYTHONPATH': meson.project_source_root() / 'perf',
-          'WIREBIRD_BUILD': meson.project_build_root()},
-    depends: [wirebird_exe, control_exe, ice_model, socket_load], suite: ['system', 'nics'],
-    timeout: 120)
+  # Valgrind runs neither AVX-512 nor programs with clang's debug information.
+  if get_option('buildtype') == 'release' and get_option('march') == 'auto'
+    test('perf_ice', find_program('python3'), args: ice_test_script,
+      env: {'PYTHONPATH': meson.project_source_root() / 'perf',
+            'WIREBIRD_BUILD': meson.project_build_root()},
+      depends: [wirebird_exe, control_exe, ice_model, socket_load], suite: ['system', 'nics'],
+      timeout: 120)
+  endif
 endif

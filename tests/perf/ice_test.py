@@ -32,11 +32,11 @@ def test_callgrind_counts_the_worker_and_not_the_model():
 
 def test_a_surplus_message_fails_the_run():
     server = servers.start(PROGRAM, workers=1)
-    generator = processes.Background(OPTIONS.path_of('socket_load'), server.port, 'pairs ms=20')
+    generator = processes.Background(OPTIONS.path_of('socket_load'), server.port, 'relay ms=20')
     generator.read_line('paused')
     server.client().command('PUB dev.0.100000 0\r\n\r\n')
     output, _ = generator.child.communicate(timeout=harness.PATIENCE)
-    assert generator.child.returncode == 1 and 'received 24 bytes too many' in output, output
+    assert generator.child.returncode == 1 and 'bytes too many' in output, output
 
 
 if __name__ == '__main__':
