@@ -72,8 +72,6 @@ void network::carry(segment_header header, std::span<const std::string_view> buf
     ++counts_.retransmissions;
     own.owes_ack = true;
     acks_.push_back(header.client);
-  } else if (fresh == 0) {
-    ++counts_.acks_out;
   }
   do {
     const std::size_t part = std::min(fresh, coalesced_bytes_max);

@@ -18,7 +18,6 @@ class network {
   struct counts {
     std::uint64_t packets_in = 0;
     std::uint64_t packets_out = 0;  ///< before segmentation by the NIC
-    std::uint64_t acks_out = 0;     ///< those of them without data
     std::uint64_t retransmissions = 0;
     std::uint64_t full_rings = 0;  ///< polls that have found the receive ring full
   };

@@ -50,9 +50,8 @@ void on_new_phase(model& self) {
     };
     fake::say("result {" + self.load.report() + member("packets_in", self.measured.packets_in) +
               member("packets_out", self.measured.packets_out) +
-              member("acks_out", self.measured.acks_out) +
               member("retransmissions", self.measured.retransmissions) +
-              member("full_rings", self.measured.full_rings) + "}");
+              member("full rings", self.measured.full_rings) + "}");
     std::_Exit(0);
   }
 }

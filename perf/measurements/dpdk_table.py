@@ -63,6 +63,11 @@ def times(options: Options, title: str) -> Row:
     def median(name: str, key: str) -> float:
         return rounds.median(run[key] for run in results[name])
 
+    def packets(name: str) -> str:
+        return ', '.join([
+            series(round(median(name, key), 3) for key in ('packets_in', 'packets_out')),
+            *(key for key in ('full rings', 'retransmissions') if median(name, key))])
+
     load, program = ROWS[title], options.path_of('binary')
     on_rings = functools.partial(ice.on_rings, options, load.settings)
     on_sockets = functools.partial(ice.on_sockets, options, load.settings)
@@ -83,10 +88,7 @@ def times(options: Options, title: str) -> Row:
                               for before, now in zip(results[BEFORE], results[WIREBIRD]))
         most = load.ratio_max if machine.version_of(options.before) == TARGET_RELEASE else RATIO_MAX
         cells += [f'{ratio:.2f}', f'{most}: {options.check(ratio <= most, title)}']
-    packets = series(round(median(WIREBIRD, key), 3) for key in ('packets_in', 'packets_out'))
-    return title, *cells, packets + ''.join(
-        f', {key.replace("_", " ")}' for key in ('full_rings', 'retransmissions')
-        if median(WIREBIRD, key))
+    return title, *cells, ' → '.join(map(packets, results if options.before else [WIREBIRD]))
 
 
 def counts(options: Options, title: str) -> Row:
