@@ -84,20 +84,20 @@ def test_a_job_that_no_connected_member_may_have_reaches_nobody():
 
 
 def test_the_route_rules_of_one_node_hold_for_a_renaming_import():
-    near, far = start_cluster(2, imports('stream', 't.>', more='prefix: p'), 2,
-                              'import: {deny: t.secret}')
+    near, far = start_cluster(2, imports('stream', 't.>', 'o.>', more='prefix: p'), 2,
+                              'import: {deny: "t.>"}')
     # JetStream spreads the consumers, so some deliver from the far node's own replica.
-    filters = 3 * ['p/t/+'] + ['$share/g/p/t/+', '$share/h/p/t/+']
+    filters = 3 * ['p/+/+'] + ['$share/g/p/+/+', '$share/h/p/+/+']
     devices = [far.device(user='b').subscribe(each, qos=1) for each in filters]
     permitted = near.device(user='b').subscribe('p/t/secret', qos=1)
     reader, publisher = far.client('b').subscribe('>'), near.device(user='a')
     for leader, qos in (near, 1), (far, 0):
         move_leader(leader.client('b'))
-        publisher.publish('t/secret', 'private', 1).publish('t/open', 'open', 1)
+        publisher.publish('t/secret', 'private', 1).publish('o/open', 'open', 1)
         expect(permitted.take()[1:3], ('private', qos))
         expect({each.take().body for each in devices}, {'open'})
-    assert not any('private' in one.body for each in (*devices, reader)
-                   for one in each.flush().messages)
+    expect([one for each in (*devices, reader) for one in each.flush().messages
+            if 'private' in one.body], [])
 
 
 def check_refused_deliveries(hub, source, site):

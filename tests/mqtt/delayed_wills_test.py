@@ -162,7 +162,7 @@ def check_adopted_wills():
     # The adopter answers each envelope with a valid signature, even if it refuses the will.
     answers = third.client('a').subscribe('$MQTT.JSA.*.WA')
     settle([answers], [second.client('a')])
-    observer.publish(envelope.subject, 'fake').flush()
+    observer.publish(envelope.subject, 'fake')
     for each in second, third:
         assert each.reload_with('publish: "s.*"', 'publish: other')
     for name in 'denied', 'clean':
