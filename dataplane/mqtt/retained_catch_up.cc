@@ -11,6 +11,12 @@ constexpr duration catch_up_delay = 500ms;
 constexpr duration catch_up_delay_max = 4s;
 constexpr std::size_t catch_up_keys_max = 100'000;
 
+/// A check says nothing about a filter that was added while it ran.
+bool was_added_before(const retained_catch_up::filter& one, instant checked_at,
+                      const mqtt_rules& rules) noexcept {
+  return one.until - rules.api_timeout < checked_at;
+}
+
 }  // namespace
 
 void retained_catch_up::prepare(mqtt_session& session) {
@@ -50,7 +56,7 @@ void retained_catch_up::load(std::uint64_t last, instant checked_at) {
   std::vector<std::string> patterns;
   std::uint64_t after = last;
   for (const auto& [sid, each] : filters_) {
-    if (each.covered >= last) continue;
+    if (each.covered >= last || !was_added_before(each, checked_at, store_.rules())) continue;
     sids.push_back(sid);
     patterns.push_back(each.subject);
     after = std::min(after, each.covered);
@@ -81,7 +87,8 @@ void retained_catch_up::load(std::uint64_t last, instant checked_at) {
 
 void retained_catch_up::finish(std::uint64_t last, instant checked_at) {
   for (auto& [sid, each] : filters_) {
-    each.covered = std::max(each.covered, last);
+    if (was_added_before(each, checked_at, store_.rules()))
+      each.covered = std::max(each.covered, last);
     if (each.until <= checked_at) client_->subscriber.settle(sid);
   }
   std::erase_if(filters_, [=](const auto& each) { return each.second.until <= checked_at; });

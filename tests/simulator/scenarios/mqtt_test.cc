@@ -260,6 +260,28 @@ TEST(mqtt_server, that_never_returns_leaves_no_consumer_of_a_clean_session) {
   EXPECT_EQ(engine.consumers(), 1U);
 }
 
+TEST(mqtt_server, repeats_a_failed_lookup_that_ends_during_the_catch_up_of_another_filter) {
+  simulation sim(1, {{.has_mqtt = true, .has_engine = true}, {}});
+  storage_engine& engine = sim.keep<storage_engine>(sim, 0U);
+  sim.connect_as<mqtt_client>(0, {}).publish("door", 1, true);
+  engine.delay = 100ms;
+  for (duration pause = 600ms; pause < 1400ms; pause += 100ms) {
+    auto& reader = sim.connect_as<mqtt_client>(0, {});
+    sim.settle();
+    engine.fault = [left = 2](const engine_message& request) mutable {
+      const bool fails = request.subject.ends_with("GET.$MQTT_rmsgs") &&
+                         request.payload.find(left == 2 ? "other" : "door") != std::string::npos &&
+                         left-- > 0;
+      return fails ? storage_fault::unavailable : storage_fault::none;
+    };
+    reader.subscribe("other");
+    sim.run(pause);
+    reader.subscribe("door");
+    sim.run(10s);
+    EXPECT_EQ(reader.received.size(), 1U) << pause / 1ms;
+  }
+}
+
 /// The timers of MQTT 5 sessions whose devices have left.
 class mqtt_timers : public ::testing::Test {
  protected:
