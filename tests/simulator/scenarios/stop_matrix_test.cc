@@ -27,8 +27,6 @@ struct matrix_row {
   std::array<unsigned, 4> released_in_30_s, released_in_2_min;
 };
 
-// A pair has no rows for `none` and `one_to_four`: guarantee 9 makes such a member idle for a whole
-// grace period if there is time for that, which overloads the other one from 50 % on.
 constexpr matrix_row matrix_rows[] = {
     {14, 10, no_reply_subject, fast, {0, 0, 97, 304}, {0, 0, 0, 3}},
     {14, 10, no_reply_subject, slow, {0, 0, 0, 113}, {0, 0, 0, 27}},
@@ -62,12 +60,24 @@ constexpr matrix_row matrix_rows[] = {
     {2, 1, two, slow, {0, 0, 0, 85}, {0, 0, 0, 85}},
     {2, 1, most, fast, {0, 0, 0, 348}, {0, 0, 0, 348}},
     {2, 1, most, slow, {0, 0, 0, 28}, {0, 0, 0, 28}},
+    // Version 0.3.0 was not measured for these, so they have the strictest reference.
+    {2, 1, none, fast, {}, {}},
+    {2, 1, none, slow, {}, {}},
+    {2, 1, one_to_four, fast, {}, {}},
+    {2, 1, one_to_four, slow, {}, {}},
 };
 
 struct matrix_cell {
   group_shape shape;
   unsigned released_per_mille;
 };
+
+/// If nothing shows that a request is finished, guarantee 9 makes its member idle for a whole grace
+/// period. The other member of a pair then has twice its load.
+bool overloads_partner(const group_shape& shape) {
+  return shape.members == 2 && shape.load_percent > 50 &&
+         (shape.answers == none || shape.answers == one_to_four);
+}
 
 bool is_in_short_selection(const group_shape& shape) {
   return shape.members == 8 && shape.load_percent == 50 && shape.service_time == fast &&
@@ -117,9 +127,10 @@ TEST_P(stop_matrix, misses_hardly_more_than_the_better_reference) {
   const stop_result ours = sum_of_stops(shape, runs, stop_schedule::wirebird);
   std::cout << GetParam() << ": " << ours.missed << " of " << ours.requests << " missed, "
             << ours.lost << " lost, " << ours.length / runs / 1s << " s\n";
-  if (shape.load_percent <= light_load_percent_max) {
+  if (shape.load_percent <= light_load_percent_max || overloads_partner(shape)) {
     EXPECT_EQ(ours.lost, 0U);
   }
+  if (overloads_partner(shape)) return;
   const double excess = missed_percent(ours) - 1;
   if (excess <= 0) return;  // no reference can be better than 0
   EXPECT_LE(excess, GetParam().released_per_mille / 10.0);
