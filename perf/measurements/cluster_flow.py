@@ -5,6 +5,8 @@ burst    A burst reaches a slow subscriber on another node, beside requests betw
          No message may be lost.
 frozen   One of three nodes is frozen. Queue requests may be lost for at most 3 s.
 scaling  Callgrind counts the instructions of each worker of two nodes in memory.
+duplex   Two nodes of 16 workers exchange messages of 8 KiB. The CPU time of the busiest thread is
+         compared with that for `connections_per_peer: 1`, in alternating bursts.
 
 The nodes may use all CPUs.
 """
@@ -15,7 +17,7 @@ import signal
 import time
 from multiprocessing.connection import Connection
 
-from common import callgrind, percentiles, processes
+from common import callgrind, percentiles, processes, usage
 from common.options import Options, Parser
 from common.processes import Failure
 from common.rounds import Figures, Metric, side_by_side
@@ -24,6 +26,7 @@ from tests import harness
 from tests.links.burst import read_burst, start_burst
 
 LOSS_SECONDS_MAX = 3
+DUPLEX_RATIO_MAX = 0.75
 
 
 def add_options(parser: Parser) -> None:
@@ -31,7 +34,7 @@ def add_options(parser: Parser) -> None:
     parser.program('--program', 'perf/message_path')
     parser.rounds(1)
     parser.number('--workers', 2)
-    parser.number('--megabytes', 300, 5, 'of the burst')
+    parser.number('--megabytes', 300, 5, 'of the burst, and of each duplex direction')
     parser.number('--rates', [5, 20, 200], [20], "the reader's MB/s")
     parser.number('--frozen-seconds', 2.0 * LOSS_SECONDS_MAX, 0.3)
     parser.number('--counted-workers', [2, 8], [2], 'for scaling: 2 or 8')
@@ -113,7 +116,46 @@ def scaling(options: Options, _server: str) -> Figures:
     return figures
 
 
-PARTS = {'burst': burst, 'frozen': frozen, 'scaling': scaling}
+class DuplexPair:
+    """Two nodes, each with six publishers and the subscribers of the other node's six."""
+
+    BODY, BURST = b' 8192\r\n' + bytes(8192) + b'\r\n', 32
+
+    def __init__(self, program: str, setting: str, connections: int) -> None:
+        ports = harness.free_port(), harness.free_port()
+        self.nodes = [harness.Server(program, workers=16, config=f'''
+            cluster {{ name: c, listen: "127.0.0.1:{port}", connections_per_peer: {setting}
+                      routes: ["nats://127.0.0.1:{ports[0]}"] }}''') for port in ports]
+        harness.wait_for('the connections', lambda: all(
+            node.samples('route_connections') == [connections] for node in self.nodes))
+        self.publishers = [self.nodes[i % 2].client() for i in range(12)]
+        self.readers = [self.nodes[1 - i % 2].client().subscribe(f's{i}') for i in range(12)]
+        harness.settle(self.publishers, self.readers)
+        self.times_at_start = usage.thread_times(*self.nodes)
+
+    def exchange(self) -> None:
+        for index, publisher in enumerate(self.publishers):
+            publisher.send((b'PUB s%d' % index + self.BODY) * self.BURST)
+        for reader in self.readers * self.BURST:
+            reader.take()
+
+    def busiest_nanoseconds(self) -> int:
+        return max(total - self.times_at_start.get(thread, 0)
+                   for thread, total in usage.thread_times(*self.nodes).items())
+
+
+@processes.scope()
+def duplex(options: Options, program: str) -> Figures:
+    single, separate = DuplexPair(program, '1', 1), DuplexPair(program, 'auto', 2)
+    for _ in range(0, options.megabytes * 10**6, 6 * DuplexPair.BURST * len(DuplexPair.BODY)):
+        single.exchange()
+        separate.exchange()
+    return {Metric('the busiest thread at 8 KiB, relative to one connection',
+                   limit=DUPLEX_RATIO_MAX):
+            separate.busiest_nanoseconds() / single.busiest_nanoseconds()}
+
+
+PARTS = {'burst': burst, 'frozen': frozen, 'scaling': scaling, 'duplex': duplex}
 
 
 def measure(options: Options) -> Output:
