@@ -127,6 +127,27 @@ TEST_P(data_connection, keeps_the_order_while_either_node_stops) {
   }
 }
 
+TEST_P(data_connection, loses_no_request_in_a_planned_stop) {
+  node_options distant = with_connections(GetParam());
+  distant.wire.delay = 5ms;
+  for (const std::size_t leaving : {0U, 2U}) {  // it has accepted or dialled both its routes
+    simulation sim(leaving, {distant, distant, distant});
+    sim.run_until([&] { return sim.has_all_data_connections(); });
+    for (unsigned worker = 0; worker < node_workers; ++worker)
+      sim.connect(leaving, {.worker = worker}).serve("work", "q", 300ms);
+    sim.connect(2 - leaving).serve("work", "q");
+    nats_client& requester = sim.connect(1);
+    sim.settle();
+    std::size_t requests = 0;
+    sim[leaving].enter_lame_duck(1s, 4s);
+    for (; !sim[leaving].has_stopped() && requests < 2000; ++requests, sim.run(10ms))
+      requester.request("work");
+    sim.settle();
+    EXPECT_TRUE(sim[leaving].has_stopped());
+    EXPECT_EQ(requester.received, requests);
+  }
+}
+
 TEST_P(data_connection, keeps_a_request_behind_the_sub_of_its_inbox) {
   for (const bool fills_lane : {false, true}) {
     simulation sim(1, {with_connections(GetParam()), with_connections(GetParam())});

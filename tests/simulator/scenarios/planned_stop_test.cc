@@ -62,31 +62,6 @@ TEST(planned_stop, slow_members_on_all_workers_answer_through_an_import) {
   }
 }
 
-TEST(planned_stop, loses_no_request_with_separate_directions_or_shared_connections) {
-  for (const unsigned connections : {1U, 2U})
-    for (const std::size_t leaving : {0U, 2U}) {  // it has accepted or dialled both its routes
-      node_options options = distant(4);
-      options.configure = [=](broker::options& rules) {
-        rules.route.connections_max = connections;
-        rules.route.separating_workers_min = 4;
-      };
-      simulation sim(connections, {options, options, options});
-      sim.run_until([&] { return sim.has_all_data_connections(); });
-      add_members(sim, leaving, 4);
-      add_members(sim, 2 - leaving, 1);
-      nats_client& requester = sim.connect(1);
-      sim.settle();
-      sim.script.every(20ms, [&requester] {
-        requester.request("work");
-        return true;
-      });
-      sim[leaving].enter_lame_duck(grace, length);
-      sim.run_until([&] { return sim[leaving].has_stopped(); }, 30s);
-      sim.settle();
-      EXPECT_EQ(unanswered(sim), 0);
-    }
-}
-
 TEST(planned_stop, a_member_behind_a_gateway_takes_over) {
   simulation sim(1, {{.workers = 2, .has_gateways = true},
                      {.cluster = 1, .has_gateways = true},
