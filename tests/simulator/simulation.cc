@@ -202,6 +202,9 @@ bool simulation::has_all_links() const {
       const auto is_established = [&each](const core& at) {
         return at.self.port->tcp.status_of({each.local, each.remote}).is == tcp::state::established;
       };
+      // A route outlives a broken data connection for a moment.
+      for (const broker::route_summary& link : one->route_connections())
+        if (link.flow.is_silent != 0 && link.identity.remote == each.remote) return false;
       // Only the accepting end of a cut has a unique peer.
       if (each.local.port < each.remote.port
               ? std::ranges::count(peers, each.remote) > 0
@@ -223,7 +226,8 @@ bool simulation::has_all_data_connections() const {
   return has_all_links() && std::ranges::all_of(running, [&](const node* one) {
            std::size_t wanted = 0;
            for (const node* const other : running)
-             if (other != one && other->options.cluster == one->options.cluster)
+             if (other != one && other->options.cluster == one->options.cluster &&
+                 one->rules().route.connections_max > 0 && other->rules().route.connections_max > 0)
                wanted += protocol::layout_of(offer_of(*one), offer_of(*other)).connections;
            return one->route_connections().size() == wanted;
          });

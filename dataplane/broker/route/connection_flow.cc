@@ -105,7 +105,7 @@ protocol::plane::route_flow_record connection_flow::summary() const noexcept {
           .waits_received = outbound_.waits_received(),
           .worker = with_.worker,
           .is_confirmed = is_confirmed(),
-          .is_silent = silence_ >= peer_silence_max};
+          .is_silent = silence_ >= peer_silence_max || closes_for_.has_value()};
 }
 
 }  // namespace wirebird::broker
