@@ -181,6 +181,19 @@ def test_a_burst_waits_for_the_storage_engine_of_another_node():
         expect(sum(each.samples('broker_engine_dropped_msgs_total')), 0)
 
 
+def test_a_replicated_stream_works_across_separate_directions():
+    servers = cluster([WIREBIRD] * 3, lambda _: jetstream(), workers=8)
+    wait_for('the connections', lambda: all(
+        each.samples('route_connections') == [2, 2] for each in servers))
+    clients = [each.client() for each in servers]
+    stream = json.dumps({'name': 'S', 'subjects': ['s'], 'storage': 'memory', 'num_replicas': 3})
+    repeat(clients[0], '$JS.API.STREAM.CREATE.S', lambda answer: '"config"' in answer.body, stream,
+           despite=[NO_PEERS])
+    for client in clients:
+        repeat(client, 's', lambda answer: '"seq"' in answer.body)
+        assert client.request('nobody').is_no_responders
+
+
 def test_queue_groups_avoid_a_frozen_node_beside_nats_server():
     asking, stopping, foreign = cluster([WIREBIRD, WIREBIRD, newest()], workers=2)
     wait_for_connections(asking, 1, 'c2')

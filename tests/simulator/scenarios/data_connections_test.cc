@@ -36,9 +36,11 @@ broker::route_summary connection_of(const node& at, bool is_data) {
 /// Node 1 has dialled node 0, and its data connections wait for open().
 class opening_route {
  public:
-  opening_route(std::uint64_t seed, unsigned connections)
+  opening_route(std::uint64_t seed, unsigned connections, unsigned slowdown = 1)
       : sim(seed, {with_connections(connections)}) {
-    sim.add_node(with_connections(connections));
+    node_options dialler = with_connections(connections);
+    dialler.slowdown = slowdown;
+    sim.add_node(dialler);
     sim.run_until([this] { return sim.has_all_links(); });
     sim[0].freeze_control(opening_delay);
     opens_at_ = sim.now() + opening_delay;
@@ -47,7 +49,6 @@ class opening_route {
       nats_client& reader = sim.connect(0, {.worker = worker});
       reader.subscribe("step.*");
       reader.subscribe("step.*", "group");
-      // Wide fan-outs are unfinished when their worker switches, and choose a member afterwards.
       nats_client& crowd = sim.connect(1, {.worker = worker});
       for (int i = 0; i < 200; ++i) crowd.send("SUB step.wide w" + std::to_string(i) + "\r\n");
     }
@@ -63,6 +64,16 @@ class opening_route {
       sim.run(sim.time.any_time_below(600us));
       each->freeze_worker(static_cast<unsigned>(sim.choices().below(node_workers)), 1ms);
     }
+  }
+
+  /// Wide fan-outs are unfinished when their worker switches, and choose a member afterwards.
+  void open_during_wide_messages() {
+    sim.run(opens_at_ - 500us - sim.now());
+    for (nats_client* const writer : writers_)
+      for (int i = 0; i < 100; ++i) {
+        writer->publish("step.wide");
+        writer->publish("step.narrow");
+      }
   }
 
   /// A PONG confirms each step before another publisher takes the next one.
@@ -99,16 +110,45 @@ TEST_P(data_connection, keeps_the_order_while_it_opens) {
   }
 }
 
+TEST_P(data_connection, keeps_the_order_of_unfinished_fanouts) {
+  for (auto [seed, last] = support::seeds_up_to(4); seed <= last; ++seed) {
+    opening_route route(seed, GetParam(), 60);
+    route.open_during_wide_messages();
+    route.sim.settle();
+    EXPECT_GT(route.sim[1].count("fanouts_split"), 100U);
+    EXPECT_GT(connection_of(route.sim[1], true).traffic.out_msgs, 0U);
+  }
+}
+
+TEST_P(data_connection, keeps_the_order_when_the_next_route_opens_before_its_worker_runs) {
+  for (auto [seed, last] = support::seeds_up_to(3); seed <= last; ++seed) {
+    simulation sim(seed, {with_connections(GetParam()), with_connections(GetParam())});
+    const broker::route_summary accepted = connection_of(sim[0], false);
+    const endpoint listener = connection_of(sim[1], false).identity.remote;
+    sim.connect(0, {.worker = accepted.flow.worker}).subscribe("step");
+    nats_client& writer = sim.connect(1, {.worker = connection_of(sim[1], true).flow.worker});
+    sim.settle();
+    sim.script.every(20ms, [&writer] {
+      writer.publish("step");
+      return true;
+    });
+    sim.run(50ms);
+    sim[0].freeze_worker(connection_of(sim[0], true).flow.worker, 2s);
+    sim.run(50ms);
+    sim.checks.on_link_fault();
+    sim.network.cuts = {{listener, accepted.identity.remote, true},
+                        {accepted.identity.remote, listener, true}};
+    sim.run(2500ms);
+    EXPECT_FALSE(sim[0].closed_links.empty());
+  }
+}
+
 TEST_P(data_connection, keeps_the_order_when_a_connection_breaks) {
   for (auto [seed, last] = support::seeds_up_to(3); seed <= last; ++seed) {
     opening_route route(seed, GetParam());
     simulation& sim = route.sim;
     route.open();
     sim.run(sim.time.any_time_below(3ms));
-    // The last messages wait for their worker until the next route has opened.
-    if (seed % 2 == 0) sim[0].freeze_worker(connection_of(sim[0], true).flow.worker, 2s);
-    route.step(5);
-    sim.run(200us);
     sim.cut_link();
     for (int i = 0; i < 30; ++i, sim.run(100ms)) route.step(2);
     sim.settle();
@@ -132,7 +172,6 @@ TEST_P(data_connection, loses_no_request_in_a_planned_stop) {
   distant.wire.delay = 5ms;
   for (const std::size_t leaving : {0U, 2U}) {  // it has accepted or dialled both its routes
     simulation sim(leaving, {distant, distant, distant});
-    sim.run_until([&] { return sim.has_all_data_connections(); });
     for (unsigned worker = 0; worker < node_workers; ++worker)
       sim.connect(leaving, {.worker = worker}).serve("work", "q", 300ms);
     sim.connect(2 - leaving).serve("work", "q");
@@ -149,25 +188,43 @@ TEST_P(data_connection, loses_no_request_in_a_planned_stop) {
 }
 
 TEST_P(data_connection, keeps_a_request_behind_the_sub_of_its_inbox) {
-  for (const bool fills_lane : {false, true}) {
-    simulation sim(1, {with_connections(GetParam()), with_connections(GetParam())});
-    sim.run_until([&] { return sim.has_all_data_connections(); });
-    sim.connect(0).serve("service");
+  simulation sim(1, {with_connections(GetParam()), with_connections(GetParam())});
+  sim.connect(0).serve("service");
+  for (unsigned worker = 0; worker < node_workers; ++worker) {
+    nats_client& requester = sim.connect(1, {.worker = worker});
+    sim.settle();
+    requester.publish("service");  // takes the fence for all earlier interest
+    sim.run(1ms);
+    sim[1].freeze_worker(connection_of(sim[1], false).flow.worker, 20ms);
+    const message& request = requester.request("service");
+    sim.settle();
+    EXPECT_EQ(request.responses, 1U) << worker;
+  }
+}
+
+TEST_P(data_connection, keeps_a_message_behind_interest_that_waits_for_a_full_lane) {
+  simulation sim(1, {with_connections(GetParam()), with_connections(GetParam())});
+  nats_client& service = sim.connect(0);
+  service.subscribe("service");
+  for (unsigned worker = 0; worker < node_workers; ++worker) {
     const unsigned route_worker = connection_of(sim[1], false).flow.worker;
-    sim.connect(1, {.worker = route_worker}).subscribe("filler");
-    for (unsigned worker = 0; worker < node_workers; ++worker) {
-      nats_client& requester = sim.connect(1, {.worker = worker});
-      nats_client& neighbour = sim.connect(1, {.worker = worker});
-      sim.settle();
-      requester.publish("service");  // takes the fence for all earlier interest
-      sim.run(1ms);
-      sim[1].freeze_worker(route_worker, 20ms);
-      for (int i = 0; fills_lane && i < 400; ++i) neighbour.subscribe("n." + std::to_string(i));
-      sim.run(1ms);
-      const message& request = requester.request("service");
-      sim.settle();
-      EXPECT_EQ(request.responses, 1U) << worker;
-    }
+    if (worker == route_worker) continue;
+    const std::string inbox = "late." + std::to_string(worker);
+    service.on_message = [&service, inbox](const delivery&) { service.publish(inbox); };
+    nats_client& filler = sim.connect(1, {.worker = worker});
+    nats_client& listener = sim.connect(1, {.worker = worker});
+    nats_client& caller = sim.connect(1, {.worker = worker});
+    sim.settle();
+    sim[1].freeze_worker(route_worker, 20ms);
+    for (int i = 0; i < 400; ++i) filler.subscribe(inbox + "." + std::to_string(i));
+    sim.run(2ms);
+    listener.subscribe(inbox);
+    sim.run(1ms);
+    caller.publish("service");
+    sim.run(1ms);
+    sim[1].freeze_worker(worker, 40ms);
+    sim.settle();
+    EXPECT_EQ(listener.received, 1U) << worker;
   }
 }
 
@@ -186,7 +243,6 @@ TEST_P(data_connection, reaches_queue_members_behind_a_leaf_node_from_every_work
 
 TEST_P(data_connection, is_avoided_by_all_workers_while_it_is_silent) {
   simulation sim(1, {with_connections(GetParam()), with_connections(GetParam())});
-  sim.run_until([&] { return sim.has_all_data_connections(); });
   sim.connect(0).subscribe("work", "q");
   nats_client& near = sim.connect(1);
   near.subscribe("work", "q");

@@ -75,7 +75,6 @@ class tier_run {
                                                         : load::traffic_kind::jobs,
                  "load"),
         sim_(1, nodes_of(load)) {
-    sim_.run_until([this] { return sim_.has_all_data_connections(); });
     find_places();
     if (has_requests())
       add_requesters();
