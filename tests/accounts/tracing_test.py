@@ -4,7 +4,7 @@
 import json
 
 from tests.accounts.named_client import Client
-from tests.harness import expect, newest, nodes
+from tests.harness import expect, newest, nodes, wait_for
 from tests.harness.nodes import BINARY, Node
 
 ACCOUNTS = '''accounts {
@@ -84,6 +84,7 @@ def test_the_event_of_a_fan_out_over_several_iterations_has_a_bounded_size():
     event = sender.trace('t', ONLY)['n']
     expect(set(steps(event)), {'in 0 sender A t', 'eg 0 reader t'})
     assert 500_000 < len(json.dumps(event)) < 1 << 20
+    wait_for('the count', lambda: sum(node.samples('broker_traces_cut_total')) == 1)
     reader.execute('')
     expect(reader.messages, [])
 

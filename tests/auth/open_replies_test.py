@@ -1,5 +1,7 @@
 """What the server remembers for replies grows with the traffic, within its account's memory."""
 
+import itertools
+
 from tests.auth.private_inboxes_test import users
 from tests.harness import WIREBIRD, Client, Server, expect, main, settle, wait_for
 from tests.harness.mqtt5 import publish_packet
@@ -8,7 +10,7 @@ from tests.links.supercluster import Site
 from tests.mqtt.brokers import Broker, accounts
 
 SERVICE = 'permissions: {subscribe: work, allow_responses: {expires: "1h"}}'
-SMALL = 'memory_limit: 128MB\n'
+SMALL = 'dataplane { memory_limit: 128MB }\n'
 TENANTS = 'authorization { timeout: 60 }\naccounts {\n' + ''.join(
     f'''{name} {{ imports: [{{service: {{account: S, subject: "far.{name}"}}}}]
         users: [{{user: {name}, password: {name}}},
@@ -80,7 +82,7 @@ def test_a_flood_through_a_gateway_is_counted() -> None:
     greedy, modest = east.client('greedy'), east.client('modest')
     settle([greedy], [deaf])
     settle([modest, service], [modest, service])
-    turns = iter(range(100))
+    turns = itertools.count()
 
     def flood() -> float:
         # Only the reply subjects of a new subscription get a prefix.

@@ -39,6 +39,24 @@ TEST_F(small_lanes, message_follows_interest_that_waits_for_room) {
   EXPECT_EQ(reader.take(), "MSG a 1 1\r\nx\r\n");
 }
 
+TEST_F(small_lanes, report_of_a_missing_responder_waits_for_room) {
+  client asker = there.connect_quiet();
+  client service = here.connect_quiet();
+  client subscriber = here.connect_quiet();
+  asker.send("SUB inbox 9\r\n");
+  service.send("SUB * 1\r\n");
+  settle();
+  there.begin_step();
+  service.send("UNSUB 1\r\n");
+  fill(subscriber);
+  asker.on_wire().send_admitted("PUB service inbox 0\r\n\r\n");
+  there.end_step();
+  here.step();
+  EXPECT_EQ(here.counts().no_responders_delayed.value(), 1U);
+  settle();
+  EXPECT_EQ(asker.take(), no_responders);
+}
+
 TEST_F(small_lanes, subscribing_client_reads_nothing_until_the_lane_has_room) {
   client subscriber = here.connect_quiet();
   fill(subscriber);
