@@ -26,7 +26,7 @@ subscribe_verdict apply_deny_list(const rule_list& deny, std::string_view subjec
 
 }  // namespace
 
-bool may_publish(const permissions& of, std::string_view subject) noexcept {
+[[gnu::flatten]] bool may_publish(const permissions& of, std::string_view subject) noexcept {
   const permission& rules = of.publish;
   const bool open = rules.allow.empty() && !of.responses;
   return (open || rules.allow.has<rule_relation::matches>(without_queue, subject)) &&
@@ -47,8 +47,8 @@ subscribe_verdict may_subscribe(const permissions& of, std::string_view subject,
              : subscribe_verdict::refused;
 }
 
-bool may_deliver(const permission& rules, std::string_view subject,
-                 std::string_view queue) noexcept {
+[[gnu::flatten]] bool may_deliver(const permission& rules, std::string_view subject,
+                                  std::string_view queue) noexcept {
   return !rules.deny.has<rule_relation::matches>(denying_kinds, subject, queue);
 }
 

@@ -112,8 +112,10 @@ rule_index::node_id rule_index::find_child(node_id parent, std::string_view toke
   return child;
 }
 
-rule_index::findings rule_index::find(rule_relation relation, std::string_view subject,
-                                      std::string_view queue, unsigned enough) const noexcept {
+[[gnu::noinline]] rule_index::findings rule_index::find(rule_relation relation,
+                                                        std::string_view subject,
+                                                        std::string_view queue,
+                                                        unsigned enough) const noexcept {
   search state{{}, relation, protocol::is_well_formed(queue) ? queue : std::string_view(), enough};
   if (!nodes_.empty() && (relation != rule_relation::matches || protocol::is_well_formed(subject)))
     walk({0, protocol::tokens(subject).begin()}, state);

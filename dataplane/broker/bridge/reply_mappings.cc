@@ -56,9 +56,10 @@ void reply_mappings::clear() {
   }
 }
 
-reply_mapping& reply_mappings::open(account_state& payer, std::uint64_t connection,
-                                    std::string_view subject, std::string_view reply,
-                                    std::size_t extra_bytes) {
+[[gnu::flatten]] reply_mapping& reply_mappings::open(account_state& payer, std::uint64_t connection,
+                                                     std::string_view subject,
+                                                     std::string_view reply,
+                                                     std::size_t extra_bytes) {
   auto mapping = std::make_unique<reply_mapping>(*this);
   // A client of the exporter that did not get the request cannot guess its reply subject.
   const std::array<std::uint64_t, 2> words{id_context, ++opened_};
@@ -94,10 +95,14 @@ void reply_mappings::append_prefix(std::string& out, std::uint32_t inbox) const 
 
 [[gnu::flatten]] void reply_mappings::append_subject(std::string& out,
                                                      const reply_mapping& mapping) const {
-  std::array<char, id_letters> token{};
-  spell_bits(mapping.id, token);
-  append_prefix(out, mapping.inbox);
-  out.append(token.data(), token.size());
+  std::array<char, 1 + id_letters> tail{'.'};
+  spell_bits(mapping.id, std::span(tail).subspan(1));
+  if (mapping.inbox == 0) [[likely]] {
+    out.append(prefix_).append(tail.data(), tail.size());
+  } else {
+    append_prefix(out, mapping.inbox);
+    out.append(tail.data() + 1, id_letters);
+  }
   if (mapping.sample != nullptr) out.append(with_.latency.reply_suffix());
 }
 

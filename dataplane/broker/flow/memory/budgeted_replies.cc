@@ -23,14 +23,11 @@ class budgeted_replies final : public reply_store, private timer {
 
   void add(const reply_holder& holder, std::uint64_t key, std::unique_ptr<reply_entry> added,
            std::size_t bytes) override {
-    const auto is_latest = [&] { return latest_ != nullptr && latest_->holder == holder; };
-    reply_share& share = is_latest() ? latest_->share : share_of(holder);
     reply_entry& entry = *added.release();
     entry.bytes = static_cast<std::uint32_t>(bytes + entry_overhead_bytes);
+    if (latest_ == nullptr || latest_->holder != holder) switch_to(holder);
+    reply_share& share = latest_->share;
     share.make_space(entry.bytes);
-    if (!is_latest())
-      if (reply_holding* const before = std::exchange(latest_, &share.find_or_add(holder)))
-        remove_if_empty(*before);
     entry.holding = latest_;
     entry.key = key;
     entry.kind = holder.kind;
@@ -51,9 +48,9 @@ class budgeted_replies final : public reply_store, private timer {
     entry.list_hook<reply_expiry_tag>::unlink();
     entry.expiry = lifetime < duration::zero() || lifetime >= never - now ? never : now + lifetime;
     if (entry.expiry == never) return;
-    expiry_queue& queue = by_lifetime_.try_emplace(lifetime, *this, lifetime).first->second;
-    queue.entries.push_back(entry);
-    if (!queue.is_armed()) schedule(queue, now);
+    if (latest_queue_ == nullptr || latest_queue_->lifetime != lifetime) [[unlikely]]
+      return enqueue(entry, lifetime, now);
+    latest_queue_->entries.push_back(entry);
   }
   void erase(reply_entry& entry) override {
     reply_holding& holding = *entry.holding;
@@ -79,6 +76,7 @@ class budgeted_replies final : public reply_store, private timer {
     for (std::size_t cursor = 0; by_key_.size() > 0;) erase(by_key_.any(cursor));
     latest_ = nullptr;
     shares_.clear();
+    latest_queue_ = nullptr;
     by_lifetime_.clear();
     disarm();
   }
@@ -102,10 +100,12 @@ class budgeted_replies final : public reply_store, private timer {
     intrusive_list<reply_entry, reply_expiry_tag> entries;
   };
 
-  reply_share& share_of(const reply_holder& holder) {
+  [[gnu::noinline]] void switch_to(const reply_holder& holder) {
     accounts::account_record& payer =
         holder.account == nullptr ? unknown_account_ : *holder.account;
-    return shares_.try_emplace(holder.account, *this, with_, payer).first->second;
+    reply_share& share = shares_.try_emplace(holder.account, *this, with_, payer).first->second;
+    if (reply_holding* const before = std::exchange(latest_, &share.find_or_add(holder)))
+      remove_if_empty(*before);
   }
   reply_holding* holding_of(const reply_holder& holder) noexcept {
     if (latest_ != nullptr && latest_->holder == holder) return latest_;
@@ -114,6 +114,11 @@ class budgeted_replies final : public reply_store, private timer {
   }
   void remove_if_empty(reply_holding& holding) noexcept {
     if (holding.entries.empty() && &holding != latest_) holding.share.remove(holding);
+  }
+  [[gnu::noinline]] void enqueue(reply_entry& entry, duration lifetime, instant now) {
+    latest_queue_ = &by_lifetime_.try_emplace(lifetime, *this, lifetime).first->second;
+    latest_queue_->entries.push_back(entry);
+    if (!latest_queue_->is_armed()) schedule(*latest_queue_, now);
   }
   void schedule(expiry_queue& queue, instant now) noexcept {
     const instant next = queue.entries.front().expiry;
@@ -126,6 +131,7 @@ class budgeted_replies final : public reply_store, private timer {
       if (!oldest.holding->is_released()) oldest.on_expired(now);
       if (oldest.expiry <= now) erase(oldest);
     }
+    latest_queue_ = nullptr;
     by_lifetime_.erase(by_lifetime_.find(queue.lifetime));
   }
   void on_timer(instant) override {
@@ -139,7 +145,8 @@ class budgeted_replies final : public reply_store, private timer {
   accounts::account_record unknown_account_{""};
   hash_index<reply_entry> by_key_;
   std::unordered_map<const accounts::account_record*, reply_share> shares_;
-  std::map<duration, expiry_queue> by_lifetime_;
+  std::map<duration, expiry_queue> by_lifetime_;  ///< each is armed, or runs its timer
+  expiry_queue* latest_queue_ = nullptr;
   intrusive_list<reply_holding, reply_holding> released_;
   reply_holding* latest_ = nullptr;  ///< has got the last entry, and stays even if it is empty
   std::uint64_t holder_numbers_ = 0;
