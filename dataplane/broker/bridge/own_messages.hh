@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
+#include "dataplane/broker/publish/batch_output.hh"
 #include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/stream/scheduler.hh"
 
@@ -11,7 +12,6 @@
 namespace wirebird::broker {
 
 class account_bridge;
-class batch_output;
 class fanout;
 
 /// Messages that the server itself publishes in an account. Streams export them like any other
