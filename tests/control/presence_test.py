@@ -69,7 +69,7 @@ def test_a_client_that_loses_its_login_or_changes_its_account_disconnects():
 
 
 def test_a_flood_of_events_is_counted_and_costs_other_accounts_none():
-    server = Server(config=ACCOUNTS + 'memory_limit: 96MB, max_control_line: 31KB', workers=1)
+    server = Server(config=ACCOUNTS + 'dataplane {memory_limit: 96MB}, max_control_line: 31KB', workers=1)
     flooded, watcher = watch(server), watch(server, 'B')
     flood, clients = [], []
     while not server.has_logged('client events for $SYS'):
@@ -101,7 +101,7 @@ def test_a_lookup_reflects_each_event_and_leaves_the_long_list_alone():
         expect(first, second)
         return first
 
-    for _ in range(3):
+    for closed in 1, 2, 3:
         client = server.client('rare')
         expect(client.errors_of(''.join(f'SUB s.{sid} {sid}\r\n' for sid in range(200))), [])
         watcher.take('$SYS.ACCOUNT.A.CONNECT')
@@ -113,7 +113,9 @@ def test_a_lookup_reflects_each_event_and_leaves_the_long_list_alone():
         client.close()
         watcher.take('$SYS.ACCOUNT.A.DISCONNECT')
         expect([found(cid=client.cid), found(user='rare')], [(702, [])] * 2)
-        expect(server.json_of(f'/connz?state=closed&cid={client.cid}')['num_connections'], 1)
+        for query, count in (f'cid={client.cid}', 1), ('user=rare&acc=A', closed), ('user=a', 0):
+            page = server.json_of('/connz?state=closed&' + query)
+            expect((page['num_connections'], page['total']), (count, closed))
 
 
 def test_events_and_connz_have_whole_names():

@@ -37,7 +37,7 @@ def test_parallel_kicks_all_succeed():
 
 
 def test_a_flood_of_requests_gets_errors_and_other_accounts_get_replies():
-    server = Server(config=ACCOUNTS + 'memory_limit: 96MB', workers=1)
+    server = Server(config=ACCOUNTS + 'dataplane {memory_limit: 96MB}', workers=1)
     flooder, other = server.client('a'), server.client('b')
     ask_at_once(flooder, 'ACCOUNT.PING.STATZ', ['{' + ' ' * 1000 + '}'] * 5000)
     ask_at_once(other, 'ACCOUNT.PING.STATZ', [''] * 300)
@@ -47,7 +47,7 @@ def test_a_flood_of_requests_gets_errors_and_other_accounts_get_replies():
 
 
 def test_a_flood_of_large_replies_closes_nobody():
-    server = Server(config=ACCOUNTS + 'memory_limit: 128MB', workers=1)
+    server = Server(config=ACCOUNTS + 'dataplane {memory_limit: 128MB}', workers=1)
     add_long_report(server)
     flooder, other = server.client('a'), server.client('b')
     ask_at_once(flooder, 'ACCOUNT.PING.CONNZ', ['{"subscriptions":true}'] * 12)

@@ -155,6 +155,7 @@ struct selection {
 
 /// The number of open connections for which is_in_account() holds, without their rows.
 std::size_t count_open(const snapshot& from, const connz_options& options) {
+  if (options.state == connection_state::closed) return 0;
   if (options.account.empty()) return from.clients();
   const std::uint64_t members = from.statistics_of(options.account).clients;
   if (options.account != global_account || options.is_for_account) return members;
@@ -162,6 +163,16 @@ std::size_t count_open(const snapshot& from, const connz_options& options) {
   for (const account_statistics& each : from.account_totals)
     without_login -= std::min(without_login, each.clients);
   return members + without_login;
+}
+
+std::size_t count_closed(const snapshot& from, const connz_options& options) {
+  std::size_t total = 0;
+  row member{};
+  for (const auto& [account, count] : from.closed_counts) {
+    member.account_id = account;
+    if (is_in_account(from, member, options)) total += count;
+  }
+  return total;
 }
 
 selection select(const snapshot& from, const connz_options& options) {
@@ -176,8 +187,9 @@ selection select(const snapshot& from, const connz_options& options) {
   // As in nats-server, `cid` with any state finds closed connections only.
   const bool closed_only = options.cid != 0 && options.state == connection_state::all;
   if (options.state != connection_state::closed) look(from.connections, !closed_only);
-  if (from.is_lookup) made.total = std::max(made.total, count_open(from, options));
   if (options.state != connection_state::open) look(from.closed, true);
+  if (from.is_lookup)
+    made.total = std::max(made.total, count_open(from, options) + count_closed(from, options));
   return made;
 }
 
@@ -231,7 +243,7 @@ page_plan plan_with(connz_options options) {
                                                !options.filter_subject.empty()),
                      .user_tokens = options.with_auth};
   const std::string& name = options.mqtt_client.empty() ? options.user : options.mqtt_client;
-  if (open && (options.cid != 0 || !name.empty())) {
+  if (options.cid != 0 || !name.empty()) {
     wanted.lookup =
         options.cid != 0 ? options.cid : protocol::plane::name_key(options.account, name);
     wanted.accounts = !options.account.empty();

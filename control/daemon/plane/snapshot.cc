@@ -60,6 +60,30 @@ void add_accounts(snapshot& to, const memory_view& memory, bool with_statistics)
       if (row.id < to.account_totals.size()) to.account_totals[row.id] += row;
 }
 
+/// Keeps the closed connections that a key may name, and only counts the others.
+void add_found_closed(snapshot& to, const memory_view& memory,
+                      std::span<const protocol::plane::lookup_key> keys) {
+  using protocol::plane::name_key;
+  to.accounts = memory.directory();
+  const bool has_names = !keys.empty() && keys.back() >= protocol::plane::name_key_bit;
+  const auto has = [keys](std::uint64_t key) { return std::ranges::binary_search(keys, key); };
+  std::vector<std::pair<std::int64_t, std::uint32_t>> ends;  // the time and the account
+  const auto is_wanted = [&](const protocol::plane::connection_row& one) {
+    ends.emplace_back(one.stop_ns, one.account_id);
+    const auto has_name = [&](std::string_view name) {
+      return has(name_key("", name)) || has(name_key(to.account_of(one), name));
+    };
+    return has(one.cid) || (has_names && (one.has_long_name() || has_name(one.whole_user()) ||
+                                          has_name(one.name.view())));
+  };
+  for (std::size_t i = 0; i < memory.workers(); ++i) append(to.closed, memory.closed(i, is_wanted));
+  std::ranges::sort(ends, std::greater());
+  ends.resize(std::min<std::size_t>(ends.size(), to.server.max_closed_clients));
+  for (const auto& each : ends) ++to.closed_counts[each.second];
+  std::erase_if(to.closed,
+                [&](const auto& one) { return ends.empty() || one.stop_ns < ends.back().first; });
+}
+
 user_token_lists index_user_tokens(std::vector<std::string> texts) {
   user_token_lists made{std::move(texts), {}};
   for (std::string_view rest : made.texts) {
@@ -165,7 +189,7 @@ std::int64_t snapshot::wall_ns(std::int64_t monotonic_ns) const noexcept {
 
 snapshot snapshot::take(const memory_view& memory, const rows_wanted& wanted,
                         const std::function<void()>& on_progress,
-                        std::span<const protocol::plane::lookup_key>) {
+                        std::span<const protocol::plane::lookup_key> sorted_keys) {
   snapshot made;
   made.is_lookup = wanted.lookup && memory.has_lookups();
   made.now_ns = nanoseconds_now<std::chrono::system_clock>();
@@ -181,11 +205,12 @@ snapshot snapshot::take(const memory_view& memory, const rows_wanted& wanted,
     made.listing.emplace_back(memory.histogram(protocol::plane::section_id::listing_time, i));
     if (wanted.open)
       append(made.connections, made.is_lookup ? memory.found(i) : memory.connections(i));
-    if (wanted.closed) append(made.closed, memory.closed(i));
+    if (wanted.closed && !made.is_lookup) append(made.closed, memory.closed(i));
     append(made.routes, memory.routes(i));
     add_traffic_rows(made, memory, i, wanted);
     on_progress();
   }
+  if (wanted.closed && made.is_lookup) add_found_closed(made, memory, sorted_keys);
   if (wanted.subscriptions) {
     std::vector<std::string> texts;
     for (std::size_t i = 0; i < memory.workers(); ++i) {

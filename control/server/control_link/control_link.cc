@@ -128,6 +128,7 @@ result<> control_link::make_memory(const memory_budget& budget, std::size_t clos
                               .list_bytes = budget.list_bytes(workers_.size())};
   // One worker may have all clients, and leaf nodes besides. Unused rows take no memory.
   wanted.connections = std::size_t{budget.connections_max()} * 5 / 4 + 1024;
+  wanted.accounts = std::max(wanted.accounts, wanted.connections);
   // Readers also learn from these rows which connections have ended while they listed open ones.
   constexpr std::size_t spare_closed_rows = 256;
   wanted.closed = closed_rows + spare_closed_rows;
