@@ -8,6 +8,7 @@
 namespace wirebird::worker {
 
 void lookup_writer::begin(const broker::broker& from) noexcept {
+  if (current_ != nullptr) return;
   current_.reset(asked_.exchange(nullptr));
   if (current_ == nullptr) return;
   const auto& keys = current_->keys;
@@ -32,7 +33,7 @@ bool lookup_writer::step(const broker::broker& from) noexcept {
       find_next_name(from);
     } else {
       finish();
-      return false;
+      return asked_.load() != nullptr;
     }
   }
   return true;

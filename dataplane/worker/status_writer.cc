@@ -133,7 +133,6 @@ void status_writer::begin(worker& self, std::uint64_t number) noexcept {
   rows_ = (wanted & protocol::plane::wanted_no_rows) == 0;
   paths_ = rows_ && (wanted & protocol::plane::wanted_paths) != 0;
   if (rows_) share_.tokens.clear_open();
-  lookups.begin(self.broker);
   places_left_ = rows_ ? self.broker.places() : 0;
   leaves_left_ = rows_ ? self.broker.leaf_places() : 0;
   rows_written_ = 0;
@@ -255,6 +254,7 @@ bool status_writer::step(worker& self, instant now) noexcept {
     if (asked == done_) return false;
     begin(self, asked);
   }
+  lookups.begin(self.broker);  // also during a long list that control has stopped waiting for
   if (lookups.step(self.broker)) return true;
   if (places_left_ > 0)
     copy_rows(self);

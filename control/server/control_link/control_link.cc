@@ -126,8 +126,10 @@ result<> control_link::make_memory(const memory_budget& budget, std::size_t clos
   status_memory::shape wanted{.workers = workers_.size(),
                               .counter_names = names,
                               .list_bytes = budget.list_bytes(workers_.size())};
-  // One worker may have all clients, and leaf nodes besides. Unused rows take no memory.
-  wanted.connections = std::size_t{budget.connections_max()} * 5 / 4 + 1024;
+  // A worker may have four times its share of the clients and leaf nodes. Unused rows take only
+  // address space.
+  const std::size_t all = std::size_t{budget.connections_max()} * 5 / 4 + 1024;
+  wanted.connections = std::min(all, std::max(wanted.connections, 4 * all / workers_.size()));
   wanted.accounts = std::max(wanted.accounts, wanted.connections);
   // Readers also learn from these rows which connections have ended while they listed open ones.
   constexpr std::size_t spare_closed_rows = 256;

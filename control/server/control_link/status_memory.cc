@@ -88,6 +88,7 @@ status_memory::status_memory(const shape& wanted)
     return;
   }
   memory_ = static_cast<std::uint8_t*>(mapped);
+  madvise(mapped, bytes_, MADV_DONTDUMP);  // a core dump would allocate all unused pages
   closed_ring_ = std::make_unique<worker::closed_ring>(
       worker::closed_ring::memory{.rows = memory_ + closed_.offset,
                                   .rows_per_share = closed_per_share,
