@@ -105,8 +105,8 @@ TEST(system_service, an_account_with_too_many_requests_takes_nothing_from_others
     loop.poll();
     return pages;
   };
-  EXPECT_EQ(ask("ACCOUNT.$G.CONNZ", "_R_.ABCDEF.61", 300), request_queue::running_per_account_max);
-  EXPECT_EQ(ask("ACCOUNT.A.CONNZ", "_R_.ABCDEF.62", 300), request_queue::running_per_account_max);
+  EXPECT_EQ(ask("ACCOUNT.$G.CONNZ", "_R_.ABCDEF.61", 300), 1U);
+  EXPECT_EQ(ask("ACCOUNT.A.CONNZ", "_R_.ABCDEF.62", 300), 1U);
   EXPECT_EQ(ask("SERVER.PING.CONNZ", "inbox", 300), request_queue::running_max);
 }
 

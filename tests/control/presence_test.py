@@ -13,13 +13,14 @@ ACCOUNTS = '''accounts {
 }
 system_account: SYS
 authorization { timeout: 60 }
+write_deadline: "5m"
 '''
 
 
-def crowd(server, count, login='a', **options):
+def crowd(server, count):
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (most, most))
-    return [server.client(login, **options) for _ in range(count)]
+    return [server.client('a') for _ in range(count)]
 
 
 def watch(server, account='A'):
@@ -69,7 +70,8 @@ def test_a_client_that_loses_its_login_or_changes_its_account_disconnects():
 
 
 def test_a_flood_of_events_is_counted_and_costs_other_accounts_none():
-    server = Server(config=ACCOUNTS + 'dataplane {memory_limit: 96MB}, max_control_line: 31KB', workers=1)
+    server = Server(config=ACCOUNTS + 'dataplane {memory_limit: 96MB}, max_control_line: 31KB',
+                    workers=1)
     flooded, watcher = watch(server), watch(server, 'B')
     flood, clients = [], []
     while not server.has_logged('client events for $SYS'):

@@ -39,10 +39,10 @@ def test_parallel_kicks_all_succeed():
 def test_a_flood_of_requests_gets_errors_and_other_accounts_get_replies():
     server = Server(config=ACCOUNTS + 'dataplane {memory_limit: 96MB}', workers=1)
     flooder, other = server.client('a'), server.client('b')
-    ask_at_once(flooder, 'ACCOUNT.PING.STATZ', ['{' + ' ' * 1000 + '}'] * 5000)
+    ask_at_once(flooder, 'ACCOUNT.PING.STATZ', ['{' + ' ' * 2000 + '}'] * 2000)
     ask_at_once(other, 'ACCOUNT.PING.STATZ', [''] * 300)
     expect(error_codes(other, 300), {None})
-    assert error_codes(flooder, 5000) <= {None, 429}
+    assert error_codes(flooder, 2000) <= {None, 429}
     expect(other.ask('ACCOUNT.PING.CONNZ', user='u' * 70_000)['error']['code'], 400)
 
 
@@ -70,6 +70,18 @@ def test_a_large_reply_crosses_a_route_or_becomes_an_error():
             expect(answer['server']['name'], name)
             assert 'exceeds max_pending' in answer['error']['description']
     expect([each.json_of('/varz')['slow_consumers'] for each in servers], [0] * 3)
+
+
+def test_a_route_survives_a_reply_that_its_receiver_has_no_memory_for():
+    limits = ['', 'dataplane {memory_limit: 72MB}']
+    large, small = cluster([WIREBIRD] * 2, lambda index: ACCOUNTS + limits[index], workers=1)
+    add_long_report(large)
+    clients = [large.client('sys'), small.client('sys')]
+    settle(clients, clients)
+    before = [route['rid'] for route in small.routes()]
+    clients[1].send_request('$SYS.REQ.SERVER.PING.CONNZ', '{"subscriptions":true}')
+    wait_for('the drop', lambda: sum(small.samples('broker_deliveries_no_memory_total')) == 1)
+    expect([route['rid'] for route in small.routes()], before)
 
 
 def test_a_reply_that_a_leaf_connection_would_refuse_becomes_an_error():

@@ -239,6 +239,14 @@ void system_service::answer(const requester& to, const std::string& subject,
       to.inbox.starts_with(event_prefix) ? audience::servers : audience::requester;
   auto plan = plan_answer(subject, body, context_, is_own_account, readers);
   if (!plan) return respond("");
+  const rows_wanted& rows = plan->rows;
+  const bool names_id = rows.lookup && *rows.lookup < protocol::plane::name_key_bit;
+  if (!to.account.empty() && (rows.subscriptions || ((rows.open || rows.closed) && !names_id))) {
+    auto& own = listings_[to.account];
+    own.emplace_back(to, std::move(*plan));
+    if (own.size() == 1) render_listing(to.account);
+    return;
+  }
   const std::shared_ptr<const engine_query> engine = plan->engine;
   const auto on_page = [respond](page made) { respond(std::move(made.body)); };
   if (!engine || engine->name != "PROFILEZ") return make_page_(std::move(*plan), on_page);
@@ -249,6 +257,19 @@ void system_service::answer(const requester& to, const std::string& subject,
   make_page_(std::move(trial), [this, whole = std::move(*plan), on_page](const page& tried) {
     if (tried.body.empty()) return on_page(tried);
     make_page_(whole, on_page);
+  });
+}
+
+void system_service::render_listing(const std::string& account) {
+  const auto own = listings_.find(account);
+  make_page_(std::move(own->second.front().second), [this, own](page rendered) {
+    const requester to = std::move(own->second.front().first);
+    own->second.pop_front();
+    if (own->second.empty())
+      listings_.erase(own);
+    else
+      render_listing(to.account);
+    reply(to, std::move(rendered.body));
   });
 }
 
