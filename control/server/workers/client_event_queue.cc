@@ -106,8 +106,9 @@ void client_event_queue::admit(std::unique_ptr<event> next) {
 void client_event_queue::free_confirmed() {
   for (; freed_ < confirmed_ && window_events_ > 0; ++freed_, --window_events_) {
     const event& first = *events_.front();
-    if ((bytes_by_account_[first.account] -= first.bytes()) == 0)
-      bytes_by_account_.erase(first.account);
+    std::size_t& held = bytes_by_account_[first.account];
+    held -= first.bytes();
+    if (held == 0) bytes_by_account_.erase(first.account);
     window_bytes_ -= first.bytes();
     queued_bytes_ -= first.bytes();
     bytes_ -= first.bytes();
