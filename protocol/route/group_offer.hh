@@ -15,6 +15,9 @@ struct group_offer {
   bool has_subgroups = false;
   /// The sender ranks the members of sticky groups, and reads lines of up to long_line_bytes.
   bool has_extended_groups = false;
+  /// The sender is Wirebird 0.3.0 or newer, so a repeated queue name keeps a message from its plain
+  /// subscriptions. Routes have flow_offer::counts_passes for this.
+  bool counts_passes = false;
 };
 
 /// Adds this server's offer to the last JSON object of a greeting.
@@ -26,9 +29,16 @@ struct group_offer {
 
 [[nodiscard]] inline group_offer read_group_offer(std::string_view json) {
   group_offer offer;
-  const std::array wanted{json_member{"wirebird_subgroups", &offer.has_subgroups},
+  std::string version;  // A leaf connection has none, but a key that is as old.
+  const std::array wanted{json_member{"wirebird", &version},
+                          json_member{"wirebird_checks_envelopes", &offer.counts_passes},
+                          json_member{"wirebird_subgroups", &offer.has_subgroups},
                           json_member{"wirebird_groups", &offer.has_extended_groups}};
-  return read_json_object(json, wanted) ? offer : group_offer{};
+  if (!read_json_object(json, wanted)) return {};
+  if (offer.has_subgroups ||
+      !(version.empty() || version.starts_with("0.1.") || version.starts_with("0.2.")))
+    offer.counts_passes = true;
+  return offer;
 }
 
 }  // namespace wirebird::protocol

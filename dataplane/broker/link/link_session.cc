@@ -64,6 +64,7 @@ void link_session::speak_as_leaf() noexcept {
 void link_session::read_group_offer(std::string_view greeting_json) {
   const protocol::group_offer offer = protocol::read_group_offer(greeting_json);
   terms_.knows_subgroups = offer.has_subgroups;
+  if (terms_.link != link_class::route) terms_.counts_passes = offer.counts_passes;
   output_form_.has_extended_groups = offer.has_extended_groups;
 }
 

@@ -168,9 +168,9 @@ bool link_delivery::is_verbatim(const link_output& link,
     return write_for(peer, at, message);
   // A later line repeats its first name, as for a pass, so that plain subscriptions do not get it.
   // nats-server ignores that, and would serve them again.
-  const delivery_terms& terms = at.connection.terms();
   const bool may_continue =
-      terms.knows_subgroups || terms.counts_passes ||
+      at.connection.terms().counts_passes ||
+      (peer.of == link_class::route && at.connection.pacing() != nullptr) ||
       std::ranges::none_of(list, [](const destination& one) { return one.group.empty(); });
   const std::uint8_t passes = std::ranges::min(list, {}, &destination::passes).passes;
   bool is_taken = false;
