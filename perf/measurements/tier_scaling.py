@@ -18,11 +18,10 @@ from common.tables import Output, Row, Table
 
 TRAFFIC = {'ticks': 'ticks=1', 'jobs': 'ticks=0', 'requests': 'requests=1'}
 ONE_NODE, THREE_NODES, PARALLEL = '1 node', '3 nodes', '3 nodes, parallel connections'
-SINGLE, FOUR = '3 nodes, 1 connection', '3 nodes, 4 connections'
+SINGLE, FOUR, LOCAL = '3 nodes, 1 connection', '3 nodes, 4 connections', '3 nodes, local groups'
 # Nodes and `connections_per_peer`, where 0 stands for `auto`.
-LAYOUTS = {ONE_NODE: (1, 0), THREE_NODES: (3, 0), SINGLE: (3, 1), FOUR: (3, 4), PARALLEL: (3, 16)}
-LOCAL = '3 nodes, local groups'
-LAYOUTS[LOCAL] = LAYOUTS[THREE_NODES]
+LAYOUTS = {ONE_NODE: (1, 0), THREE_NODES: (3, 0), SINGLE: (3, 1), FOUR: (3, 4), PARALLEL: (3, 16),
+           LOCAL: (3, 0)}
 TARGETS = {  # times the rate of one worker
     ('jobs', LOCAL, 16): 14, ('requests', LOCAL, 16): 15,
     ('ticks', THREE_NODES, 16): 3.4, ('jobs', THREE_NODES, 16): 4.6,

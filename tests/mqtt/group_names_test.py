@@ -124,12 +124,12 @@ def test_a_nats_member_gets_what_all_groups_are_denied():
 def test_a_topic_that_one_member_is_denied_keeps_its_order():
     server = Broker(mqtt=OPTIONS, workers=3, more=accounts('permissions: {subscribe: {deny: t.a}}'))
     groups = [[server.device(user='a').subscribe(each)] for each in FILTERS]
-    denied = server.device(user='u').subscribe('$share/g/t/a')
+    denied = server.device(user='u').subscribe('$share/g/+/+')
     service = server.client('a').subscribe('t.a g')
     for _ in range(3):  # a publisher on each worker
         publish_all(server.client('a'))
         expect_order([[*each, service] for each in groups])
-    expect(numbers_of(denied), [])
+    assert all(each.topic != 't/a' for each in denied.flush().messages)
 
 
 def test_a_topic_with_a_dollar_keeps_its_order():

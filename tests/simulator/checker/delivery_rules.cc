@@ -99,6 +99,8 @@ bool may_take_detour(const simulation& world, const delivery& got, const message
   const node& from = got.what.publisher->home;
   const node& to = got.to.owner->home;
   if (!got.to.queue.empty() && has_several_paths(world, from, to)) return true;
+  // A member without the permission has passed a message on.
+  if (!got.to.queue.empty() && world.count("deliveries_refused") > 0) return true;
   // Behind a link, a redirected message also reaches subscriptions that its node did not know yet.
   const bool is_new_behind_link =
       from.options.cluster != to.options.cluster && record.period_start < got.to.sent;

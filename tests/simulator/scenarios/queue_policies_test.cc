@@ -1,11 +1,13 @@
-// Local and sticky queue groups. The checker judges losses and the order at each member, so one
-// member for a key means that each publisher's messages with that key keep their order.
+// Local and sticky queue groups. The checker judges losses and the order at each member. The order
+// of one key also has to hold behind members that refuse it.
 #include "dataplane/auth/rules.hh"
 #include "dataplane/broker/options.hh"
 #include "tests/simulator/simulation.hh"
 
 #include <algorithm>
+#include <map>
 #include <set>
+#include <utility>
 
 #include <gtest/gtest.h>
 
@@ -33,6 +35,8 @@ class grouped_tier {
       member.on_message = [this, number](const delivery& got) {
         receivers.at(std::stoul(std::string(got.subject.substr(5)))).insert(number);
         if (&got.to.owner->home != &got.what.publisher->home) ++crossings;
+        std::size_t& newest = newest_[{got.what.publisher->number, got.what.subject}];
+        if (std::exchange(newest, got.what.number) > got.what.number) ++overtaken_;
         ++received_;
       };
       members.push_back(&member);
@@ -45,7 +49,7 @@ class grouped_tier {
 
   void forget() {
     receivers.assign(key_count, {});
-    received_ = crossings = 0;
+    received_ = overtaken_ = crossings = 0;
   }
   /// Each publisher sends each key twice.
   void publish_all(const std::string& last_token = "open") {
@@ -58,6 +62,7 @@ class grouped_tier {
   /// The same, and each key must reach a single member.
   assignment assign(const std::string& last_token = "open") {
     publish_all(last_token);
+    sim.expect(overtaken_ == 0, "order of a key");
     assignment owners;
     for (const std::set<std::size_t>& each : receivers) {
       sim.expect(each.size() == 1, "affinity", "key " + std::to_string(owners.size()));
@@ -102,6 +107,8 @@ class grouped_tier {
   }
 
   std::size_t received_ = 0;
+  std::size_t overtaken_ = 0;
+  std::map<std::pair<std::size_t, std::string>, std::size_t> newest_;  ///< by publisher and subject
 };
 
 /// Exactly the keys of the members in `gone` have moved, and none to another of them.
