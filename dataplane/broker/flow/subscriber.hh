@@ -46,7 +46,7 @@ struct delivery_terms {
   bool is_mqtt = false;              ///< it gets PUBLISH packets, and no text of the NATS protocol
   link_class link = link_class::none;
   bool is_local = false;         ///< it came through the Unix socket
-  bool counts_passes = false;    ///< a route whose peer keeps destination::passes
+  bool counts_passes = false;    ///< a link whose peer keeps destination::passes
   bool knows_subgroups = false;  ///< another server; see protocol/mqtt/subgroups.hh
 };
 
