@@ -360,16 +360,13 @@ bool receiver_choice::takes_requests_back(unsigned route) const noexcept {
     return !with_.routes.is_silent(one.number) && is_candidate(one);
   };
   const subscription* chosen = nullptr;
-  if (plan.policy(group_index).is_sticky()) {
+  if (plan.policy(group_index).is_sticky())
     chosen = next_in_cluster(message, plan, group_index, std::cref(answers));
-  } else {
-    // A sender that has passed the message on had no member for it either.
-    if (passes > 0 && arrival)
-      chosen = choose_weighted(group.cluster(), with_.choices, [&](const subscription& one) {
-        return one.number != arrival->route && answers(one);
-      });
-    if (chosen == nullptr) chosen = choose_weighted(group.cluster(), with_.choices, answers);
-  }
+  else if (passes > 0 && arrival)  // the sender had no member for the message either
+    chosen = choose_weighted(group.cluster(), with_.choices, [&](const subscription& one) {
+      return one.number != arrival->route && answers(one);
+    });
+  if (chosen == nullptr) chosen = choose_weighted(group.cluster(), with_.choices, answers);
   if (chosen == nullptr) chosen = choose_weighted(group.cluster(), with_.choices, is_candidate);
   std::optional<destination> next;
   const auto choose = [&](const subscription& one) {
