@@ -12,6 +12,7 @@
 #include <vector>
 
 #include <rte_ethdev.h>
+#include <rte_version.h>
 
 namespace wirebird::port {
 
@@ -64,8 +65,12 @@ namespace {
 /// Once more, for drivers that do not look at what they are configured with.
 void set_hash(std::uint16_t device, const rte_eth_dev_info& info, const rss_key& key) {
   rte_eth_conf wanted{};
-  if (ask_for_rss(wanted, info, key))
-    static_cast<void>(rte_eth_dev_rss_hash_update(device, &wanted.rx_adv_conf.rss_conf));
+  if (!ask_for_rss(wanted, info, key)) return;
+  rte_eth_rss_conf& hash = wanted.rx_adv_conf.rss_conf;
+  // A driver that names no length may take 0 for no key. Newer DPDKs refuse the real length.
+  constexpr bool accepts_any_length = RTE_VERSION < RTE_VERSION_NUM(23, 11, 0, 0);
+  if (accepts_any_length && hash.rss_key != nullptr) hash.rss_key_len = key_bytes_of(info);
+  static_cast<void>(rte_eth_dev_rss_hash_update(device, &hash));
 }
 
 std::vector<std::uint16_t> even_table(std::size_t entries, unsigned workers) {
