@@ -250,6 +250,7 @@ profile netvsc() {
   p.frees = cleanup::on_request;             // hn_dev_tx_done_cleanup
   p.external_buffers_argument = "rx_extmbuf_enable=1";  // hn_rxpkt
   p.tso_bytes_max = 62'780;                             // from the host; the driver ignores it
+  p.chain_reported = 40;                                // hn_vf_merge_desc_lim, from an mlx5 VF
   return p;
 }
 
