@@ -53,12 +53,14 @@ static_assert(receive_window_min >= 4 * usual_mss, "a loss causes three duplicat
 static_assert(local_round_trip < distant_round_trip && distant_round_trip < unlimited_round_trip);
 
 // Paced windows (tcp/congestion/window_pacer.hh).
-/// The time of a byte at 1 Mbit/s, plus 5 %, which carry ACKs and empty the switch's queue.
-inline constexpr std::uint64_t paced_byte_ns = 8400;
+/// The time of a byte at 1 Mbit/s, plus 3 %, which empty the switch's queue.
+inline constexpr std::uint64_t paced_byte_ns = 8240;
 /// The headers of TCP with timestamps, IPv4 and Ethernet, and the gap between two frames.
 inline constexpr std::uint32_t segment_overhead_bytes = 90;
 /// A window opens this long before the link is free for it, which bridges a short iteration.
 inline constexpr duration pacing_horizon = 40us;
+/// So much of the link's unused time can still be reserved, because a busy worker comes late.
+inline constexpr duration pacing_catch_up = 60us;
 /// One turn admits what the link carries in this time, but at least two segments.
 inline constexpr duration pacing_turn = 20us;
 /// While the link has room, a worker reserves at least this much at once.

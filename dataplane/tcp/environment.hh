@@ -47,7 +47,7 @@ struct environment {
   slice_queue offered{};  ///< the part of a backlog that its handler is reading
   duration uncharged{};   ///< of this iteration's sends; a lone message must not read the clock
   receive_credit credit{settings};
-  window_pacer pacer{};
+  window_pacer pacer{counts.segments_in};
 
   /// Wakes the first sender that waits for room. Its step wakes the next one.
   void wake_blocked() noexcept {

@@ -3,14 +3,14 @@
 #include "dataplane/tcp/connection.hh"
 #include "dataplane/tcp/stack.hh"
 
+#include <utility>
+
 namespace wirebird::tcp {
 
 std::uint32_t receiver::unreserved_bytes() noexcept {
-  // Between two renewals of the credit, the edge moves without a reservation, which the next one
-  // makes up for. A larger distance is from a time without pacing.
-  if (bytes_between(next_, reserved_edge_) > buffer_.capacity() ||
-      bytes_between(reserved_edge_, edge_) > receive_window_min)
-    reserved_edge_ = edge_;
+  // The window that was open when pacing began may be in the switch. Reserving the link for it
+  // afterwards empties that queue at once.
+  if (!std::exchange(is_paced_, true)) reserved_edge_ = earlier(next_, edge_ - receive_window_min);
   return bytes_between(reserved_edge_, possible_edge());
 }
 
@@ -29,10 +29,10 @@ void receiver::await_turn(std::uint32_t bytes) noexcept {
 
 [[gnu::noinline]] void connection::pace_window(instant now) {
   window_pacer& pacer = env_.pacer;
+  if (receiving_.awaits_link()) return;
   // When a distant peer uses its window depends on its congestion control more than on our turns.
-  if (receiving_.awaits_link() || !pacer.is_active(now) ||
-      sending_.shortest_round_trip() >= distant_round_trip)
-    return;
+  if (!pacer.is_active(now) || sending_.shortest_round_trip() >= distant_round_trip)
+    return receiving_.end_pacing();
   const std::uint32_t mss = sending_.numbers().mss;
   const instant exact = env_.tasks.exact_time();
   while (const std::uint32_t bytes = pacer.turn_bytes(receiving_.unreserved_bytes(), mss)) {

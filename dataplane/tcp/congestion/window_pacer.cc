@@ -4,6 +4,7 @@
 #include "dataplane/stream/scheduler.hh"
 
 #include <algorithm>
+#include <utility>
 
 namespace wirebird::tcp {
 
@@ -25,10 +26,20 @@ std::uint32_t window_pacer::turn_bytes(std::uint32_t wanted, std::uint32_t mss) 
   return static_cast<std::uint32_t>(std::min<std::uint64_t>(wanted, most)) / mss * mss;
 }
 
+/// A turn usually arrives as one coalesced segment. The worker's other segments, mostly ACKs, take
+/// the link's time too, so the next turn pays for their headers, up to its own size.
+duration window_pacer::take_cost(std::uint32_t bytes, std::uint32_t mss) noexcept {
+  const std::uint64_t received = segments_in_.value();
+  const std::uint64_t fresh = received - std::exchange(charged_segments_, received);
+  const std::uint64_t others =
+      std::min<std::uint64_t>(fresh > 0 ? fresh - 1 : 0, bytes / segment_overhead_bytes);
+  const std::uint64_t wire_bytes = bytes + (bytes / mss + others) * segment_overhead_bytes;
+  return duration(wire_bytes * paced_byte_ns / speed_mbps_);
+}
+
 bool window_pacer::reserve(const four_tuple& connection, std::uint32_t bytes, std::uint32_t mss,
                            instant now) {
-  const std::uint64_t wire_bytes = bytes + bytes / mss * segment_overhead_bytes;
-  const duration cost(wire_bytes * paced_byte_ns / speed_mbps_);
+  const duration cost = take_cost(bytes, mss);
   if (cost <= prepaid_) {
     prepaid_ -= cost;
     return true;
@@ -37,8 +48,8 @@ bool window_pacer::reserve(const four_tuple& connection, std::uint32_t bytes, st
   if (begin > now + pacing_wait_max) return true;
   const duration time = begin <= now + pacing_horizon ? std::max(cost, pacing_portion) : cost;
   prepaid_ += time - cost;
-  while (!wire_->reserved_until.compare_exchange_weak(begin, std::max(begin, now) + time,
-                                                      std::memory_order_relaxed)) {
+  while (!wire_->reserved_until.compare_exchange_weak(
+      begin, std::max(begin, now - pacing_catch_up) + time, std::memory_order_relaxed)) {
   }
   if (begin <= now + pacing_horizon) return true;
   waiting_.push_back({begin - pacing_horizon, connection});

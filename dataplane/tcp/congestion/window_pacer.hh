@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/counter.hh"
 #include "dataplane/base/ring_queue.hh"
 #include "dataplane/base/shared_wire.hh"
 #include "dataplane/tcp/demux.hh"
@@ -17,6 +18,8 @@ namespace wirebird::tcp {
 /// window moves, and the excess stays with the publishers. Each worker has one pacer.
 class window_pacer {
  public:
+  explicit window_pacer(const counter& segments_in) noexcept : segments_in_(segments_in) {}
+
   /// Without this call, nothing is paced.
   void use(shared_wire& wire) noexcept { wire_ = &wire; }
 
@@ -45,7 +48,10 @@ class window_pacer {
   };
 
   void announce(instant quiet_at) noexcept;
+  [[nodiscard]] duration take_cost(std::uint32_t bytes, std::uint32_t mss) noexcept;
 
+  const counter& segments_in_;
+  std::uint64_t charged_segments_ = 0;
   shared_wire* wire_ = nullptr;
   instant shares_from_{};
   ring_queue<turn> waiting_;  ///< by time; it covers at most pacing_wait_max of the link

@@ -107,6 +107,7 @@ class receiver {
   /// The same for a later time. The edge stands still until begin_turn() moves it by these bytes.
   void await_turn(std::uint32_t bytes) noexcept;
   void begin_turn() noexcept;
+  void end_pacing() noexcept { is_paced_ = false; }
   [[nodiscard]] bool awaits_link() const noexcept { return awaits_link_; }
 
   // Acknowledgements.
@@ -171,6 +172,7 @@ class receiver {
   std::uint8_t full_windows_ = 0;    ///< recent renewals at which the window was used up
   bool ack_owed_ = false;
   bool awaits_link_ = false;
+  bool is_paced_ = false;  ///< reserved_edge_ is valid
   bool paused_ = false;
   bool offering_ = false;  ///< on_bytes() is running: its bytes must stay
   bool closed_ = false;
