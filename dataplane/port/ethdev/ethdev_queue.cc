@@ -231,6 +231,19 @@ tso_chain ethdev_queue::chain_for(leaving_packet& packet) const noexcept {
   return chain;
 }
 
+/// returns: how many of the first `fit` chains are sent, or kept as overtaken packets.
+[[gnu::always_inline]] inline std::uint16_t ethdev_queue::offer(
+    const std::array<rte_mbuf*, burst_frames>& chains, std::uint16_t fit) noexcept {
+  std::array<rte_mbuf*, burst_frames> burst = chains;
+  std::uint16_t sent = ring_ == nullptr
+                           ? rte_eth_tx_burst(place_.device, place_.index, burst.data(), fit)
+                           : ring_->send(place_.device, place_.index, {burst.data(), fit});
+  if (sent > 0 && sent < fit) [[unlikely]]
+    sent =
+        overtaken_.keep(std::span(chains).first(fit), std::span(burst).subspan(sent, fit - sent));
+  return sent;
+}
+
 driver_queue::send_result ethdev_queue::send(std::span<leaving_packet> packets,
                                              counters& counts) noexcept {
   if (!overtaken_.empty() && !overtaken_.send(place_.device, place_.index, counts)) [[unlikely]]
@@ -261,13 +274,7 @@ driver_queue::send_result ethdev_queue::send(std::span<leaving_packet> packets,
 
   const std::uint16_t fit =
       offloads ? rte_eth_tx_prepare(place_.device, place_.index, chains.data(), count) : count;
-  std::array<rte_mbuf*, burst_frames> burst = chains;
-  std::uint16_t sent = ring_ == nullptr
-                           ? rte_eth_tx_burst(place_.device, place_.index, burst.data(), fit)
-                           : ring_->send(place_.device, place_.index, {burst.data(), fit});
-  if (sent > 0 && sent < fit) [[unlikely]]
-    sent =
-        overtaken_.keep(std::span(chains).first(fit), std::span(burst).subspan(sent, fit - sent));
+  const std::uint16_t sent = offer(chains, fit);
   polls_since_send_ = 0;
   if (sent > 0) stalls_ = 0;
 

@@ -6,6 +6,7 @@
 #include "dataplane/port/ethdev/receive_interrupt.hh"
 #include "dataplane/port/vhost/send_backlog.hh"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -66,6 +67,8 @@ class ethdev_queue final : public driver_queue {
   [[nodiscard]] tso_chain chain_for(leaving_packet&) const noexcept;
   void ask_for_checksums(rte_mbuf&, const leaving_packet&, const tcp_layout&,
                          std::uint16_t mss) const noexcept;
+  [[nodiscard]] std::uint16_t offer(const std::array<rte_mbuf*, burst_frames>& chains,
+                                    std::uint16_t fit) noexcept;
   [[nodiscard]] bool gives_up_on(std::uint16_t buffers, counters&) noexcept;
   void lower_limit(std::uint16_t refused_buffers) noexcept;
   void reclaim() noexcept;
