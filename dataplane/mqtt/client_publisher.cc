@@ -176,7 +176,7 @@ void client_publisher::publish_one(const publish_packet& packet, const std::stri
   queue_answer(packet, is_refused ? reason_code::not_authorized : reason_code::success);
   if (retains) retain(store, message, answers.await(true));
   if (copies) {
-    copies->store_all(client_.session->hash, answers.await(true));
+    copies->store_all(answers.await(true));
   } else if (is_permitted) {
     ++client_.session->unreleased;
     const std::string place = client_.session->unreleased_subject(std::to_string(packet.id));
@@ -298,10 +298,10 @@ void client_publisher::store_released(std::uint16_t id, const stream_message& st
                         : copies.publish(*client->port, client->publisher.reply_for(content));
     // The live copy has promised the copies of the importers, whatever has become of this one.
     if (copied.failed()) {
-      copies.store_imported(session.hash, ignore_response);
+      copies.store_imported(ignore_response);
       return remove(copied);
     }
-    copies.store_imported(session.hash, [remove, &store, content](const api_response& exported) {
+    copies.store_imported([remove, &store, content](const api_response& exported) {
       if (exported.failed() || !is_to_be_retained(content)) return remove(exported);
       retain(store, content, remove);
     });

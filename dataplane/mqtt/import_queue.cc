@@ -17,8 +17,6 @@ constexpr unsigned ignored_attempts_max = 3;
 /// A batch leaves half of the store's open requests to the account's own clients.
 constexpr std::size_t import_batch_max = 512;
 constexpr std::size_t queued_import_bytes_max = 8 * 1024 * 1024;
-/// These may be written one at a time, and must not fall far behind their live copies.
-constexpr std::size_t successors_max = 256;
 constexpr std::size_t blocked_subjects_max = 256;
 
 /// All servers with a replica are down, so no election will help.
@@ -28,12 +26,6 @@ constexpr api_error stream_offline{10118};
 bool names_leader(const api_response& info) {
   raw_members cluster = split_object(split_object(info.json)["cluster"]);
   return !info.failed() && (cluster.contains("leader") || !cluster.contains("replicas"));
-}
-
-/// Only then does a publisher's write wait for its previous one. On the way to another domain, that
-/// would limit the publisher to one message for each round trip of a long line.
-bool stores_in_own_cluster(const mqtt_store& store) noexcept {
-  return !store.worker.server().cluster.empty() && store.domain() == store.rules().own_domain;
 }
 
 bool fails_publisher(const import_queue::entry& of, const api_response& failure) noexcept {
@@ -86,8 +78,7 @@ void import_queue::on_reload() noexcept {
 }
 
 bool import_queue::is_busy() const noexcept {
-  return bytes_ >= queued_import_bytes_max ||
-         (state_ == stream_state::present && successor_count_ >= successors_max);
+  return bytes_ >= queued_import_bytes_max;
 }
 
 void import_queue::add(entry added) {
@@ -99,12 +90,6 @@ void import_queue::add(entry added) {
     release_publisher(added);
   if (bytes_ == 0) ++store_.worker.shutdown_holds;
   bytes_ += added.copy.bytes();
-  if (!added.publisher.empty() && stores_in_own_cluster(store_)) {
-    if (const auto [own, is_first] = successors_.try_emplace(added.publisher); !is_first) {
-      ++successor_count_;
-      return own->second.push_back(std::move(added));
-    }
-  }
   waiting_.push_back(std::move(added));
   watch_progress();
   if (!batch_.empty() || std::exchange(is_starting_, true)) return;
@@ -138,24 +123,6 @@ void import_queue::start_batch() {
   send_batch();
   // A link is known to drop copies, so waiting for their silence would delay the publishers.
   if (!blocked_until_.empty()) check_stream();
-}
-
-void import_queue::merge_into_batch() {
-  batch_.splice(batch_.end(), waiting_);
-  for (auto& [publisher, later] : std::exchange(successors_, {}))
-    batch_.splice(batch_.end(), later);
-  successor_count_ = 0;
-}
-
-void import_queue::admit_successor(const entry& of) {
-  const auto found = successors_.find(of.publisher);
-  if (found == successors_.end()) return;
-  if (std::list<entry>& later = found->second; later.empty()) {
-    successors_.erase(found);
-  } else {
-    waiting_.splice(waiting_.end(), later, later.begin());
-    --successor_count_;
-  }
 }
 
 void import_queue::send_batch() {
@@ -210,12 +177,9 @@ void import_queue::watch_progress() {
     if (store_.service.is_stopping && idle_checks_ >= shutdown_checks) fail_for_shutdown();
     // The first check may directly follow a write.
     if (idle_checks_ % 4 == 2) check_stream();
-    if (is_unknown && idle_checks_ == unknown_stream_checks) {
+    if (is_unknown && idle_checks_ == unknown_stream_checks)
       for (auto* const list : {&batch_, &waiting_})
         for (entry& each : *list) release_publisher(each);
-      for (auto& [publisher, later] : successors_)
-        for (entry& each : later) release_publisher(each);
-    }
     watch_progress();
   });
 }
@@ -223,7 +187,7 @@ void import_queue::watch_progress() {
 /// A publisher without an acknowledgement sends its message again, to another server.
 void import_queue::fail_for_shutdown() {
   const api_response cause{api_error::timeout, "the server stops during an outage of the stream"};
-  merge_into_batch();
+  batch_.splice(batch_.end(), waiting_);
   for (entry& each : batch_) std::exchange(each.done, ignore_response)(cause);
   give_up(state_, cause);
 }
@@ -275,7 +239,7 @@ void import_queue::on_leader(bool is_reachable) {
 void import_queue::give_up(stream_state next, const api_response& cause) {
   ++attempt_;
   state_ = next;
-  merge_into_batch();
+  batch_.splice(batch_.end(), waiting_);
   if (!batch_.empty())
     has_other_subscriber_ = store_.account.has_subscribers(batch_.front().copy.subject);
   for (entry& each : std::exchange(batch_, {}))
@@ -300,7 +264,6 @@ void import_queue::abandon(entry& failed, const api_response& cause) {
 
 void import_queue::finish(entry& ended, const api_response& response) {
   store_.cancel(ended.request);
-  admit_successor(ended);
   idle_checks_ = 0;
   bytes_ -= ended.copy.bytes();
   if (bytes_ == 0) --store_.worker.shutdown_holds;

@@ -10,8 +10,7 @@ inline constexpr api_error duplicate_in_flight{10158};
 
 /// Writes the messages that an account imports to its `$MQTT_msgs`, and repeats the writes while
 /// that stream has no leader. Only one batch is under way, so a new leader gets no later message
-/// before the repeated ones. In a cluster, the leader may also change within a batch, so a batch
-/// has one message of each publisher. Subscribers get a copy that is not stored with QoS 0.
+/// before the repeated ones. Subscribers get a copy that is not stored with QoS 0.
 class import_queue {
  public:
   struct entry {
@@ -21,7 +20,6 @@ class import_queue {
     bool has_id = true;        ///< JetStream discards a repetition
     bool is_required = false;
     bool ignores_quota = false;
-    std::string publisher{};    ///< the hash of its session; empty if its order does not matter
     std::uint64_t request = 0;  ///< the number of its open request, or 0
   };
 
@@ -49,8 +47,6 @@ class import_queue {
   enum class stream_state : std::uint8_t { unknown, present, missing, unreachable };
 
   void start_batch();
-  void merge_into_batch();
-  void admit_successor(const entry&);
   void send_batch();
   void on_response(std::list<entry>::iterator, const api_response&);
   void watch_progress();
@@ -68,10 +64,7 @@ class import_queue {
   import_quota quota_{store_, [this] { start_batch(); }};
   std::list<entry> batch_;
   std::list<entry> waiting_;
-  /// For each publisher with an entry in those two lists, its later entries.
-  std::map<std::string, std::list<entry>> successors_;
-  std::size_t successor_count_ = 0;
-  std::size_t bytes_ = 0;  ///< of all entries
+  std::size_t bytes_ = 0;  ///< of both lists
   std::vector<continuation> publishers_;
   std::map<std::string, instant> blocked_until_;  ///< subjects that do not reach the stream
   std::map<const counter*, instant> next_log_at_;

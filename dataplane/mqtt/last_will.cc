@@ -134,9 +134,7 @@ void last_will::publish(mqtt_store& store, mqtt_session* session) {
   const message_copies copies(store, content);
   copies.publish(store.client(), {});
   if (is_to_be_retained(content)) retain(store, content, await_will(store.worker, session));
-  if (content.flags.qos > 0)
-    copies.store_all(session == nullptr ? std::string_view() : session->hash,
-                     await_will(store.worker, session));
+  if (content.flags.qos > 0) copies.store_all(await_will(store.worker, session));
 }
 
 }  // namespace wirebird::mqtt

@@ -162,8 +162,7 @@ void message_copies::publish(broker::message_source& from, std::string_view repl
       message_.flags.qos > 0 ? own_.groups.choose_live_queues(message_) : std::nullopt);
 }
 
-void message_copies::store_imported(std::string_view publisher,
-                                    const response_handler& done) const {
+void message_copies::store_imported(const response_handler& done) const {
   if (targets_.empty()) return done({});
   const response_handler on_stored = after_all(targets_.size(), done);
   const std::string headers = block_of(message_.properties);
@@ -186,19 +185,18 @@ void message_copies::store_imported(std::string_view publisher,
                .done = on_stored,
                .has_id = !id.empty(),
                .is_required = must_succeed,
-               .ignores_quota = is_explicit,
-               .publisher = std::string(publisher)});
+               .ignores_quota = is_explicit});
   }
 }
 
-void message_copies::store_all(std::string_view publisher, const response_handler& done) const {
+void message_copies::store_all(const response_handler& done) const {
   const std::string subject = message_stream.subject(message_.subject);
   const std::string headers = stored_headers(message_, id_);
   const internal_message copy{subject, message_.payload, headers};
   if (targets_.empty()) return own_.append(copy, done);
   const response_handler on_stored = after_all(2, done);
   write_unique(own_, std::make_shared<const kept_message>(copy), on_stored);
-  store_imported(publisher, on_stored);
+  store_imported(on_stored);
 }
 
 import_queue* message_copies::busy_importer() const {

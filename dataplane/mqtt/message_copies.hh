@@ -18,11 +18,10 @@ class message_copies {
 
   /// Gives the message to the present subscribers. requires: it is mapped and permitted.
   void publish(broker::message_source& from, std::string_view reply) const;
-  /// Calls `done` once: within this call if there is nothing to store. `publisher`: as in
-  /// import_queue::entry.
-  void store_imported(std::string_view publisher, const response_handler& done) const;
+  /// Calls `done` once: within this call if there is nothing to store.
+  void store_imported(const response_handler& done) const;
   /// The same, together with the copy in the publisher's own account.
-  void store_all(std::string_view publisher, const response_handler& done) const;
+  void store_all(const response_handler& done) const;
   /// returns: the queue of an importing account that the publisher has to wait for, or null.
   [[nodiscard]] import_queue* busy_importer() const;
 

@@ -107,7 +107,7 @@ class fake_worker final : worker_data, public worker_services, public broker::ac
   broker::reply_store& replies() noexcept override { return *reply_entries; }
   account_port& account(accounts::account_id) override { return *this; }
   broker::server_description server() const noexcept override {
-    return {"ID", "name", cluster, true, 1};
+    return {"ID", "name", {}, true, 1};
   }
   bool has_links() const noexcept override { return false; }
   std::int64_t hub_max_payload() const noexcept override { return INT64_MAX; }
@@ -140,7 +140,6 @@ class fake_worker final : worker_data, public worker_services, public broker::ac
   bool imports(accounts::account_id, std::string_view) const override { return false; }
 
   const std::shared_ptr<mqtt_rules> settings = std::make_shared<mqtt_rules>();
-  std::string cluster;
   fake_jetstream jetstream;
   bool is_stopped = false;  ///< JetStream reads nothing, so requests stay in `held`
   std::vector<kept_message> held;

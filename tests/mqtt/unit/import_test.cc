@@ -21,10 +21,7 @@ struct importer : testing::Test {
                  [this, each](const api_response& outcome) {
                    if (!outcome.failed()) acknowledged += each;
                  },
-                 has_ids,
-                 false,
-                 false,
-                 publisher});
+                 has_ids});
     }
     worker.run();
   }
@@ -62,7 +59,6 @@ struct importer : testing::Test {
   mqtt_service service{worker};
   import_queue& queue = service.store_of(0).imports;
   std::string acknowledged;
-  std::string publisher = "first";
   bool has_ids = true;
 };
 
@@ -92,34 +88,6 @@ TEST_F(importer, a_lost_write_is_not_overtaken_and_a_lost_response_doubles_nothi
   worker.run(1s);
   EXPECT_EQ(stored(), "abcd");
   EXPECT_EQ(acknowledged, "abcd");
-}
-
-TEST_F(importer, a_leader_that_gets_only_the_end_of_a_batch_keeps_each_publishers_order) {
-  worker.cluster = "c";
-  add("a");
-  worker.is_stopped = true;
-  add("bcd");
-  worker.held.erase(worker.held.begin());
-  worker.is_stopped = false;
-  worker.release_requests();
-  publisher = "second";
-  add("XY");
-  worker.run(1s);
-  EXPECT_EQ(stored(), "abXcYd") << "the publishers also take turns";
-  EXPECT_EQ(worker.shutdown_holds, 0U);
-}
-
-TEST_F(importer, the_later_messages_of_a_publisher_pause_it_and_end_with_a_long_outage) {
-  worker.cluster = "c";
-  add("a");
-  jetstream.has_leader = false;
-  const std::string letters = std::string(300, 'b') + "cd";
-  add(letters);
-  EXPECT_TRUE(queue.is_busy());
-  worker.run(21s);
-  EXPECT_FALSE(queue.is_busy());
-  EXPECT_EQ(sent_with_qos_0(), letters);
-  EXPECT_EQ(worker.shutdown_holds, 0U);
 }
 
 TEST_F(importer, an_unanswered_write_without_an_id_is_not_repeated) {
