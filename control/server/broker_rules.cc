@@ -4,6 +4,7 @@
 #include "control/server/cluster/leaf_policy.hh"
 #include "control/server/engine/mqtt_replicas.hh"
 #include "control/server/login/login_delegate.hh"
+#include "control/server/network/aead.hh"
 #include "control/server/network/sha256.hh"
 #include "dataplane/mqtt/mqtt.hh"
 #include "dataplane/tls/admission.hh"
@@ -58,6 +59,8 @@ void add_mqtt_rules(broker::options& rules, const config::options& options,
         field.key == "max_file_store" && bytes != nullptr && *bytes > 0)
       made->max_file_store = static_cast<std::uint64_t>(*bytes);
   made->sha256 = sha256;
+  made->encrypt = aead::encrypt;
+  made->decrypt = aead::decrypt;
   const auto settings_of = [](const auto& block) { return block ? block->rules : tls::settings(); };
   made->admits_certificate =
       [own = settings_of(from.tls), web = settings_of(options.websocket.tls)](

@@ -93,6 +93,13 @@ class recent_takeovers {
   std::array<std::atomic<std::uint64_t>, 1024> slots_{};
 };
 
+/// The inputs of authenticated encryption besides the text.
+struct cipher_inputs {
+  std::array<std::uint8_t, 32> key{};
+  std::array<std::uint8_t, 24> nonce{};  ///< no two texts may share both the key and this
+  std::string associated;                ///< is authenticated, but not a part of the result
+};
+
 /// What a worker knows about the block `mqtt`. Defaults are nats-server's.
 struct mqtt_rules : protocol::broker_mqtt_options {
   duration ack_wait = std::chrono::seconds(30);
@@ -109,6 +116,9 @@ struct mqtt_rules : protocol::broker_mqtt_options {
   /// Applies `pinned_certs` of the listener. The certificate may be null. Empty: any is admitted.
   std::function<bool(const stream::peer_certificate*, auth::connection_kind)> admits_certificate;
   std::array<std::uint8_t, 32> (*sha256)(std::string_view) = nullptr;
+  std::string (*encrypt)(const cipher_inputs&, std::string_view) = nullptr;
+  /// returns: nothing if the text is not authentic.
+  std::optional<std::string> (*decrypt)(const cipher_inputs&, std::string_view) = nullptr;
   std::shared_ptr<recent_takeovers> takeovers = std::make_shared<recent_takeovers>();
   std::shared_ptr<connect_queue> connects = std::make_shared<connect_queue>();
   /// For delete_abandoned_sessions(). A collision or a reload only repeats a scan.

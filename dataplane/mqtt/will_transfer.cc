@@ -20,7 +20,7 @@ constexpr duration offer_check_interval = 5ms;
 /// The time in which other servers store their wills before this one ends the quorum.
 constexpr duration last_wills_time = 500ms;
 constexpr std::size_t unconfirmed_wills_max = 256;
-constexpr std::size_t nonce_size = 22;
+constexpr std::size_t nonce_size = sizeof(cipher_inputs::nonce);
 
 std::string will_subject(std::string_view address, std::string_view rest) {
   return std::string(reply_root).append(address).append(live_envelope).append(rest);
@@ -36,21 +36,14 @@ bool is_unique_name(std::string_view text) {
   });
 }
 
-/// The input of the outer hash has a fixed size, so it cannot be extended.
-std::string signature_of(const mqtt_rules& rules, std::string key, const internal_message& will) {
-  for (const std::string_view part : {will.subject, will.reply, will.payload})
-    key.append(rules.short_hash(part, 32));
-  return rules.short_hash(key, 32);
-}
-
-/// Encrypts or decrypts with SHA-256 in counter mode. No two texts may have the same `key`.
-std::string apply_key_stream(const mqtt_rules& rules, const std::string& key, std::string text) {
-  std::array<std::uint8_t, 32> block{};
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (i % block.size() == 0) block = rules.sha256(key + std::to_string(i));
-    text[i] = static_cast<char>(static_cast<std::uint8_t>(text[i]) ^ block[i % block.size()]);
-  }
-  return text;
+/// `body_bytes` is authenticated because it says where the description begins.
+cipher_inputs cipher_inputs_of(const mqtt_rules& rules, std::string_view key,
+                               std::string_view nonce, std::string_view subject,
+                               std::size_t body_bytes) {
+  cipher_inputs inputs{.key = rules.sha256(key),
+                       .associated = std::to_string(body_bytes).append(" ").append(subject)};
+  std::ranges::copy(nonce.substr(0, nonce_size), inputs.nonce.begin());
+  return inputs;
 }
 
 /// Whether most replicas of the stream in this response to STREAM.INFO run on other servers.
@@ -123,7 +116,9 @@ void will_transfer::on_message(std::uint64_t sid, const internal_message& receiv
   mqtt_store& store = service_.store_of(*id);
   if (store.domain() != domain) return;
   if (is_storage_ending) return store.absent.publish_adopted();
-  if (!offers_.contains(*id)) offers_[*id] = {unique_name(worker_), unique_name(worker_)};
+  // A unique name has only 64 unpredictable bits, so the key consists of two.
+  if (!offers_.contains(*id))
+    offers_[*id] = {unique_name(worker_), unique_name(worker_) + unique_name(worker_)};
   store.streams.ensure([this, &store, reply = std::string(received.reply)](const auto& streams) {
     if (!streams.failed() && inbox_.empty()) make_offer(store, reply);
   });
@@ -231,14 +226,15 @@ void will_transfer::send_wills(mqtt_store& store) {
     will_json.add("property_bytes", will.content.properties.size());
     const std::string json = std::move(will_json).finish();
     const std::string body = will.content.properties + will.content.payload;
-    const std::string& key = own.adopter.key;
     const std::string nonce = unique_name(worker_, nonce_size);
-    const std::string sealed = apply_key_stream(store.rules(), nonce + key, json + body);
-    // As a part of the envelope's subject, the JSON does not count against `max_payload`.
-    const std::string encoded = nonce + protocol::to_base64(sealed.substr(0, json.size()));
-    const internal_message sent{
-        will.content.subject, std::string_view(sealed).substr(json.size()), {}, encoded};
-    store.post({own.adopter.address, live_envelope, signature_of(store.rules(), key, sent)}, sent);
+    const std::string sealed = store.rules().encrypt(
+        cipher_inputs_of(store.rules(), own.adopter.key, nonce, will.content.subject, body.size()),
+        body + json);
+    // As a part of the envelope's subject, the JSON and the tag do not count against `max_payload`.
+    const std::string encoded = protocol::to_base64(sealed.substr(body.size()));
+    store.post(
+        {own.adopter.address, live_envelope, nonce},
+        {will.content.subject, std::string_view(sealed).substr(0, body.size()), {}, encoded});
   }
 }
 
@@ -261,19 +257,17 @@ void will_transfer::make_offer(mqtt_store& store, const std::string& reply) {
 }
 
 void will_transfer::on_will(mqtt_store& store, const internal_message& sealed,
-                            std::string_view signature) {
+                            std::string_view nonce) {
   using protocol::json_member;
   const mqtt_rules& rules = store.rules();
   const std::string& key = offers_.at(store.account.id()).key;
-  // Comparing hashes takes a time that says nothing about the valid signature.
-  if (rules.sha256(signature) != rules.sha256(signature_of(rules, key, sealed)) ||
-      sealed.reply.size() < nonce_size)
-    return;
-  const std::string opened = apply_key_stream(
-      rules, std::string(sealed.reply.substr(0, nonce_size)) + key,
-      protocol::from_base64(sealed.reply.substr(nonce_size)).append(sealed.payload));
-  const std::string will_json = opened.substr(0, opened.size() - sealed.payload.size());
-  const std::string_view body = std::string_view(opened).substr(will_json.size());
+  const std::size_t body_bytes = sealed.payload.size();
+  const auto opened =
+      rules.decrypt(cipher_inputs_of(rules, key, nonce, sealed.subject, body_bytes),
+                    std::string(sealed.payload) + protocol::from_base64(sealed.reply));
+  if (!opened || opened->size() <= body_bytes) return;
+  const std::string will_json = opened->substr(body_bytes);
+  const std::string_view body = std::string_view(*opened).substr(0, body_bytes);
   const std::string_view properties =
       body.substr(0, number_in(split_object(will_json)["property_bytes"]));
   const std::string headers = block_of(std::string(properties));
@@ -283,8 +277,8 @@ void will_transfer::on_will(mqtt_store& store, const internal_message& sealed,
   std::int64_t left = 0;
   const std::array wanted{json_member{"session", &hash}, json_member{"record", &sequence},
                           json_member{"inbox", &inbox}, json_member{"ms_left", &left}};
-  if (will_json.empty() || !protocol::read_json_object(will_json, wanted) ||
-      !is_unique_name(hash) || !is_unique_name(inbox))
+  if (!protocol::read_json_object(will_json, wanted) || !is_unique_name(hash) ||
+      !is_unique_name(inbox))
     return;
   ++worker_.shutdown_holds;
   const auto confirm = [&store, inbox, sequence](bool is_adopted) {

@@ -9,7 +9,7 @@ namespace wirebird::mqtt {
 /// Passes the delayed wills of a server that stops to another server of its cluster, the adopter.
 ///
 /// The adopter is found through the system account, because it may not have had a client of the
-/// will's account. The wills stay within their account. They are signed and encrypted with a key
+/// will's account. The wills stay within their account. Authenticated encryption uses a key
 /// from the adopter's offer, so that no user of the account can read one, or make the server
 /// publish in its place. Only the topic is readable, because the rules of routes apply to it.
 class will_transfer final : broker::local_client::listener {
@@ -62,7 +62,7 @@ class will_transfer final : broker::local_client::listener {
 
   // The adopter.
   void make_offer(mqtt_store&, const std::string& reply);
-  void on_will(mqtt_store&, const internal_message&, std::string_view signature);
+  void on_will(mqtt_store&, const internal_message&, std::string_view nonce);
 
   mqtt_service& service_;
   worker_services& worker_;

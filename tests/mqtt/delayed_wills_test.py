@@ -11,8 +11,6 @@ from tests.harness.mqtt5 import Device5
 from tests.mqtt.brokers import Broker, accounts
 from tests.mqtt.logins_test import SECRET_HASH, STORAGE, bearer, operator_settings
 
-NONCE_SIZE = 22
-
 
 def test_a_delayed_will_ends_with_its_token():
     trust, key = Trust(), minting.Key('U')
@@ -132,7 +130,7 @@ def start_nodes(rules=''):
 
 def expect_unreadable(envelope):
     size, rest = envelope.subject.split('.', 6)[5:]
-    description = base64.b64decode(rest[NONCE_SIZE:int(size)])
+    description = base64.b64decode(rest[:int(size)])
     assert b'"user"' not in description and envelope.body != rest.split('.')[-1], envelope
 
 
@@ -159,10 +157,12 @@ def check_adopted_wills():
     for name in 'resumes', 'left':
         second.device_soon(name, 'a', clean=False)
     expect_unreadable(envelope := observer.take(lambda each: each.subject.endswith('s.last')))
-    # The adopter answers each envelope with a valid signature, even if it refuses the will.
+    # The adopter answers each authentic envelope, even if it refuses the will.
     answers = third.client('a').subscribe('$MQTT.JSA.*.WA')
     settle([answers], [second.client('a')])
     observer.publish(envelope.subject, 'fake')
+    observer.publish(envelope.subject.removesuffix('last') + 'else', envelope.body)
+    observer.flush()
     for each in second, third:
         assert each.reload_with('publish: "s.*"', 'publish: other')
     for name in 'denied', 'clean':

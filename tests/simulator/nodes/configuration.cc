@@ -1,5 +1,6 @@
 #include "tests/simulator/nodes/configuration.hh"
 
+#include "control/server/network/aead.hh"
 #include "control/server/network/sha256.hh"
 #include "dataplane/broker/leaf_rules.hh"
 #include "dataplane/mqtt/mqtt.hh"
@@ -87,6 +88,8 @@ worker::snapshot first_snapshot(const node& self, const account_options& all) {
   if (self.options.has_mqtt) {
     const auto mqtt = std::make_shared<wirebird::mqtt::mqtt_rules>();
     mqtt->sha256 = agent::sha256;
+    mqtt->encrypt = agent::aead::encrypt;
+    mqtt->decrypt = agent::aead::decrypt;
     rules.mqtt = mqtt;
   }
   if (self.options.configure) self.options.configure(rules);
