@@ -107,6 +107,8 @@ struct counters {
   counter gateway_reply_prefixes_dropped;  ///< return paths to other clusters dropped: no memory
   counter engine_reply_interest_dropped;   ///< reply subjects withdrawn from the engine: no memory
   counter mqtt_correlations_dropped;  ///< correlation data of MQTT 5 requests dropped: no memory
+  counter mqtt_catch_ups_dropped;     ///< checks for late retained MQTT messages ended: no memory
+  counter mqtt_copy_checks_dropped;   ///< MQTT messages not checked for a second copy: no memory
   counter no_responders_delayed;      ///< 503s that waited for space in the queue to another worker
   counter latency_samples_lost;       ///< tracked requests whose responder's measurement never came
 
@@ -222,6 +224,8 @@ struct counters {
     visit("gateway_reply_prefixes_dropped", gateway_reply_prefixes_dropped);
     visit("engine_reply_interest_dropped", engine_reply_interest_dropped);
     visit("mqtt_correlations_dropped", mqtt_correlations_dropped);
+    visit("mqtt_catch_ups_dropped", mqtt_catch_ups_dropped);
+    visit("mqtt_copy_checks_dropped", mqtt_copy_checks_dropped);
     visit("no_responders_delayed", no_responders_delayed);
     visit("latency_samples_lost", latency_samples_lost);
     visit("account_connections_exceeded", account_connections_exceeded);

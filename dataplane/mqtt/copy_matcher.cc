@@ -10,7 +10,9 @@ namespace {
 constexpr duration copy_lag_min = 500ms;
 constexpr duration copy_check_interval = 125ms;
 constexpr duration copy_balance_time = 15s;
-constexpr std::size_t copy_hashes_max = 4096;
+constexpr std::size_t copy_balances_min = 16;
+/// The outcomes are a cache: the copies of a topic that it lacks are held and compared.
+constexpr std::size_t copy_outcomes_max = 4096;
 /// The longest wait for a stored copy that JetStream has sent, or for its receipt.
 constexpr duration copy_transit_max = 7s;
 
@@ -39,6 +41,7 @@ bool copy_matcher::hold(mqtt_session& receiver, stored_copy copy, const internal
   const copy_receipt receipt = receipt_of(copy_event::live_dropped, message);
   const bool has_room = held_bytes_.bytes() < worker_.rules.max_pending / 2 &&
                         worker_.may_take(store_.account.charged_bytes(), message.payload.size());
+  if (!has_room) worker_.counts.mqtt_copy_checks_dropped.add();
   // Without room, a duplicate is better than a loss. An unstored topic need not wait.
   if (const unsigned outcomes = outcomes_of(receipt.topic);
       copy == stored_copy::possible &&
@@ -93,14 +96,32 @@ void copy_matcher::on_receipt(const copy_receipt& receipt) {
   }
 }
 
-std::int64_t& copy_matcher::balance_of(std::uint64_t content) {
+void copy_matcher::age_balances() {
   const duration age = worker_.now - balances_since_;
-  const std::size_t count_max = worker_.has_spare_heap() ? copy_hashes_max : 16;
-  if (age >= copy_balance_time || balances_.size() >= count_max) {
+  // In a shortage each generation has half the size of the last, so the newest balances stay.
+  const bool is_short =
+      age < copy_balance_time &&
+      balances_.size() >= std::max(copy_balances_min, older_balances_.size() / 2) &&
+      !budget_.may_grow(store_);
+  if (is_short) worker_.counts.mqtt_copy_checks_dropped.add(older_balances_.size());
+  if (is_short || age >= copy_balance_time) {
     older_balances_ = std::exchange(balances_, {});
-    if (age >= 2 * copy_balance_time) older_balances_.clear();
+    if (age >= 2 * copy_balance_time) older_balances_ = decltype(balances_)();
     balances_since_ = worker_.now;
   }
+  budget_.set_entries(store_, balances_.size() + older_balances_.size());
+  // An idle subscription has to return its memory too.
+  if (!budget_.is_charged() || std::exchange(will_age_, true)) return;
+  worker_.after(copy_balance_time, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) {
+      self->will_age_ = false;
+      self->age_balances();
+    }
+  });
+}
+
+std::int64_t& copy_matcher::balance_of(std::uint64_t content) {
+  age_balances();
   balances_.insert(older_balances_.extract(content));
   return balances_[content];
 }
@@ -108,7 +129,7 @@ std::int64_t& copy_matcher::balance_of(std::uint64_t content) {
 unsigned copy_matcher::outcomes_of(std::uint64_t topic, unsigned added) {
   if (const auto found = outcomes_.find(topic); found != outcomes_.end())
     return found->second |= added;
-  if (added != 0 && outcomes_.size() < copy_hashes_max && worker_.has_spare_heap())
+  if (added != 0 && outcomes_.size() < copy_outcomes_max && worker_.has_spare_heap())
     outcomes_[topic] = added;
   return added;
 }

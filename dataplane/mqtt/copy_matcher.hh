@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/mqtt/mqtt_store.hh"
+#include "dataplane/mqtt/hash_budget.hh"
 
 namespace wirebird::mqtt {
 
@@ -38,6 +38,8 @@ class copy_matcher : public std::enable_shared_from_this<copy_matcher> {
   void drop(const copy_receipt&, stored_copy expected, position end);
   /// returns: how many more stored than live copies with this content have been seen recently.
   [[nodiscard]] std::int64_t& balance_of(std::uint64_t content);
+  /// Forgets the older balances if their time is over or memory is short, and charges the rest.
+  void age_balances();
   /// Adds the bits. returns: those of the topic.
   unsigned outcomes_of(std::uint64_t topic, unsigned added = 0);
   position erase(position);
@@ -55,10 +57,12 @@ class copy_matcher : public std::enable_shared_from_this<copy_matcher> {
   std::unordered_map<std::uint64_t, std::int64_t> balances_;
   std::unordered_map<std::uint64_t, std::int64_t> older_balances_;
   instant balances_since_{};
+  hash_budget budget_;                                    ///< of the balances
   std::unordered_map<std::uint64_t, unsigned> outcomes_;  ///< by topic
   std::optional<bool> has_consumer_;
   instant consumer_settles_at_{};
   bool is_checking_ = false;
+  bool will_age_ = false;
 };
 
 }  // namespace wirebird::mqtt

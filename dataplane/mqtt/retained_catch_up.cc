@@ -9,7 +9,6 @@ namespace {
 /// The time for which a live message may lag behind its retained copy without being repeated.
 constexpr duration catch_up_delay = 500ms;
 constexpr duration catch_up_delay_max = 4s;
-constexpr std::size_t catch_up_keys_max = 100'000;
 
 /// A check says nothing about a filter that was added while it ran.
 bool was_added_before(const retained_catch_up::filter& one, instant checked_at,
@@ -35,7 +34,12 @@ void retained_catch_up::add(const std::string& sid, filter added) {
 void retained_catch_up::remember(std::uint64_t key) {
   if (has_forgotten_ || std::exchange(last_known_, key) == key || !known_.insert(key).second)
     return;
-  has_forgotten_ = known_.size() > catch_up_keys_max || !worker_.has_spare_heap();
+  if (!budget_.may_grow(store_)) {
+    has_forgotten_ = true;
+    known_ = decltype(known_)();
+    worker_.counts.mqtt_catch_ups_dropped.add();
+  }
+  budget_.set_entries(store_, known_.size());
 }
 
 void retained_catch_up::check_later() {

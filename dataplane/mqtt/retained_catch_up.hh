@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/mqtt/mqtt_store.hh"
+#include "dataplane/mqtt/hash_budget.hh"
 
 #include <unordered_set>
 
@@ -38,6 +38,7 @@ class retained_catch_up : session_part {
 
   std::map<std::string, filter> filters_;    ///< by sid
   std::unordered_set<std::uint64_t> known_;  ///< sequences, and hashes of subjects
+  hash_budget budget_;
   std::uint64_t last_known_ = 0;
   duration delay_{};
   bool has_forgotten_ = false;  ///< `known_` is incomplete, so no message is sent
