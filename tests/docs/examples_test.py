@@ -88,8 +88,8 @@ class ExamplesTest(unittest.TestCase):
 
     def test_the_quick_start_delivers_its_message(self):
         text = section(manual.README, 'Quick start')
-        run, subscribe, publish = [shlex.split(line, comments=True) for block in
-                                   manual.blocks(text, 'sh') for line in block.splitlines()]
+        run, _, subscribe, publish = [shlex.split(line, comments=True) for block in
+                                      manual.blocks(text, 'sh') for line in block.splitlines()]
         # tools/run would install packages and make a release build. It passes its flags on.
         self.assertEqual(run[0], 'tools/run')
         address = re.search(r'^device_broker=([\d.]+)', (manual.ROOT / run[0]).read_text(), re.M)[1]
