@@ -39,6 +39,8 @@ QUIET = {
 }
 PAYLOADS = {'1→1 16 B': 16, '1→1 128 B': 128,
             **{f'1→1 {size} KiB': size << 10 for size in (1, 8, 16, 32, 64)}, '1→1 1 MiB': 1 << 20}
+# A quiet client turns the worker's long reads off.
+PAYLOADS_BESIDE_QUIET = {f'quiet client beside {size} KiB': size for size in (8, 64)}
 RATES = {f'open loop {rate}k/s': 1000 * rate for rate in (1, 10, 100, 500)}
 
 WORKLOADS = {workload.name: workload for workload in (
@@ -49,6 +51,8 @@ WORKLOADS = {workload.name: workload for workload in (
     *(Workload(name, f'quiet --size 16 {load}', ROUND_TRIP, group='quiet', wildcards=True)
       for name, load in QUIET.items()),
     *(Workload(name, f'throughput --size {size}') for name, size in PAYLOADS.items()),
+    *(Workload(name, f'quiet --size {size}KiB', group='quiet', wildcards=True)
+      for name, size in PAYLOADS_BESIDE_QUIET.items()),
     # The two connections belong to different workers, because workers take them in turn.
     Workload('1→1 128 B, across workers', 'throughput --size 128', workers=2, path=paths.LOOPBACK),
     Workload('1→8 16 B', 'throughput --size 16 --subscribers 8'),

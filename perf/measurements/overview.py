@@ -1,7 +1,7 @@
 """The manual's selection from `compare`: kernel sockets and virtual links.
 
 mixed    ticks, jobs and replies across workers and nodes
-payload  one subject, with a plot by payload size
+payload  one subject, also beside a quiet client, with a plot by payload size
 latency  the use of the CPU at fixed rates, with a plot of the latency
 quiet    the round trip of a quiet client, in µs as median / 99th percentile
 virtual  Wirebird's own stack on TAP and AF_XDP
@@ -16,12 +16,14 @@ from common.processes import Report
 from common.tables import Output, Row, Table, number, series
 from comparison import paths, runs, summary
 from comparison.runs import Contender, Kind
-from comparison.workloads import MIXED, PAYLOADS, QUIET, RATES, WORKLOADS, Results, Workload
+from comparison.workloads import (MIXED, PAYLOADS, PAYLOADS_BESIDE_QUIET, QUIET, RATES, WORKLOADS,
+                                  Results, Workload)
 
 TITLES = {
     'ticks, 1 worker': 'ticks', '1→1000 128 B': '1000 subscribers, 128 B',
     '1000 req / 4 resp': 'requests of 1000 clients to 4 responders',
     **{name: name.replace('1→1', 'one subscriber,') for name in PAYLOADS},
+    **{name: f'{size} KiB beside a quiet client' for name, size in PAYLOADS_BESIDE_QUIET.items()},
     **{name: f'{rate:,} messages per second' for name, rate in RATES.items()},
     **dict(zip(QUIET, ('none', 'one saturating publisher', 'one with 200,000 subjects',
                        '32 saturating publishers'), strict=True))}
@@ -80,10 +82,12 @@ def mixed(options: Options) -> Output:
 
 
 def payload(options: Options) -> Output:
-    results = run(options, options.sample(PAYLOADS) + ([] if options.brief else MANY_CLIENTS))
+    results = run(options, options.sample(PAYLOADS) + options.sample(PAYLOADS_BESIDE_QUIET)
+                  + ([] if options.brief else MANY_CLIENTS))
     yield from summary.plots(results, paths.LOOPBACK)
     yield table('Deliveries per second', results,
-                ['1→1 16 B', '1→1 1 KiB', '1→1 8 KiB', '1→1 64 KiB', *MANY_CLIENTS])
+                ['1→1 16 B', '1→1 1 KiB', '1→1 8 KiB', '1→1 64 KiB', *PAYLOADS_BESIDE_QUIET,
+                 *MANY_CLIENTS])
 
 
 def latency(options: Options) -> Output:
