@@ -128,11 +128,9 @@ void connection::prefetch_output() const noexcept {
 
 inline bool connection::announce_input(instant now) noexcept {
   const slice_queue& unread = receiving_.queued();
-  if (unread.empty() || !has_user() || !receiving_.has_backlog() ||
-      receiving_.meter.class_at(now, false) == stream::work_class::input)
-    return false;
+  if (unread.empty() || !has_user() || !receiving_.has_backlog()) return false;
   user().expect_bytes(unread.front().bytes());
-  return true;
+  return receiving_.meter.class_at(now, false) == stream::work_class::interactive;
 }
 
 // The flows are looked up before any segment is handled. Their memory outlasts the burst, because
@@ -142,13 +140,19 @@ std::size_t stack::on_burst(std::span<frame> burst, datagram_source& source, ins
   check(count <= burst_frames, "a burst of too many frames");
   std::array<segment_location, burst_frames> locations;
   source.locate(burst, locations.data());
+  const bool prefetches = count >= prefetched_frames_min && used_ >= prefetched_connections_min;
+  std::array<std::uint32_t, burst_frames> hashes;
+  for (std::size_t i = 0; i < count; ++i) {
+    const segment_location& at = locations[i];
+    if (at.header == nullptr) continue;
+    flows_.recent().prefetch(hashes[i] = recent_hash_of(at));
+    __builtin_prefetch(at.header + at.bytes - 1);  // a parser looks for the end of its message
+  }
   std::array<flow*, burst_frames + 2 * stage_frames> likely;
   for (std::size_t i = 0; i < count; ++i)
-    likely[i] = locations[i].header == nullptr ? nullptr
-                                               : flows_.recent().find(recent_hash_of(locations[i]));
+    likely[i] = locations[i].header == nullptr ? nullptr : flows_.recent().find(hashes[i]);
   std::fill_n(&likely[count], 2 * stage_frames, nullptr);
 
-  const bool prefetches = count >= prefetched_frames_min && used_ >= prefetched_connections_min;
   for (std::size_t i = 0; prefetches && i < 2 * stage_frames; ++i)
     if (likely[i] != nullptr) connection::prefetch_members(*likely[i]);
   std::array<connection*, burst_frames> served;

@@ -73,7 +73,7 @@ void connection::owe_output() noexcept {
   become_ready();
 }
 
-void connection::enter_time_wait(instant now) {
+[[gnu::noinline]] void connection::enter_time_wait(instant now) {
   set_state(state::time_wait);
   time_wait_entry facts;
   facts.snd_nxt = sending_.numbers().nxt;

@@ -122,6 +122,9 @@ class connection final : public stream::connection,
 
   // segment_arrives.cc
   [[nodiscard]] bool is_expected(const segment&) const noexcept;
+  void on_any_segment(const segment&, frame&&, instant now);
+  void take_plain_ack(const segment&, instant now) noexcept;
+  void take_expected_text(const segment&, frame&&, instant now);
   void note_peer(const segment&, instant now) noexcept;
   [[nodiscard]] bool can_take_next(const segment&, const frame&) const noexcept;
   void take_next(const segment&, frame&, std::uint32_t payload_at, instant now);

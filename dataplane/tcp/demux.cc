@@ -4,6 +4,7 @@
 
 #include <bit>
 #include <cstring>
+#include <type_traits>
 
 namespace wirebird::tcp {
 
@@ -31,7 +32,7 @@ std::uint32_t demux::hash_of(const four_tuple& tuple) const noexcept {
   return static_cast<std::uint32_t>(siphash(key_, {bytes, count}));
 }
 
-flow* demux::find(const four_tuple& tuple) const noexcept {
+[[gnu::noinline]] flow* demux::find(const four_tuple& tuple) const noexcept {
   const std::uint32_t hash = hash_of(tuple);
   for (std::size_t at = hash & mask_; slots_[at].entry != nullptr; at = (at + 1) & mask_) {
     if (slots_[at].hash == hash && slots_[at].entry->tuple == tuple) return slots_[at].entry;
@@ -39,9 +40,11 @@ flow* demux::find(const four_tuple& tuple) const noexcept {
   return nullptr;
 }
 
-flow* demux::find_cached(const four_tuple& tuple) noexcept {
+[[gnu::flatten]] flow* demux::find_cached(const four_tuple& tuple) noexcept {
   flow* found = recent_.find(recent_flows::hash_of(tuple.remote));
-  if (found != nullptr && found->tuple == tuple) return found;
+  static_assert(std::has_unique_object_representations_v<four_tuple>);
+  if (found != nullptr && std::memcmp(&found->tuple, &tuple, sizeof tuple) == 0) [[likely]]
+    return found;
   found = find(tuple);
   if (found != nullptr) recent_.insert(*found);
   return found;
@@ -72,6 +75,7 @@ void demux::replace(flow& old, flow& next) noexcept {
   next.tuple = old.tuple;
   next.hash = old.hash;
   slots_[slot_of(old)].entry = &next;
+  if (next.what == flow::kind::connection) recent_.insert(next);
 }
 
 void demux::erase(flow& entry) noexcept {

@@ -9,7 +9,9 @@ tcp_sources = files(
   'congestion/receive_credit.cc', 'congestion/window_pacer.cc', 'paced_windows.cc', 'burst.cc')
 # One group, so that the compiler can inline the whole path of a segment.
 tcp_lib = static_library('tcp', tcp_sources,
-  include_directories: root_include, cpp_args: packet_path_args,
+  include_directories: root_include,
+  # GCC would assemble a header's big-endian fields in a vector register, byte by byte.
+  cpp_args: packet_path_args + '-fno-tree-slp-vectorize',
   dependencies: [base_dep, stream_dep],
   override_options: in_groups.length() == 0 ? [] : ['unity=on', 'unity_size=64'])
 tcp_dep = declare_dependency(link_with: tcp_lib, dependencies: [base_dep, stream_dep])

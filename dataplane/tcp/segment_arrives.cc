@@ -12,20 +12,21 @@ bool connection::on_plain_segment(const segment& arrived, frame& packet, std::ui
   if (!sending_.is_on_short_path() || !is_expected(arrived) || !sending_.is_plain_ack(arrived) ||
       (arrived.payload_bytes > 0 && !can_take_next(arrived, packet)))
     return false;
-  note_peer(arrived, now);
-  if (sending_.on_plain_ack(arrived, now)) {
-    progress_ = true;
-    become_ready();
-    if (const duration idle = env_.settings.keepalive_idle; idle > duration::zero()) {
-      timers_.arm(timers::kind::keepalive, now + idle);
-      set_alarm(now + idle);
-    } else {
-      timers_.stop();
-    }
-  }
+  take_plain_ack(arrived, now);
   if (arrived.payload_bytes > 0) take_next(arrived, packet, payload_at, now);
   if (receiving_.owes_ack()) owe_output();
   return true;
+}
+
+void connection::take_plain_ack(const segment& arrived, instant now) noexcept {
+  note_peer(arrived, now);
+  if (!sending_.on_plain_ack(arrived, now)) return;
+  progress_ = true;
+  become_ready();
+  const duration idle = env_.settings.keepalive_idle;
+  if (idle <= duration::zero()) return timers_.stop();
+  timers_.arm(timers::kind::keepalive, now + idle);
+  set_alarm(now + idle);
 }
 
 bool connection::can_take_next(const segment& arrived, const frame& packet) const noexcept {
@@ -43,16 +44,30 @@ void connection::take_next(const segment& arrived, frame& packet, std::uint32_t 
   set_alarm(now + env_.settings.delayed_ack);
 }
 
-[[gnu::noinline]] void connection::on_segment(const segment& arrived, frame&& packet, instant now) {
-  if (on_plain_segment(arrived, packet, arrived.header_bytes, now)) return;
+void connection::take_expected_text(const segment& arrived, frame&& packet, instant now) {
+  if (arrived.payload_bytes == 0) return;
+  if (can_take_next(arrived, packet))
+    take_next(arrived, packet, arrived.header_bytes, now);
+  else if (take_text(arrived, std::move(packet), now))
+    check_fin(now);
+}
+
+[[gnu::noinline, gnu::flatten]] void connection::on_segment(const segment& arrived, frame&& packet,
+                                                            instant now) {
+  if (!sending_.is_on_short_path() || !is_expected(arrived) || !sending_.is_plain_ack(arrived))
+    return on_any_segment(arrived, std::move(packet), now);
+  take_plain_ack(arrived, now);
+  take_expected_text(arrived, std::move(packet), now);
+  if (is_over()) return;
+  if (receiving_.owes_ack()) owe_output();
+  if (const instant next = timers_.next_deadline(); next != never) set_alarm(next);
+}
+
+[[gnu::flatten, gnu::noinline]] void connection::on_any_segment(const segment& arrived,
+                                                                frame&& packet, instant now) {
   sending_.leave_short_path();
   if (is_expected(arrived)) {
-    if (take_ack(arrived, now) && arrived.payload_bytes > 0) {
-      if (can_take_next(arrived, packet))
-        take_next(arrived, packet, arrived.header_bytes, now);
-      else if (take_text(arrived, std::move(packet), now))
-        check_fin(now);
-    }
+    if (take_ack(arrived, now)) take_expected_text(arrived, std::move(packet), now);
   } else if (state_ == state::syn_sent) {
     arrives_in_syn_sent(arrived, now);
   } else if (!is_over() && check_stamps(arrived, now) && check_sequence(arrived, now) &&
@@ -64,9 +79,7 @@ void connection::take_next(const segment& arrived, frame& packet, std::uint32_t 
   if (receiving_.owes_ack() || (sending_.is_open() && sending_.has_work() && !is_gathering()))
     owe_output();
   settle_timers(now);
-  // The receiver of large segments would leave the short path again with each of them.
-  if (state_ == state::established && arrived.payload_bytes <= sending_.numbers().mss)
-    sending_.try_short_path();
+  if (state_ == state::established) sending_.try_short_path();
 }
 
 // While more input waits, the handler gathers output for a later flush. If each ACK released that
@@ -87,7 +100,7 @@ bool connection::is_expected(const segment& arrived) const noexcept {
 }
 
 // 3.10.7.3
-void connection::arrives_in_syn_sent(const segment& arrived, instant now) {
+[[gnu::noinline]] void connection::arrives_in_syn_sent(const segment& arrived, instant now) {
   const bool acks = arrived.has(flag::ack);
   // Our SYN may still wait for room in the port.
   if (acks && (arrived.ack != agreed_.iss + 1 || arrived.ack > sending_.numbers().nxt)) {
@@ -236,7 +249,7 @@ void connection::note_peer(const segment& arrived, instant now) noexcept {
   if (arrived.ecn == ecn_field::ce || arrived.has(flag::cwr)) receiving_.owe_ack();
 }
 
-bool connection::establish(const segment& arrived, instant now) {
+[[gnu::noinline]] bool connection::establish(const segment& arrived, instant now) {
   const send_variables& sent = sending_.numbers();
   if (arrived.ack <= sent.una || arrived.ack > sent.nxt) {
     env_.counts.bad_ack.add();
@@ -305,7 +318,7 @@ void connection::check_fin(instant now) {
   }
 }
 
-void connection::challenge(instant now) {
+[[gnu::noinline]] void connection::challenge(instant now) {
   if (!challenges_.allow(limits::challenge_acks_per_second, now)) {
     env_.counts.challenge_acks_rate_limited.add();
     return;

@@ -132,13 +132,13 @@ bool parse_usual(byte_view bytes, segment& into) noexcept {
   return true;
 }
 
-std::optional<segment> parse(byte_view bytes) noexcept {
-  if (bytes.size() < header_bytes_min) return std::nullopt;
-  segment result;
-  if (parse_usual(bytes, result)) return result;
-  if (result.header_bytes < header_bytes_min || result.header_bytes > bytes.size())
-    return std::nullopt;
-  parse_options(result, bytes.first(result.header_bytes).subspan(header_bytes_min));
+[[gnu::flatten]] std::optional<segment> parse(byte_view bytes) noexcept {
+  std::optional<segment> result;  // returned on every path, so that it is not copied
+  if (bytes.size() < header_bytes_min || parse_usual(bytes, result.emplace())) return result;
+  if (result->header_bytes < header_bytes_min || result->header_bytes > bytes.size())
+    result.reset();
+  else
+    parse_options(*result, bytes.first(result->header_bytes).subspan(header_bytes_min));
   return result;
 }
 

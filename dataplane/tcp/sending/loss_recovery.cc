@@ -88,8 +88,8 @@ void loss_recovery::reduce_for_loss_at(sequence lost) noexcept {
   owes_cwr_ = agreed_.ecn;
 }
 
-[[gnu::noinline]] void loss_recovery::examine(const segment& arrived, std::uint32_t count,
-                                              bool is_duplicate, arrivals& news, instant now) {
+void loss_recovery::examine(const segment& arrived, std::uint32_t count, bool is_duplicate,
+                            arrivals& news, instant now) {
   const std::uint32_t acknowledged = news.bytes;
   if (agreed_.sack_permitted) read_blocks(arrived, news, now);
   if (count == 0 && (is_duplicate || news.bytes > 0)) counts_.duplicate_acks.add();
