@@ -109,15 +109,15 @@ frame_pool_dpdk::~frame_pool_dpdk() {
 }
 
 frame frame_pool_dpdk::take() noexcept {
-  rte_mbuf* packet = rte_mbuf_raw_alloc(mempool_);
-  if (packet == nullptr) return {};
-  if (const rte_mempool_cache* const cache = rte_mempool_default_cache(mempool_, rte_lcore_id());
-      cache != nullptr && cache->len > 0) {
+  rte_mempool_cache* const cache = rte_mempool_default_cache(mempool_, rte_lcore_id());
+  void* packet = nullptr;
+  if (rte_mempool_generic_get(mempool_, &packet, 1, cache) < 0) return {};
+  if (cache != nullptr && cache->len > 0) {
     // The next frame may have waited in the send ring for long.
     constexpr std::size_t front = sizeof(rte_mbuf) + mbuf_private_bytes + frame_headroom_bytes;
     prefetch_bytes<front + prefetch_stride + 1>(cache->objs[cache->len - 1]);
   }
-  frame_buffer& head = head_of(*packet);
+  frame_buffer& head = head_of(*static_cast<rte_mbuf*>(packet));
   head.references = 1;
   head.offset = frame_headroom_bytes;
   head.length = 0;
@@ -126,7 +126,8 @@ frame frame_pool_dpdk::take() noexcept {
 }
 
 void frame_pool_dpdk::recycle(buffer& block) noexcept {
-  rte_mbuf_raw_free(&mbuf_of(static_cast<frame_buffer&>(block)));
+  // Unlike rte_mbuf_raw_free(), this does not read the mbuf, which may have left the cache.
+  rte_mempool_put(mempool_, &mbuf_of(static_cast<frame_buffer&>(block)));
 }
 
 std::size_t frame_pool_dpdk::available() const noexcept {

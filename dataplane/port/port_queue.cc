@@ -152,7 +152,8 @@ std::size_t port_queue::send(std::span<frame> from) noexcept {
 
 /// Fills leaving_ from the front of `frames`. It moves the frames that leave as they are, and
 /// leaves those in place that it segments. returns: the number of packets.
-std::size_t port_queue::stage(std::span<frame> frames, bool segments_first) noexcept {
+[[gnu::flatten]] std::size_t port_queue::stage(std::span<frame> frames,
+                                               bool segments_first) noexcept {
   std::size_t count = 0;
   for (frame& one : frames) {
     if (count == burst_limit_ || !is_sendable(one)) break;
@@ -177,8 +178,8 @@ std::size_t port_queue::stage(std::span<frame> frames, bool segments_first) noex
 }
 
 /// returns: whether all segments of the frame found a place.
-bool port_queue::stage_segments(const frame& large, const tcp_layout& layout,
-                                std::size_t& count) noexcept {
+[[gnu::noinline]] bool port_queue::stage_segments(const frame& large, const tcp_layout& layout,
+                                                  std::size_t& count) noexcept {
   segmenter segments(large, layout);
   while (!segments.is_done() && count < burst_limit_) {
     leaving_packet& packet = leaving_[count];
