@@ -45,16 +45,14 @@ bool send(port_path& port, stream::scheduler& tasks) {
 }
 
 /// Passes received frames through Ethernet, IP and TCP. It continues while bursts are full: one
-/// iteration may send a thousand segments, whose ACKs arrive together. returns: their bytes.
-std::size_t receive(worker& self, instant now) {
+/// iteration may send a thousand segments, whose ACKs arrive together. `has_more`: the last result
+/// of burst_queue::fill(). returns: their bytes.
+[[gnu::noinline]] std::size_t take_bursts(worker& self, std::size_t bytes_max, bool& has_more,
+                                          instant now) {
   port_path& port = *self.port;
   stream::scheduler& tasks = self.tasks;
-  // The receive ring is a FIFO. For a quiet client to overtake a backlog, the backlog has to move
-  // on to its connections, where their windows limit it. Long reads also coalesce more segments.
-  const std::size_t bytes_max = receive_bytes_max / (port.tcp.has_much_input() ? 4 : 1);
   const counter& sent = port.tcp.counts().segments_out;
   std::size_t bytes = 0;
-  bool has_more = port.received.fill(port.queue, bytes_max);
   bool has_finished = false;
   bool is_late = false;
   for (std::size_t i = 0; i < burst_queue::bursts_max && !port.received.empty(); ++i) {
@@ -63,7 +61,7 @@ std::size_t receive(worker& self, instant now) {
     port.frames_in.add(next.count);
     const std::uint64_t sent_before = sent.value();
     const std::size_t quiet_inputs = port.tcp.on_burst(next.frames(), port.link, now);
-    if (quiet_inputs > 0) self.broker.prefetch_deliveries();
+    if (next.count > 1) self.broker.prefetch_deliveries();
     if (!next.is_full() && port.received.empty()) break;
     // SYN-ACKs and resets belong to no task, so their time has to be limited here.
     if (sent.value() != sent_before && !tasks.has_time()) break;
@@ -79,8 +77,18 @@ std::size_t receive(worker& self, instant now) {
     if (is_late && !has_more) break;
   }
   if (has_finished) tasks.end_bursts();
+  return bytes;
+}
+
+std::size_t receive(worker& self, instant now) {
+  port_path& port = *self.port;
+  // The receive ring is a FIFO. For a quiet client to overtake a backlog, the backlog has to move
+  // on to its connections, where their windows limit it. Long reads also coalesce more segments.
+  const std::size_t bytes_max = receive_bytes_max / (port.tcp.has_much_input() ? 4 : 1);
+  bool has_more = port.received.fill(port.queue, bytes_max);
+  const std::size_t bytes = port.received.empty() ? 0 : take_bursts(self, bytes_max, has_more, now);
   if (!has_more && bytes < bytes_max && port.received.empty() &&
-      !tasks.has(stream::work_class::input))
+      !self.tasks.has(stream::work_class::input))
     port.tcp.on_input_drained(now);
   return bytes;
 }

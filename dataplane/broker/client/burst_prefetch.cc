@@ -85,6 +85,7 @@ std::size_t lists_in_table(const subject_table& table, std::span<const std::uint
 }  // namespace
 
 [[gnu::flatten]] void burst_prefetch::run(subscriptions& interest) noexcept {
+  if (count_ == 0) return;
   const auto hashes = std::span(hashes_).first(std::exchange(count_, 0));
   std::array<plain_list, messages_max> lists;
   std::size_t listed = lists_in_cache(interest.cache(), hashes, lists.data());
