@@ -37,9 +37,9 @@ class iteration_meter final : public iteration_observer {
 
   void before_iteration(const cost_model& costs) override {
     count_page_faults();
-    if (terms_.empty()) {
-      terms_ = costs.terms();
-      terms_.push_back({"page_fault", 0, &page_faults_});
+    terms_ = costs.terms();
+    terms_.push_back({"page_fault", 0, &page_faults_});
+    if (row_.empty()) {
       row_.resize(terms_.size() + 1);
       for (const cost_model::term& each : terms_)
         output_ << each.name << '=' << each.picoseconds << ' ';
@@ -70,7 +70,7 @@ class iteration_meter final : public iteration_observer {
   std::uint64_t next_counted_ = UINT64_MAX;
   std::uint64_t index_ = 0;
   counter page_faults_;
-  std::vector<cost_model::term> terms_;  ///< of the only worker of the only scenario
+  std::vector<cost_model::term> terms_;  ///< of the running worker
   std::vector<std::uint32_t> row_;
   std::chrono::steady_clock::time_point began_;
 };
