@@ -2,10 +2,9 @@
 
 namespace wirebird::proxy {
 
-// This object is its own handler until the listener has returned a session; no handler function is
-// called before.
 proxy_connection::proxy_connection(proxy_acceptor& in, stream::connection& below, instant now)
     : filter(below, *this, in.memory_), acceptor_(in), remote_(below.remote()) {
+  clear_handler();  // until the listener has returned a session
   acceptor_.timers_.arm(*this, now + proxy_acceptor::header_time_max);
 }
 

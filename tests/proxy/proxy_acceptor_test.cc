@@ -69,6 +69,16 @@ TEST_F(behind_a_balancer, the_client_is_greeted_under_its_own_address) {
   EXPECT_EQ(counts_.headers.value(), 1U);
 }
 
+TEST_F(behind_a_balancer, a_hint_may_come_before_there_is_a_session) {
+  broker::wire& client = *world_.wires.emplace_back(
+      std::make_unique<broker::wire>(world_.memory, world_.input_memory));
+  const stream::handler* const filter = acceptor_.on_accepted(client, world_.now);
+  filter->prefetch_state();
+  send(client, "PROXY UNKNOWN\r\nPING\r\n");
+  filter->prefetch_state();
+  EXPECT_THAT(client.received, testing::EndsWith("PONG\r\n"));
+}
+
 TEST_F(behind_a_balancer, header_without_address_keeps_the_connection_s_own) {
   broker::wire& client = connect();
   send(client, "PROXY UNKNOWN\r\n");
