@@ -1,5 +1,6 @@
 #include "dataplane/mqtt/message_copies.hh"
 
+#include "dataplane/accounts/imported_subjects.hh"
 #include "dataplane/mqtt/imported_copies.hh"
 #include "dataplane/mqtt/mqtt_service.hh"
 #include "protocol/subject.hh"
@@ -11,6 +12,9 @@ namespace {
 using broker::account_port, broker::import_target;
 /// Subjects of stored copies, each with its account.
 using stored_places = std::set<std::pair<accounts::account_id, std::string>>;
+
+/// Follows the tag of an account that imports a message under several names, but stores only some.
+constexpr std::string_view partly_stored_mark = "?";
 
 bool has_mappings(const account_port& account) noexcept {
   return account.definition() != nullptr && !account.definition()->mappings.empty();
@@ -126,14 +130,20 @@ void message_copies::choose_targets(std::vector<import_target> found) {
   const stored_places same_id = places_with_same_id(own_.account, message_.subject, found);
   const bool may_share_id = !has_id_conflict(same_id);
   remove_reexporters(own_, same_id, found);
+  std::set<accounts::account_id> incomplete;
   std::erase_if(found, [&](const import_target& each) {
-    if (each.subject.size() > subject_bytes_max) return true;
-    if (is_optional(each) && !rules_allow_storing(worker, message_.subject, each)) return true;
-    return is_optional(each) && !accepts_copy(own_.service, each);
+    const bool is_stored =
+        each.subject.size() <= subject_bytes_max &&
+        (!is_optional(each) ||
+         (rules_allow_storing(worker, message_.subject, each) && accepts_copy(own_.service, each)));
+    if (!is_stored) incomplete.insert(each.account);
+    return !is_stored;
   });
   std::string tags;
-  for (const import_target& each : found)
+  for (const import_target& each : found) {
     tags.append(" ").append(account_tag(worker.account(each.account).name()));
+    if (incomplete.contains(each.account)) tags.append(partly_stored_mark);
+  }
   constexpr std::size_t header_bytes = 128;
   const bool fits = std::cmp_less_equal(
       header_bytes + tags.size() + message_.properties.size() + message_.payload.size(),
@@ -226,9 +236,15 @@ stored_copy stored_copy_of(const mqtt_store& subscriber, const broker::live_mess
   const account_port& account = subscriber.account;
   if (!is_service && live.source == account.id()) return promised;
   const std::string_view listed = value_of(stored_in_header);
-  if (live.claims_stored_copy && !listed.empty() &&
-      listed.find(account_tag(account.name())) != std::string_view::npos)
-    return promised;
+  const std::string tag =
+      live.claims_stored_copy && !listed.empty() ? account_tag(account.name()) : std::string();
+  if (const std::size_t at = listed.find(tag); !tag.empty() && at != std::string_view::npos) {
+    // The import rules of routes refuse a stored copy, but let a wider subscription get a live one.
+    const bool is_complete = !listed.substr(at + tag.size()).starts_with(partly_stored_mark) &&
+                             accounts::permits_imported(subscriber.worker.rules.route.imports,
+                                                        account.definition(), live.content.subject);
+    return is_complete ? promised : possible;
+  }
   // The publisher's server has made no copy for this import, but an import may carry its own copy.
   const std::string stored = message_stream.subject(live.content.subject);
   if (live.source != account.id()) return account.imports(live.source, stored) ? possible : none;

@@ -1,7 +1,8 @@
 """What has to keep working while rules hold copies back. markers_test.py searches for leaks."""
 
 from tests.harness import WIREBIRD, expect, free_port, main, newest, settle
-from tests.mqtt.brokers import Broker, consumers, wait_until_acknowledged, wait_until_offline
+from tests.mqtt.brokers import (Broker, accounts, consumers, wait_until_acknowledged,
+                                wait_until_offline)
 from tests.mqtt.imports_test import OPTIONS, imports, move_leader, start_cluster
 
 FEED = imports('stream', 't.>')  # from A to B
@@ -98,6 +99,33 @@ def test_the_route_rules_of_one_node_hold_for_a_renaming_import():
         expect({each.take().body for each in devices}, {'open'})
     expect([one for each in (*devices, reader) for one in each.flush().messages
             if 'private' in one.body], [])
+
+
+def test_a_wildcard_gets_the_live_message_whose_copy_its_node_refuses():
+    """The import rules of routes refuse only the subscriptions that they cover."""
+    near, far = start_cluster(2, FEED, 2, 'import: {deny: t.live}')
+    devices = [far.device(user='b').subscribe(each, qos=1) for each in ('t/+', '$share/g/t/+')]
+    settle([far.client('a')], [near.client('a')])
+    for leader in near, far:
+        move_leader(leader.client('b'))
+        for source in near, far:
+            publisher = source.device(user='a')
+            for topic, qos in ('t/live', 0), ('t/stored', 1):
+                publisher.publish(topic, body := f'{leader.port} {source.port}', 1)
+                expect([each.take()[:3] for each in devices], 2 * [(topic, body, qos)])
+    expect([each.flush().messages for each in devices], [[], []])
+
+
+def test_an_import_under_two_names_of_which_one_is_not_stored():
+    server = Broker(mqtt=OPTIONS, more=accounts(a='exports: [{stream: "*"}]', b='''
+        imports: [{stream: {account: A, subject: t}, prefix: p}
+                  {stream: {account: A, subject: "*"}, prefix: q}]
+        mappings: {"$MQTT.msgs.q.t": x}'''))
+    devices = [server.device(user='b').subscribe(each + '/t', qos=1) for each in 'pq']
+    for body in 'first', 'second':
+        server.device(user='a').publish('t', body, 1)
+        expect([each.take()[:3] for each in devices], [('p/t', body, 1), ('q/t', body, 0)])
+    expect([each.flush().messages for each in devices], [[], []])
 
 
 def check_refused_deliveries(hub, source, site):
