@@ -103,7 +103,7 @@ class fake_worker final : worker_data, public worker_services, public broker::ac
   }
   void after_other_workers(continuation next) override { soon(std::move(next)); }
   bool was_stalled_at(instant) const noexcept override { return false; }
-  bool may_take(std::size_t, std::size_t) const noexcept override { return true; }
+  bool may_take(std::size_t, std::size_t) const noexcept override { return has_memory; }
   broker::reply_store& replies() noexcept override { return *reply_entries; }
   account_port& account(accounts::account_id) override { return *this; }
   broker::server_description server() const noexcept override {
@@ -146,6 +146,7 @@ class fake_worker final : worker_data, public worker_services, public broker::ac
   std::vector<kept_message> published;
   std::vector<std::string> logged;
   bool is_in_fanout = false;
+  bool has_memory = true;
   /// What other workers announce, by the last token of the subject.
   std::map<std::string_view, std::vector<std::string>> announced;
 

@@ -1,3 +1,4 @@
+#include "dataplane/mqtt/mqtt_session.hh"
 #include "tests/mqtt/unit/fake_broker.hh"
 
 namespace wirebird::mqtt::test {
@@ -268,6 +269,43 @@ TEST_F(sessions, a_forwarded_message_arrives_once_whichever_copy_comes) {
   EXPECT_EQ(client.send({}, 10s), publish({1}, 2, "live first"));
   EXPECT_TRUE(offer(client, "only live", true));
   EXPECT_EQ(client.send({}, 10s), publish({}, 0, "only live"));
+}
+
+TEST_F(sessions, many_stored_copies_can_precede_their_live_copies) {
+  const device client = connect();
+  client.subscribe(1);
+  const auto count_stored = [this](int first, int end) {
+    const auto session = service.store_of(0).sessions.begin()->second;
+    for (int each = first; each < end; ++each)
+      session->consumers.count_copy("t", copy_event::delivered, {"t", std::to_string(each)});
+  };
+  const std::size_t idle_bytes = worker.charged_bytes();
+  count_stored(0, 20'000);
+  EXPECT_GT(worker.charged_bytes(), idle_bytes);
+  EXPECT_TRUE(offer(client, "0", true));
+  EXPECT_EQ(client.send({}, 50s), "");
+  EXPECT_EQ(worker.charged_bytes(), idle_bytes);
+  EXPECT_EQ(worker.counts.mqtt_copy_checks_dropped.value(), 0U);
+
+  count_stored(0, 1000);
+  worker.has_memory = false;
+  count_stored(1000, 3000);
+  EXPECT_EQ(worker.charged_bytes(), idle_bytes);
+  EXPECT_GE(worker.counts.mqtt_copy_checks_dropped.value(), 3000U - 32);
+}
+
+TEST_F(sessions, only_a_lack_of_memory_ends_the_catch_up_of_retained_messages) {
+  const device client = connect();
+  const std::size_t idle_bytes = worker.charged_bytes();
+  retained_catch_up catch_up(*service.store_of(0).sessions.begin()->second);
+  constexpr std::uint64_t topics = 120'000;
+  for (std::uint64_t each = 1; each <= topics; ++each) catch_up.on_loaded(each);
+  EXPECT_GT(worker.charged_bytes(), idle_bytes + topics * sizeof(topics));
+  EXPECT_EQ(worker.counts.mqtt_catch_ups_dropped.value(), 0U);
+  worker.has_memory = false;
+  for (const char* const topic : {"a", "b"}) catch_up.on_delivered(topic);
+  EXPECT_EQ(worker.charged_bytes(), idle_bytes);
+  EXPECT_EQ(worker.counts.mqtt_catch_ups_dropped.value(), 1U);
 }
 
 TEST_F(sessions, a_new_subscription_gets_the_retained_message) {
