@@ -75,6 +75,22 @@ def test_floods_of_permits_and_imported_requests_harm_no_other_account() -> None
         expect(server.client(name).errors_of(''.join(f'SUB {n} {n}\r\n' for n in range(1000))), [])
 
 
+def test_an_importer_that_floods_a_service_displaces_only_its_own_permits() -> None:
+    rules = SERVICE.replace('work', '"far.*"')
+    server = Server(config=SMALL + TENANTS.replace('password: s}', f'password: s, {rules}}}'),
+                    workers=2)
+    exporter = server.client('s').subscribe('far.*')
+    modest, greedy = (server.client(each).subscribe('in.*') for each in ('modest', 'greedy'))
+    replies = ask(modest, exporter, 'far.modest', 100)
+
+    def flood() -> float:
+        ask(greedy, exporter, 'far.greedy', 5000)
+        return count_of(server, 'reply_permissions_dropped')
+    wait_for('drops', flood)
+    answer(exporter, replies)
+    take_replies(modest, 100)
+
+
 def test_a_flood_through_a_gateway_is_counted() -> None:
     west = Site(WIREBIRD, 'west', more=SMALL + TENANTS, workers=1)
     east = Site(WIREBIRD, 'east', {'west': west.dialled_port}, more=TENANTS, workers=1)

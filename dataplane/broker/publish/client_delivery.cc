@@ -20,6 +20,13 @@
 namespace wirebird::broker {
 namespace {
 
+[[gnu::noinline]] void grant_for_request(reply_permits& permits, const publication& request,
+                                         std::string_view reply, instant now) {
+  if (!request.item.has_headers()) return permits.grant(reply, now);
+  std::string buffer;
+  permits.grant(reply, now, headers_of(request, buffer));
+}
+
 /// returns: the item without the parts of its reply subject that only servers see.
 protocol::batch_item as_shown_to_clients(const publication& message) noexcept {
   protocol::batch_item shown = message.item;
@@ -221,7 +228,9 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
   ++by.delivered;
   if (with_.taps.is_any) [[unlikely]]
     show_to_taps(by, message, shown);
-  permit_reply(target, shown.reply, now);
+  if (reply_permits* const permits = target.terms().replies;
+      permits != nullptr && !shown.reply.empty())
+    grant_for_request(*permits, message, shown.reply, now);
   if (!shown.reply.empty() && target.is_open()) target.on_request(shown.reply);
   if (const char* const reply = message.item.reply.data(); shown.reply.data() != reply)
     with_.routed.remember(*target.terms().account, target.id(),

@@ -245,7 +245,10 @@ bool link_delivery::write(const target& at, const publication& message) {
         with_.batch.guard.call(with_.taps.requests)
             ->on_delivered({link.id(), at.subject, line.reply, now}, true);
     reply_permits* const permits = item.reply.empty() ? nullptr : link.terms().replies;
-    if (permits != nullptr) permits->grant(line.reply, now);
+    if (permits != nullptr) {
+      std::string buffer;
+      permits->grant(line.reply, now, item.has_headers() ? headers_of(message, buffer) : "");
+    }
     writer_.on_written(link, at.account, done, done * item.total_size);
   }
   if (done < item.count) link.on_delivery_failed(now);
