@@ -79,7 +79,9 @@ def test_a_route_survives_a_reply_that_its_receiver_has_no_memory_for():
     clients = [large.client('sys'), small.client('sys')]
     settle(clients, clients)
     before = [route['rid'] for route in small.routes()]
-    clients[1].send_request('$SYS.REQ.SERVER.PING.CONNZ', '{"subscriptions":true}')
+    answer = report(clients[1], server_name='c1')
+    expect(answer['server']['name'], 'c1')
+    assert 'exceeds the memory' in answer['error']['description']
     wait_for('the drop', lambda: sum(small.samples('broker_deliveries_no_memory_total')) == 1)
     expect([route['rid'] for route in small.routes()], before)
 

@@ -3,6 +3,7 @@
 #include "dataplane/broker/link/link_session.hh"
 #include "dataplane/broker/link/links.hh"
 #include "dataplane/broker/publish/fanout_direct.hh"
+#include "dataplane/broker/publish/oversized_reply.hh"
 #include "dataplane/broker/publish/scan_window.hh"
 #include "dataplane/broker/publish/special_headers.hh"
 #include "protocol/batch_scanner.hh"
@@ -118,7 +119,7 @@ bool link_input::take_event(link_session& owner, protocol::route_event found, in
       begin_message(owner, now);
       release_long_line(owner);
       break;
-    case protocol::route_event::payload: skips_ = skips_ && !parser.payload_complete(); break;
+    case protocol::route_event::payload: skip_payload(owner, now); break;
     case protocol::route_event::ping: owner.on_ping(now); break;
     case protocol::route_event::pong: owner.on_pong(now); break;
     case protocol::route_event::flow: owner.on_flow(parser.flow(), now); break;
@@ -151,12 +152,35 @@ void link_input::release_long_line(publisher& owner) noexcept {
 void link_input::begin_message(link_session& owner, instant now) {
   const protocol::route_message_op& op = input_.parser().message();
   account_ = owner.may_begin_message(op, now) ? owner.find_account(op.account) : nullptr;
-  if (account_ == nullptr) {
-    skips_ = true;
-    return;
-  }
+  if (account_ == nullptr) return;
   queues_.assign(op.queues);
-  input_.begin_message(owner, op.as_published());
+  if (op.total_size <= owner.links_.limits().max_payload)
+    return input_.begin_message(owner, op.as_published());
+  // A peer with more memory may send such a reply, which must not close the link.
+  owner.flow_.counts.deliveries_no_memory.add();
+  if (op.reply.empty() && op.header_size < oversized_reply_bytes_min)
+    oversized_ = std::make_unique<oversized_message>(
+        oversized_message{std::string(op.subject), op.header_size, {}});
+}
+
+[[gnu::noinline]] void link_input::skip_payload(link_session& owner, instant now) {
+  if (oversized_ == nullptr) return;
+  std::string& front = oversized_->front;
+  front.append(parser().payload().substr(0, oversized_reply_bytes_min - front.size()));
+  if (!parser().payload_complete()) return;
+  const std::unique_ptr<oversized_message> skipped = std::move(oversized_);
+  const std::string text = oversized_reply_error(front.erase(0, skipped->header_bytes),
+                                                 "the memory of a server on its way");
+  if (text.empty()) return;
+  message_builder builder(owner.flow_.messages);
+  std::optional<publication> error = builder.make(skipped->subject, text);
+  if (!error) return;
+  error->from = owner.begin_publishing(now).from;
+  error->from.account = account_;
+  error->received = now;
+  error->hash_subject(owner.with_.interest);
+  owner.publish_gathered(*error, queues_, now);
+  owner.with_.output.end();
 }
 
 bool link_input::gather(link_session& owner, const slice& piece, std::string_view& input,

@@ -42,6 +42,13 @@ class link_input {
   }
 
  private:
+  /// A message that the arena cannot hold. If it is a server's reply, an error replaces it.
+  struct oversized_message {
+    std::string subject;
+    std::size_t header_bytes = 0;
+    std::string front;  ///< of its headers and payload
+  };
+
   /// Publishes the messages at the front that lie whole in this input, as far as they have one
   /// account and one origin.
   /// returns: whether there was one. If not, the parser must read.
@@ -57,13 +64,14 @@ class link_input {
   [[nodiscard]] bool extend_line(link_session&, std::string_view input, instant now);
   void release_long_line(publisher& owner) noexcept;
   void begin_message(link_session&, instant now);
+  void skip_payload(link_session&, instant now);
   [[nodiscard]] bool gather(link_session&, const slice& piece, std::string_view& input,
                             instant now);
 
   protocol::limits batch_limits_;     ///< of messages that are read in place
   std::string queues_;                ///< of the message that arrives in pieces
   account_state* account_ = nullptr;  ///< of that message
-  bool skips_ = false;                ///< the payload of a message that is ignored
+  std::unique_ptr<oversized_message> oversized_;
   gathering_parser<protocol::route_parser> input_;
   std::unique_ptr<char[]> long_line_;
 };

@@ -160,11 +160,6 @@ bool link_session::may_begin_message(const protocol::route_message_op& op, insta
   if (!expects_registered(now) ||
       refuse_long(counted_origin_bytes(op.origin) + op.subject.size() + reply_bytes, now))
     return false;
-  // A peer with more memory may send such a reply, which must not close the link.
-  if (op.total_size > links_.limits().max_payload) {
-    flow_.counts.deliveries_no_memory.add();
-    return false;
-  }
   set_origin(op.origin);
   return true;
 }

@@ -8,6 +8,17 @@
 
 namespace wirebird::broker {
 
+std::string oversized_reply_error(std::string_view front, std::string_view limit) {
+  const std::size_t server_end = front.find(R"(},"data":)");
+  if (!front.starts_with(R"({"server":{"name":)") || server_end == std::string_view::npos)
+    return {};
+  std::string text(front.substr(0, server_end));
+  text += R"(},"error":{"code":500,"description":"the answer exceeds )";
+  text += limit;
+  text += R"(; ask with `limit` and `offset`"}})";
+  return text;
+}
+
 std::optional<publication> error_for_oversized_reply(const publication& message,
                                                      subscriber& receiver, message_builder& builder,
                                                      std::uint32_t peer_bytes_max) {
@@ -28,14 +39,10 @@ std::optional<publication> error_for_oversized_reply(const publication& message,
   constexpr std::uint32_t server_bytes_max = 64 * 1024;  // as the settings that it comes from
   head.item.total_size = std::min(item.total_size, item.header_size + server_bytes_max);
   head.item.body_bytes -= item.total_size - head.item.total_size;
-  const std::string_view front = payload_of(head, pieces);
-  const std::size_t server_end = front.find(R"(},"data":)");
-  if (!front.starts_with(R"({"server":{"name":)") || server_end == std::string_view::npos)
-    return std::nullopt;
-  std::string text(front.substr(0, server_end));
-  text += R"(},"error":{"code":500,"description":"the answer exceeds )";
-  text += overflows ? "max_pending or free memory" : "the max_payload of a leaf connection";
-  text += R"(; ask with `limit` and `offset`"}})";
+  const std::string text = oversized_reply_error(
+      payload_of(head, pieces),
+      overflows ? "max_pending or free memory" : "the max_payload of a leaf connection");
+  if (text.empty()) return std::nullopt;
   std::optional<publication> error = builder.make(item.subject, text);
   if (error) error->from = message.from;
   return error;

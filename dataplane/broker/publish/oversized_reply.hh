@@ -4,6 +4,8 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
+#include <string_view>
 
 namespace wirebird::broker {
 
@@ -11,6 +13,10 @@ class subscriber;
 
 /// The error is smaller than this, and no link needs to check a smaller message.
 inline constexpr std::uint32_t oversized_reply_bytes_min = 8 * 1024;
+
+/// returns: the payload that says that a reply exceeds this limit; empty unless `front` is the
+/// beginning of a server's reply to a `$SYS` request.
+[[nodiscard]] std::string oversized_reply_error(std::string_view front, std::string_view limit);
 
 /// A server's reply to a `$SYS` request may exceed `max_payload`, and only the worker that writes
 /// it knows whether it would close the receiver. `peer_bytes_max`: what a link's peer accepts.
