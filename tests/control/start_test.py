@@ -141,6 +141,8 @@ INHERITED = {
     'a umask of 0': {'preexec_fn': lambda: os.umask(0)},
     'few descriptors': {'preexec_fn': lower(resource.RLIMIT_NOFILE, 32)},
     'a limit on files': {'preexec_fn': lower(resource.RLIMIT_FSIZE, 1000)},
+    'a hard limit on files': {
+        'preexec_fn': lambda: resource.setrlimit(resource.RLIMIT_FSIZE, (1 << 30, 1 << 30))},
     'small stacks': {'preexec_fn': lower(resource.RLIMIT_STACK, 192 * 1024)},
     'the least priority': {'preexec_fn': lambda: os.nice(19)},
     'a folder that is gone': {'preexec_fn': lose_folder},

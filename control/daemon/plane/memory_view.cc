@@ -39,7 +39,10 @@ memory_view::memory_view(int descriptor, unsigned text_wait_ms) : text_wait_ms_(
   if (fstat(descriptor, &about) == 0 && about.st_size > 0) {
     bytes_ = static_cast<std::size_t>(about.st_size);
     void* const mapped = mmap(nullptr, bytes_, PROT_READ, MAP_SHARED, descriptor, 0);
-    if (mapped != MAP_FAILED) memory_ = static_cast<const std::uint8_t*>(mapped);
+    if (mapped != MAP_FAILED) {
+      memory_ = static_cast<const std::uint8_t*>(mapped);
+      madvise(mapped, bytes_, MADV_DONTDUMP);  // a core dump would allocate all unused pages
+    }
   }
   close(descriptor);
   if (memory_ == nullptr)

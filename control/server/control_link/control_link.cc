@@ -5,9 +5,13 @@
 #include "dataplane/worker/clock.hh"
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <cstring>
 #include <utility>
+
+#include <sys/resource.h>
+#include <sys/stat.h>
 
 namespace wirebird::agent {
 
@@ -16,6 +20,35 @@ namespace {
 constexpr duration control_wait_max = std::chrono::seconds(2);
 /// About two million events, if the heap is large enough.
 constexpr std::size_t client_event_bytes_max = std::size_t{512} << 20U;
+
+/// Whether the limits of the process refuse this memory, or it takes address space that the arenas
+/// and the heap need.
+bool exceeds_process_limits(const status_memory& memory) noexcept {
+  if (memory.error() != 0) return memory.error() == EFBIG || memory.error() == ENOMEM;
+  rlimit space{};
+  struct stat file {};
+  return getrlimit(RLIMIT_AS, &space) == 0 && fstat(memory.descriptor(), &file) == 0 &&
+         static_cast<rlim_t>(file.st_size) > space.rlim_cur / 4;
+}
+
+/// Reduces the lists by a quarter, first those above their default size. returns: false if no list
+/// can be reduced; that includes the default sizes unless `is_required`.
+bool shrink_lists(status_memory::shape& lists, bool is_required) noexcept {
+  const auto shrink_to = [&lists](std::size_t rows_min, std::size_t bytes_min) {
+    bool has_shrunk = false;
+    for (const auto& [size, least] :
+         {std::pair(&lists.connections, rows_min), std::pair(&lists.accounts, rows_min),
+          std::pair(&lists.list_bytes, bytes_min)}) {
+      if (*size <= least) continue;
+      *size = std::max(least, *size / 32 * 24);
+      has_shrunk = true;
+    }
+    return has_shrunk;
+  };
+  const status_memory::shape usual{};
+  return shrink_to(usual.connections, usual.list_bytes) ||
+         (is_required && shrink_to(1024, std::size_t{1} << 20U));
+}
 
 std::uint64_t wall_clock_ns() {
   const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
@@ -134,10 +167,17 @@ result<> control_link::make_memory(const memory_budget& budget, std::size_t clos
   // Readers also learn from these rows which connections have ended while they listed open ones.
   constexpr std::size_t spare_closed_rows = 256;
   wanted.closed = closed_rows + spare_closed_rows;
-  memory_.emplace(wanted);
+  bool is_reduced = false;
+  while (exceeds_process_limits(memory_.emplace(wanted)) &&
+         shrink_lists(wanted, memory_->error() != 0))
+    is_reduced = true;
   if (memory_->error() != 0)
     return error_result(std::string("cannot make the memory for wirebird-control: ") +
                         std::strerror(memory_->error()));
+  if (is_reduced)
+    log_.warning("Monitoring lists at most " + std::to_string(wanted.connections) +
+                 " connections and " + std::to_string(wanted.list_bytes >> 20U) +
+                 " MiB of subscriptions for each worker: raise ulimit -f and ulimit -v for more");
   for (std::size_t i = 0; i < workers_.size(); ++i) {
     workers_[i]->status.emplace(memory_->share(i));
     workers_[i]->broker.keep_closed(*workers_[i]->status);
