@@ -127,6 +127,7 @@ std::string services_report::to_json() const {
                                       {"results", json::object(results.begin(), results.end())},
                                       {"cuts", json::object(cuts.begin(), cuts.end())},
                                       {"connections", connections},
+                                      {"omitted_answers", omitted_answers},
                                       {"held_bytes", held_bytes}});
 }
 
@@ -140,6 +141,7 @@ services_report services_report::parse(std::string_view text) {
   made.results = figures_of(member(read, "results"));
   made.cuts = figures_of(member(read, "cuts"));
   made.connections = number_of(member(read, "connections"));
+  made.omitted_answers = number_of(member(read, "omitted_answers"));
   made.held_bytes = number_of(member(read, "held_bytes"));
   return made;
 }

@@ -50,6 +50,7 @@ struct services_report {
   figures results;                          ///< requests to the gateway; empty without a gateway
   figures cuts;                             ///< connections that the gateway has cut, by reason
   std::uint64_t connections = 0, held_bytes = 0;
+  std::uint64_t omitted_answers = 0;  ///< beyond the limits of the catalogue
 
   [[nodiscard]] std::string to_json() const;
   /// Leaves out what is malformed.

@@ -170,6 +170,9 @@ void add_service_metrics(metrics_text& out, const snapshot& from) {
   out.begin("catalogue_info", metric_type::gauge,
             "account of the catalogue and the HTTP gateway; the value is always 1");
   out.add({{"account", catalogue_account(from)}}, std::uint64_t{1});
+  out.begin("catalogue_omitted_answers_total", metric_type::counter,
+            "answers of instances that exceeded a limit of the catalogue");
+  out.add({}, report.omitted_answers);
   services_report::figures instances;
   for (const service_instance& each : report.instances) ++instances[each.name];
   if (!instances.empty())

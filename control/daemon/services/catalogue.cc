@@ -15,7 +15,7 @@ constexpr std::uint64_t check_interval = 10;
 /// Each refusal is a line in the server's log.
 constexpr std::uint64_t pause_after_refusal = 50;
 
-constexpr std::size_t instances_max = 4096;
+constexpr std::size_t instances_max = 16'384;
 constexpr std::size_t stats_bytes_max = 64 * 1024;
 constexpr std::size_t all_stats_bytes_max = 8 * 1024 * 1024;
 

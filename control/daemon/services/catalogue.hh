@@ -32,8 +32,8 @@ class catalogue {
 
   /// Every instance that answers has had the time to get here.
   [[nodiscard]] bool is_complete() const noexcept;
-  /// The answers that have exceeded a limit of the catalogue, since the last call.
-  [[nodiscard]] std::uint64_t take_omitted() noexcept { return std::exchange(omitted_, 0); }
+  /// The answers that have exceeded a limit of the catalogue.
+  [[nodiscard]] std::uint64_t omitted() const noexcept { return omitted_; }
   /// By name and id.
   [[nodiscard]] std::vector<service_instance> all() const;
   /// returns: the instances of a service that have answered on their own subjects. So they may

@@ -86,8 +86,9 @@ class services_process {
   }
 
   void report_omitted() {
-    const std::uint64_t omitted = clock::now() < omitted_report_at_ ? 0 : catalogue_.take_omitted();
-    if (omitted == 0) return;
+    const std::uint64_t omitted = catalogue_.omitted() - logged_omissions_;
+    if (omitted == 0 || clock::now() < omitted_report_at_) return;
+    logged_omissions_ += omitted;
     omitted_report_at_ = clock::now() + std::chrono::minutes(1);
     log_.write("services: instances are not listed, because " + std::to_string(omitted) +
                " answers have exceeded the limits of the catalogue");
@@ -131,6 +132,7 @@ class services_process {
     made.is_complete = catalogue_.is_complete();
     made.prefix = settings_.prefix;
     made.instances = catalogue_.all();
+    made.omitted_answers = catalogue_.omitted();
     if (gateway_) gateway_->add_figures(made);
     report_ = made.to_json();
     unsent_ = report_;
@@ -169,6 +171,7 @@ class services_process {
   std::string report_;
   std::string_view unsent_;  ///< the rest of it
   clock::time_point omitted_report_at_{};
+  std::uint64_t logged_omissions_ = 0;
   own_log log_;
 };
 

@@ -96,6 +96,12 @@ def test_a_report_of_many_packets_arrives_whole():
     assert len(node.services()['wide']['subjects']) == 300
 
 
+def test_an_answer_beyond_the_limits_is_counted():
+    node = Node()
+    Responder(node, {'$SRV.STATS': lambda *_: b' ' * 70_000})
+    server.wait_for('the count', lambda: node.metric('catalogue_omitted_answers_total'))
+
+
 def test_it_comes_back_after_its_process_was_killed():
     node = Node()
     announce(node, 'orders', 'A', endpoints={'get': 'somewhere'})
