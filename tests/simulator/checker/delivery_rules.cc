@@ -1,4 +1,6 @@
 // The numbers are those of the guarantees in docs/architecture.md.
+#include "dataplane/auth/permission.hh"
+#include "dataplane/auth/rules.hh"
 #include "protocol/subject.hh"
 #include "tests/simulator/simulation.hh"
 
@@ -19,6 +21,18 @@ bool may_have_missed(const history& record, const message& sent, const subscript
   if (&home != &sent.publisher->home) return member.ended || record.has_link_fault;
   if (member.end_confirmed < sent.sent) return false;
   return (member.ended || home.is_leaving()) && home.count("queue_members_vanished") > 0;
+}
+
+/// Whether a server may have chosen this queue member for a message that its permissions deny.
+bool may_have_refused(const simulation& world, const message& sent, const subscription& member) {
+  const history& record = world.record;
+  if (member.queue.empty() || member.ended < record.period_start || !record.matches(sent, member))
+    return false;
+  auth::user login;
+  for (const user_options& each : world.accounts.users)
+    if (each.name == member.owner->user && each.configure) each.configure(login);
+  const std::string subject = record.subject_in(member.owner->account, sent);
+  return login.may && !auth::may_deliver(*login.may, subject, member.queue);
 }
 
 /// Whether a leaf connection may lie between the two, with a choice of nodes on the way.
@@ -99,12 +113,13 @@ bool may_take_detour(const simulation& world, const delivery& got, const message
   const node& from = got.what.publisher->home;
   const node& to = got.to.owner->home;
   if (!got.to.queue.empty() && has_several_paths(world, from, to)) return true;
-  // A member without the permission has passed a message on.
-  if (!got.to.queue.empty() && world.count("deliveries_refused") > 0) return true;
   // Behind a link, a redirected message also reaches subscriptions that its node did not know yet.
   const bool is_new_behind_link =
       from.options.cluster != to.options.cluster && record.period_start < got.to.sent;
   return std::ranges::any_of(record.subscriptions, [&](const subscription& each) {
+    if (each.queue == got.to.queue &&
+        (may_have_refused(world, got.what, each) || may_have_refused(world, overtaker, each)))
+      return true;
     return (each.queue == got.to.queue || is_new_behind_link) &&
            (may_have_missed(record, got.what, each) || may_have_missed(record, overtaker, each));
   });
