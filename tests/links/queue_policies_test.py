@@ -3,7 +3,8 @@
 import collections
 import json
 
-from tests.harness import WIREBIRD, Server, cluster, expect, main, newest, settle, wait_for
+from tests.harness import (WIREBIRD, Server, cluster, expect, free_port, main, newest, settle,
+                           wait_for)
 from tests.harness.client import drain, repeat
 from tests.links.pairs import jetstream, linked
 from tests.mqtt.brokers import Broker
@@ -108,6 +109,59 @@ def test_a_burst_from_another_node_passes_denied_members_in_order():
     shares = spread([publisher], members, [f'jobs.{n % 100}.{n:05}' for n in range(20_000)])
     assert is_sticky(shares)
     assert all(sorted(each, key=second_token) == sorted(each) for each in shares)
+
+
+def test_a_burst_from_another_node_passes_denied_members_of_a_random_group():
+    near, far = cluster(2 * [WIREBIRD], USERS, workers=4)
+    denied, members = join(12 * [far], 'q', 'denied'), [far.client('app').subscribe('jobs.> q')]
+    settle([publisher := near.client('app')], denied + members)
+    spread([publisher], members, 20_000 * ['jobs.a.b'])
+
+
+def test_a_message_finds_its_only_permitted_member_behind_four_refusing_nodes():
+    servers = cluster(5 * [WIREBIRD], USERS, workers=2)
+    publishers = [each.client('app') for each in servers]
+    denied = [each for name in ('q', 'q~local') for each in join(2 * servers[1:], name, 'denied')]
+    groups = [join(servers[:1], name, 'app') for name in ('q', 'q~local')]
+    settle(publishers, sum(groups, denied))
+    publish(publishers[1:2], SUBJECTS)
+    for members in groups:
+        collect(members, len(SUBJECTS))
+
+
+def test_groups_are_local_and_sticky_across_separate_directions():
+    servers = cluster(3 * [WIREBIRD], workers=8)
+    wait_for('the connections', lambda: all(
+        each.samples('route_connections') == [2, 2] for each in servers))
+    sticky, local = join(servers, 'q~token2'), join(servers, 'q~local', subject='near.*')
+    settle(publishers := [each.client() for each in 2 * servers], sticky + local)
+    for number, each in enumerate(publishers):
+        publish([each], [f'jobs.{n % 150}.{number}.{n:03}' for n in range(600)])
+        publish([each], 50 * [f'near.{number % 3}'])
+    assert is_sticky(shares := collect(sticky, 6 * 600))
+    assert all(sorted(each, key=lambda subject: subject[:-3]) == sorted(each) for each in shares)
+    expect([set(each) for each in collect(local, 6 * 50)], [{f'near.{n // 2}'} for n in range(6)])
+
+
+def test_the_cluster_behind_a_gateway_applies_the_suffix():
+    ports = {name: [free_port(), free_port()] for name in 'ab'}
+    remotes = ', '.join(f'{{name: {name}, url: "nats://127.0.0.1:{ports[name][0]}"}}'
+                        for name in ports)
+    near, far = (cluster(2 * [WIREBIRD], lambda index: (
+        f'gateway {{ name: {name}, listen: "127.0.0.1:{ports[name][index]}"\n'
+        f'gateways: [{remotes}] }}'), name, workers=2) for name in ports)
+    publishers = [each.client() for each in near + far]
+    settle(publishers, [each.client() for each in near + far])
+    sticky, local = join(far, 'q~token2'), join(far, 'q~local', subject='near')
+    settle(publishers, sticky + local)
+    assert is_sticky(spread(publishers, sticky))
+    shares = spread(publishers[:1], local, 100 * ['near'])
+    assert any(shares[:2]) != any(shares[2:])
+
+    settle(publishers, nearer := join(near, 'q~token2'))
+    assert is_sticky(spread(publishers[:2], nearer))
+    settle(publishers, sticky)
+    collect(sticky, 0)
 
 
 def lose_nothing_beside(other):

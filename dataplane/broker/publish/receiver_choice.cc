@@ -194,7 +194,7 @@ void receiver_choice::add_plain(destinations& to, const publication& message,
   const auto serve = [&](std::size_t index) {
     if (!serve_group(at, message, to, index, scope)) pass_on(index);
     if (at.has_filtered_member)
-      at.has_filtered_member = must_wait = must_wait || link_must_wait(message, plan, index);
+      at.has_filtered_member = must_wait = must_wait || link_must_wait(message);
   };
   if (!queues) {
     for (std::size_t index = 0; index < plan.groups(); ++index) serve(index);
@@ -360,7 +360,7 @@ bool receiver_choice::takes_requests_back(unsigned route) const noexcept {
     return !with_.routes.is_silent(one.number) && is_candidate(one);
   };
   const subscription* chosen = nullptr;
-  if (plan.policy(group_index).is_sticky())
+  if (plan.policy(group_index).is_sticky() || (passes > 0 && can_pass_by_rank(group)))
     chosen = next_in_cluster(message, plan, group_index, std::cref(answers));
   else if (passes > 0 && arrival)  // the sender had no member for the message either
     chosen = choose_weighted(group.cluster(), with_.choices, [&](const subscription& one) {

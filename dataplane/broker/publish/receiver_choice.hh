@@ -182,11 +182,12 @@ class receiver_choice {
                        member_scope);
   /// Notes that a member on another worker may refuse this message of a link. returns: whether the
   /// link has to wait until the refused messages have found their members.
-  [[nodiscard]] bool link_must_wait(const publication&, const match_result&,
-                                    std::size_t group_index) noexcept;
+  [[nodiscard]] bool link_must_wait(const publication&) noexcept;
+  /// Whether all servers of the group, this one included, agree on their ranks. A refused message
+  /// that follows the ranks visits each server once, but random passes may miss one.
+  [[nodiscard]] bool can_pass_by_rank(const group_members&) const noexcept;
   void rank(const group_members&, std::uint32_t slot, bool prefers_own_server = false);
-  /// returns: the entry of the route that follows this server in the rank of a sticky group, or
-  /// null.
+  /// returns: the entry of the route that follows this server in the rank of a group, or null.
   [[nodiscard]] const subscription* next_in_cluster(
       const publication&, const match_result&, std::size_t group_index,
       const std::function<bool(const subscription&)>& is_eligible);

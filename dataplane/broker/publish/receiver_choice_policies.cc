@@ -1,4 +1,4 @@
-// The choice in local and sticky queue groups (subjects/group_policy.hh).
+// The choice in local and sticky queue groups (subjects/group_policy.hh), and after refusals.
 #include "dataplane/broker/publish/receiver_choice.hh"
 #include "protocol/route/ack_reply.hh"
 #include "protocol/route/gateway.hh"
@@ -84,13 +84,11 @@ void receiver_choice::rank(const group_members& members, std::uint32_t slot,
          serve_last_resort(at, message, to, group_index, scope);
 }
 
-bool receiver_choice::link_must_wait(const publication& message, const match_result& plan,
-                                     std::size_t group_index) noexcept {
-  // A policy may send a whole burst to a member that refuses it. Each message then returns in a
-  // record of its own, which cannot wait for room, so all of them have to fit the smallest lane.
+bool receiver_choice::link_must_wait(const publication& message) noexcept {
+  // A whole burst may go to members that refuse it. Each message then returns in a record of its
+  // own, which cannot wait for room, so all of them have to fit the smallest lane.
   constexpr std::size_t refusable_bytes_max = 12 * 1024;
   constexpr std::size_t record_overhead_bytes = 192;
-  if (plan.policy(group_index).is_random()) return false;
   const protocol::batch_item& item = message.item;
   refusable_bytes_ +=
       record_overhead_bytes + item.subject.size() + item.reply.size() + item.body_bytes;
@@ -110,6 +108,13 @@ const subscription* receiver_choice::next_in_server(const publication& message,
       return is_own ? nullptr : next->entry;
   }
   return nullptr;
+}
+
+bool receiver_choice::can_pass_by_rank(const group_members& group) const noexcept {
+  return !group.clients().all.empty() &&
+         std::ranges::all_of(group.cluster(), [this](const subscription* one) {
+           return with_.routes.state_of(one->number).ranks_members;
+         });
 }
 
 const subscription* receiver_choice::next_in_cluster(
