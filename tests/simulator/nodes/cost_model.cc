@@ -34,9 +34,9 @@ void cost_model::charge_for(const worker::worker& self, const nic_queue& queue,
   const tcp::counters& tcp = self.port->tcp.counts();
   const broker::counters& of = self.broker.counts();
   charge("received_frame", 100, queue.received_frames);
-  charge("received_segment", 300, tcp.segments_in);
+  charge("received_segment", 220, tcp.segments_in);
   charge("received_byte", 0.15, tcp.received_bytes);
-  charge("sent_packet", 400, queue.sent_packets);
+  charge("sent_packet", 300, queue.sent_packets);
   charge("read_message", message_ns, of.in_msgs, of.worker_messages_received);
   charge("written_message", message_ns, of.out_msgs, of.worker_messages_sent);
   charge("written_byte", written_byte_ns, of.out_bytes);
