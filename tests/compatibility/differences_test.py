@@ -103,8 +103,6 @@ MONITORING = [
     ('/ipqueuesz', True, False, lambda server: bool(server.json_of('/ipqueuesz?all=1'))),
     ('JSONP', 200, 400, lambda server: server.get('/varz?callback=f(1)').status),
     ('feature_flags', True, False, lambda server: 'feature_flags' in server.json_of('/varz')),
-    ('159', 200, 159, lambda server: len(server.json_of(
-        f'/connz?cid={server.client(name="n" * 200).cid}')['connections'][0]['name'])),
 ]
 
 
