@@ -24,7 +24,7 @@ if system_binary
     'scenarios/s22_link_trouble.cc',
     # As sources, because their libraries may be sanitised.
     '../sim/transit.cc', '../../dataplane/base/address.cc',
-    '../../dataplane/tcp/segments/segment.cc',
+    '../../dataplane/base/check.cc', '../../dataplane/tcp/segments/segment.cc',
     dependencies: [process_faults_dep, threads_dep],
     include_directories: root_include,
     cpp_args: test_args,
