@@ -61,6 +61,7 @@ class fanout_guard_death : public ::testing::Test {
     connection.set_handler(*link->greet("INFO {}\r\n", server.now));
     link->admit(port.find_account("$G"), nullptr, nullptr);
     link->assume_interest("stored", {}, true);
+    sender.send("CONNECT {\"verbose\":false,\"headers\":true}\r\n");
     sender.send("HPUB stored 32 32\r\nNATS/1.0\r\nNats-Trace-Dest: t\r\n\r\n\r\n");
   }
 
