@@ -146,7 +146,7 @@ void client_subscriber::append_packet(std::string& out, const outgoing_message& 
     return worker_.counts.deliveries_refused.add();
   if (!response.empty()) {
     has_got_request_ = true;
-    port_.permit_response(response);
+    port_.permit_response(response, content.headers);
   }
   // A message of a consumer waits behind the retained ones.
   if (flags.qos == 0 && !is_from_lookup) session.deliveries.drop_waiting_retained(topic);

@@ -127,7 +127,8 @@ class session_port : public message_source {
   /// The client gets a live request. Flow control then treats the client as a service.
   virtual void note_request(std::string_view reply) = 0;
   /// Lets a client with `allow_responses` publish to this reply subject.
-  virtual void permit_response(std::string_view reply) = 0;
+  /// `headers`: of the request; they name the account of an importer.
+  virtual void permit_response(std::string_view reply, std::string_view headers) = 0;
   /// returns: the output that the peer has not acknowledged.
   [[nodiscard]] virtual std::size_t output_bytes() const noexcept = 0;
   /// Output is dropped, and the client is open only for the input that has arrived.

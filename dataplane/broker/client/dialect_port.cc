@@ -171,8 +171,8 @@ class dialect_port final : public session_port {
     owner_.on_delivered(1, payload_bytes, false, now(), now());
   }
   void note_request(std::string_view reply) override { owner_.on_request(reply); }
-  void permit_response(std::string_view reply) override {
-    host_.with.output.clients.permit_reply(owner_, reply, now());
+  void permit_response(std::string_view reply, std::string_view headers) override {
+    host_.with.output.clients.permit_reply(owner_, reply, headers, now());
   }
   std::size_t output_bytes() const noexcept override {
     return std::as_const(owner_).output().size();

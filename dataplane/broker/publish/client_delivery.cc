@@ -288,9 +288,9 @@ bool client_delivery::make_room_and_write(subscription& by, const publication& m
 }
 
 void client_delivery::permit_reply(const subscriber& target, std::string_view reply,
-                                   instant now) const {
+                                   std::string_view headers, instant now) const {
   reply_permits* const permits = target.terms().replies;
-  if (permits != nullptr && !reply.empty()) permits->grant(reply, now);
+  if (permits != nullptr && !reply.empty()) permits->grant(reply, now, headers);
 }
 
 }  // namespace wirebird::broker

@@ -34,7 +34,8 @@ class client_delivery {
   /// returns: whether any of the subscribers has taken a message.
   bool to_each(std::span<subscription* const>, publication&);
   /// Lets a subscriber with `allow_responses` publish to the reply subject of its message.
-  void permit_reply(const subscriber&, std::string_view reply, instant now) const;
+  void permit_reply(const subscriber&, std::string_view reply, std::string_view headers,
+                    instant now) const;
 
   /// Writes a message through the outlets of the subscribers, up to the first one that needs a
   /// checked delivery. returns: the position of that one, or `end`. requires: suits_outlets(), and

@@ -229,7 +229,7 @@ struct fake_port final : broker::session_port {
   void send_last(view bytes) override { output.append(bytes); }
   void count_delivered(std::size_t) override {}
   void note_request(view) override {}
-  void permit_response(view) override {}
+  void permit_response(view, view) override {}
   std::size_t output_bytes() const noexcept override { return output.size(); }
   bool is_peer_gone() const noexcept override { return false; }
 
