@@ -229,7 +229,7 @@ struct fake_port final : broker::session_port {
   void send_last(view bytes) override { output.append(bytes); }
   void count_delivered(std::size_t) override {}
   void note_request(view) override {}
-  void permit_response(view, view) override {}
+  void permit_response(view reply, view headers) override { permits.emplace(reply, headers); }
   std::size_t output_bytes() const noexcept override { return output.size(); }
   bool is_peer_gone() const noexcept override { return false; }
 
@@ -258,6 +258,7 @@ struct fake_port final : broker::session_port {
   broker::work_handle pending;
   protocol::connect_options said;
   std::set<std::string, std::less<>> sids;
+  std::map<std::string, std::string> permits;  ///< the headers of requests, by reply subject
   std::string input;
   std::string output;
   std::optional<close_reason> closed_for;

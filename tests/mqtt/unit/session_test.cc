@@ -333,6 +333,24 @@ TEST_F(sessions, the_end_of_a_client_cancels_its_lookup_of_retained_messages) {
   EXPECT_TRUE(session.expired());
 }
 
+/// The broker keeps the permits of each importer apart, and finds its account in the headers.
+TEST_F(sessions, the_permit_for_a_response_names_the_importer) {
+  auto made = std::make_unique<fake_port>(worker);
+  fake_port& port = *made;
+  const auto dialect = service.accept(std::move(made));
+  port.dialect = dialect.get();
+  const std::string level_flags_keep_alive_properties{5, 2, 0, 60, 0};
+  port.input = packet(0x10, field("MQTT") + level_flags_keep_alive_properties + field("device")) +
+               packet(0x82, "\0\1\0"s + field("t") + '\0');
+  port.read();
+  worker.run(20ms);
+  ASSERT_TRUE(port.is_subscribed("t"));
+  const std::string headers = "NATS/1.0\r\nNats-Request-Info: {\"acc\":\"A\"}\r\n\r\n";
+  std::string packets;
+  dialect->encode({"t", {"t", "question", headers, "_R_.1"}}, packets);
+  EXPECT_EQ(port.permits["_R_.1"], headers);
+}
+
 TEST_F(sessions, a_silent_client_is_closed_after_one_and_a_half_intervals) {
   const device client = connect();
   worker.run(89s);
