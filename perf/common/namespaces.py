@@ -1,13 +1,16 @@
+# mypy: allow-untyped-calls
 """Network namespaces and virtual devices, which vanish at the end of a processes.scope()."""
 
 import contextlib
 import ctypes
 import os
+import socket
 from collections.abc import Iterator
 
 from common import processes
 from common.processes import LIBC, Failure
 from tests import harness
+from tests.nics.bench import prepare_wire
 
 CLONE_NEWNET = 0x40000000
 CURRENT = '/proc/thread-self/ns/net'
@@ -17,6 +20,13 @@ NO_OFFLOADS = 'rx off tx off sg off tso off gso off gro off'
 def require(status: int) -> None:
     if status != 0:
         raise Failure(f'network namespaces need root: {os.strerror(ctypes.get_errno())}')
+
+
+def create_wire(flags: str = '') -> None:
+    """Creates the TAP device of tests/nics. The next scope may need it with other flags."""
+    if 'wire' not in dict(socket.if_nameindex()).values():
+        prepare_wire(1500, flags)
+        harness.cleanup.callback(processes.run, 'ip', 'link', 'del', 'wire')
 
 
 class Namespace:

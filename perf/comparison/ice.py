@@ -4,7 +4,7 @@
 import json
 import pathlib
 
-from common import callgrind, percentiles, processes, servers, usage
+from common import callgrind, namespaces, percentiles, processes, servers, usage
 from common.options import Options
 from common.processes import Failure
 from tests import harness
@@ -36,6 +36,7 @@ def config_of(load: str) -> str:
 def run_model(options: Options, load: str, *command: str) -> str:
     config = harness.folder() / 'server.conf'
     config.write_text(config_of(load))
+    namespaces.create_wire()
     with processes.on_server_cpu():
         server = Bench(harness.cleanup, 'ice', idle='spin', more=['-c', str(config)],
                        library=options.path_of('model'), program=command,

@@ -17,6 +17,7 @@ import shlex
 import shutil
 import sys
 import textwrap
+import traceback
 
 from common import cli, machine, processes
 from common.options import NATS_SERVER, ROOT, Options, Parser
@@ -63,6 +64,8 @@ def run(options: Options, command: str) -> tuple[list[Table], list[Plot]]:
             tables.append(Table(item.header, list(item.rows)))
         elif isinstance(item, Plot):
             plots.append(item)
+    # These figures remain in the log if a later command fails the block.
+    print(*lines_of(tables), sep='\n', file=sys.stderr)
     for target in own.missed_targets:
         print(f'MISSED: {target}', file=sys.stderr)
     return tables, plots
@@ -118,7 +121,9 @@ def measure(options: Options) -> Output:
     for name in options.select(blocks):
         try:
             yield regenerate(options, page, blocks[name])
-        except processes.ERRORS as error:
+        except Exception as error:  # The test helpers also report faults through assertions.
+            if not isinstance(error, processes.ERRORS):
+                traceback.print_exc()
             print(f'FAULT: {error}', file=sys.stderr)
             failed.append(name)
     if failed:

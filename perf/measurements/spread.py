@@ -10,12 +10,12 @@ import os
 import random
 import time
 
-from common import processes
+from common import namespaces, processes
 from common.options import WIREBIRD, Options, Parser
 from common.servers import Server
 from common.tables import Output, Row, Table
 from tests import harness
-from tests.nics.bench import IPV4, prepare_wire, running, shell
+from tests.nics.bench import IPV4, running
 
 BATCH_SECONDS = 0.02
 TRANSPORTS = ('sockets', 'TAP', 'a fake NIC')
@@ -36,8 +36,7 @@ def start(options: Options, transport: str) -> Server:
     program = options.path_of('binary')
     if transport == 'sockets':
         return Server(program, workers=options.workers)
-    prepare_wire(1500, 'multi_queue' if transport == 'TAP' else '')
-    harness.cleanup.callback(shell, 'ip link del wire')
+    namespaces.create_wire('multi_queue' if transport == 'TAP' else '')
     if transport == 'TAP':
         return Server(program, '--nic', 'tap:wire', '--ip', f'{IPV4}/24', host=IPV4,
                       workers=options.workers)

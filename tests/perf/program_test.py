@@ -119,7 +119,7 @@ class ManualTest(unittest.TestCase):
         def output_of(name, _options):
             yield tables.Table(('Measurement', 'Wirebird'), [(name, 1)])
             if name == 'tls':
-                raise Failure('a message was lost')
+                raise AssertionError('a message was lost')
 
         self.enterContext(contextlib.redirect_stderr(io.StringIO()))
         self.enterContext(mock.patch.object(cli, 'output_of', output_of))
