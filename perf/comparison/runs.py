@@ -16,7 +16,6 @@ from comparison import paths, placement, residence, threads
 from comparison.workloads import Results, Workload
 from tests import harness
 
-MEMORY_GROWTH = 'memory_growth_kib'
 # The load tool waits for a path between all nodes, but not for duplicate routes to close.
 ROUTES_SETTLE_SECONDS = 0.5
 
@@ -33,7 +32,6 @@ class Contender:
     program: str
     kind: Kind = Kind.WIREBIRD
     path: str = paths.LOOPBACK
-    flags: tuple[str, ...] = ()
     xdp_options: str | None = None  # None on a veth pair selects the kernel's sockets.
 
     def can_run(self, workload: Workload) -> bool:
@@ -64,7 +62,8 @@ def use_a_fifth_of_the_cpu(_pipe: object) -> None:
 
 def start(options: Options, contender: Contender, workload: Workload,
           path: paths.Loopback) -> tuple[list[Server], residence.Counters | None]:
-    program, flags = contender.program, list(contender.flags)
+    program = contender.program
+    flags: list[str] = []
     if contender.kind is Kind.REFERENCE:
         return [path.start(program, '--address', path.host, '--port', paths.PORT, listen=False,
                            stdout=subprocess.DEVNULL)], None
@@ -76,7 +75,7 @@ def start(options: Options, contender: Contender, workload: Workload,
         time.sleep(ROUTES_SETTLE_SECONDS)
         return nodes, None
     if contender.kind is Kind.NATS_SERVER:
-        return [path.start(program, *flags)], None
+        return [path.start(program)], None
     socket = f'{harness.folder()}/control'
     nodes = [path.start(program, *flags, '--control_socket', socket)]
     if isinstance(path, paths.SharedMemory):
@@ -91,12 +90,11 @@ def run_for(seconds: float, options: Options, contender: Contender, workload: Wo
     if workload.neighbour:
         with processes.on_server_cpu():
             processes.fork(use_a_fifth_of_the_cpu)
-    watched, peak, times = nodes[0].child.pid, usage.peak_bytes(*nodes), usage.thread_times(*nodes)
+    watched, times = nodes[0].child.pid, usage.thread_times(*nodes)
     report = servers.bench(options, nodes, *workload.arguments.split(), *path.generator_flags,
                            '--server-pid', watched, *(['--spin'] if options.spin else []),
                            seconds=seconds)
     report = threads.add_figures(report, watched, times, usage.thread_times(*nodes))
-    report[MEMORY_GROWTH] = (usage.peak_bytes(*nodes) - peak) / 1024
     return report | (counters.figures_since() if counters else {})
 
 
