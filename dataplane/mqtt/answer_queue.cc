@@ -66,6 +66,8 @@ void answer_queue::answer_pings_up_to(std::uint32_t number) {
 }
 
 void answer_queue::watch_pings() {
+  // After this time PINGRESP overtakes earlier answers, so that a client does not take slow storage
+  // for a dead connection.
   constexpr duration ping_delay_max = 250ms;
   if (pings_answered_ == pings_read_ || std::exchange(watches_pings_, true)) return;
   client_.session->after(ping_delay_max, [this, number = pings_read_] {

@@ -146,6 +146,8 @@ void copy_matcher::check_later(duration delay) {
     is_checking_ = !held_.empty();
     if (!is_checking_) return;
     // On a slow line, the stored copies follow the live copies that are waiting here.
+    // They get 8 us for each byte, the time at 1 Mbit/s. This extra wait ends well before hold()
+    // runs out of room at half of `max_pending`.
     const std::size_t bytes = held_bytes_.bytes();
     const auto in_line = static_cast<int>(bytes < worker_.rules.max_pending / 8 ? bytes : 0);
     const instant arrived_by = worker_.now - std::min<duration>(copy_lag_min + in_line * 8us, 5s);

@@ -25,6 +25,7 @@ std::size_t smallest_window(const mqtt_rules& rules) noexcept {
 /// Restarts `ack_wait` unless nearly all of it is left. Both ends of a pass do so, because the way
 /// may be slow and their clocks may differ. returns: when `ack_wait` has begun.
 instant restart_if_old(const mqtt_store& store, const internal_message& message, duration age) {
+  // Each restart costs a message to JetStream, which is not worth a small part of `ack_wait`.
   if (age <= store.rules().ack_wait / 32) return store.worker.now - age;
   store.send({message.reply, progress_report});
   return store.worker.now;
@@ -36,6 +37,7 @@ void schedule_round(worker_services& worker, const continuation& round) {
   worker.after(pass_on_interval, [&worker, round, due = worker.now + pass_on_interval] {
     const duration delay = worker.now - due;
     if (delay <= pass_on_interval) return round();
+    // The cap leaves a waiting message several rounds before JetStream repeats it.
     worker.after(std::min<duration>(16 * delay, worker.rules.mqtt->ack_wait / 16), round);
   });
 }
@@ -186,6 +188,8 @@ void group_member::on_message(const internal_message& message, std::string_view 
   const instant offered_at =
       is_pushed ? worker_.now : restart_if_old(store_, message, age_in(tag, worker_.unix_ms()));
   // No live copy follows a message of a backlog, so it counts like a redelivery.
+  // Otherwise its receipt would cancel a later live message with the same content. A message
+  // belongs to a backlog once it has been stored for 2 s.
   const bool is_old = info->deliveries > 1 || info->time / 1'000'000 + 2000 < worker_.unix_ms();
   const copy_event event = is_old ? copy_event::redelivered : copy_event::delivered;
   const std::string_view subject = message.subject.substr(message_stream.prefix.size());
@@ -202,6 +206,8 @@ void group_member::on_message(const internal_message& message, std::string_view 
     return serve();
   }
   set_idle(false);
+  // The message can neither be sent nor wait here. Without a delay, JetStream would offer it again
+  // at once.
   if (!may_wait) return return_to_group(store_, message.reply, store_.rules().ack_wait / 8);
   const auto replaced = waiting.extract(info->sequence);
   const auto added = waiting.emplace(info->sequence, offer{kept_message(message), offered_at});

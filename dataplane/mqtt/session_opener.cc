@@ -16,6 +16,7 @@ bool session_opener::has_last_input() const {
 }
 
 bool session_opener::may_wait_longer() {
+  // An ended connection gets extra time, because its device will not send its input again.
   constexpr duration last_input_wait = 100s;
   if (worker_.now < refuse_at_ + (has_last_input() ? last_input_wait : 0s)) return true;
   session_.fail(
@@ -72,6 +73,8 @@ void session_opener::ask_owner(const std::string& owner, std::uint64_t sequence,
     if (answer == handover_answer::unreachable) unreachable_owner_ = owner;
     if (answer != handover_answer::busy) return when_free();
     // The owner may still change the record, so it has to be loaded again.
+    // The pause grows with the wait, so a quick owner causes little delay and a slow one few
+    // requests.
     session_.after(std::clamp<duration>((worker_.now - since) / 4, 1ms, 50ms),
                    [=, this] { ask_owner(owner, sequence, since, limit, [this] { load(); }); });
   };

@@ -216,6 +216,8 @@ void subscribe_job::load_retained() {
   const auto is_congested = [this] {
     // Messages with QoS 2 join the output when the record is written.
     const std::size_t queued = session_.is_writing() ? session_.deliveries.queued_bytes() : 0;
+    // A replay stays well below `max_pending`, which it could otherwise exceed before the client
+    // has had a chance to read.
     return client_->takes_messages() &&
            client_->port->output_bytes() + queued >
                std::min(worker_.rules.max_pending / 4, retained_backlog_bytes_max);

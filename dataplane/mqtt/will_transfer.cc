@@ -161,6 +161,7 @@ void will_transfer::search(mqtt_store& store) {
   };
   std::ignore = store.listen(confirmation_subject(inbox_), on_confirmed);
   ++worker_.shutdown_holds;
+  // The search for an adopter leaves half of the time for sending the wills.
   await_adopter(store, transfer_time_max / 2 / offer_check_interval);
   if (!store.is_local()) return call_peers(store, false);
   store.call("STREAM.INFO", retained_stream, {}, [this, &store, &own](const api_response& info) {
