@@ -1,4 +1,5 @@
 // How a resumed session gets the messages that earlier connections have not acknowledged.
+#include "dataplane/base/check.hh"
 #include "dataplane/mqtt/mqtt_client.hh"
 #include "protocol/json_reader.hh"
 
@@ -92,6 +93,7 @@ struct stored_deliveries::recovery {
 
 void stored_deliveries::recover(const std::vector<std::string>& consumers, continuation listen,
                                 continuation done) {
+  WIREBIRD_ASSERT(!consumers.empty());
   hold();
   recovery_ = std::make_shared<recovery>(recovery{session_, std::move(listen), std::move(done)});
   for (const std::string& name : consumers) {

@@ -74,6 +74,7 @@ std::uint8_t* put_match(std::uint8_t* out, std::size_t offset, std::size_t lengt
 }  // namespace
 
 std::size_t block_encoder::encode(level effort, byte_view input, std::uint8_t* out) noexcept {
+  WIREBIRD_ASSERT(effort != level::uncompressed);
   WIREBIRD_ASSERT(input.size() <= input_bytes_max);
   if (effort == level::fast) {
     std::size_t size = output_bytes_max;
@@ -93,6 +94,7 @@ std::size_t block_encoder::encode(level effort, byte_view input, std::uint8_t* o
 }
 
 block_encoder::match block_encoder::find_match(std::size_t position) noexcept {
+  WIREBIRD_ASSERT(position >= hashed_ && position + match_bytes_min <= input_.size());
   for (std::size_t at = hashed_; at <= position; ++at) {
     const auto word = static_cast<std::uint32_t>(load_le(input_.data() + at, match_bytes_min));
     std::uint16_t& latest = latest_[(word * 0x9e3779b1U) >> (32 - hash_bits_)];

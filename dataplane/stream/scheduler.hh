@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/time.hh"
 
@@ -209,7 +210,10 @@ class scheduler {
   // For the running step.
   [[nodiscard]] bool is_between_bursts() const noexcept { return is_between_bursts_; }
   /// Repeats the step after the last burst. requires: is_between_bursts().
-  void postpone(task& running) noexcept { postponed_.push_back(running); }
+  void postpone(task& running) noexcept {
+    WIREBIRD_ASSERT(is_between_bursts());
+    postponed_.push_back(running);
+  }
   [[nodiscard]] bool has_time() noexcept { return read_clock() < deadline_; }
   [[nodiscard]] bool is_overdue() noexcept {
     return is_overdue_ = !has_time() && time_ - deadline_ >= policy::overrun_max;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/base/packet_queue.hh"
 #include "dataplane/worker/limits.hh"
 
@@ -44,6 +45,7 @@ class burst_queue {
   }
   /// The caller has to take all frames of the result before the next fill(). requires: !empty().
   [[nodiscard]] burst& pop() noexcept {
+    WIREBIRD_ASSERT(!empty());
     burst& first = bursts_[begin_++ % bursts_max];
     bytes_ -= first.bytes;
     if (empty()) begin_ = end_ = 0;

@@ -1,5 +1,6 @@
 #include "dataplane/worker/load_reporter.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/counters.hh"
 
 #include <algorithm>
@@ -31,6 +32,7 @@ bool load_reporter::ends_saturated_period(bool is_saturated, instant now) noexce
 }
 
 std::optional<std::string> load_reporter::report(const totals& done, instant now) {
+  WIREBIRD_ASSERT(is_due(now));
   const duration passed = now - std::exchange(due_at_, now + interval) + interval;
   const broker::counters& of = done.counts;
   const std::uint64_t on_routes =

@@ -1,6 +1,7 @@
 // Requests on their way through service imports.
 #include "dataplane/broker/bridge/account_bridge.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/publish/copy_rules.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
@@ -58,6 +59,7 @@ account_bridge::account_bridge(const collaborators& with, const siphash_key& sec
 
 bool account_bridge::publish(publication& message, match_result& targets,
                              const session_summary& client, instant now) {
+  WIREBIRD_ASSERT(message.item.count == 1);
   passage way{*message.from.account, &client, waiter::connection, now};
   return spread(message, targets, way);
 }

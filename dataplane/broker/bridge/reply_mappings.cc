@@ -1,5 +1,6 @@
 #include "dataplane/broker/bridge/reply_mappings.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/limits.hh"
 #include "protocol/put_text.hh"
 
@@ -135,6 +136,7 @@ reply_mapping* reply_mappings::debts::oldest() noexcept {
 }
 
 void reply_mappings::on_unsubscribed(const account_state& account) {
+  WIREBIRD_ASSERT(account.open_responses > 0);
   debts& owed = debts_of(account);
   owed.needs_sweep = true;
   if (!owed.is_armed()) with_.timers.arm(owed, instant{});

@@ -1,6 +1,7 @@
 #include "dataplane/broker/client/token_watch.hh"
 
 #include "dataplane/auth/callout_subject.hh"
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/flow/publisher.hh"
 
 #include <algorithm>
@@ -51,6 +52,7 @@ std::string_view token_watch::refusal_of(const auth::user& user,
 std::shared_ptr<const auth::user> token_watch::follow(std::shared_ptr<const auth::user> user,
                                                       const account_state& account,
                                                       std::size_t subscriptions, instant now) {
+  WIREBIRD_ASSERT(user != nullptr && user->token);
   if (account.defined == nullptr) {
     end(account_expired, now);
     return nullptr;

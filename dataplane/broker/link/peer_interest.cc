@@ -50,6 +50,7 @@ bool peer_interest::set(account_state& account, std::string_view origin, interes
 
 bool peer_interest::has(const account_state& account, std::string_view subject,
                         std::string_view queue) const {
+  WIREBIRD_ASSERT(!route_.has_value());
   return own_ != nullptr &&
          with_.linked.members(*own_, table_subject(subject, account.id, key_), queue) > 0;
 }

@@ -1,5 +1,6 @@
 #include "dataplane/broker/route/edge_flow.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/flow/wait_ids.hh"
 #include "dataplane/broker/link/link_session.hh"
 
@@ -13,6 +14,7 @@ edge_flow::edge_flow(link_session& link, offers edge_offers, std::unique_ptr<lea
                 static_cast<unsigned>(routes_max + link.id() % (wait_peers_max - routes_max)),
                 link.output_form().requests, mask_.get()),
       inbound_(link, mask_.get()) {
+  WIREBIRD_ASSERT(link.is_registered());
   if (edge_offers.is_peers) link.write(protocol::flow_line({protocol::flow_word::go, {0}}).text());
 }
 

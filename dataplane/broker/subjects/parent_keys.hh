@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/subjects/match_cache.hh"
 #include "dataplane/broker/subjects/subject_hash.hh"
 #include "protocol/subject.hh"
@@ -40,6 +41,7 @@ class parent_keys {
   /// The tokens in the last `tail_bytes` of the subject have mattered only by their number.
   /// requires: find() has failed, and the subject is literal.
   void offer(const match_key& subject, std::size_t tail_bytes, match_result& result) {
+    WIREBIRD_ASSERT(result.is_literal());
     // The first token, and the second one of a system subject, select the imports that apply.
     std::size_t dot = subject.text.find('.');
     if (subject.text.starts_with('$')) dot = subject.text.find('.', dot + 1);

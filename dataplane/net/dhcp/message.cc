@@ -1,5 +1,6 @@
 #include "dataplane/net/dhcp/message.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/base/checksum.hh"
 #include "dataplane/net/formats/ethernet.hh"
 #include "dataplane/net/transmitter.hh"
@@ -202,6 +203,7 @@ std::optional<dhcp_reply> parse_dhcp_reply(byte_view message) noexcept {
 
 std::optional<dhcp_reply> parse_dhcp_reply(const ipv4_view& packet,
                                            const frame_marks& marks) noexcept {
+  WIREBIRD_ASSERT(is_for_dhcp_client(packet));
   const std::size_t length = load_be16(packet.payload().data() + 4);
   if (length < udp_header_bytes || length > packet.payload().size()) return std::nullopt;
   const byte_view udp = packet.payload().first(length);

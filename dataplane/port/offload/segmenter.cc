@@ -16,6 +16,7 @@ void advance_sequence(std::uint8_t* tcp, std::uint32_t count) noexcept {
 }  // namespace
 
 tcp_layout segmenter::write_next(frame& into) noexcept {
+  WIREBIRD_ASSERT(large_.marks().segment_bytes > 0);
   WIREBIRD_ASSERT(!is_done());
   WIREBIRD_ASSERT(into.tailroom() > layout_.payload_at);
   const std::uint32_t size = std::min(

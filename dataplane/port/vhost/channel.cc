@@ -1,5 +1,7 @@
 #include "dataplane/port/vhost/channel.hh"
 
+#include "dataplane/base/check.hh"
+
 #include <bit>
 #include <cstring>
 
@@ -38,6 +40,7 @@ bool channel::wait_for(short events) const {
 
 void channel::write_message(request kind, bool is_reply, std::span<const std::uint64_t> words,
                             std::span<const int> files) {
+  WIREBIRD_ASSERT(CMSG_SPACE(files.size_bytes()) <= sizeof(file_space));
   message_header header{kind, protocol_version | (is_reply ? reply_flag : 0),
                         static_cast<std::uint32_t>(words.size_bytes())};
   std::array<iovec, 2> parts{

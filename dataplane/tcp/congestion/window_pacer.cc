@@ -1,5 +1,6 @@
 #include "dataplane/tcp/congestion/window_pacer.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/base/flow_limits.hh"
 #include "dataplane/stream/scheduler.hh"
 
@@ -21,6 +22,7 @@ bool window_pacer::is_active(instant now) noexcept {
 }
 
 std::uint32_t window_pacer::turn_bytes(std::uint32_t wanted, std::uint32_t mss) const noexcept {
+  WIREBIRD_ASSERT(speed_mbps_ != 0);
   const std::uint64_t of_link = std::uint64_t{pacing_turn.count()} * speed_mbps_ / paced_byte_ns;
   const std::uint64_t most = std::max(of_link, std::uint64_t{2} * mss);
   return static_cast<std::uint32_t>(std::min<std::uint64_t>(wanted, most)) / mss * mss;
@@ -39,6 +41,7 @@ duration window_pacer::take_cost(std::uint32_t bytes, std::uint32_t mss) noexcep
 
 bool window_pacer::reserve(const four_tuple& connection, std::uint32_t bytes, std::uint32_t mss,
                            instant now) {
+  WIREBIRD_ASSERT(wire_ != nullptr && speed_mbps_ != 0);
   const duration cost = take_cost(bytes, mss);
   if (cost <= prepaid_) {
     prepaid_ -= cost;

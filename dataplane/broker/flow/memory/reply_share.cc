@@ -1,6 +1,7 @@
 #include "dataplane/broker/flow/memory/reply_share.hh"
 
 #include "dataplane/accounts/account_table.hh"
+#include "dataplane/base/check.hh"
 #include "dataplane/base/heap.hh"
 
 #include <algorithm>
@@ -51,6 +52,7 @@ reply_holding& reply_share::find_or_add(const reply_holder& holder) {
 }
 
 void reply_share::remove(reply_holding& empty) noexcept {
+  WIREBIRD_ASSERT(empty.entries.empty());
   reply_holding& last = *by_size_.back();
   swap_ranks(empty, last);
   by_size_.pop_back();
