@@ -144,7 +144,8 @@ class keeper {
     if (engine_ && types.contains(keeper_command::linked)) engine_->updater.on_linked();
     if (engine_ && types.contains(keeper_command::retry_sources)) engine_->updater.on_leaf(now);
     if (is_engine_ready() && types.contains(keeper_command::find_single_replicas))
-      send_report(keeper_report::single_replicas, may_have_single_replicas(access()) ? "1" : "0");
+      send_report(keeper_report::single_replicas,
+                  describe_single_replicas(access(), store_path(arguments_.store_dir)));
     if (taken->setup && !is_stopping_) configure(decode_setup(whole_content(taken->setup)));
     if (!taken->query) return true;
     const std::string reply =

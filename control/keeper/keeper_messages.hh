@@ -50,7 +50,9 @@ enum class keeper_report : char {
   api_level = 'J',
   tiers = 'T',  ///< the extra_tiers that an account needs: `KEY PRESENT WITH_STORAGE IS_OPENING`
   reply = 'Q',  ///< the ID of the last query, followed by its result
-  single_replicas = 'G',  ///< `0` if the engine has no stream with one replica, otherwise `1`
+  /// `1` if the engine lists a stream with one replica, or in case of doubt. Otherwise `0 ID...`,
+  /// with the result of memory_stream_owners().
+  single_replicas = 'G',
   // Lines for the log.
   debug = 'D',
   info = 'I',

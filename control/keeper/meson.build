@@ -1,5 +1,5 @@
 # wirebird-keeper is the program wirebird, started under another name.
-keeper_deps = [os_dep, config_dep, worker_dep, cap_ng_dep]
+keeper_deps = [os_dep, config_dep, worker_dep, s2_dep, cap_ng_dep]
 keeper_lib = static_library('keeper',
   'engine_log.cc', 'engine_process.cc', 'engine_program.cc', 'foreign_engine.cc', 'keeper.cc',
   'engine_report.cc', 'spare_keeper.cc', 'store_access.cc', 'store_directory.cc',

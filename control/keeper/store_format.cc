@@ -1,5 +1,7 @@
 #include "control/keeper/store_format.hh"
 
+#include "dataplane/s2/block.hh"
+#include "dataplane/s2/little_endian.hh"
 #include "protocol/json_reader.hh"
 
 #include <algorithm>
@@ -7,6 +9,7 @@
 #include <charconv>
 #include <cstdint>
 #include <fstream>
+#include <string_view>
 #include <system_error>
 #include <vector>
 
@@ -31,6 +34,7 @@ constexpr engine_version unknown_release{config::newest_known_engine.major,
                                          config::newest_known_engine.minor,
                                          config::newest_known_engine.patch + 1};
 constexpr std::size_t metadata_bytes_max = std::size_t{16} << 20;
+constexpr std::size_t assignments_bytes_max = std::size_t{64} << 20;
 
 struct store_needs {
   engine_version release{};
@@ -120,6 +124,39 @@ store_needs needed_by(const path& directory) {
   return needed;
 }
 
+/// A snapshot has a term, an index, the size of the peer list, that list, an S2 block with the
+/// assignments if there are any, and a checksum. returns: their JSON; nothing for another format.
+std::optional<std::vector<std::uint8_t>> assignments_in(byte_view snapshot) {
+  constexpr std::size_t size_offset = 16;
+  constexpr std::size_t peers_offset = 20;
+  constexpr std::size_t hash_bytes = 8;
+  if (snapshot.size() < peers_offset) return std::nullopt;
+  const std::size_t start =
+      peers_offset + s2::load_le(&snapshot[size_offset], peers_offset - size_offset);
+  if (snapshot.size() < start + hash_bytes) return std::nullopt;
+  byte_view block = snapshot.subspan(start, snapshot.size() - start - hash_bytes);
+  if (block.empty()) return std::vector<std::uint8_t>();
+  const auto size = s2::take_decoded_size(block);
+  if (!size || *size > assignments_bytes_max) return std::nullopt;
+  std::vector<std::uint8_t> decoded(*size);
+  if (!s2::decode_elements(block, decoded)) return std::nullopt;
+  return decoded;
+}
+
+/// Finds each `"group":{"name":"S-...","peers":["ID"],"store":"memory"`.
+void add_memory_stream_owners(std::string_view text, std::set<std::string>& owners) {
+  const auto skip_past = [&text](std::string_view mark) {
+    const std::size_t found = text.find(mark);
+    if (found == std::string_view::npos) return false;
+    text.remove_prefix(found + mark.size());
+    return true;
+  };
+  while (skip_past(R"("group":{"name":"S-)") && skip_past(R"("peers":[")")) {
+    const std::string_view id = text.substr(0, text.find('"'));
+    if (text.substr(id.size()).starts_with(R"("],"store":"memory")")) owners.emplace(id);
+  }
+}
+
 }  // namespace
 
 std::string store_conflict(const path& store, const engine_version& engine, unsigned api_level,
@@ -176,6 +213,23 @@ std::vector<std::string> stored_accounts(const path& store) {
       names.push_back(each.filename());
   }
   return names;
+}
+
+std::optional<std::set<std::string>> memory_stream_owners(const path& store) {
+  std::set<std::string> owners;
+  for (const path& account : entries_of(store)) {
+    const path group = account / "_js_/_meta_";
+    std::error_code error;
+    if (std::filesystem::exists(group / "meta.key", error)) return std::nullopt;
+    for (const path& each : entries_of(group / "msgs"))
+      add_memory_stream_owners(beginning_of(each, assignments_bytes_max), owners);
+    for (const path& each : entries_of(group / "snapshots")) {
+      const auto assignments = assignments_in(as_bytes(beginning_of(each, assignments_bytes_max)));
+      if (!assignments) return std::nullopt;
+      add_memory_stream_owners(as_text(*assignments), owners);
+    }
+  }
+  return owners;
 }
 
 }  // namespace wirebird::agent

@@ -4,6 +4,7 @@
 
 #include <filesystem>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -30,5 +31,12 @@ void record_release(const std::filesystem::path& store, const config::engine_ver
 
 /// returns: the names of the accounts that have data in the store.
 [[nodiscard]] std::vector<std::string> stored_accounts(const std::filesystem::path& store);
+
+/// The Raft IDs of the servers that have the only replica of a memory stream. Such a stream has no
+/// files, and an engine may not list it before Raft runs, so this reads the cluster's metadata. A
+/// deleted stream counts until the engine has compacted that log.
+/// returns: nothing if the metadata is encrypted or has an unknown format.
+[[nodiscard]] std::optional<std::set<std::string>> memory_stream_owners(
+    const std::filesystem::path& store);
 
 }  // namespace wirebird::agent

@@ -51,8 +51,8 @@ stream::handler* broker::accept_client(stream::connection& connection, bool is_m
     accepted.refuse_for_server(now);
   } else if (state_->heap.is_full()) {
     accepted.refuse_for_memory(now);
-  } else if (!is_mqtt) {
-    accepted.admit(now);
+  } else {
+    if (!is_mqtt) accepted.admit(now);
     state_->engine.on_new_client(accepted);
   }
   return &accepted;

@@ -4,7 +4,9 @@
 from tests.engine import engines
 from tests.engine.engines import NEWEST, Node, insist, store_when_heard
 from tests.engine.quorum import Deployment
-from tests.harness import NEWER, OLDEST, WIREBIRD, Server, expect, free_port, repeat, wait_for
+from tests.harness import (NEWER, OLDEST, WIREBIRD, Server, expect, free_port, repeat, retry,
+                           wait_for)
+from tests.harness.mqtt import Device
 from tests.harness.nodes import SYSTEM
 
 WAITING = 'Waiting for routing to be established'  # at most once a second
@@ -20,6 +22,27 @@ def meta_term(node):
     report = repeat(node.client('sys'), '$SYS.REQ.SERVER.PING.RAFTZ',
                     lambda answer: '"_meta_"' in answer.body)
     return report.json['data']['SYS']['_meta_']['term']
+
+
+def pair_with_streams_on_the_first(subjects, **config):
+    """`subjects` has the subject of each stream by its name. The streams have one replica."""
+    ports = [free_port(), free_port()]
+    nodes = [Node(f'server_tags: [{name}]', name=name, cluster='c', routes=ports, route_port=port,
+                  is_healthy=False) for name, port in zip(('n1', 'n2'), ports)]
+    engines.wait_for_leader(nodes)
+    client = nodes[0].client()
+    for name, subject in subjects.items():
+        insist(client, 'STREAM.CREATE.' + name, name=name, subjects=[subject],
+               placement={'tags': ['n1']}, **config)
+    # Only a later entry in the log tells a restarted engine that these are committed.
+    insist(client, 'STREAM.CREATE.LATER', name='LATER', storage='memory', num_replicas=2)
+    return nodes
+
+
+def start_alone(store, name, more=''):
+    node = Node(more, store=store, name=name, cluster='c', routes=[free_port()], is_healthy=False)
+    node.wait_for_line('Server is ready')
+    return node
 
 
 def test_each_release_waits_and_can_be_probed_and_reloaded_meanwhile():
@@ -81,6 +104,49 @@ def test_the_first_client_of_a_lone_member_finds_its_stream_with_one_replica():
     lone.kill_child('wirebird-engine')
     lone.wait_for_restart()
     expect(store_when_heard(client, 'S'), 3)
+
+
+def test_a_lone_member_serves_its_memory_stream():
+    """A clean stop leaves the assignment in a snapshot, and a crash leaves it in the log."""
+    for end in Node.close, Node.kill:
+        owner, other = pair_with_streams_on_the_first({'S': 'S'}, storage='memory')
+        end(owner)
+        other.close()
+        lone = start_alone(owner.store, 'n1')
+        expect(store_when_heard(lone.client(), 'S'), 1)
+        lone.close()
+
+
+def test_the_memory_stream_of_another_member_does_not_end_the_wait():
+    owner, other = pair_with_streams_on_the_first({'S': 'S'}, storage='memory')
+    other.close()
+    owner.close()
+    lone = start_alone(other.store, 'n2')
+    lone.client()
+    stay_isolated(lone, 2)
+
+
+def test_a_lone_member_serves_an_mqtt_client():
+    owner, other = pair_with_streams_on_the_first(
+        {'$MQTT_' + each.replace('.', ''): f'$MQTT.{each}.>'
+         for each in ('sess', 'msgs', 'qos2.in', 'out', 'rmsgs')}, max_msgs_per_subject=1)
+    owner.close()
+    other.close()
+
+    def start_and_log_in():
+        """Without a leader, an engine reads sessions only in its first 10 s. It also ignores
+        requests until its streams are open, which can cost the first login."""
+        port = free_port()
+        lone = start_alone(owner.store, 'n1',
+                           f'mqtt {{ listen: "127.0.0.1:{port}", stream_replicas: 1 }}')
+        for name in 'first', 'second':
+            if (made := Device(lone, port)).login(name) == 0:
+                return made
+        return lone.close()
+
+    device = retry('an MQTT login after a start', start_and_log_in)
+    device.subscribe('topic').publish('topic', 'x', qos=1)
+    expect(device.take().body, 'x')
 
 
 if __name__ == '__main__':

@@ -3,6 +3,7 @@
 #include "control/config/version.hh"
 #include "control/keeper/account_requests.hh"
 #include "control/keeper/keeper.hh"
+#include "control/server/cluster/gateway_policy.hh"
 #include "control/server/process/files.hh"
 #include "protocol/statsz_role.hh"
 
@@ -24,6 +25,11 @@ constexpr duration link_check_interval = std::chrono::milliseconds(1);
 constexpr duration engine_check_interval = std::chrono::milliseconds(250);
 constexpr duration first_client_check_interval = std::chrono::milliseconds(25);
 constexpr duration client_hold_max = std::chrono::seconds(5);
+
+/// Reads keeper_report::single_replicas. A Raft ID is a longer form of the hash in routed replies.
+bool may_have_single_replicas(const std::string& report, std::string_view engine_name) {
+  return report == "1" || report.find(" " + routed_reply_hash(engine_name)) != std::string::npos;
+}
 
 }  // namespace
 
@@ -138,7 +144,7 @@ bool storage_engine::finish_stop() {
   plan_.cut_off_accounts.clear();
   plan_.stored_accounts.clear();
   outages_ = {};
-  has_left_ = false;
+  has_left_ = has_stored_data_ = false;
   program_.clear();
   failure_.clear();
   gate_.is_full = gate_.is_starting = gate_.has_stored_streams = false;
@@ -202,7 +208,7 @@ bool storage_engine::update_gate(const link_test& has_link) {
   const bool is_isolated = is_alone && !peer_wait_.serves_alone();
   bool has_changed = gate_.is_isolated.exchange(is_isolated) != is_isolated;
 
-  const bool awaits_streams = can_ask && gate_.has_stored_streams && peer_wait_.delays_clients(now);
+  const bool awaits_streams = can_ask && has_stored_data_ && peer_wait_.delays_clients(now);
   if (admit_clients_at_ == never || (awaits_streams && peer_wait_.is_unused()))
     admit_clients_at_ = now + client_hold_max;
   if ((changes_.is_linked() && !awaits_streams) || now >= admit_clients_at_)
@@ -232,6 +238,7 @@ void storage_engine::on_report(const keeper_link::packet& report) {
     case keeper_report::started: on_engine_started(text); break;
     case keeper_report::ended: on_engine_gone(); break;
     case keeper_report::stored:
+      has_stored_data_ = true;
       if (text != options_.system_account) gate_.has_stored_streams = true;
       if (auth::read_nkey(auth::key_role::account, text)) plan_.stored_accounts.insert(text);
       break;
@@ -246,7 +253,8 @@ void storage_engine::on_report(const keeper_link::packet& report) {
     }
     case keeper_report::tiers: plan_.on_tiers(text); break;
     case keeper_report::single_replicas:
-      peer_wait_.on_streams(text == "1", event_loop::now());
+      peer_wait_.on_streams(may_have_single_replicas(text, options_.server_name),
+                            event_loop::now());
       break;
     case keeper_report::linking:
     case keeper_report::refused:

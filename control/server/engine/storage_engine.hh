@@ -140,6 +140,7 @@ class storage_engine {
   std::optional<std::string> reply_;  ///< to the last query; empty if the keeper has ended
   instant admit_clients_at_ = never;  ///< even if the links are not up
   bool is_unsent_ = false;            ///< the keeper lacks the last setup
+  bool has_stored_data_ = false;      ///< streams, or metadata that may name memory streams
   bool has_left_ = false;             ///< lame duck mode has ended the engine
   instant stop_by_ = never;           ///< set while the keeper is stopping
 };
