@@ -44,6 +44,9 @@ class publishing_callbacks final : public request_observer,
 class fanout_guard_death : public ::testing::Test {
  protected:
   void SetUp() override {
+#if defined(WIREBIRD_CHECKS)
+    static_assert(is_checking_build, "a precompiled header has turned the assertions off");
+#endif
     if (!is_checking_build) GTEST_SKIP() << "a release has no assertions";
     sender.send("SUB service 1\r\nPUB service 0\r\n\r\n");
     callbacks.publish();  // allowed between fan-outs
