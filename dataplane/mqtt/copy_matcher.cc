@@ -9,6 +9,7 @@ namespace {
 /// The time that a stored copy may take to reach JetStream on a fast line.
 constexpr duration copy_lag_min = 500ms;
 constexpr duration copy_check_interval = 125ms;
+/// A balance lives for one or two such periods, far longer than its other copy usually takes.
 constexpr duration copy_balance_time = 15s;
 constexpr std::size_t copy_balances_min = 16;
 /// The outcomes are a cache: the copies of a topic that it lacks are held and compared.

@@ -151,6 +151,7 @@ void message_copies::choose_targets(std::vector<import_target> found) {
   const auto is_older = [&](const auto& one) {
     return has_older_server(worker.account(one.account));
   };
+  // The tags travel in a header, and add at most half of what the properties may take there.
   if (!may_share_id || !fits || tags.size() > property_lines_bytes_max / 2 ||
       std::ranges::any_of(found, is_older))
     std::erase_if(found, is_optional);

@@ -4,6 +4,7 @@ namespace wirebird::mqtt {
 
 void session_opener::wait_for_turn() {
   if (const unsigned ahead = client_->connects_ahead(); ahead > 0) {
+    // A client far back in the queue checks less often, so that a long queue causes few timers.
     if (may_wait_longer()) session_.after(ahead * 1ms, [this] { wait_for_turn(); });
     return;
   }

@@ -174,6 +174,7 @@ void shared_group::check_drain_later(const drain_progress& progress) const {
     drain_progress next = progress;
     if (std::exchange(next.ack_floor, state.ack_floor) != state.ack_floor)
       next.advanced_at = worker.now;
+    // A message may need one `ack_wait` to be offered again, and another to be acknowledged.
     if (worker.now - next.advanced_at < 2 * self.store_->rules().ack_wait &&
         (info.is_outage() || (state.has_subscriber && state.has_backlog(next.last_sequence))))
       return self.check_drain_later(next);
@@ -215,6 +216,8 @@ void shared_group::delete_if_empty(const response_handler& done) const {
 }
 
 void shared_group::decline(const member& by, const internal_message& message) const {
+  // The first offers follow at once, because another member will probably take the message. Then
+  // the delay grows to 30 s, so that a message for an absent member does not circle at full speed.
   constexpr std::uint64_t prompt_offers = 20;
   constexpr std::uint64_t delay_steps_max = 300;
   const std::uint64_t offers = read_ack_subject(message.reply).value_or(delivery_info()).deliveries;
