@@ -1,5 +1,8 @@
 #pragma once
 
+#include "dataplane/base/check.hh"
+
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
@@ -12,7 +15,9 @@ class send_backlog {
  public:
   /// requires: the ring has not been used yet; `entries` is a power of two.
   send_backlog(const std::uint16_t& used_index, std::size_t entries)
-      : used_index_(&used_index), begins_(entries) {}
+      : used_index_(&used_index), begins_(entries) {
+    WIREBIRD_ASSERT(std::has_single_bit(entries));
+  }
 
   void on_sent(std::uint32_t packet_bytes) noexcept {
     begins_[packets_++ & (begins_.size() - 1)] = sent_bytes_;
