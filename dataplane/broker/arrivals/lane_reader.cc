@@ -95,7 +95,7 @@ void lane_reader::report_congestion(crossing::worker_set lanes, instant now) noe
   crossing::worker_set quiet = quiet_senders_;
   quiet.add(earlier_quiet_senders_);
   if (with_.tasks.has_quiet_clients()) quiet.add(lanes_.self);
-  const bool is_behind = !merge_.empty() || with_.flushes.is_behind();
+  const bool is_behind = !merge_.empty() || with_.flushes.is_behind() || lanes_.deferred_bytes > 0;
   for (const unsigned worker : lanes) {
     worker_link& from = lanes_[worker];
     crossing::worker_set delayed = quiet;

@@ -40,6 +40,12 @@ struct worker_link {
     std::uint64_t position = 0;  ///< within the record
     std::size_t deliveries = 0;
   };
+  /// The record of a redirected queue message that has found the lane full.
+  struct deferred_redirect {
+    std::vector<std::uint8_t> record;
+    std::size_t referred = 0;  ///< the payload of a large message, which `message` holds
+    stored_handle message;
+  };
   crossing::peer_worker to;
   ring_queue<std::string> backlog;  ///< records that must not be lost and wait for room, in order
   ring_queue<kept_message> kept;
@@ -57,6 +63,8 @@ struct worker_link {
   std::uint64_t arrived = 0;        ///< this worker must take records up to here
   report_filter reports;
   std::size_t backlog_bytes = 0;
+  /// Unlike the backlog, these records delay no others.
+  ring_queue<deferred_redirect> redirects;
 };
 
 /// The links to all other workers, and the sets of those that need attention. An iteration visits
@@ -82,9 +90,10 @@ struct link_table {
   crossing::worker_set unreleased;       ///< were sent records that they may not read yet
   crossing::worker_set written;          ///< have got released records in this iteration
   crossing::worker_set unconfirmed;  ///< have got released records since the last barrier's mark
-  crossing::worker_set holding;      ///< have a backlog, kept messages or detached records
+  crossing::worker_set holding;      ///< have a backlog, redirects, or memory of this worker
   crossing::worker_set awaited;      ///< were asked to wake this worker when they take records
   std::array<worker_link*, crossing::mesh::workers_max> by_worker{};
+  std::size_t deferred_bytes = 0;  ///< of all deferred redirects, with their payloads
 };
 
 }  // namespace wirebird::broker

@@ -16,6 +16,11 @@ constexpr std::size_t detached_total_max = 2 * lane_capacity_bytes;
 /// Enough to refuse all requests of a full lane. A worker reads its lanes before it sends more.
 constexpr std::size_t report_backlog_bytes_max = 2 * lane_capacity_bytes;
 
+/// The redirects of a full lane take up to five times its size, or refer to referred_bytes_max of
+/// payload. A worker has memory for those of several lanes, and slows its lanes meanwhile.
+constexpr std::size_t deferred_bytes_max = 4 * referred_bytes_max;
+static_assert(referred_bytes_max >= 5 * lane_capacity_bytes);
+
 std::size_t deliveries_max(const worker_link& to) noexcept {
   return to.to.out->delays_quiet_clients() ? quiet_lane_deliveries_max : bulk_lane_deliveries_max;
 }
@@ -84,6 +89,35 @@ void worker_links::push_backlog(worker_link& to) {
     to.backlog.pop_front();
   }
   --backed_up_;
+}
+
+mutable_bytes worker_links::defer_redirect(unsigned worker, std::size_t bytes,
+                                           const stored_handle& message, std::size_t referred) {
+  if (links_.deferred_bytes >= deferred_bytes_max) return {};
+  links_.deferred_bytes += bytes + referred;
+  links_.holding.add(worker);
+  worker_link& to = links_[worker];
+  barriers_.ask_for_room(to);
+  to.redirects.push_back(
+      {std::vector<std::uint8_t>(bytes), referred, referred == 0 ? nullptr : share(message)});
+  return to.redirects.back().record;
+}
+
+/// Deferred redirects count as a busy publisher, so they leave room for quiet ones.
+[[gnu::noinline]] void worker_links::push_redirects(worker_link& to) {
+  const unsigned worker = to.to.worker;
+  for (; !to.redirects.empty(); to.redirects.pop_front()) {
+    const auto& [record, referred, message] = to.redirects.front();
+    if (is_full_for_busy(to)) return barriers_.ask_for_room(to);
+    if (!open_outlet(worker, record.size(), false, referred)) return;
+    lane_outlet& out = outlets_[worker];
+    std::memcpy(out.at, record.data(), record.size());
+    out.at += record.size();
+    close_outlet(worker);
+    if (referred > 0) keep(worker, message, referred);
+    links_.deferred_bytes -= record.size() + referred;
+  }
+  to.redirects = {};
 }
 
 /// Busy publishers leave a part of the lane free, so that a quiet one does not wait for room.
@@ -227,7 +261,9 @@ void worker_links::resume(instant now) {
     worker_link& to = links_[worker];
     release_acknowledged(to);
     push_backlog(to);
-    if (to.backlog.empty() && to.kept.empty() && to.detached.empty()) links_.holding.remove(worker);
+    if (!to.redirects.empty()) push_redirects(to);
+    if (to.backlog.empty() && to.kept.empty() && to.detached.empty() && to.redirects.empty())
+      links_.holding.remove(worker);
   }
   if (backed_up_ == 0) barriers_.mark_if_wanted();
   if (barriers_.pass_mark()) {

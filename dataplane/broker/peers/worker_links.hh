@@ -119,6 +119,10 @@ class worker_links final : public interest_listener,
   void charge_deliveries(unsigned worker, std::size_t deliveries);
   /// Keeps a message until the other worker has acknowledged the last record.
   void keep(unsigned worker, const stored_handle&, std::size_t bytes);
+  /// returns: space for the record of a redirected message, which enters the lane as soon as the
+  /// lane has room, or an empty span if too many wait. `referred`: as for open_outlet().
+  [[nodiscard]] mutable_bytes defer_redirect(unsigned worker, std::size_t bytes,
+                                             const stored_handle&, std::size_t referred);
   /// The fan-out of a message from this worker is finished: its lane continues.
   void on_arrived_done(unsigned worker) noexcept;
   /// Reports to another worker that a request found no responder there. Without room on the lane
@@ -203,6 +207,7 @@ class worker_links final : public interest_listener,
   void release_records() noexcept;
   void acknowledge() noexcept;
   void push_backlog(worker_link&);
+  void push_redirects(worker_link&);
   /// returns: space for a record, or an empty span when there is none now. commit() must follow.
   [[nodiscard]] mutable_bytes reserve(worker_link&, std::size_t size);
   [[nodiscard]] mutable_bytes reserve_detached(worker_link&, std::size_t size);

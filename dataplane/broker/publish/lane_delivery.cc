@@ -29,6 +29,12 @@ std::size_t item_front_bytes(const protocol::batch_item& item) noexcept {
   return sizeof(lane_item) + item.subject.size() + item.reply.size();
 }
 
+void refer_to_payload(lane_batch& head, const publication& message) noexcept {
+  head.pieces = message.stored->pieces().data();
+  head.piece_count = static_cast<std::uint32_t>(message.stored->pieces().size());
+  head.body_offset = message.stored_offset();
+}
+
 }  // namespace
 
 std::size_t lane_delivery::assignment::bytes() const noexcept {
@@ -44,6 +50,7 @@ bool lane_delivery::has_room_for_wide(std::uint64_t workers) noexcept {
 }
 
 bool lane_delivery::reserve(const publication& message, const destinations& to) {
+  WIREBIRD_ASSERT(!message.item.is_large());
   if (to.width > 0 && !has_room_for_wide(to.workers)) return false;
   crossing::worker_set workers(to.workers);
   for (const destination& one : to.elsewhere) workers.add(one.worker());
@@ -100,7 +107,24 @@ bool lane_delivery::reserve(const publication& message, const destinations& to) 
 
 bool lane_delivery::redirect(const publication& message, const destination& to,
                              const message_origin& origin, std::uint64_t question) {
-  return send_alone(message, {to.worker(), false, question, {&to, 1}}, origin);
+  const assignment task{to.worker(), false, question, {&to, 1}};
+  if (lanes_.table()[task.worker].redirects.empty() && send_alone(message, task, origin))
+    return true;
+  const protocol::batch_item& item = message.item;
+  const std::size_t bodies_bytes = item.is_large() ? 0 : item.bodies_bytes();
+  const std::size_t bytes =
+      batch_head_bytes(message.from) + item_front_bytes(item) + bodies_bytes + task.bytes();
+  const mutable_bytes record = lanes_.defer_redirect(task.worker, bytes, message.stored,
+                                                     item.is_large() ? item.total_size : 0);
+  if (record.empty()) return false;
+  lane_outlet out;
+  out.at = reinterpret_cast<char*>(record.data());
+  lane_batch& head = write_head(out, message, origin, false);
+  if (item.is_large()) refer_to_payload(head, message);
+  write(out, message, task, bodies_bytes);
+  counts_.worker_messages_sent.add(out.messages);
+  if (message.from.trace != nullptr) ++message.from.trace->record().holders;
+  return true;
 }
 
 message_origin lane_delivery::origin_of(const publication& message) const noexcept {
@@ -149,17 +173,13 @@ bool lane_delivery::send_item(const publication& message, const assignment& to) 
                                            const message_origin& origin, std::size_t item_bytes) {
   const publisher_ref& from = message.from;
   const bool is_large = message.item.is_large();
-  // A redirected message cannot wait, so it may use the whole lane.
+  // A redirected message cannot pause its publisher, so it may use the whole lane.
   const bool is_busy = from.is_busy && origin.tried == 0;
   if (!lanes_.open_outlet(worker, batch_head_bytes(from) + item_bytes, is_busy,
                           is_large ? message.item.total_size : 0))
     return false;
   lane_batch& head = write_head(lanes_.outlet_to(worker), message, origin, is_busy);
-  if (is_large) {
-    head.pieces = message.stored->pieces().data();
-    head.piece_count = static_cast<std::uint32_t>(message.stored->pieces().size());
-    head.body_offset = message.stored_offset();
-  }
+  if (is_large) refer_to_payload(head, message);
   return true;
 }
 

@@ -93,7 +93,7 @@ class lane_delivery {
   /// memory to store a large message, the message is lost to the other workers, and counted.
   [[nodiscard]] bool send(publication&, destinations& to, std::uint64_t question);
   /// Sends a message from another worker on, in a record of its own. returns: false if the lane is
-  /// full.
+  /// full and no more messages can wait for it.
   [[nodiscard]] bool redirect(const publication&, const destination&, const message_origin&,
                               std::uint64_t question);
 

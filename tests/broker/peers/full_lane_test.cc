@@ -116,6 +116,37 @@ TEST_F(small_lanes, message_back_from_a_vanished_member_obeys_echo) {
   EXPECT_EQ(writer.take(), "");
 }
 
+// The lane back to the publisher's worker is full when the chosen member turns out to be gone.
+TEST_F(small_lanes, redirected_messages_wait_for_room) {
+  client leaver = there.connect_quiet();
+  client subscriber = there.connect_quiet();
+  client writer = here.connect_quiet();
+  client successor = here.connect_quiet();
+  leaver.send("SUB a q 1\r\n");
+  settle();
+  here.begin_step();
+  leaver.send("UNSUB 1\r\n");
+  for (int i = 0; there.counts().worker_queues_full.value() == 0 && i < 1000; ++i)
+    subscriber.send("SUB *.f" + std::to_string(i) + " " + std::to_string(i) + "\r\n");
+  std::string input;
+  std::string expected;
+  for (const std::size_t size : {1U, 5000U, 2U, 300U, 6000U, 3U}) {
+    const std::string body = std::to_string(size) + "\r\n" + std::string(size, 'x') + "\r\n";
+    input += "PUB a " + body;
+    expected += "MSG a 1 " + body;
+  }
+  writer.on_wire().send_admitted(input);
+  here.end_step();
+  there.settle();
+  EXPECT_EQ(there.counts().queue_members_vanished.value(), 6U);
+  EXPECT_FALSE(there.broker_->is_settled());
+  successor.send("SUB a q 1\r\n");
+  settle();
+  EXPECT_EQ(there.counts().queue_messages_lost.value(), 0U);
+  EXPECT_EQ(successor.take(), expected);
+  EXPECT_TRUE(there.broker_->is_settled());
+}
+
 options little_pending() {
   options rules;
   rules.max_pending = 1000;
