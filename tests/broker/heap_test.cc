@@ -101,6 +101,30 @@ TEST(heap, full_heap_refuses_new_clients_and_keeps_the_others) {
   EXPECT_EQ(old.ask("PUB a 1\r\nx\r\nPING\r\n"), "PONG\r\n");
 }
 
+// The subscribers share each payload, so their lists of output fill the heap long before the arena.
+TEST(heap, stuck_subscribers_of_one_subject_leave_room_for_logins) {
+  world_options given;
+  given.rules = with_room(8 * mebibyte);
+  world around(given);
+  std::vector<client> stuck;
+  for (int i = 0; i < 200; ++i) {
+    stuck.push_back(around.connect_quiet());
+    stuck.back().send("SUB a 1\r\n");
+    stuck.back().on_wire().stalled = true;
+  }
+  client writer = around.connect_quiet();
+  std::string batch;
+  for (int i = 0; i < 10; ++i) batch += "PUB a 4096\r\n" + std::string(4096, 'x') + "\r\n";
+  for (int round = 0; round < 220; ++round) {
+    writer.send(batch);
+    around.advance(20ms);
+    ASSERT_LT(heap_bytes(), given.rules.heap_bytes_max) << round;
+  }
+  EXPECT_GT(around.counts().slow_consumers_output_limit.value(), 0U);
+  EXPECT_LT(around.counts().slow_consumers_output_limit.value(), stuck.size());
+  EXPECT_EQ(around.connect_quiet().ask("SUB b 1\r\nPING\r\n"), "PONG\r\n");
+}
+
 class heap_of_two_workers : public two_workers {
  protected:
   heap_of_two_workers() : two_workers(with_room(32 * mebibyte)) {}

@@ -1,5 +1,6 @@
 #include "dataplane/broker/flow/memory/eviction.hh"
 
+#include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/subscriber.hh"
 #include "dataplane/broker/limits.hh"
@@ -13,6 +14,13 @@ namespace {
 
 /// Freeing more at once could mean closing hundreds of clients in one iteration.
 constexpr std::size_t evicted_bytes_max = std::size_t{4} * 1024 * 1024;
+
+/// A count visits all waiting subscribers, which is too slow for every flush.
+constexpr duration recount_interval = 5ms;
+
+std::size_t list_bytes_of(subscriber& one) noexcept {
+  return one.output().pieces() * sizeof(slice);
+}
 
 bool is_stuck(const subscriber& one, instant now) noexcept {
   return now - one.waits_since() >= eviction_wait_min;
@@ -33,6 +41,25 @@ slow_consumer_eviction::slow_consumer_eviction(arena& memory, std::size_t share)
 
 void slow_consumer_eviction::add(subscriber& one) noexcept {
   if (!static_cast<list_hook<waiting_tag>&>(one).is_linked()) waiting_.push_back(one);
+}
+
+[[gnu::noinline]] void slow_consumer_eviction::protect_heap(subscriber& one, const heap_rules& heap,
+                                                            instant now) {
+  // The lists of one fan-out double at the same message, so they need as much again. A further
+  // quarter covers their growth between two counts.
+  const auto may_double = [&](std::size_t bytes) { return heap.may_take(bytes / 4, bytes); };
+  if (!is_stuck(one, now) || one.terms().link != link_class::none || one.terms().is_control ||
+      may_double(heap_bytes()))
+    return;
+  if (now >= recount_at_) {
+    recount_at_ = now + recount_interval;
+    list_bytes_ = 0;
+    waiting_.for_each([this](subscriber& each) { list_bytes_ += list_bytes_of(each); });
+  }
+  // If something else has filled the heap, closing subscribers would not help.
+  if (may_double(list_bytes_) || list_bytes_ < heap_bytes() / eviction_fraction) return;
+  list_bytes_ -= std::min(list_bytes_, list_bytes_of(one));
+  one.evict(now);
 }
 
 bool slow_consumer_eviction::make_room(instant now, const account_state* only) {

@@ -8,6 +8,7 @@
 
 namespace wirebird::broker {
 
+class heap_rules;
 class subscriber;
 struct account_state;
 struct waiting_tag;
@@ -29,12 +30,21 @@ class slow_consumer_eviction {
   /// Closes slow consumers, once per iteration at most. returns: whether it closed any.
   /// `only`: closes none but the clients of this account; null: any.
   [[nodiscard]] bool make_room(instant now, const account_state* only = nullptr);
+  /// Output that many subscribers share takes little of the arena, but each of them lists its
+  /// pieces on the heap. This closes a stuck client if those lists could soon fill the heap, which
+  /// would turn away logins and subscriptions. requires: add(), and a long list.
+  void protect_heap(subscriber&, const heap_rules&, instant now);
+
+  /// A shorter list takes no more of the heap than the rest of its connection.
+  static constexpr std::size_t long_list_pieces = 128;
 
  private:
   arena& memory_;
   std::size_t share_;
   intrusive_list<subscriber, waiting_tag> waiting_;
-  instant last_failed_at_{};  ///< the last iteration in which there was none to close
+  instant last_failed_at_{};    ///< the last iteration in which there was none to close
+  std::size_t list_bytes_ = 0;  ///< of all waiting subscribers, at the last count
+  instant recount_at_{};
 };
 
 }  // namespace wirebird::broker
