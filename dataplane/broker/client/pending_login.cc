@@ -49,6 +49,9 @@ void pending_login::refuse(duration delay, instant now) {
 void pending_login::on_timer(instant now) {
   if (is_refused_) return party_.refuse_login(now);
   const duration timeout = party_.rules_of_login().timeout;
+  // While the server holds its clients for the storage engine, their CONNECT stays unread.
+  if (session_.is_paused_for(pause_reason::engine))
+    return session_.flow().timers.arm(*this, now + timeout);
   // The time begins after the TLS handshake, which has its own limit and may wait for a helper.
   if (const stream::tls_facts* const tls = party_.tls_of_login()) {
     const instant due = std::min(tls->ready_at, now) + timeout;
