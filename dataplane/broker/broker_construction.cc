@@ -107,6 +107,7 @@ broker::parts::parts(broker& owner, const options& settings, const protocol::ser
                  clients.open, flow.input_drains,
                  std::bind_front(&parts::observe_requests, this)}) {
   flow.elsewhere = &peers;
+  flow.workers = peers.workers();
   flow.progress = &peers.barriers();
   interest.limit_exports(rules.route.exports);
   interest.set_local_groups(rules.local_queue_groups);

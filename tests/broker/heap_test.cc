@@ -112,14 +112,18 @@ TEST(heap, stuck_subscribers_of_one_subject_leave_room_for_logins) {
     stuck.back().send("SUB a 1\r\n");
     stuck.back().on_wire().stalled = true;
   }
+  client bystander = around.connect_quiet();
+  bystander.send("SUB rare 1\r\n");
+  bystander.on_wire().stalled = true;
   client writer = around.connect_quiet();
-  std::string batch;
+  std::string batch = "PUB rare 4096\r\n" + std::string(4096, 'x') + "\r\n";
   for (int i = 0; i < 10; ++i) batch += "PUB a 4096\r\n" + std::string(4096, 'x') + "\r\n";
   for (int round = 0; round < 220; ++round) {
     writer.send(batch);
     around.advance(20ms);
     ASSERT_LT(heap_bytes(), given.rules.heap_bytes_max) << round;
   }
+  EXPECT_TRUE(bystander.is_open()) << "its short list is not the cause";
   EXPECT_GT(around.counts().slow_consumers_output_limit.value(), 0U);
   EXPECT_LT(around.counts().slow_consumers_output_limit.value(), stuck.size());
   EXPECT_EQ(around.connect_quiet().ask("SUB b 1\r\nPING\r\n"), "PONG\r\n");

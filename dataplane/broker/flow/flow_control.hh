@@ -75,6 +75,7 @@ struct flow_control : flow_collaborators {
   rate_allowance::table allowances;
   remote_publishers* elsewhere = nullptr;  ///< set before the first connection
   worker_progress* progress = nullptr;     ///< likewise
+  std::size_t workers = 1;                 ///< likewise
   const std::unique_ptr<reply_store> replies;
 };
 

@@ -138,7 +138,7 @@ void subscriber::flush(instant now) {
   flow_.eviction.add(*this);
   if (!write_watch_.is_armed()) flow_.timers.arm(write_watch_, now + timeouts().write_deadline);
   if (output_->pieces() >= slow_consumer_eviction::long_list_pieces) [[unlikely]]
-    flow_.eviction.protect_heap(*this, flow_.heap, now);
+    flow_.eviction.protect_heap(*this, flow_.heap, flow_.workers, now);
 }
 
 overflow_policy& subscriber::overflow() {

@@ -43,21 +43,33 @@ void slow_consumer_eviction::add(subscriber& one) noexcept {
   if (!static_cast<list_hook<waiting_tag>&>(one).is_linked()) waiting_.push_back(one);
 }
 
+void slow_consumer_eviction::count_lists(instant now) noexcept {
+  recount_at_ = now + recount_interval;
+  list_bytes_ = 0;
+  std::size_t lists = 0;
+  waiting_.for_each([&](subscriber& each) {
+    if (each.output().pieces() < long_list_pieces) return;
+    list_bytes_ += list_bytes_of(each);
+    ++lists;
+  });
+  mean_list_bytes_ = list_bytes_ / std::max<std::size_t>(lists, 1);
+}
+
 [[gnu::noinline]] void slow_consumer_eviction::protect_heap(subscriber& one, const heap_rules& heap,
-                                                            instant now) {
+                                                            std::size_t workers, instant now) {
   // The lists of one fan-out double at the same message, so they need as much again. A further
   // quarter covers their growth between two counts.
   const auto may_double = [&](std::size_t bytes) { return heap.may_take(bytes / 4, bytes); };
-  if (!is_stuck(one, now) || one.terms().link != link_class::none || one.terms().is_control ||
-      may_double(heap_bytes()))
+  const bool is_ordinary_client =
+      one.terms().link == link_class::none && !one.terms().is_control && !one.has_policy();
+  if (!is_ordinary_client || !is_stuck(one, now) || may_double(heap_bytes())) return;
+  if (now >= recount_at_) count_lists(now);
+  // Clients are spread evenly, so the other workers have about as many lists.
+  const std::size_t all_lists = list_bytes_ * workers;
+  // Closing does not help if something else has filled the heap, or if this list is a short one.
+  if (may_double(all_lists) || all_lists < heap_bytes() / eviction_fraction ||
+      list_bytes_of(one) < mean_list_bytes_ / 2)
     return;
-  if (now >= recount_at_) {
-    recount_at_ = now + recount_interval;
-    list_bytes_ = 0;
-    waiting_.for_each([this](subscriber& each) { list_bytes_ += list_bytes_of(each); });
-  }
-  // If something else has filled the heap, closing subscribers would not help.
-  if (may_double(list_bytes_) || list_bytes_ < heap_bytes() / eviction_fraction) return;
   list_bytes_ -= std::min(list_bytes_, list_bytes_of(one));
   one.evict(now);
 }

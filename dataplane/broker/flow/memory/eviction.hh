@@ -33,17 +33,20 @@ class slow_consumer_eviction {
   /// Output that many subscribers share takes little of the arena, but each of them lists its
   /// pieces on the heap. This closes a stuck client if those lists could soon fill the heap, which
   /// would turn away logins and subscriptions. requires: add(), and a long list.
-  void protect_heap(subscriber&, const heap_rules&, instant now);
+  void protect_heap(subscriber&, const heap_rules&, std::size_t workers, instant now);
 
   /// A shorter list takes no more of the heap than the rest of its connection.
   static constexpr std::size_t long_list_pieces = 128;
 
  private:
+  void count_lists(instant now) noexcept;
+
   arena& memory_;
   std::size_t share_;
   intrusive_list<subscriber, waiting_tag> waiting_;
   instant last_failed_at_{};    ///< the last iteration in which there was none to close
-  std::size_t list_bytes_ = 0;  ///< of all waiting subscribers, at the last count
+  std::size_t list_bytes_ = 0;  ///< of all long lists, at the last count
+  std::size_t mean_list_bytes_ = 0;
   instant recount_at_{};
 };
 
