@@ -1,4 +1,5 @@
 // From the greeting to the verdict: which operations are served meanwhile, and the timeouts.
+#include "dataplane/broker/flow/publisher.hh"
 #include "tests/broker/auth_stub.hh"
 
 #include <set>
@@ -59,6 +60,24 @@ TEST(login, other_verbs_before_login_are_refused_at_the_first_byte) {
 }
 
 // CVE-2020-26892: a deadline that shared its timer was lost.
+TEST(login, a_client_that_is_held_for_the_engine_does_not_time_out) {
+  auth_stub judge;
+  judge.add("a");
+  world around(guarded_by(judge));
+  wire& line =
+      *around.wires.emplace_back(std::make_unique<wire>(around.memory, around.input_memory));
+  auto& session = static_cast<publisher&>(*around.broker_->on_accepted(line, around.now));
+  line.set_handler(session);
+  session.wait_for_engine();
+  client held(around, line);
+  held.send("CONNECT " + login_as("a") + "\r\nPING\r\n");
+  for (int second = 0; second < 5; ++second) around.advance(1s);
+  ASSERT_TRUE(held.is_open());
+  session.on_engine_ready(around.now);
+  around.settle();
+  EXPECT_NE(held.take().find("PONG\r\n"), std::string::npos);
+}
+
 TEST(login, login_timeout_runs_from_the_greeting_to_the_verdict) {
   auth_stub judge;
   judge.add("a");
