@@ -121,7 +121,7 @@ void run(std::vector<const char*> words) {
   await_path(*through, payload);
   const auto duration = static_cast<nanoseconds>(std::stod(words[2]) * 1e9);
   if (mode == "rate") return measure_rate(*through, payload, duration);
-  measure_latency(*through, payload, duration, mode == "light" ? 200'000 : 10'000);
+  measure_latency(*through, payload, duration, mode == "light" ? 200'000 : 50'000);
 }
 
 }  // namespace

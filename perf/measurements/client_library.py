@@ -2,8 +2,8 @@
 """Latency and rates of libwirebird, beside bare rings, iceoryx, ZeroMQ and libnats.
 
 One thread publishes and receives. The server, or a relay for the paths that have none, runs on
-another CPU. Latency is for 100,000 messages of 64 B per second, from the moment at which a message
-was due. That rate overloads libnats on one core, so it gets 5,000. memif needs root.
+another CPU. Latency is for 20,000 messages of 64 B per second, from the moment at which a message
+was due. Higher rates overload TCP on a slow core, and libnats gets 5,000. memif needs root.
 """
 
 from collections.abc import Callable
@@ -14,7 +14,7 @@ from common.tables import Output, Table, number
 from comparison import paths
 from tests import harness
 
-MESSAGES_PER_SECOND = {'latency': 100_000, 'light': 5000}  # by the mode of client_path
+MESSAGES_PER_SECOND = {'latency': 20_000, 'light': 5000}  # by the mode of client_path
 RATE_SIZES_KIB = (1, 64)
 
 
