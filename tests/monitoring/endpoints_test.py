@@ -3,6 +3,7 @@
 
 import datetime
 import json
+import socket
 
 from tests.harness import (WIREBIRD, Server, certificates, cluster, expect, folder, free_port, main,
                            newest, on_both, wait_for)
@@ -202,6 +203,21 @@ def test_events_name_clients_on_request_also_through_another_node():
         ('connection_opened', 'stays', 'app', 'APP'), ('connection_opened', 'leaves', 'sys', 'SYS'),
         ('connection_closed', 'leaves', 'sys', 'SYS')])
     expect({each[2] for each in events('')}, {None})
+
+
+def test_a_slow_reader_gets_every_pipelined_response():
+    """The responses exceed all buffers, so the control process has to wait between them."""
+    server = Server(WIREBIRD)
+    server.wait_for_status('/healthz')
+    request = b'GET /metrics HTTP/1.1\r\nHost: x\r\n'
+    with socket.socket() as reader:
+        reader.settimeout(120)
+        reader.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+        reader.connect((server.host, server.http_port))
+        reader.sendall((request + b'\r\n') * 29 + request + b'Connection: close\r\n\r\n')
+        for _ in range(30):  # Another client is served while the reader does not read.
+            server.wait_for_status('/metrics')
+        expect(reader.makefile('rb').read().count(b'HTTP/1.1 200 OK'), 30)
 
 
 if __name__ == '__main__':

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
 #include <boost/beast/http/empty_body.hpp>
 #include <boost/beast/http/read.hpp>
 #include <boost/beast/http/write.hpp>
@@ -281,8 +282,21 @@ void http_connection::send(std::shared_ptr<Response> response) {
                       if (closes)
                         self->close();
                       else
-                        self->read_request();
+                        self->await_writable();
                     });
+}
+
+void http_connection::await_writable() {
+  // The stream's own time limit covers only reads and writes.
+  auto limit = std::make_shared<boost::asio::steady_timer>(stream_.get_executor(), idle_time_max);
+  limit->async_wait([self = shared_from_this()](error_code cancelled) {
+    if (!cancelled) self->stream_.close();
+  });
+  stream_.socket().async_wait(protocol::socket::wait_write,
+                              [self = shared_from_this(), limit](error_code error) {
+                                limit->cancel();
+                                if (!error) self->read_request();
+                              });
 }
 
 }  // namespace wirebird::control

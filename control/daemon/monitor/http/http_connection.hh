@@ -39,6 +39,9 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
   void write(page);
   template <typename Response>
   void send(std::shared_ptr<Response>);
+  /// Reads the next request once the socket has free space. Otherwise each client that sends
+  /// requests without reading would keep a whole response in this process.
+  void await_writable();
   /// Sends the end, and keeps the socket until the client or the relay closes it: what they have
   /// not read would be lost with it.
   void close();
