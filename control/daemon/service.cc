@@ -314,7 +314,10 @@ void service::on_request(const request& asked, http_server::respond respond) {
                           std::move(respond));
     return;
   }
-  show(std::move(std::get<page_plan>(routed)), std::move(respond));
+  page_plan& plan = std::get<page_plan>(routed);
+  if (plan.is_short) return show(std::move(plan), std::move(respond));
+  rendering_.submit([this, plan](http_server::respond done) { show(plan, std::move(done)); },
+                    std::move(respond));
 }
 
 void service::show(page_plan plan, http_server::respond respond) {

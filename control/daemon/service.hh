@@ -3,6 +3,7 @@
 #include "control/daemon/cluster/cluster_link.hh"
 #include "control/daemon/discovery/finder.hh"
 #include "control/daemon/monitor/http/http_server.hh"
+#include "control/daemon/monitor/http/render_queue.hh"
 #include "control/daemon/monitor/http/router.hh"
 #include "control/daemon/orders/operator_orders.hh"
 #include "control/daemon/orders/order_sender.hh"
@@ -85,6 +86,7 @@ class service {
   std::optional<tier::observer> observer_;
   std::optional<services_link> services_;  ///< absent without a catalogue
   std::optional<router> router_;
+  render_queue rendering_;
   std::optional<admission> allowed_;
   std::vector<std::unique_ptr<http_server>> servers_;
   std::shared_ptr<const snapshot> recent_;  ///< for server_access::recent
