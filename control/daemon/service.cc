@@ -95,7 +95,8 @@ void service::on_hello(const link::greeting& from) {
   if (!server.system_account.empty())
     system_.emplace(loop_, server.server_id, orders_, access(),
                     [this](page_plan plan, http_server::respond user) {
-                      show(std::move(plan), std::move(user));
+                      query_engine(std::move(plan),
+                                   [this, user](page_plan ready) { show(std::move(ready), user); });
                     });
   start_observer(server.server_id);
   start_stream_watch();
@@ -314,15 +315,22 @@ void service::on_request(const request& asked, http_server::respond respond) {
                           std::move(respond));
     return;
   }
-  page_plan& plan = std::get<page_plan>(routed);
-  if (plan.is_short) return show(std::move(plan), std::move(respond));
-  rendering_.submit([this, plan](http_server::respond done) { show(plan, std::move(done)); },
-                    std::move(respond));
+  // The query comes before the queue, so that a hung engine delays no other endpoint.
+  query_engine(std::move(std::get<page_plan>(routed)), [this, respond](page_plan plan) {
+    if (plan.is_short) return show(std::move(plan), respond);
+    rendering_.submit([this, plan](http_server::respond done) { show(plan, std::move(done)); },
+                      respond);
+  });
+}
+
+void service::query_engine(page_plan plan, std::function<void(page_plan)> next) {
+  if (plan.engine && system_ && system_->engine())
+    system_->engine()->ask(plan.engine, [plan, next] { next(plan); });
+  else
+    next(std::move(plan));
 }
 
 void service::show(page_plan plan, http_server::respond respond) {
-  if (const auto asked = std::exchange(plan.engine, nullptr); asked && system_ && system_->engine())
-    return system_->engine()->ask(asked, [this, plan, respond] { show(plan, respond); });
   // With an older wirebird, the statistics of accounts are summed from the rows of clients.
   if (plan.rows.accounts && !memory_->has_accounts()) plan.rows.open = true;
   const rows_wanted wanted = plan.rows;

@@ -62,6 +62,8 @@ class service {
   void tell_end();
   void enter_sandbox();
   void on_request(const request&, http_server::respond);
+  /// Passes the plan on when its query to the storage engine, if it has one, has ended.
+  void query_engine(page_plan, std::function<void(page_plan)> next);
   /// Renders the plan when the workers have written new figures.
   void show(page_plan, http_server::respond);
   [[nodiscard]] std::shared_ptr<const snapshot> take_snapshot(const rows_wanted&);

@@ -1,9 +1,14 @@
 #!/usr/bin/env python3
 """What /healthz and /jsz report about the engine's streams."""
 
-from tests.engine.engines import add_stream, insist, settings, store_message, store_when_heard
-from tests.harness import (WIREBIRD, Server, cluster, expect, folder, main, minting, newest,
-                           on_both, wait_for)
+import contextlib
+import os
+import signal
+import socket
+
+from tests.engine.engines import Node, add_stream, insist, settings, store_message, store_when_heard
+from tests.harness import (PATIENCE, WIREBIRD, Server, cluster, expect, folder, main, minting,
+                           newest, on_both, wait_for)
 from tests.resolver.engine_test import storage
 from tests.resolver.operators import Operator, now
 
@@ -106,6 +111,30 @@ def test_an_unnamed_server_leads_its_streams(binary):
     if node.is_ours:
         sampled, = wait_for('a sample', lambda: node.json_of('/streamz')['streams'])
         expect(sampled['details']['leader'], name)
+
+
+def test_requests_that_wait_for_the_engine_delay_no_other_endpoint():
+    """If /connz waited behind them, they would time out before the engine continues. A stalled
+    machine has the same effect, so one successful attempt is enough."""
+    node = Node(workers=1)
+
+    def all_get_a_response():
+        node.wait_for_status('/jsz')
+        engine = node.engine()
+        with contextlib.ExitStack() as stack:
+            waiting = [
+                stack.enter_context(socket.create_connection((node.host, node.http_port), PATIENCE))
+                for _ in range(100)]
+            os.kill(engine, signal.SIGSTOP)
+            try:
+                for each in waiting:
+                    each.sendall(b'GET /jsz HTTP/1.0\r\n\r\n')
+                for _ in range(3):  # The first request can overtake those for /jsz.
+                    node.wait_for_status('/connz')
+            finally:
+                os.kill(engine, signal.SIGCONT)
+            return all(b' 200 ' in each.makefile('rb').readline() for each in waiting)
+    wait_for('responses without a timeout', all_get_a_response)
 
 
 if __name__ == '__main__':

@@ -23,8 +23,7 @@ class render_queue {
   }
 
  private:
-  /// This is far more than the number of threads, so that requests can still share a snapshot, and
-  /// a few that wait for the storage engine delay no others.
+  /// This is far more than the number of threads, so that requests can still share a snapshot.
   static constexpr std::size_t running_max = 64;
 
   void start_next() {
