@@ -8,8 +8,10 @@ import socket
 import subprocess
 import sys
 import time
+from contextlib import closing
 
 from lab import web
+from lab.browser import Browser
 
 PATIENCE = 60  # seconds; for a machine that is busy with other work
 SCRATCH = pathlib.Path('/run/lab')  # in a file system of the lab's own
@@ -158,13 +160,7 @@ class Lab:
         """Saves the host's live page, if a picture is wanted."""
         if not self.picture:
             return
-        made = SCRATCH / 'screenshot.png'
-        with open('chromium.log', 'w') as log:
-            subprocess.run(
-                ['chromium', '--headless=new', '--no-sandbox', '--disable-gpu', '--no-first-run',
-                 '--disable-dev-shm-usage', '--hide-scrollbars', '--disable-lcd-text',
-                 '--window-size=1100,1400', '--force-device-scale-factor=0.6',
-                 '--virtual-time-budget=3000', f'--screenshot={made}',
-                 f'http://{host.address}:8222/'],
-                stdout=log, stderr=log, timeout=4 * PATIENCE, check=False)
-        pathlib.Path(self.picture).write_bytes(made.read_bytes())
+        with open('chromium.log', 'w') as log, closing(Browser(log, 4 * PATIENCE)) as browser:
+            url = f'http://{host.address}:8222/'
+            wait_for('the dashboard', lambda: browser.shows_dashboard(url))
+            pathlib.Path(self.picture).write_bytes(browser.screenshot())
