@@ -16,11 +16,12 @@ from typing import IO, Any
 COMMAND = ('exec chromium --headless=new --no-sandbox --disable-gpu --no-first-run '
            '--disable-dev-shm-usage --hide-scrollbars --disable-lcd-text --no-startup-window '
            '--disable-background-networking --remote-debugging-pipe 3<&0 4<&0 </dev/null')
-# The dashboard's scripts build the navigation. The charts need a request of their own, so the
-# screenshot waits for the second update.
+# The dashboard's scripts build the navigation, and its style sheet removes the margin. The charts
+# need a request of their own, so the screenshot waits for the second update.
 PROGRESS = '''
     document.readyState !== 'complete' ? 'loading'
       : !document.querySelector('#views a') ? 'absent'
+      : getComputedStyle(document.body).margin !== '0px' ? 'absent'
       : performance.getEntriesByName(`${location.origin}/tierz?auth=1`).length < 2 ? 'loading'
       : document.querySelector('#state').textContent'''
 
