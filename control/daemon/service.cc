@@ -95,8 +95,7 @@ void service::on_hello(const link::greeting& from) {
   if (!server.system_account.empty())
     system_.emplace(loop_, server.server_id, orders_, access(),
                     [this](page_plan plan, http_server::respond user) {
-                      query_engine(std::move(plan),
-                                   [this, user](page_plan ready) { show(std::move(ready), user); });
+                      show(std::move(plan), std::move(user));
                     });
   start_observer(server.server_id);
   start_stream_watch();
@@ -317,9 +316,8 @@ void service::on_request(const request& asked, http_server::respond respond) {
   }
   // The query comes before the queue, so that a hung engine delays no other endpoint.
   query_engine(std::move(std::get<page_plan>(routed)), [this, respond](page_plan plan) {
-    if (plan.is_short) return show(std::move(plan), respond);
-    rendering_.submit([this, plan](http_server::respond done) { show(plan, std::move(done)); },
-                      respond);
+    if (plan.is_short) return refresh_and_render(std::move(plan), respond);
+    rendering_.submit(std::bind_front(&service::refresh_and_render, this, plan), respond);
   });
 }
 
@@ -331,6 +329,11 @@ void service::query_engine(page_plan plan, std::function<void(page_plan)> next) 
 }
 
 void service::show(page_plan plan, http_server::respond respond) {
+  query_engine(std::move(plan),
+               [this, respond](page_plan ready) { refresh_and_render(std::move(ready), respond); });
+}
+
+void service::refresh_and_render(page_plan plan, http_server::respond respond) {
   // With an older wirebird, the statistics of accounts are summed from the rows of clients.
   if (plan.rows.accounts && !memory_->has_accounts()) plan.rows.open = true;
   const rows_wanted wanted = plan.rows;
@@ -338,6 +341,8 @@ void service::show(page_plan plan, http_server::respond respond) {
   refresher_->refresh(
       wanted, [this, take, plan = std::move(plan), respond = std::move(respond)](batch& together) {
         make_page(plan, together.get(plan.rows, take), respond);
+        // A stalled worker makes each refresh take seconds, so all requests share the next one.
+        if (!refresher_->is_done()) rendering_.start_all();
       });
 }
 
@@ -381,11 +386,12 @@ void service::make_page(page_plan plan, std::shared_ptr<const snapshot> from,
     respond(render(plan, *from));
     return;
   }
-  arena_.enqueue(
-      [this, plan = std::move(plan), respond = std::move(respond), from = std::move(from)] {
-        auto made = std::make_shared<page>(render(plan, *from));
-        boost::asio::post(loop_, [respond, made] { respond(std::move(*made)); });
-      });
+  // `respond` owns the connection, which only the event loop may destroy.
+  const auto owner = std::make_shared<http_server::respond>(std::move(respond));
+  arena_.enqueue([this, plan = std::move(plan), owner, from = std::move(from)] {
+    auto made = std::make_shared<page>(render(plan, *from));
+    boost::asio::post(loop_, [owner, made] { std::exchange(*owner, nullptr)(std::move(*made)); });
+  });
 }
 
 }  // namespace wirebird::control

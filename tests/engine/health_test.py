@@ -113,6 +113,13 @@ def test_an_unnamed_server_leads_its_streams(binary):
         expect(sampled['details']['leader'], name)
 
 
+def test_tierz_queries_the_engine_of_its_own_node():
+    node = Node(workers=1)
+    add_stream(node.client(), 'S')
+    server_id = node.json_of('/varz')['server_id']
+    expect(node.json_of(f'/tierz?node={server_id}&endpoint=jsz')['streams'], 1)
+
+
 def test_requests_that_wait_for_the_engine_delay_no_other_endpoint():
     """If /connz waited behind them, they would time out before the engine continues. A stalled
     machine has the same effect, so one successful attempt is enough."""

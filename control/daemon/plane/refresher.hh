@@ -51,6 +51,8 @@ class refresher {
   /// Calls back when every worker has written its figures after this call, or after `patience`;
   /// then some figures are older. Lists that rest stay as they are, unless `wanted.all_new`.
   void refresh(const rows_wanted& wanted, callback);
+  /// During a callback: whether all workers have written their statistics in time.
+  [[nodiscard]] bool is_done() const noexcept;
   /// During a callback: whether all workers have finished the lookups in time.
   [[nodiscard]] bool has_looked_up() const noexcept;
   /// During a callback: the keys of those lookups, ascending.
@@ -64,7 +66,6 @@ class refresher {
   void start();
   void look();
   void finish();
-  [[nodiscard]] bool is_done() const noexcept;
   [[nodiscard]] rows_wanted without_those_at_rest(rows_wanted) const noexcept;
 
   link& link_;

@@ -19,7 +19,12 @@ class render_queue {
 
   void submit(task prepare, http_server::respond respond) {
     waiting_.emplace_back(std::move(prepare), std::move(respond));
-    start_next();
+    if (running_ < running_max) start_next();
+  }
+
+  /// Starts all waiting requests, regardless of the limit.
+  void start_all() {
+    while (!waiting_.empty()) start_next();
   }
 
  private:
@@ -27,14 +32,14 @@ class render_queue {
   static constexpr std::size_t running_max = 64;
 
   void start_next() {
-    if (waiting_.empty() || running_ == running_max) return;
+    if (waiting_.empty()) return;
     auto next = std::move(waiting_.front());
     waiting_.pop_front();
     ++running_;
     next.first([this, respond = std::move(next.second)](page response) {
       --running_;
       respond(std::move(response));
-      start_next();
+      if (running_ < running_max) start_next();
     });
   }
 
