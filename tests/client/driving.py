@@ -6,7 +6,7 @@ import select
 import subprocess
 import urllib.parse
 
-from tests.harness import PATIENCE, Skipped, cleanup, folder
+from tests.harness import PATIENCE, Skipped, cleanup, folder, retry
 
 STATUSES = ('ok timeout full no_responders server_error disconnected reconnected closed invalid '
             'failed').split()
@@ -65,6 +65,10 @@ class Library:
 
     def payload(self):
         return self('next', LONG)[1]
+
+    def expect_readable(self):
+        """A timer that expires at once signals buffered input, and its interrupt can be late."""
+        retry('a readable descriptor', lambda: self('is_readable') == ['1'], most=20)
 
     def stop_work(self):
         """Ends the call `work`. Sets `sent`, `events`, and `numbers` for each subject."""

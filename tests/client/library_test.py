@@ -53,7 +53,7 @@ def check_messages(nats, peer):
     expect((message.reply, message.fields, message.body), ('back', {'A': '1', 'B': '2'}, ''))
     nats('publish', 'in.b', 'has arrived, but is not wanted')
     nats('flush', LONG)
-    expect(nats('is_readable'), ['1'])
+    nats.expect_readable()
     nats('unsubscribe', number)
     nats('next', 1, gives='timeout')
     wait_for('a quiet descriptor',

@@ -27,7 +27,7 @@ def test_errors_go_to_the_calls_that_they_concern(binary):
     nats('publish', 'secret.a')
     nats('subscribe', 'secret.b')
     check_request(nats, peer)
-    expect(nats('is_readable'), ['1'])
+    nats.expect_readable()
     assert '"secret.a"' in nats('flush', LONG, gives='server_error')[0]
     assert '"secret.b"' in nats('next', 0, gives='server_error')[0]
     for _ in range(2):
