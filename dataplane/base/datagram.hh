@@ -91,6 +91,8 @@ class datagram_sink {
   [[nodiscard]] virtual std::size_t room() const noexcept = 0;
   /// The same for datagrams without attached payload, which a backlog of large ones does not stop.
   [[nodiscard]] virtual std::size_t room_for_small() const noexcept { return room(); }
+  /// Whether a transient datagram, which its sender cannot hold back, fits although room() is 0.
+  [[nodiscard]] virtual bool has_reserved_slot() const noexcept { return false; }
   /// Whether the flow's next datagram would overtake a backlog, and so needs no room.
   [[nodiscard]] virtual bool may_overtake(const header_template&,
                                           bool /*is_large*/) const noexcept {

@@ -58,6 +58,9 @@ class link final : public datagram_sink, public datagram_source {
   [[nodiscard]] std::size_t room_for_small() const noexcept override {
     return out_.room_for_small();
   }
+  [[nodiscard]] bool has_reserved_slot() const noexcept override {
+    return out_.has_reserved_slot();
+  }
   [[nodiscard]] bool may_overtake(const header_template& headers,
                                   bool is_large) const noexcept override {
     return out_.may_overtake(headers, is_large);

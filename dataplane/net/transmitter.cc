@@ -201,8 +201,13 @@ void transmitter::ask_for_router(instant now) noexcept {
 
 std::size_t transmitter::room_for_small() const noexcept {
   const std::size_t frames = frames_.available();
-  if (frames <= frames_kept_for_receive) return 0;
-  return std::min(transmit_.room(), frames - frames_kept_for_receive);
+  const std::size_t queued = transmit_.size();
+  if (frames <= frames_kept_for_receive || queued >= transmit_connection_frames_max) return 0;
+  return std::min(transmit_connection_frames_max - queued, frames - frames_kept_for_receive);
+}
+
+bool transmitter::has_reserved_slot() const noexcept {
+  return transmit_.room() > 0 && frames_.available() > frames_kept_for_receive;
 }
 
 bool transmitter::may_overtake(const header_template& flow, bool is_large) const noexcept {

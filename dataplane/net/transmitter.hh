@@ -54,6 +54,7 @@ class transmitter final : private neighbour_output {
     return transmit_.has_much_text() ? 0 : room_for_small();
   }
   [[nodiscard]] std::size_t room_for_small() const noexcept;
+  [[nodiscard]] bool has_reserved_slot() const noexcept;
   [[nodiscard]] bool may_overtake(const header_template&, bool is_large) const noexcept;
   bool flush(std::size_t allowed_bytes = SIZE_MAX) noexcept;
   [[nodiscard]] transmit_queue& queued() noexcept { return transmit_; }

@@ -10,7 +10,8 @@ namespace wirebird::tcp {
 
 frame emitter::begin(const four_tuple& tuple, segment& what, const flow_cache& cache,
                      bool is_large) {
-  if ((is_large ? room() : room_for_small()) == 0 && !sink_.may_overtake(cache.headers, is_large)) {
+  if ((is_large ? room() : room_for_small()) == 0 && !sink_.may_overtake(cache.headers, is_large) &&
+      !(cache.headers.is_transient && sink_.has_reserved_slot())) {
     counts_.sends_delayed_queue_full.add();
     return {};
   }

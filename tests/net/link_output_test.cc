@@ -147,7 +147,19 @@ TEST_F(link_output, full_queue_drops_and_counts) {
   send_to("10.0.0.20");
   EXPECT_EQ(counts().transmit_queue_full.value(), 1U);
   EXPECT_EQ(sent().size(), net::transmit_frames_max);
-  EXPECT_EQ(link_->room(), net::transmit_frames_max);
+  EXPECT_EQ(link_->room(), net::transmit_connection_frames_max);
+}
+
+TEST_F(link_output, connections_leave_slots_for_packets_that_cannot_wait) {
+  introduce("10.0.0.20", peer_mac);
+  while (link_->room_for_small() > 0) send_to("10.0.0.20");
+  EXPECT_TRUE(link_->has_reserved_slot());
+  while (link_->has_reserved_slot()) {
+    send_to("10.0.0.20");
+    ASSERT_EQ(link_->room_for_small(), 0U);
+    ASSERT_EQ(counts().transmit_queue_full.value(), 0U);
+  }
+  EXPECT_EQ(sent().size(), net::transmit_frames_max);
 }
 
 // The ring's end is crossed at every possible place, with the port taking odd amounts.
@@ -171,12 +183,13 @@ TEST_F(link_output, order_holds_across_the_ends_of_the_ring) {
 }
 
 TEST_F(link_output, room_leaves_frames_for_receiving) {
-  EXPECT_EQ(link_->room(), net::transmit_frames_max);
+  EXPECT_EQ(link_->room(), net::transmit_connection_frames_max);
   std::vector<frame> held;
   while (pool_.available() > net::frames_kept_for_receive + 5) held.push_back(pool_.take());
   EXPECT_EQ(link_->room(), 5U);
   while (pool_.available() > 1) held.push_back(pool_.take());
   EXPECT_EQ(link_->room(), 0U);
+  EXPECT_FALSE(link_->has_reserved_slot());
 }
 
 TEST_F(link_output, link_that_ends_gives_its_frames_back) {

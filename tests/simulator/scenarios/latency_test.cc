@@ -261,6 +261,27 @@ TEST(latency, subscribers_fill_the_wire) {
   run.healthy.finish();
 }
 
+// Large segments reach the transmit queue's limit of bytes first, but small ones fill its slots.
+TEST(latency, clients_connect_while_small_segments_fill_the_transmit_queue) {
+  simulation sim(
+      1, {{.wire = {.bytes_per_second = 125'000'000}, .connections_max = fault_run::connections}});
+  // The later clients share this machine, so that it has resolved both addresses of the node.
+  const client_options remote{.machine = sim.add_machine({}, fault_run::connections)};
+  for (int i = 0; i < 3000; ++i, sim.run(20us)) sim.connect(0, remote).subscribe("wide");
+  nats_client& publisher = sim.connect(0);
+  sim.settle();
+  publisher.publish("wide", 1024);
+  sim.run_until([&] { return sim.count("tcp.sends_delayed_queue_full") > 0; }, 1s);
+  std::size_t waiting = 0;
+  for (int i = 0; i < 200; ++i, sim.run(50us)) {
+    ++waiting;
+    sim.connect(0, remote).ping([&waiting] { --waiting; });
+  }
+  // The first retransmission of a SYN or SYN-ACK would take a second.
+  EXPECT_LT(sim.run_until([&] { return waiting == 0; }) / 1ms, 200);
+  EXPECT_EQ(sim.count("tcp.replies_not_sent"), 0U);
+}
+
 }  // namespace
 
 }  // namespace wirebird::simulator
