@@ -147,6 +147,38 @@ TEST_F(heap_of_two_workers, memory_on_other_workers_counts) {
   EXPECT_EQ(modest.ask("SUB a 1\r\n"), "");
 }
 
+/// The parameter is how many of 200 stuck subscribers are on the publisher's worker.
+class stuck_on_two_workers : public two_workers, public testing::WithParamInterface<int> {
+ protected:
+  stuck_on_two_workers() : two_workers(with_room(10 * mebibyte)) {}
+};
+
+TEST_P(stuck_on_two_workers, leave_room_for_logins) {
+  std::vector<client> stuck;
+  for (int i = 0; i < 200; ++i) {
+    stuck.push_back((i < GetParam() ? here : there).connect_quiet());
+    stuck.back().send("SUB a 1\r\n");
+    stuck.back().on_wire().stalled = true;
+  }
+  client writer = here.connect_quiet();
+  settle();
+  std::string batch;
+  for (int i = 0; i < 10; ++i) batch += "PUB a 4096\r\n" + std::string(4096, 'x') + "\r\n";
+  for (int round = 0; round < 220; ++round) {
+    writer.send(batch);
+    here.advance(20ms);
+    there.advance(20ms);
+    ASSERT_LT(heap_bytes(), here.options_.rules.heap_bytes_max) << round;
+  }
+  const auto closed = here.counts().slow_consumers_output_limit.value() +
+                      there.counts().slow_consumers_output_limit.value();
+  EXPECT_GT(closed, 0U);
+  EXPECT_LT(closed, stuck.size());
+  for (world* const each : {&here, &there}) EXPECT_EQ(each->connect_quiet().ask("SUB b 1\r\n"), "");
+}
+
+INSTANTIATE_TEST_SUITE_P(heap, stuck_on_two_workers, testing::Values(0, 40, 100, 200));
+
 TEST(heap, estimated_memory_of_a_subscription_is_right) {
   const auto cost = [](const std::string& subject, const std::string& queue) {
     world around;

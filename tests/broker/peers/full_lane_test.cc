@@ -147,6 +147,33 @@ TEST_F(small_lanes, redirected_messages_wait_for_room) {
   EXPECT_TRUE(there.broker_->is_settled());
 }
 
+// The publisher's worker never reads its lane, so it keeps choosing the member that has gone.
+TEST_F(small_lanes, waiting_redirects_are_bounded_and_the_excess_is_counted) {
+  client leaver = there.connect_quiet();
+  client writer = here.connect_quiet();
+  client successor = here.connect_quiet();
+  leaver.send("SUB a q 1\r\n");
+  settle();
+  leaver.send("UNSUB 1\r\n");
+  const std::string body = "1000\r\n" + std::string(1000, 'x') + "\r\n";
+  std::size_t sent = 0;
+  for (; there.counts().queue_messages_lost.value() == 0; ++sent) {
+    ASSERT_LT(sent * body.size(), 8U << 20U);
+    here.tasks.begin(here.now);
+    writer.on_wire().send_admitted("PUB a " + body);
+    here.end_step();
+    there.settle();
+  }
+  EXPECT_GT(sent * body.size(), 6U << 20U) << "each record also has a header";
+  here.tasks.begin(here.now);
+  successor.on_wire().send_admitted("SUB a q 1\r\n");
+  here.end_step();
+  for (std::size_t i = 0; i < sent && !there.broker_->is_settled(); ++i) settle();
+  settle();
+  EXPECT_EQ(successor.take().size(), (sent - 1) * ("MSG a 1 " + body).size());
+  EXPECT_EQ(there.counts().queue_messages_lost.value(), 1U);
+}
+
 options little_pending() {
   options rules;
   rules.max_pending = 1000;
