@@ -24,11 +24,11 @@ def meta_term(node):
     return report.json['data']['SYS']['_meta_']['term']
 
 
-def pair_with_streams_on_the_first(subjects, **config):
+def pair_with_streams_on_the_first(subjects, inside='', **config):
     """`subjects` has the subject of each stream by its name. The streams have one replica."""
     ports = [free_port(), free_port()]
     nodes = [Node(f'server_tags: [{name}]', name=name, cluster='c', routes=ports, route_port=port,
-                  is_healthy=False) for name, port in zip(('n1', 'n2'), ports)]
+                  inside=inside, is_healthy=False) for name, port in zip(('n1', 'n2'), ports)]
     engines.wait_for_leader(nodes)
     client = nodes[0].client()
     for name, subject in subjects.items():
@@ -39,8 +39,9 @@ def pair_with_streams_on_the_first(subjects, **config):
     return nodes
 
 
-def start_alone(store, name, more=''):
-    node = Node(more, store=store, name=name, cluster='c', routes=[free_port()], is_healthy=False)
+def start_alone(store, name, more='', inside=''):
+    node = Node(more, store=store, name=name, cluster='c', routes=[free_port()], inside=inside,
+                is_healthy=False)
     node.wait_for_line('Server is ready')
     return node
 
@@ -115,6 +116,17 @@ def test_a_lone_member_serves_its_memory_stream():
         lone = start_alone(owner.store, 'n1')
         expect(store_when_heard(lone.client(), 'S'), 1)
         lone.close()
+
+
+def test_a_lone_member_serves_the_memory_stream_of_an_encrypted_store():
+    """The keeper cannot read who owns the stream, so any first client ends the wait."""
+    encrypted = 'key: "a key", cipher: aes'
+    owner, other = pair_with_streams_on_the_first({'S': 'S'}, encrypted, storage='memory')
+    owner.close()
+    other.close()
+    lone = start_alone(owner.store, 'n1', inside=encrypted)
+    stay_isolated(lone, 1)
+    expect(store_when_heard(lone.client(), 'S'), 1)
 
 
 def test_the_memory_stream_of_another_member_does_not_end_the_wait():
