@@ -15,7 +15,7 @@ inline constexpr std::size_t transmit_frames_max = 1024;
 static_assert((transmit_frames_max & (transmit_frames_max - 1)) == 0, "a ring, indexed by mask");
 /// Connections wait when so many frames are queued. The remaining slots are for packets that would
 /// otherwise be dropped, such as SYN-ACKs, resets and ARP replies. A full link takes frames about
-/// every 600 us or sooner, so 64 slots last for 100,000 such packets a second.
+/// every 600 us or sooner, so 64 slots last for a steady 100,000 such packets a second.
 inline constexpr std::size_t transmit_connection_frames_max = transmit_frames_max - 64;
 /// Text of large segments in that queue: less than a millisecond of the kernel's work. A
 /// send_limit lowers it.

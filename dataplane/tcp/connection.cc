@@ -83,6 +83,7 @@ void connection::owe_output() noexcept {
   facts.stamps = agreed_.stamps;
   facts.window = receiving_.advertise(sending_.numbers().mss);
   // The ACK of the peer's FIN leaves now: nothing else would send it. Lost, the FIN comes again.
+  cache_.headers.is_transient = true;  // so the ACK may take a reserved slot of a full queue
   if (receiving_.owes_ack() && !emit_ack(now)) env_.counts.replies_not_sent.add();
   env_.time_waits.enter(*this, facts, now);
   end(stream::end_reason::closed_by_us);

@@ -52,6 +52,27 @@ TEST_F(dialogue, abort_sends_a_reset_and_ends_later) {
   expect({.flags = "R", .seq = 15, .ack = 0});
 }
 
+TEST_F(dialogue, syn_ack_and_reset_take_reserved_slots_but_data_waits) {
+  room_left = 0;
+  has_reserve = true;
+  establish();
+  write("waits");
+  expect_silence();
+  open_connection->abort(clock_.now());
+  expect({.flags = "AR", .seq = 1, .ack = 1});
+}
+
+TEST_F(dialogue, last_ack_of_a_connection_takes_a_reserved_slot) {
+  establish();
+  open_connection->close(clock_.now());
+  iterate();
+  expect({.flags = "AF", .seq = 1, .ack = 1});
+  room_left = 0;
+  has_reserve = true;
+  send({.flags = "AF", .seq = 1, .ack = 2});
+  expect({.seq = 2, .ack = 2});
+}
+
 TEST_F(dialogue, abort_resets_a_peer_whose_window_is_closed) {
   establish();
   write("filling");

@@ -106,6 +106,7 @@ class dialogue : public ::testing::Test, protected datagram_sink, protected stre
   bool refuses = false;
   std::size_t accepts = 0;
   std::size_t room_left = 100000;
+  bool has_reserve = false;
   std::uint32_t link_mtu = 1500;
   port_capabilities device;  ///< from the next start() on
   stream::connection* open_connection = nullptr;
@@ -132,6 +133,7 @@ class dialogue : public ::testing::Test, protected datagram_sink, protected stre
   // datagram_sink
   void output(datagram&&, instant now) override;
   [[nodiscard]] std::size_t room() const noexcept override { return room_left; }
+  [[nodiscard]] bool has_reserved_slot() const noexcept override { return has_reserve; }
   [[nodiscard]] std::uint32_t mtu() const noexcept override { return link_mtu; }
   // stream::acceptor
   stream::handler* on_accepted(stream::connection&, instant now) override;
