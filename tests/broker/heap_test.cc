@@ -144,6 +144,7 @@ TEST_F(heap_of_two_workers, memory_on_other_workers_counts) {
   EXPECT_EQ(answer, "-ERR 'maximum subscriptions exceeded'\r\n");
   EXPECT_LT(heap_bytes(), here.options_.rules.heap_bytes_max);
   client modest = there.connect_quiet();
+  EXPECT_TRUE(modest.is_open());
   EXPECT_EQ(modest.ask("SUB a 1\r\n"), "");
 }
 
@@ -174,7 +175,12 @@ TEST_P(stuck_on_two_workers, leave_room_for_logins) {
                       there.counts().slow_consumers_output_limit.value();
   EXPECT_GT(closed, 0U);
   EXPECT_LT(closed, stuck.size());
-  for (world* const each : {&here, &there}) EXPECT_EQ(each->connect_quiet().ask("SUB b 1\r\n"), "");
+  for (world* const each : {&here, &there}) {
+    client newcomer = each->connect_quiet();
+    newcomer.send("SUB b 1\r\nPING\r\n");
+    settle();
+    EXPECT_EQ(newcomer.take(), "PONG\r\n");
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(heap, stuck_on_two_workers, testing::Values(0, 40, 100, 200));
