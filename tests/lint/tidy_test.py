@@ -182,11 +182,10 @@ class TidyTest(unittest.TestCase):
         self.assertEqual(len(complaints), 1, complaints)
         self.assertIn('deadline', complaints[0])
 
-    def test_documents_are_short_and_have_no_dates(self):
+    def test_documents_have_short_lines_and_no_dates(self):
         self.assertIn('121 columns', self.judge({'a/README.md': '# One\n' + 'x' * 121 + '\n'})[0])
         self.assertEqual(self.judge({'a/README.md': '# One\n| ' + 'x' * 121 + '\n'}), [])
-        self.assertIn('61 lines', self.judge({'a/README.md': '# One\n' + 'x\n' * 60})[0])
-        self.assertEqual(self.judge({'README.md': '# One\n' + 'x\n' * 60}), [])
+        self.assertEqual(self.judge({'a/README.md': '# One\n' + 'x\n' * 200}), [])
         dated = '# One\n**20' '26-01-02, this changed.**\n'
         self.assertIn('a date', self.judge({'docs/a.md': dated})[0])
 
