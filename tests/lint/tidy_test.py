@@ -189,6 +189,18 @@ class TidyTest(unittest.TestCase):
         dated = '# One\n**20' '26-01-02, this changed.**\n'
         self.assertIn('a date', self.judge({'docs/a.md': dated})[0])
 
+    def test_a_page_of_the_manual_has_limited_prose(self):
+        page = '# One\n' + '- word\n' * 1499 + '| a | b |\n```sh\nc\n```\n'
+        self.assertEqual(self.judge({'docs/a.md': page}), [])
+        self.assertIn('1501 words', self.judge({'docs/a.md': page + 'more\n'})[0])
+        for path in 'docs/options.md', 'a/README.md':
+            self.assertEqual(self.judge({path: page + 'more\n'}), [])
+
+    def test_only_a_go_example_may_have_tabs(self):
+        page = '# One\n```go\n\ta()\n```\n'
+        self.assertEqual(self.judge({'docs/a.md': page}), [])
+        self.assertIn('a tab', self.judge({'docs/a.md': page + '\tb\n'})[0])
+
     def test_things_are_not_called_persons(self):
         for word in ('who', 'Whoever', 'nobody', 'somebody', 'anybody', 'whom'):
             self.assert_one(f'int a();\n// Waits for {word} reads.\n', f'x.cc:2: "{word}"')
