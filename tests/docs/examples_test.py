@@ -117,7 +117,8 @@ class ExamplesTest(unittest.TestCase):
 
         metrics = get(f'http://{monitor}/metrics')
         text = ''.join((manual.ROOT / f'docs/{name}.md').read_text()
-                       for name in ('monitoring', 'troubleshooting', 'tuning'))
+                       for name in ('alerts', 'monitoring', 'mqtt-delivery', 'mqtt-imports',
+                                    'planned-stop', 'troubleshooting', 'tuning'))
         served = re.findall(r'^# TYPE (\w+)', metrics, re.M)
         named = re.findall(r'\bwirebird_[\w*]+', text)
         self.assertEqual([name for name in named if not fnmatch.filter(served, name)], [])

@@ -81,7 +81,7 @@ def test_rebalancing_moves_the_surplus_to_the_empty_server():
     shell.expect(f'for n in 1 2 3 4; do wirebird sub -s {urls} orders & done')
     wait_for('four subscribers on one server', lambda: sum(
         client['subscriptions'] for client in full.json_of('/connz')['connections']) == 4)
-    code, answers = shell.run(recipe('clustering.md', 'Rebalance clients', 'sh'))
+    code, answers = shell.run(recipe('planned-stop.md', 'Rebalance clients', 'sh'))
     expect((code, answers.count('"server"'), '"error"' in answers), (0, 2, False))
     wait_for('two clients on each server', lambda: clients() == [2, 2])
 

@@ -1,4 +1,4 @@
-"""Links and anchors resolve, the README leads to every page, and pause reasons are documented."""
+"""Links resolve, the README leads to every page, and alerts and pause reasons are documented."""
 
 import pathlib
 import re
@@ -62,6 +62,16 @@ class LinksTest(unittest.TestCase):
             page = pathlib.Path(folder).resolve() / 'a.md'
             page.write_text("# A `b`'s c\n[1](#a-bs-c) [2](#d) [3](e.md)\n```sh\n# d\n```\n")
             self.assertEqual(broken_links(page), [f'{page}#d', f'{page.parent}/e.md#'])
+
+
+class AlertsTest(unittest.TestCase):
+    def test_every_alert_has_a_row_with_its_meaning_and_remedy(self):
+        rules = (manual.ROOT / 'tools/monitoring/alerts.yml').read_text()
+        alerts = re.findall(r'- alert: (\w+).*?severity: (\w+)', rules, re.DOTALL)
+        rows = re.findall(r'^\| `(Wirebird\w+)`( \(critical\))? \| [^|]+ \| [^|]+ \|$',
+                          (manual.ROOT / 'docs/alerts.md').read_text(), re.MULTILINE)
+        self.assertCountEqual([(name, bool(is_critical)) for name, is_critical in rows],
+                              [(name, severity == 'critical') for name, severity in alerts])
 
 
 class PauseReasonsTest(unittest.TestCase):

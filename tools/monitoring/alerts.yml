@@ -1,4 +1,5 @@
 # Prometheus alert rules for Wirebird. The scrape job must be named "wirebird".
+# The manual's page alerts.md says what each alert means, and what to do.
 groups:
   - name: wirebird
     rules:
