@@ -8,6 +8,9 @@ test('docs_examples', find_program('python3'), args: files('examples_test.py'),
   depends: [wirebird_exe, control_exe, client_exe], suite: ['system', 'docs'], timeout: 300)
 test('docs_guides', find_program('python3'), args: files('guides_test.py'), env: pages_environment,
   depends: [wirebird_exe, control_exe, client_exe], suite: ['system', 'docs'], timeout: 600)
+test('docs_samples', find_program('python3'), args: files('samples_test.py'),
+  env: pages_environment, depends: [wirebird_exe, control_exe, client_exe],
+  suite: ['system', 'docs'], timeout: 120)
 test('docs_migration', find_program('python3'), args: files('migration_test.py'),
   env: pages_environment, depends: [wirebird_exe, control_exe, client_exe],
   suite: ['system', 'docs'], timeout: 600)
