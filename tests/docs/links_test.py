@@ -1,4 +1,4 @@
-"""Links resolve, the README leads to every page, and alerts and pause reasons are documented."""
+"""Links resolve, the README leads to every page, and the pages agree with the sources."""
 
 import pathlib
 import re
@@ -62,6 +62,32 @@ class LinksTest(unittest.TestCase):
             page = pathlib.Path(folder).resolve() / 'a.md'
             page.write_text("# A `b`'s c\n[1](#a-bs-c) [2](#d) [3](e.md)\n```sh\n# d\n```\n")
             self.assertEqual(broken_links(page), [f'{page}#d', f'{page.parent}/e.md#'])
+
+
+class GuidesToTheCodeTest(unittest.TestCase):
+    @staticmethod
+    def defines(file, function):
+        """A member that is defined inside its class has no qualified name there."""
+        owner, _, name = function.rpartition('::')
+        code = re.sub(r'//.*', '', file.read_text())
+        is_inside = not owner or re.search(rf'\b(class|struct) {owner}\b[^;]*\{{', code)
+        return any(re.search(rf'[\w>&*] {each}\([^;]*\{{', code)
+                   for each in ([function, name] if is_inside else [function]))
+
+    def test_every_named_function_is_defined_in_its_file(self):
+        for page in 'PACKET_PATH.md', 'RECIPES.md':
+            text = (manual.ROOT / 'dataplane' / page).read_text()
+            located = re.findall(r'`([\w:]+)\(\)`\s+in\s+\[[^]]*\]\((\S+?)\)', text)
+            self.assertGreater(len(located), 10)
+            self.assertEqual(set(re.findall(r'`([\w:]+)\(\)`', text)), set(dict(located)))
+            self.assertEqual([(name, file) for name, file in located
+                              if not self.defines(manual.ROOT / 'dataplane' / file, name)], [])
+
+    def test_a_call_or_a_declaration_is_no_definition(self):
+        file = manual.ROOT / 'dataplane/tcp/burst.cc'
+        self.assertFalse(self.defines(file, 'parse_usual'))
+        self.assertFalse(self.defines(file, 'connection::on_burst'))
+        self.assertFalse(self.defines(file.with_name('stack.hh'), 'stack::on_burst'))
 
 
 class AlertsTest(unittest.TestCase):
