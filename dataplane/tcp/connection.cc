@@ -236,13 +236,10 @@ void connection::abort(instant now) {
   end(stream::end_reason::aborted_by_us);
 }
 
-// A peer takes a RST within its window only (RFC 9293 3.10.7.4): what lies beyond, such as a probe
-// of a closed window, it has not accepted.
 [[gnu::noinline]] void connection::reset(instant now) {
-  const send_variables& sent = sending_.numbers();
   segment out;
   out.flags = flag::rst | flag::ack;
-  out.seq = earlier(sent.nxt, sent.una + sent.wnd);
+  out.seq = sending_.numbers().acceptable();
   out.ack = receiving_.next();
   if (env_.out.send(tuple, out, now))
     env_.counts.resets_out.add();

@@ -80,8 +80,11 @@ bool connection::emit_text(instant now) {
     const emitter::text text{output(), next->position, next->size, sending_.numbers().mss};
     if (!env_.out.send(tuple, cache_, out, text, now)) return false;
     if (out.has(flag::cwr)) sending_.on_cwr_sent();
-    timers_.cancel_delayed_ack();
-    receiving_.on_ack_sent(false);
+    // A peer may discard a probe of its closed window together with the ACK in that probe.
+    if (sending_.numbers().wnd > 0 || next->what != sender::stage::probe) {
+      timers_.cancel_delayed_ack();
+      receiving_.on_ack_sent(false);
+    }
     if (sending_.on_sent(*next, now)) timers_.stop();
     if (next->what == sender::stage::text && next->is_last) {
       sending_.on_all_sent();
@@ -120,7 +123,7 @@ bool connection::emit_acks(instant now) {
 }
 
 [[gnu::noinline, gnu::flatten]] bool connection::emit_ack(instant now) {
-  segment out = header(sending_.numbers().nxt, ack_flags_, now);
+  segment out = header(sending_.numbers().acceptable(), ack_flags_, now);
   constexpr std::uint8_t blocks_max = segment::sack_blocks_max;
   constexpr std::uint8_t beside_stamps_max = blocks_max - 1;
   const std::uint8_t room = agreed_.stamps ? beside_stamps_max : blocks_max;

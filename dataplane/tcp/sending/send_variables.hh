@@ -23,11 +23,23 @@ struct send_variables {
   sequence wl2{};             ///< SND.WL2
   std::uint32_t mss = 0;      ///< payload of a full segment, our options taken off
   std::uint8_t shift = 0;
+  /// The numbers in front of SND.NXT that were sent only beyond the window: a window probe or a FIN.
+  std::uint16_t beyond = 0;
   instant closed_at = never;  ///< since when the window is closed
   duration closed_for{};      ///< and how long it was before
 
   /// What the peer's window leaves.
   [[nodiscard]] std::uint32_t window_left() const noexcept { return bytes_between(nxt, una + wnd); }
+  /// The sequence number for an ACK or a RST, which the peer discards unless that number lies in
+  /// its window (RFC 9293 3.10.7.4).
+  [[nodiscard]] sequence acceptable() const noexcept {
+    const sequence edge = una + wnd;
+    if (nxt <= edge) return nxt;
+    // The rounding of a scaled window moves its edge back, but the peer still takes the data that
+    // was sent up to the earlier edge (RFC 7323 2.4).
+    const sequence sent = nxt - beyond;
+    return bytes_between(edge, sent) < 1U << shift ? later(edge, sent) : edge;
+  }
 };
 
 }  // namespace wirebird::tcp

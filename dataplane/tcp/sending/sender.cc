@@ -197,7 +197,9 @@ bool sender::on_sent(const piece& sent, instant now) noexcept {
     pacer_.on_sent(losses_.pace(), sent.size, now);
   }
   if (is_window_probe) probe_owed_ = false;
+  const sequence within = later(snd_.nxt - snd_.beyond, earlier(end, snd_.una + snd_.wnd));
   note_sent(sent.at, end, now);
+  snd_.beyond = static_cast<std::uint16_t>(bytes_between(within, snd_.nxt));
   return repeats_first || sent.what == stage::probe;
 }
 
@@ -238,6 +240,7 @@ std::uint32_t sender::acknowledge(const segment& arrived, instant now) {
   measure(arrived, now);
   output_.acknowledge(output_.begin_position() + data);
   snd_.una = arrived.ack;
+  if (snd_.una == snd_.nxt) snd_.beyond = 0;
   probes_ = 0;
   timeouts_ = 0;
   return data;
