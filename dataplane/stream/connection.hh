@@ -37,6 +37,9 @@ enum class end_reason : std::uint8_t {
 
 struct tls_facts;
 
+/// The unsent output that a transport takes from a session although the peer reads nothing.
+inline constexpr std::size_t send_buffer_bytes = std::size_t{128} * 1024;
+
 /// What a transport knows of the path to a peer. Zeros where it does not know.
 struct path_facts {
   duration round_trip{};                ///< smoothed
@@ -135,6 +138,9 @@ class connection {
   virtual void set_user_timeout(std::chrono::seconds) noexcept {}
   /// About how much of output() has been sent and only waits for its acknowledgement.
   [[nodiscard]] virtual std::size_t sent_bytes() const noexcept { return facts().in_flight; }
+  /// How many bytes of output() a kernel socket would have taken by now: those in flight and
+  /// send_buffer_bytes. 0 for a transport whose buffer lies outside output().
+  [[nodiscard]] virtual std::size_t buffer_allowance() const noexcept { return 0; }
   /// Whether output waits for its turn at our own NIC. A kernel socket cannot tell.
   [[nodiscard]] virtual bool waits_for_nic() const noexcept { return false; }
   /// For monitoring; may cost a system call.

@@ -45,6 +45,9 @@ class filter : public connection, public handler {
     below_->set_user_timeout(longest);
   }
   [[nodiscard]] std::size_t sent_bytes() const noexcept override { return below_->sent_bytes(); }
+  [[nodiscard]] std::size_t buffer_allowance() const noexcept override {
+    return below_->buffer_allowance();
+  }
   [[nodiscard]] bool waits_for_nic() const noexcept override { return below_->waits_for_nic(); }
   [[nodiscard]] path_facts facts() const noexcept override { return below_->facts(); }
 

@@ -200,6 +200,16 @@ void translating_filter::write(instant now) {
   below().close(now);
 }
 
+// A buffer holds more of the session's bytes if the filter compresses them.
+std::size_t translating_filter::buffer_allowance() const noexcept {
+  const std::size_t allowance = filter::buffer_allowance();
+  if (marks_.size() < 2) return allowance;
+  const mark& first = marks_[0];
+  const mark& last = marks_[marks_.size() - 1];
+  const std::uint64_t encoded = std::max<std::uint64_t>(last.encoded - first.encoded, 1);
+  return std::max<std::uint64_t>(allowance, allowance * (last.plain - first.plain) / encoded);
+}
+
 /// returns: bytes to encode now: a whole batch or none, so that records and frames stay large.
 std::size_t translating_filter::room_below() noexcept {
   const bool is_short = memory_.used_bytes() > memory_.limit_bytes() / 2;

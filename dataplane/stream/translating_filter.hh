@@ -54,6 +54,7 @@ class translating_filter : public filter {
   void close(instant now) final;
   void abort(instant now) final;
   [[nodiscard]] pending_input pending() const noexcept final;
+  [[nodiscard]] std::size_t buffer_allowance() const noexcept final;
 
   /// Another filter has been put between below() and this one. Output that is encoded already
   /// counts as acknowledged.

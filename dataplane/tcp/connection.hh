@@ -79,6 +79,10 @@ class connection final : public stream::connection,
   [[nodiscard]] endpoint remote() const noexcept override { return tuple.remote; }
   [[nodiscard]] endpoint local() const noexcept override { return tuple.local; }
   void set_user_timeout(std::chrono::seconds longest) noexcept override { user_timeout_ = longest; }
+  [[nodiscard]] std::size_t buffer_allowance() const noexcept override {
+    const send_variables& sent = sending_.numbers();
+    return bytes_between(sent.una, sent.nxt) + stream::send_buffer_bytes;
+  }
   [[nodiscard]] bool waits_for_nic() const noexcept override { return send_task_.is_queued(); }
   [[nodiscard]] stream::path_facts facts() const noexcept override { return sending_.facts(); }
 
@@ -159,7 +163,7 @@ class connection final : public stream::connection,
   void keepalive_timeout(instant now);
   /// options::close_time has passed since close(), or since the last call. Ends the connection with
   /// a RST when the peer has taken nothing in this time and said that its window is still closed,
-  /// when more than limits::closed_output_max is left, or options::user_timeout after close().
+  /// when more than limits::closed_output_max is left, or limits::closed_time_max after close().
   void close_timeout(instant now);
   /// Brings the exclusive timer in line with what is in flight, and the wheel with the timer.
   void settle_timers(instant now) noexcept;

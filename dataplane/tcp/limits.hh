@@ -147,6 +147,8 @@ inline constexpr unsigned duplicate_acks_per_flush = 32;
 /// Output that a closed connection may keep when options::close_time is over: as much as the kernel
 /// transport leaves to the kernel.
 inline constexpr std::size_t closed_output_max = 128 * 1024;
+/// A closed connection keeps its output for at most this long, or for a shorter user timeout.
+inline constexpr duration closed_time_max = 2min;
 
 // Answers to strangers.
 /// Challenge ACKs (RFC 5961 7) and ACKs for segments outside the window, per connection and second.

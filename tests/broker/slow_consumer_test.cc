@@ -75,6 +75,25 @@ TEST(slow_consumers, client_that_takes_nothing_until_the_write_deadline_is_close
   EXPECT_EQ(around.counts().slow_consumers.value(), 0U);
 }
 
+TEST(slow_consumers, the_write_deadline_begins_when_the_send_buffer_is_full) {
+  world around;
+  client slow = stopped_reader(around);
+  slow.on_wire().allowance = stream::send_buffer_bytes;
+  const std::string message = "PUB a 100000\r\n" + std::string(100'000, 'x') + "\r\n";
+  around.advance(25s);
+  around.connect_quiet().send(message);
+  around.advance(18s);
+  ASSERT_TRUE(slow.is_open()) << "a kernel socket would have taken all of it";
+  around.connect_quiet().send(message);
+  around.advance(5s);
+  around.connect_quiet().send(message);
+  around.advance(4990ms);
+  EXPECT_TRUE(slow.is_open());
+  around.advance(20ms);
+  EXPECT_FALSE(slow.is_open());
+  EXPECT_EQ(around.counts().slow_consumers_write_deadline.value(), 1U);
+}
+
 TEST(slow_consumers, any_progress_moves_the_write_deadline) {
   world around;
   client slow = stopped_reader(around);

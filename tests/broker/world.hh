@@ -43,6 +43,7 @@ class wire final : public stream::connection {
   }
   void pause_reading() noexcept override { paused = true; }
   void set_user_timeout(std::chrono::seconds longest) noexcept override { user_timeout = longest; }
+  [[nodiscard]] std::size_t buffer_allowance() const noexcept override { return allowance; }
   void resume_reading() noexcept override {
     paused = false;
     offer_due_ = true;
@@ -101,6 +102,7 @@ class wire final : public stream::connection {
   /// The handler hears of the end of the stream also while it pauses or has left bytes unread.
   bool tells_end_early = false;
   std::chrono::seconds user_timeout{};  ///< as the broker has set it
+  std::size_t allowance = 0;            ///< not 0 for a transport that is like our TCP stack
   bool paused = false;
   bool closing = false;
   bool aborted = false;

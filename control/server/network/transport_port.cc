@@ -166,6 +166,8 @@ void transport::start_stacks(const opening_nic& opening, const sockets::options&
   tcp::options settings;
   settings.ecn = opening.spec.ecn;
   settings.steady_timeouts = 10;  // longer than the usual write deadline: see tcp/README.md
+  // As on Linux, so that the timers of NATS and MQTT decide which outage a client survives.
+  settings.user_timeout = std::chrono::minutes(15);
   // Large segments bring a usual window in one burst. The peer sends the next while that is read.
   settings.receive_buffer_bytes *= 2;
   // Workers without a queue receive through the rings of the others.

@@ -233,7 +233,7 @@ void overflow_policy::release_group(unsigned of_level) {
 }
 
 instant overflow_policy::strict_deadline(bool restarts, instant now) {
-  if (restarts || output().begin_position() >= due_position_) {
+  if (restarts || owner_.taken_position() >= due_position_) {
     due_position_ = owner_.flushed_to_;
     due_at_ = now + owner_.timeouts().write_deadline;
   }

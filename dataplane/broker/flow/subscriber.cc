@@ -124,6 +124,8 @@ void subscriber::flush(instant now) {
   flow_.flushes.before_flush(*this, unflushed_messages_, now);
   // Everything flushed before is acknowledged, so the time without progress begins here.
   if (output_->begin_position() >= flushed_to_) progress_at_ = now;
+  if (output_->size() > stream::send_buffer_bytes) [[unlikely]]
+    note_full_buffer(now);
   flushed_to_ = output_->end_position();
   if (unflushed_messages_ > 0) flow_.flushed.add(unflushed_since_, unflushed_messages_);
   unflushed_messages_ = 0;
@@ -139,6 +141,15 @@ void subscriber::flush(instant now) {
   if (!write_watch_.is_armed()) flow_.timers.arm(write_watch_, now + timeouts().write_deadline);
   if (output_->pieces() >= slow_consumer_eviction::long_list_pieces) [[unlikely]]
     flow_.eviction.protect_heap(*this, flow_.heap, flow_.workers, now);
+}
+
+std::uint64_t subscriber::taken_position() const noexcept {
+  return output_->begin_position() + connection_->buffer_allowance();
+}
+
+void subscriber::note_full_buffer(instant now) noexcept {
+  const std::uint64_t taken = taken_position();
+  if (flushed_to_ <= taken && taken < output_->end_position()) progress_at_ = now;
 }
 
 overflow_policy& subscriber::overflow() {
@@ -223,7 +234,7 @@ void subscriber::on_write_watch(instant now) {
   }
   if (is_engine()) return;  // only unanswered PINGs end its link
   // Nothing waits: the next flush that leaves something arms the timer again.
-  if (output_->begin_position() >= flushed_to_) return;
+  if (taken_position() >= flushed_to_) return;
   if (was_stalled) progress_at_ = now;
   instant deadline = progress_at_ + silence_max();
   if (timeouts().is_deadline_strict)

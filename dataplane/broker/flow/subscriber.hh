@@ -244,6 +244,10 @@ class subscriber : public stream::handler,
   void commit_outlet();
   /// returns: how long the peer may take no output at all.
   [[nodiscard]] duration silence_max() const noexcept;
+  /// The write deadline applies only to output behind this position, on every transport.
+  [[nodiscard]] std::uint64_t taken_position() const noexcept;
+  /// Starts the write deadline if the coming flush is the one that fills the transport's buffer.
+  void note_full_buffer(instant now) noexcept;
   void on_write_watch(instant now);
   void check_pending(instant now);
   /// Counts the memory of its output against its account, and sets its marks by what is left.
