@@ -93,6 +93,9 @@ class datagram_sink {
   [[nodiscard]] virtual std::size_t room_for_small() const noexcept { return room(); }
   /// Whether a transient datagram, which its sender cannot hold back, fits although room() is 0.
   [[nodiscard]] virtual bool has_reserved_slot() const noexcept { return false; }
+  /// Asks before a reset for an unknown connection. returns: false if the reset would displace more
+  /// important packets; otherwise the sink expects that reset next.
+  [[nodiscard]] virtual bool admit_reset() noexcept { return true; }
   /// Whether the flow's next datagram would overtake a backlog, and so needs no room.
   [[nodiscard]] virtual bool may_overtake(const header_template&,
                                           bool /*is_large*/) const noexcept {

@@ -17,6 +17,10 @@ static_assert((transmit_frames_max & (transmit_frames_max - 1)) == 0, "a ring, i
 /// otherwise be dropped, such as SYN-ACKs, resets and ARP replies. A full link takes frames about
 /// every 600 us or sooner, so 64 slots last for a steady 100,000 such packets a second.
 inline constexpr std::size_t transmit_connection_frames_max = transmit_frames_max - 64;
+/// Resets for unknown connections may take half of those slots, or fill a queue up to this length.
+inline constexpr std::size_t queued_resets_max =
+    (transmit_frames_max - transmit_connection_frames_max) / 2;
+inline constexpr std::size_t short_queue_frames = transmit_frames_max / 2;
 /// Text of large segments in that queue: less than a millisecond of the kernel's work. A
 /// send_limit lowers it.
 inline constexpr std::size_t transmit_attached_bytes_max = 2 * 1024 * 1024;

@@ -61,6 +61,7 @@ class link final : public datagram_sink, public datagram_source {
   [[nodiscard]] bool has_reserved_slot() const noexcept override {
     return out_.has_reserved_slot();
   }
+  [[nodiscard]] bool admit_reset() noexcept override { return out_.queued().admit_reset(); }
   [[nodiscard]] bool may_overtake(const header_template& headers,
                                   bool is_large) const noexcept override {
     return out_.may_overtake(headers, is_large);

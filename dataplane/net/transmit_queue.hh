@@ -37,6 +37,16 @@ class transmit_queue {
     frames_[tail_++ & mask] = std::move(packet);
   }
 
+  /// See datagram_sink::admit_reset(). A long queue admits a batch of resets, and the next batch
+  /// only when those have left. A flood therefore takes few slots and little of the link.
+  [[nodiscard]] bool admit_reset() noexcept {
+    if (head_ >= resets_until_) queued_resets_ = 0;
+    if (size() >= short_queue_frames && queued_resets_ >= queued_resets_max) return false;
+    ++queued_resets_;
+    resets_until_ = tail_ + 1;
+    return true;
+  }
+
   /// The position behind the newest frame of the ring.
   [[nodiscard]] std::size_t end() const noexcept { return tail_; }
   /// The flow's `queued_until` is end() after its last push(). 0 stands for an unknown flow, such
@@ -129,6 +139,8 @@ class transmit_queue {
   std::size_t ahead_end_ = 0;
   std::size_t ahead_bytes_ = 0;
   std::size_t overtaken_bytes_ = 0;  ///< since the ring last moved
+  std::size_t queued_resets_ = 0;
+  std::size_t resets_until_ = 0;  ///< the position behind the last of them
 };
 
 }  // namespace wirebird::net

@@ -17,7 +17,7 @@ struct counters {
   counter no_connection;         ///< segments for no connection and no listener
   counter resets_in;             ///< connections ended by a received RST
   counter resets_out;            ///< RSTs sent
-  counter resets_rate_limited;   ///< RSTs not sent: too many
+  counter resets_rate_limited;   ///< RSTs not sent: other packets needed the link or the worker
   counter syns_in;               ///< SYNs received for a listener
   counter syns_refused;          ///< SYNs dropped: too many connections
   counter syn_cookies_sent;      ///< SYN cookies sent: too many half-open connections

@@ -73,10 +73,11 @@ bool emitter::send(const four_tuple& tuple, flow_cache& cache, segment& what, in
 
 void emitter::refuse(const four_tuple& tuple, const segment& arrived, instant now) {
   if (arrived.has(flag::rst)) return;
-  if (!resets_.allow(resets_per_second_, now)) {
+  if (resets_paid_at_ > now + limits::reset_burst_time || !sink_.admit_reset()) {
     counts_.resets_rate_limited.add();
     return;
   }
+  resets_paid_at_ = std::max(resets_paid_at_, now) + limits::reset_time_fraction * send_cost_;
   segment reset;
   reset.flags = flag::rst;
   if (arrived.has(flag::ack)) {

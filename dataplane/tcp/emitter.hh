@@ -6,7 +6,6 @@
 #include "dataplane/tcp/counters.hh"
 #include "dataplane/tcp/dscp_table.hh"
 #include "dataplane/tcp/flow.hh"
-#include "dataplane/tcp/handshake/rate_limit.hh"
 #include "dataplane/tcp/options.hh"
 #include "dataplane/tcp/segments/segment.hh"
 
@@ -22,7 +21,7 @@ class emitter {
       : frames_(frames),
         sink_(sink),
         counts_(counts),
-        resets_per_second_(settings.resets_per_second),
+        send_cost_(settings.send_cost),
         uses_ecn_(settings.ecn),
         fills_checksums_(port.fills_checksums),
         sends_large_(port.sends_attached_text) {}
@@ -47,8 +46,8 @@ class emitter {
   /// The same for a single segment of a flow.
   [[nodiscard]] bool send(const four_tuple&, segment what, instant now);
 
-  /// Answers a segment that belongs to no connection (RFC 9293 3.10.7.1); never one with RST, and
-  /// not more often than the options allow.
+  /// Answers a segment that belongs to no connection (RFC 9293 3.10.7.1); never one with RST.
+  /// Other packets take precedence when the link or the worker's time runs short.
   void refuse(const four_tuple&, const segment& arrived, instant now);
 
   /// Whether the port takes many segments of text behind one header.
@@ -70,8 +69,8 @@ class emitter {
   frame_pool& frames_;
   datagram_sink& sink_;
   counters& counts_;
-  rate_limit resets_;
-  unsigned resets_per_second_;
+  duration send_cost_;
+  instant resets_paid_at_ = instant::min();  ///< when the worker has made up for the resets so far
   bool uses_ecn_;
   bool fills_checksums_;
   bool sends_large_;

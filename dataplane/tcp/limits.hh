@@ -153,6 +153,10 @@ inline constexpr duration closed_time_max = 2min;
 // Answers to strangers.
 /// Challenge ACKs (RFC 5961 7) and ACKs for segments outside the window, per connection and second.
 inline constexpr unsigned challenge_acks_per_second = 10;
+/// Under a lasting flood, resets for unknown connections take this part of the worker's time. They
+/// may run so far ahead of that share: 50,000 resets on a TAP device, and over a million on a NIC.
+inline constexpr int reset_time_fraction = 4;
+inline constexpr duration reset_burst_time = 2s;
 
 /// TS.Recent is not trusted when nothing came for 24 days (RFC 7323 5.5).
 inline constexpr duration timestamp_idle_max = 24h * 24;

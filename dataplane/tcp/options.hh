@@ -47,7 +47,6 @@ struct options {
   std::uint32_t connections_max = 64 * 1024;  ///< established and closing; SYNs beyond are dropped
   std::uint32_t half_open_max = 4096;         ///< beyond: SYN cookies (RFC 4987 3.6)
   std::uint32_t time_wait_max = 8192;         ///< beyond: the oldest is forgotten
-  std::uint32_t resets_per_second = 1000;     ///< RSTs for segments that belong to no connection
 
   bool ecn = false;  ///< ask for ECN and accept it (RFC 3168)
 };

@@ -92,7 +92,6 @@ class users final : public stream::acceptor {
   settings.connections_max = 6;
   settings.half_open_max = 2;
   settings.time_wait_max = 2;
-  settings.resets_per_second = 5;
   settings.keepalive_idle = std::chrono::seconds(5);
   return settings;
 }

@@ -162,6 +162,32 @@ TEST_F(link_output, connections_leave_slots_for_packets_that_cannot_wait) {
   EXPECT_EQ(sent().size(), net::transmit_frames_max);
 }
 
+TEST_F(link_output, a_flood_of_resets_leaves_room_for_connections_and_syn_acks) {
+  introduce("10.0.0.20", peer_mac);
+  const auto flood = [&] {
+    std::size_t resets = 0;
+    for (; link_->admit_reset(); ++resets) send_to("10.0.0.20");
+    return resets;
+  };
+  EXPECT_EQ(flood(), net::short_queue_frames);
+  EXPECT_GT(link_->room_for_small(), net::transmit_frames_max / 4);
+  static_cast<void>(sent());
+
+  // The link is full, and takes eight frames at a time.
+  std::size_t resets = 0;
+  std::size_t data = 0;
+  for (int round = 0; round < 1000; ++round) {
+    for (; link_->room_for_small() > 0; ++data) send_to("10.0.0.20");
+    resets += flood();
+    ASSERT_TRUE(link_->has_reserved_slot());
+    queue_.accept_only(8);
+    static_cast<void>(sent());
+  }
+  EXPECT_GT(resets, 200U) << "stale clients still get resets";
+  EXPECT_LT(resets, data / 20);
+  queue_.accept_only(10000);
+}
+
 // The ring's end is crossed at every possible place, with the port taking odd amounts.
 TEST_F(link_output, order_holds_across_the_ends_of_the_ring) {
   introduce("10.0.0.20", peer_mac);

@@ -78,8 +78,8 @@ void script_run::set_options(const script_line& line) {
       chosen.connections_max = number_in(value);
     else if (name == "time_wait_max")
       chosen.time_wait_max = number_in(value);
-    else if (name == "resets_per_second")
-      chosen.resets_per_second = number_in(value);
+    else if (name == "send_cost")
+      chosen.send_cost = duration_in(value);
     else if (name == "steady_timeouts")
       chosen.steady_timeouts = number_in(value);
     else if (name == "keepalive")
