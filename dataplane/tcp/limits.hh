@@ -91,6 +91,9 @@ inline constexpr std::size_t time_waits_per_turn = 512;
 
 /// SYN cookies are taken for as long as 64 to 128 s after the last one was sent.
 inline constexpr duration cookie_period = 64s;
+/// For this long after the last cookie, a segment without a valid one gets no reset. A peer repeats
+/// its first segment twice in that time, even with an initial timeout of a second.
+inline constexpr duration cookie_silence_max = 4s;
 /// Accepted cookies that are remembered, so that an old duplicate does not open a connection again:
 /// 512 KiB. A segment grows seconds old at most, so this suffices for 10,000 connections a second.
 inline constexpr std::size_t spent_cookies_max = 64 * 1024;

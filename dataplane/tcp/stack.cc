@@ -197,14 +197,15 @@ void stack::answer_with_cookie(const four_tuple& tuple, const segment& syn, inst
     counts_.replies_not_sent.add();
 }
 
-// Whatever comes without a cookie while some are out is dropped in silence: it may be text of a
+// Whatever comes without a cookie while some are fresh is dropped in silence: it may be text of a
 // connection whose first segments were lost, and the repetition of those brings the cookie again. A
 // RST would end such a connection.
 void stack::open_by_cookie(const four_tuple& tuple, const listener& where, const segment& arrived,
                            frame&& packet, instant now) {
   const auto agreed = cookies_.read(tuple, arrived, isns_.timestamp_offset(tuple), now);
   if (!agreed) {
-    counts_.syn_cookies_invalid.add();
+    (cookies_.are_fresh(now) ? counts_.syn_cookies_invalid : counts_.no_connection).add();
+    if (!cookies_.are_fresh(now)) out_.refuse(tuple, arrived, now);
     return;
   }
   if (spent_.has(agreed->iss, agreed->irs)) {

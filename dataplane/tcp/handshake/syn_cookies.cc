@@ -48,7 +48,7 @@ std::uint32_t syn_cookies::number(const four_tuple& tuple, sequence irs, std::ui
 segment syn_cookies::bake(const four_tuple& tuple, handshake& agreed, const emitter& out,
                           std::uint32_t window, instant now) noexcept {
   const std::uint64_t period = period_at(now);
-  last_period_ = period;
+  last_at_ = now;
   agreed.ecn = false;
   if (!agreed.stamps) {
     agreed.shift.reset();
@@ -67,7 +67,11 @@ segment syn_cookies::bake(const four_tuple& tuple, handshake& agreed, const emit
 }
 
 bool syn_cookies::are_out(instant now) const noexcept {
-  return last_period_ && period_at(now) - *last_period_ <= 1;
+  return last_at_ && period_at(now) - period_at(*last_at_) <= 1;
+}
+
+bool syn_cookies::are_fresh(instant now) const noexcept {
+  return last_at_ && now - *last_at_ < limits::cookie_silence_max;
 }
 
 std::optional<handshake> syn_cookies::read(const four_tuple& tuple, const segment& ack,

@@ -30,6 +30,8 @@ class syn_cookies {
                              std::uint32_t window, instant now) noexcept;
   /// A cookie that was baked may still come back.
   [[nodiscard]] bool are_out(instant now) const noexcept;
+  /// Whether the last cookie is so recent that its peer may still be repeating its first segment.
+  [[nodiscard]] bool are_fresh(instant now) const noexcept;
   /// returns: what the cookie in this ACK says; nothing when it is none of ours or too old.
   /// `ts_offset`: of this 4-tuple.
   [[nodiscard]] std::optional<handshake> read(const four_tuple&, const segment& ack,
@@ -40,7 +42,7 @@ class syn_cookies {
                                      std::uint32_t mss_index) const noexcept;
 
   siphash_key secret_;
-  std::optional<std::uint64_t> last_period_;  ///< in which a cookie was baked
+  std::optional<instant> last_at_;  ///< when a cookie was baked
 };
 
 }  // namespace wirebird::tcp
