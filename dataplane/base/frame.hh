@@ -17,7 +17,9 @@ struct frame_marks {
   bool checksum_wrong = false;      ///< received: the port saw a wrong checksum
   bool is_for_reading = false;      ///< received: by another worker, which answers it
   bool offload_checksums = false;   ///< leaving: the port fills in IP and TCP checksums
-  std::uint16_t segment_bytes = 0;  ///< leaving: the device cuts attached text to this size
+  /// Leaving: the device cuts attached text to this size. Received: the mean size of the segments
+  /// that were merged into the attached text, or 0 if unknown.
+  std::uint16_t segment_bytes = 0;
   std::uint16_t stripped_vlan = 0;  ///< received: the VLAN of a tag that the NIC has removed
 };
 

@@ -25,8 +25,9 @@ class large_segments : public dialogue {
     std::ranges::copy(text, block->bytes);
     return {*block, block->bytes, static_cast<std::uint32_t>(text.size())};
   }
-  void send_large(std::uint32_t seq, const std::string& text) {
+  void send_large(std::uint32_t seq, const std::string& text, std::uint16_t segment_bytes = 0) {
     datagram packet = to_datagram({.seq = seq, .ack = 1}, peer_.port);
+    packet.payload.marks().segment_bytes = segment_bytes;
     packet.payload.attach(in_arena(text));
     input(std::move(packet));
     packet = {};
@@ -40,6 +41,22 @@ class large_segments : public dialogue {
   }
   using bytes = std::vector<std::size_t>;
 };
+
+TEST_F(large_segments, behind_a_gap_earn_a_peer_without_sack_a_duplicate_ack_for_each_part) {
+  establish({.mss = 1000});
+  send_large(1001, letters(4500));
+  EXPECT_EQ(sizes(), bytes(5, 0));
+  send_large(5501, letters(400), 100);
+  EXPECT_EQ(sizes(), bytes(4, 0));
+  send_large(5901, letters(50'000), 1);
+  EXPECT_EQ(sizes(), bytes(limits::duplicate_acks_per_flush, 0));
+}
+
+TEST_F(large_segments, behind_a_gap_earn_a_peer_with_sack_one_ack) {
+  establish({.mss = 1000, .sack_ok = true});
+  send_large(1001, letters(4500));
+  EXPECT_EQ(sizes(), bytes(1, 0));
+}
 
 TEST_F(large_segments, fill_the_congestion_window_and_end_with_the_text) {
   establish({.mss = 1000});

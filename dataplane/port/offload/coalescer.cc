@@ -254,7 +254,9 @@ void coalescer::gather(frame& first, const run& joined) noexcept {
   const std::uint32_t payload_at = joined.first.payload_at;
   std::memcpy(block->bytes, &first.bytes()[payload_at], joined.first.payload_bytes);
   std::uint8_t* to = block->bytes + joined.first.payload_bytes;
+  std::uint32_t segments = 1;
   for (std::uint16_t index = joined.head;; index = followers_[index].next) {
+    ++segments;
     follower& each = followers_[index];
     std::memcpy(to, &each.data.bytes()[payload_at], each.payload_bytes);
     to += each.payload_bytes;
@@ -264,6 +266,7 @@ void coalescer::gather(frame& first, const run& joined) noexcept {
   first.truncate(payload_at);
   finish_ip_header(first.writable(), joined.first.with_payload(0));
   first.attach(slice(*block, block->bytes, joined.bytes));
+  first.marks().segment_bytes = static_cast<std::uint16_t>((joined.bytes - 1) / segments + 1);
 }
 
 }  // namespace wirebird::port

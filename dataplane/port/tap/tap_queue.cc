@@ -78,11 +78,13 @@ bool tap_queue::read_packet(counters& counts) noexcept {
   constexpr unsigned intact = virtio_header::needs_checksum | virtio_header::checksum_is_valid;
   marks_.checksums_verified =
       verifies_checksums_ && (header.flags & intact) != 0 && has_good_ip_header(packet_);
+  marks_.segment_bytes = 0;
   to_attach_ = {};
   if (header.large_kind == 0) return true;
   counts.received_large.add();
   if (!block_.empty() && marks_.checksums_verified) {
     to_attach_ = tcp_layout_of(packet_.subspan(vlan_tag::bytes_in(packet_))).value_or(tcp_layout{});
+    marks_.segment_bytes = header.segment_bytes;
     return true;
   }
   // The sender chooses the size: with one byte, a packet would become 65,000 frames.

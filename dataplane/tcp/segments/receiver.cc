@@ -32,7 +32,7 @@ receiver::taken receiver::take(const segment& arrived, frame&& packet, bool swal
   if (!closed_) {
     if (packet.attached_bytes() > 0)
       return keep_large(first, packet.attached().front().part(bytes_between(start, first),
-                                                              bytes_between(first, stop)));
+                                                              bytes_between(first, stop)), packet.marks().segment_bytes);
     packet.trim_front(arrived.header_bytes + bytes_between(start, first));
     packet.truncate(bytes_between(first, stop));
     return keep_frame(first, std::move(packet).into_slice());
@@ -80,8 +80,12 @@ receiver::taken receiver::keep_frame(sequence seq, slice bytes) {
 }
 
 /// The text lies in the memory for output, so it may wait there only while that has plenty.
-receiver::taken receiver::keep_large(sequence seq, slice bytes) {
+receiver::taken receiver::keep_large(sequence seq, slice bytes, std::uint32_t segment_bytes) {
   ++unacked_segments_;  // it stands for two at least
+  // A peer without SACK counts duplicate ACKs, so each merged segment earns one (RFC 5681 4.2).
+  if (seq != next_ && !agreed_.sack_permitted)
+    duplicates_owed_ +=
+        (bytes.size() - 1) / (segment_bytes != 0 ? segment_bytes : full_segment(agreed_));
   const bool waits = paused_ || buffer_.is_behind();
   const bool wastes = bytes.footprint() > limits::footprint_per_byte * bytes.size();
   const bool copy =

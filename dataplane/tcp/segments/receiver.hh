@@ -140,7 +140,7 @@ class receiver {
 
  private:
   [[nodiscard]] taken keep_frame(sequence seq, slice bytes);
-  [[nodiscard]] taken keep_large(sequence seq, slice bytes);
+  [[nodiscard]] taken keep_large(sequence seq, slice bytes, std::uint32_t segment_bytes);
   [[nodiscard]] taken keep(sequence seq, slice bytes, bool copy);
   /// Counts a segment in order. returns: whether its ACK is owed at once.
   [[nodiscard]] bool count_for_ack(bool is_urgent) noexcept;
