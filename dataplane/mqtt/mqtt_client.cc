@@ -116,6 +116,7 @@ void mqtt_client::on_connect(const connect_packet& packet) {
   if (!port->is_open()) return;
   phase_ = phase::connecting;
   silence_max_ = packet.keep_alive_seconds * 1500ms;
+  if (packet.keep_alive_seconds == 0) port->enable_keepalive();
   const std::string name = has_assigned_id_ ? unique_name(worker) : std::string(packet.client_id);
   if (!has_assigned_id_) {
     // With the credentials in the key, a failing login delays no device.

@@ -49,8 +49,8 @@ inline constexpr duration reassembly_time_max = std::chrono::seconds(3);
 inline constexpr std::size_t protected_neighbours_max = 16 * 1024;
 /// All neighbours, about 2 MiB. The additional entries match a full SYN queue.
 inline constexpr std::size_t neighbours_max = protected_neighbours_max + 4096;
-/// A neighbour keeps its protection for this long after a connection's last packet. An idle
-/// connection sends a keepalive probe every 15 s.
+/// A neighbour keeps its protection for this long after a connection's last packet. The next
+/// packet of an idle connection resolves an evicted neighbour again.
 inline constexpr duration neighbour_protected_for = std::chrono::seconds(60);
 
 /// Packets that wait for one neighbour's address: a first flight (RFC 1122 2.3.2.2 asks for at

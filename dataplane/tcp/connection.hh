@@ -79,6 +79,7 @@ class connection final : public stream::connection,
   [[nodiscard]] endpoint remote() const noexcept override { return tuple.remote; }
   [[nodiscard]] endpoint local() const noexcept override { return tuple.local; }
   void set_user_timeout(std::chrono::seconds longest) noexcept override { user_timeout_ = longest; }
+  void enable_keepalive(instant now) noexcept override;
   [[nodiscard]] std::size_t buffer_allowance() const noexcept override {
     const send_variables& sent = sending_.numbers();
     return bytes_between(sent.una, sent.nxt) + stream::send_buffer_bytes;
@@ -184,7 +185,8 @@ class connection final : public stream::connection,
   bool keepalive_owed_ = false;
   bool progress_ = false;  ///< acknowledgements to tell of
   std::optional<stream::end_reason> ended_;
-  unsigned keepalives_ = 0;  ///< unanswered
+  bool uses_keepalive_ = false;
+  std::uint8_t keepalives_ = 0;  ///< unanswered
   handshake agreed_;
   instant stamped_at_{};          ///< when ts_recent was last heard of
   instant silent_since_ = never;  ///< first unanswered retransmission or probe

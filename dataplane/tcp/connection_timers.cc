@@ -18,7 +18,7 @@ namespace wirebird::tcp {
   } else if (state_ == state::fin_wait_2) {
     if (timers_.armed() != timer_kind::fin_wait_2)
       timers_.arm(timer_kind::fin_wait_2, now + env_.settings.fin_wait_2);
-  } else if (sending_.is_open() && env_.settings.keepalive_idle > duration::zero()) {
+  } else if (sending_.is_open() && uses_keepalive_) {
     if (timers_.armed() != timer_kind::keepalive)
       timers_.arm(timer_kind::keepalive, heard_at_ + env_.settings.keepalive_idle);
   } else {
@@ -99,6 +99,12 @@ void connection::end_unfinished(instant now) {
   reset(now);
   output().clear();
   end(stream::end_reason::timed_out);
+}
+
+void connection::enable_keepalive(instant now) noexcept {
+  uses_keepalive_ = true;
+  sending_.leave_short_path();
+  settle_timers(now);
 }
 
 // RFC 1122 4.2.3.6. A number that the peer has acknowledged makes it say where it is.

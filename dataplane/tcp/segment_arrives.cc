@@ -23,8 +23,8 @@ void connection::take_plain_ack(const segment& arrived, instant now) noexcept {
   if (!sending_.on_plain_ack(arrived, now)) return;
   progress_ = true;
   become_ready();
+  if (!uses_keepalive_) return timers_.stop();
   const duration idle = env_.settings.keepalive_idle;
-  if (idle <= duration::zero()) return timers_.stop();
   timers_.arm(timers::kind::keepalive, now + idle);
   set_alarm(now + idle);
 }

@@ -66,8 +66,9 @@ class user final : public stream::handler {
 /// Accepts everything until it has had enough.
 class users final : public stream::acceptor {
  public:
-  stream::handler* on_accepted(stream::connection& opened, instant) override {
+  stream::handler* on_accepted(stream::connection& opened, instant now) override {
     if (all.size() >= 16) return nullptr;
+    if (all.size() % 2 == 0) opened.enable_keepalive(now);
     return &add(&opened);
   }
   user& add(stream::connection* below) {

@@ -57,7 +57,7 @@ TEST_F(dialogue, a_gap_that_moves_within_a_burst_is_told_by_what_came_after_it) 
 
 // Delayed ACKs of many clients at once: the worker takes 500 segments and fires as many timers.
 TEST_F(dialogue, delayed_acks_of_thousands_of_publishers_are_in_time) {
-  start({.keepalive_idle = duration::zero()}, 20000);
+  start({}, 20000);
   constexpr std::uint16_t clients = 3000;
   constexpr std::uint16_t first = 10000;
   constexpr std::size_t per_iteration = 500;

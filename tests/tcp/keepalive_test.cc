@@ -24,6 +24,7 @@ class keepalive : public dialogue {
 
 TEST_F(keepalive, segments_from_outside_the_window_are_no_sign_of_life) {
   establish();
+  user.below->enable_keepalive(clock_.now());
   skip_for(9s);
   send({.seq = 0x70000000, .ack = 1, .text = "x"});
   skip_for(2s);
@@ -32,6 +33,7 @@ TEST_F(keepalive, segments_from_outside_the_window_are_no_sign_of_life) {
 
 TEST_F(keepalive, waits_for_room) {
   establish();
+  user.below->enable_keepalive(clock_.now());
   room_left = 0;
   skip_for(11s);
   EXPECT_EQ(stack_->counts().keepalives.value(), 0U);

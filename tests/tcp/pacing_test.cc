@@ -9,7 +9,7 @@ class pacing : public dialogue {
  protected:
   /// A connection over `round_trip` with a congestion window of 160 segments of 1000 bytes.
   void begin(duration round_trip) {
-    start({.keepalive_idle = duration::zero()});
+    start({});
     send({.flags = "S", .mss = 1000, .ws = 7, .sack_ok = true});
     said.clear();
     clock_.advance(round_trip);

@@ -13,7 +13,7 @@ using kind = path_error::kind;
 
 class path_mtu : public dialogue {
  protected:
-  path_mtu() { start({.keepalive_idle = duration::zero()}); }
+  path_mtu() { start({}); }
   static std::string text(std::size_t size) { return std::string(size, 'x'); }
 };
 
@@ -107,7 +107,7 @@ TEST_F(silent_path, that_swallows_large_packets_is_found_and_served_with_smaller
   const std::pair<std::uint32_t, std::uint32_t> cases[] = {
       {1400, 1280}, {1280, 1280}, {1200, 1006}, {1006, 1006}, {576, 552}};
   for (const auto& [router, used] : cases) {
-    start({.keepalive_idle = duration::zero()});
+    start({});
     arrived = 1;
     largest = 0;
     establish({.mss = 1460});
@@ -126,7 +126,7 @@ TEST_F(silent_path, that_swallows_large_packets_is_found_and_served_with_smaller
 
 TEST_F(silent_path, that_was_down_for_a_while_is_no_black_hole) {
   for (const auto dark : {250ms, 300ms, 700ms, 1500ms, 3000ms, 10000ms}) {
-    start({.keepalive_idle = duration::zero()});
+    start({});
     arrived = 1;
     establish({.mss = 1460});
     write(text(20000));

@@ -13,7 +13,7 @@ using segments = std::vector<std::uint32_t>;
 /// Segments of 1000 bytes over a round trip of 50 ms.
 class rack_tlp : public dialogue {
  protected:
-  rack_tlp() { start({.keepalive_idle = duration::zero()}); }
+  rack_tlp() { start({}); }
 
   void begin(bool with_stamps = false) {
     spoken syn{.flags = "S", .mss = static_cast<std::uint16_t>(with_stamps ? 1012 : 1000)};
@@ -81,7 +81,7 @@ TEST_F(rack_tlp, the_probe_is_new_text_where_there_is_some) {
 // 7.4.2
 TEST_F(rack_tlp, only_a_probe_that_repaired_a_loss_is_a_sign_of_congestion) {
   for (const bool was_lost : {false, true}) {
-    start({.keepalive_idle = duration::zero()});
+    start({});
     begin();
     write_segments(5);
     pass(108ms);

@@ -125,7 +125,7 @@ TEST_F(dialogue, a_closed_window_is_probed_with_back_off_until_it_opens) {
 }
 
 TEST_F(dialogue, probes_stay_a_minute_apart_however_long_the_window_is_shut) {
-  start({.keepalive_idle = duration::zero()});
+  start({});
   establish({.mss = 1000}, 0);
   write("x");
   for (int probes = 0; probes < 80; ++probes) {
@@ -210,7 +210,7 @@ TEST_F(dialogue, close_with_a_closed_window_still_delivers_everything) {
 }
 
 TEST_F(dialogue, the_timer_of_an_idle_connection_does_not_tick) {
-  start({.keepalive_idle = duration::zero()});
+  start({});
   establish();
   write("a");
   send({.seq = 1, .ack = 2});

@@ -14,7 +14,7 @@ using range = std::pair<std::uint32_t, std::uint32_t>;
 /// Segments of 1000 bytes; the peer acknowledges with SACK blocks.
 class sack : public dialogue {
  protected:
-  sack() { start({.keepalive_idle = duration::zero()}); }
+  sack() { start({}); }
   void begin(std::size_t size) {
     establish({.mss = 1000, .sack_ok = true});
     write(std::string(size, 'x'));

@@ -127,7 +127,7 @@ TEST_F(syn_cookies_test, text_that_overtook_the_third_segment_does_no_harm) {
 }
 
 TEST_F(syn_cookies_test, live_for_one_to_two_periods) {
-  start({.keepalive_idle = duration::zero(), .half_open_max = 0});
+  start({.half_open_max = 0});
   ask({});
   clock_.advance(limits::cookie_period);
   send({.seq = 1, .ack = 1});

@@ -152,6 +152,8 @@ class session_port : public message_source {
   /// is that of a client whose peer has gone. requires: not within parse().
   virtual void close_after_input(close_reason, std::optional<duration> limit) = 0;
   virtual void close_as_stale() = 0;
+  /// See stream::connection::enable_keepalive(). requires: is_open().
+  virtual void enable_keepalive() noexcept = 0;
 };
 
 /// The module's side of one client, which replaces the NATS protocol.

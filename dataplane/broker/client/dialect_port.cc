@@ -211,6 +211,7 @@ class dialect_port final : public session_port {
     owner_.close_after_input(reason, limit.value_or(ended_client_time_max), now());
   }
   void close_as_stale() override { owner_.close_as_stale(now()); }
+  void enable_keepalive() noexcept override { owner_.connection_->enable_keepalive(now()); }
 
  private:
   instant now() const noexcept { return host_.now; }

@@ -252,6 +252,7 @@ struct fake_port final : broker::session_port {
     close(reason, {});
   }
   void close_as_stale() override { close(close_reason::stale_connection, {}); }
+  void enable_keepalive() noexcept override {}
 
   fake_worker& worker;
   broker::client_dialect* dialect = nullptr;

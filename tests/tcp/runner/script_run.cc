@@ -82,8 +82,6 @@ void script_run::set_options(const script_line& line) {
       chosen.send_cost = duration_in(value);
     else if (name == "steady_timeouts")
       chosen.steady_timeouts = number_in(value);
-    else if (name == "keepalive")
-      chosen.keepalive_idle = duration_in(value);
     else if (name == "user_timeout")
       chosen.user_timeout = duration_in(value);
     else
@@ -190,6 +188,8 @@ void script_run::act(const script_line& line) {
     const std::uint32_t end = written_ + number_in(number);
     write(script_text(written_, end));
     written_ = end;
+  } else if (event == "keepalive") {
+    user.below->enable_keepalive(clock_.now());
   } else if (event == "pause") {
     user.below->pause_reading();
   } else if (event == "resume") {

@@ -17,7 +17,8 @@ host::host(sim::clock& clock, datagram_sink& sink, const options& settings, std:
                                 port_capabilities{.sends_attached_text = has_offloads}, tasks);
 }
 
-stream::handler* host::on_accepted(stream::connection& accepted, instant) {
+stream::handler* host::on_accepted(stream::connection& accepted, instant now) {
+  accepted.enable_keepalive(now);
   talkers.push_back(accepts(accepted.remote()));
   talkers.back()->attach(accepted);
   return talkers.back().get();

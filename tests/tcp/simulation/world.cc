@@ -160,6 +160,7 @@ void world::connect(std::uint16_t local_port) {
     rules_.insert_or_assign(local_port, kept);
     return;
   }
+  opened->enable_keepalive(clock_.now());
   mine->attach(*opened);
   hosts_[0]->talkers.push_back(std::move(mine));
 }
