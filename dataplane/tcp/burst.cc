@@ -98,7 +98,7 @@ constexpr std::size_t connection::hot_bytes() noexcept {
 
 [[gnu::always_inline]] inline void connection::prefetch_members(const flow& likely) noexcept {
   static_assert(hot_bytes() <= 17 * prefetch_stride, "put rarely used members last");
-  static_assert(sizeof(connection) <= 1624);
+  static_assert(sizeof(connection) <= 1656);
   prefetch_bytes<hot_bytes()>(reinterpret_cast<const char*>(&likely) - offsetof(connection, what));
 }
 

@@ -33,6 +33,7 @@ connection::connection(environment& env, const handshake& agreed, state start,
       agreed_(agreed),
       stamped_at_(now),
       heard_at_(now),
+      delay_(now),
       receiving_(env, agreed_),
       sending_(env, stream::connection::output(), tuple, agreed_),
       acceptor_(user) {
@@ -131,10 +132,11 @@ inline bool connection::deliver(instant now) {
     if (receiving_.has_backlog()) env_.tasks.wake(*this, class_at(now));
     if ((seen_bytes > 0 || read_bytes > 0) && !is_over()) {
       if (receiving_.uses_credit(seen_bytes)) {
+        measure_path(now);
         renew_credit(now);
         pace_window(now);
       }
-      if (read_bytes > 0) receiving_.grow_window(read_bytes, sending_.shortest_round_trip(), now);
+      if (read_bytes > 0) receiving_.grow_window(read_bytes, round_trip(), now);
       if (receiving_.opens_window(sending_.numbers().mss)) owe_output();
       // The peer's window must not stay closed until our own backlog has its turn.
       if (waits_for_port()) static_cast<void>(emit_acks(now));

@@ -3,6 +3,7 @@
 #include "dataplane/base/path_error.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/stream/connection.hh"
+#include "dataplane/tcp/congestion/path_delay.hh"
 #include "dataplane/tcp/environment.hh"
 #include "dataplane/tcp/handshake/handshake.hh"
 #include "dataplane/tcp/handshake/rate_limit.hh"
@@ -19,9 +20,9 @@ namespace wirebird::tcp {
 /// `receiver`. Owned by its stack, on its worker.
 ///
 /// Two doors towards the network: on_segment() takes one in, emit() sends what may be sent. Neither
-/// calls a handler; that is step()'s alone. The code lies in five files: connection.cc (what the
-/// user does and is told), segment_arrives.cc (RFC 9293 3.10.7), transmit.cc (emit), burst.cc and
-/// connection_timers.cc.
+/// calls a handler; that is step()'s alone. The code lies in connection.cc (what the user does and
+/// is told), segment_arrives.cc (RFC 9293 3.10.7), transmit.cc (emit), and the other files that the
+/// declarations below name.
 class connection final : public stream::connection,
                          public flow,
                          private stream::task,
@@ -113,7 +114,7 @@ class connection final : public stream::connection,
     return !env_.blocked.empty() && send_task_.is_queued();
   }
   void renew_credit(instant now) noexcept {
-    receiving_.renew_credit({sending_.numbers().mss, sending_.shortest_round_trip()}, now);
+    receiving_.renew_credit({sending_.numbers().mss, sending_.shortest_round_trip(), round_trip()}, now);
   }
   void reset(instant now);
   /// Input was thrown away unread, and our last bytes have arrived: a RST says so, the end.
@@ -121,6 +122,14 @@ class connection final : public stream::connection,
   [[nodiscard]] bool is_over() const noexcept {
     return state_ == state::closed || state_ == state::time_wait;
   }
+
+  // path_measurement.cc
+  /// The round trip that the receive window has to cover.
+  [[nodiscard]] duration round_trip() const noexcept {
+    return delay_.current(sending_.shortest_round_trip());
+  }
+  void measure_path(instant now) noexcept;
+  void on_bare_ack(instant now) noexcept;
 
   // paced_windows.cc
   void pace_window(instant now);
@@ -191,6 +200,8 @@ class connection final : public stream::connection,
   instant stamped_at_{};          ///< when ts_recent was last heard of
   instant silent_since_ = never;  ///< first unanswered retransmission or probe
   instant heard_at_{};            ///< last segment that belongs here, for keepalive
+  std::uint32_t echo_ = 0;        ///< our timestamp that the segment with ts_recent has echoed
+  path_delay delay_;
   emitter::flow_cache cache_;
   timers timers_;
   alarm alarm_{*this};

@@ -63,6 +63,7 @@ struct counters {
   counter window_updates;  ///< ACKs sent only to open the peer's window
   counter delayed_acks;    ///< ACKs sent by the delayed-ACK timer
   counter keepalives;      ///< keepalive probes sent
+  counter round_trip_probes;  ///< probes that measure the path to a publisher without timestamps
   counter path_errors_ignored;   ///< ICMP errors ignored: implausible (RFC 5927)
   counter path_errors_soft;      ///< ICMP errors without effect
   counter path_mtu_lowered;      ///< times that an ICMP error lowered the segment size
@@ -147,6 +148,7 @@ struct counters {
     visit("window_updates", window_updates.value());
     visit("delayed_acks", delayed_acks.value());
     visit("keepalives", keepalives.value());
+    visit("round_trip_probes", round_trip_probes.value());
     visit("path_errors_ignored", path_errors_ignored.value());
     visit("path_errors_soft", path_errors_soft.value());
     visit("path_mtu_lowered", path_mtu_lowered.value());

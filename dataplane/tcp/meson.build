@@ -6,7 +6,8 @@ tcp_sources = files(
   'segments/receiver.cc', 'segments/segment.cc', 'segments/segment_checksum.cc',
   'sending/black_hole.cc', 'sending/flight.cc', 'sending/loss_recovery.cc',
   'sending/path_mtu.cc', 'sending/sender.cc',
-  'congestion/receive_credit.cc', 'congestion/window_pacer.cc', 'paced_windows.cc', 'burst.cc')
+  'congestion/receive_credit.cc', 'congestion/window_pacer.cc', 'paced_windows.cc', 'burst.cc',
+  'path_measurement.cc')
 # One group, so that the compiler can inline the whole path of a segment.
 tcp_lib = static_library('tcp', tcp_sources,
   include_directories: root_include,

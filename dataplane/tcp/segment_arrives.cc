@@ -20,7 +20,10 @@ bool connection::on_plain_segment(const segment& arrived, frame& packet, std::ui
 
 void connection::take_plain_ack(const segment& arrived, instant now) noexcept {
   note_peer(arrived, now);
-  if (!sending_.on_plain_ack(arrived, now)) return;
+  if (!sending_.on_plain_ack(arrived, now)) {
+    if (arrived.payload_bytes == 0) on_bare_ack(now);
+    return;
+  }
   progress_ = true;
   become_ready();
   if (!uses_keepalive_) return timers_.stop();
@@ -216,6 +219,7 @@ void connection::note_peer(const segment& arrived, instant now) noexcept {
   if (agreed_.stamps && arrived.stamps && arrived.seq <= acked &&
       arrived.seq + arrived.length() >= acked) {
     agreed_.ts_recent = arrived.stamps->value;
+    echo_ = arrived.stamps->echo;
     stamped_at_ = now;
   }
   silent_since_ = never;
@@ -228,6 +232,7 @@ void connection::note_peer(const segment& arrived, instant now) noexcept {
   if (agreed_.ecn) take_ecn(arrived);
   const sender::ack_effect effect = sending_.on_ack(arrived, now);
   if (effect.is_new) timers_.stop();
+  if (!effect.is_new && arrived.length() == 0) on_bare_ack(now);
   if (effect.has_progress) {
     progress_ = true;
     become_ready();

@@ -115,9 +115,9 @@ bool connection::emit_acks(instant now) {
 
 // A number that the peer has acknowledged makes it say where it is (RFC 1122 4.2.3.6).
 [[gnu::noinline]] bool connection::emit_keepalive(instant now) {
-  segment probe = header(sending_.numbers().nxt - 1, flag::ack, now);
+  segment probe = header(sending_.numbers().una - 1, flag::ack, now);
   if (!env_.out.send(tuple, cache_, probe, now)) return false;
-  env_.counts.keepalives.add();
+  (keepalives_ > 0 ? env_.counts.keepalives : env_.counts.round_trip_probes).add();
   keepalive_owed_ = false;
   return true;
 }

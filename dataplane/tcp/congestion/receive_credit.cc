@@ -107,13 +107,13 @@ void receive_credit::renew(share& own, const path& over, bool has_quiet_clients,
   const std::uint64_t credit = has_quiet_clients ? bytes_ / quiet_divisor : bytes_;
   auto part = static_cast<std::uint32_t>(credit * own.recent_bytes_ / recent_bytes_);
   if (!has_quiet_clients && part < crowded_part_bytes) part /= quiet_divisor;
-  measure_path(own, over.shortest_round_trip, part, has_quiet_clients, now);
+  measure_path(own, over.round_trip, part, has_quiet_clients, now);
   own.sample_bytes_ += fresh;
   mean_part_ = moving_mean(mean_part_, part, fresh);
   mean_headroom_ = moving_mean(mean_headroom_, own.headroom_bytes_, fresh);
   const std::uint32_t headroom = headroom_of(own, part);
   // A path that is overestimated would let the peer displace the others little by little.
-  if (over.shortest_round_trip > local_round_trip && part > mean_part_)
+  if (over.round_trip > local_round_trip && part > mean_part_)
     part -= std::min(2 * (part - mean_part_), part / 2);
   const std::uint32_t in_ring =
       std::max(own_bytes(over.mss) + part, has_quiet_clients ? 0 : part * bulk_factor_);

@@ -13,7 +13,7 @@ namespace wirebird::tcp {
 /// input. Nothing is reserved, so a peer that is idle, paused or gone takes nothing from the
 /// others. A window reopens as its input is read, which makes the scheduler's turns the peers' too.
 ///
-/// A distant peer also gets the bytes that are on its path: its rate times its shortest round trip.
+/// A distant peer also gets the bytes that are on its path: its rate times its round trip.
 /// That only sustains the rate, and only if no round trip takes longer, so the peer gets headroom
 /// in addition. Headroom grows while the worker has time to spare or the peer has less of the input
 /// than the other senders, and otherwise decays, because it would then only fill the ring.
@@ -46,6 +46,9 @@ class receive_credit {
   struct path {
     std::uint32_t mss = 0;
     duration shortest_round_trip{};
+    /// See path_delay. It may only show the pauses of a near peer, so it earns a window in
+    /// proportion to the peer's rate, and never the large first window of a distant peer.
+    duration round_trip{};
   };
 
   explicit receive_credit(const options&) noexcept;

@@ -33,6 +33,11 @@ class rtt_estimator {
     rto_ = std::min(smoothed_ + std::max(4 * variation_, rto_min_), rto_max_);
     backoff_ = 0;
   }
+  /// A round trip was at most so long. Such bounds are frequent and inexact, so only a much shorter
+  /// one changes shortest().
+  void bound(duration rtt) noexcept {
+    if (2 * rtt < shortest_) shortest_ = std::max(rtt, duration(1));
+  }
   /// A timeout: the next one takes twice as long (RFC 6298 5.5).
   void back_off() noexcept { backoff_ = std::min(backoff_ + 1, limits::backoff_max); }
   /// The handshake needed a retransmission (RFC 6298 5.7).

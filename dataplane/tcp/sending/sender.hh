@@ -156,6 +156,7 @@ class sender {
 
   [[nodiscard]] const send_variables& numbers() const noexcept { return snd_; }
   [[nodiscard]] duration shortest_round_trip() const noexcept { return rtt_.shortest(); }
+  void bound_round_trip(duration most) noexcept { rtt_.bound(most); }
   [[nodiscard]] stream::path_facts facts() const noexcept;
 
  private:
