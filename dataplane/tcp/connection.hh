@@ -146,6 +146,7 @@ class connection final : public stream::connection,
   void arrives_in_syn_sent(const segment&, instant now);
   [[nodiscard]] bool check_stamps(const segment&, instant now);
   [[nodiscard]] bool check_sequence(const segment&, instant now);
+  [[nodiscard]] bool resets(const segment&) const noexcept;
   [[nodiscard]] bool check_reset(const segment&, instant now);
   [[nodiscard]] bool check_syn(const segment&, instant now);
   [[nodiscard]] bool check_ack(const segment&, instant now);
@@ -166,6 +167,7 @@ class connection final : public stream::connection,
   [[nodiscard]] bool emit_acks(instant now);
   [[nodiscard]] bool emit_ack(instant now);
   [[nodiscard]] bool emit_keepalive(instant now);
+  void add_sack_blocks(segment&, std::uint32_t size) noexcept;
   [[nodiscard]] segment header(sequence at, std::uint8_t flags, instant now) noexcept;
 
   // connection_timers.cc

@@ -14,6 +14,7 @@
 #include "dataplane/tcp/handshake/time_wait.hh"
 #include "dataplane/tcp/limits.hh"
 #include "dataplane/tcp/options.hh"
+#include "dataplane/tcp/sending/path_mtu_cache.hh"
 
 #include <cstddef>
 #include <utility>
@@ -50,6 +51,7 @@ struct environment {
   receive_credit credit{settings};
   window_pacer pacer{counts.segments_in};
   link_load load{};
+  path_mtu_cache path_mtus{};
 
   /// Wakes the first sender that waits for room. Its step wakes the next one.
   void wake_blocked() noexcept {

@@ -12,9 +12,11 @@ namespace wirebird::tcp::limits {
 using namespace std::chrono_literals;
 
 // Segment sizes.
-/// Peers that announce less are treated as if they announced this: below it headers cost more than
-/// data and a window of tiny segments becomes a weapon (FreeBSD's net.inet.tcp.minmss is the same).
-inline constexpr std::uint32_t mss_floor = 216;
+/// Peers that announce less are treated as if they announced this: a smaller segment would have
+/// hardly any room beside its options (Linux's net.ipv4.tcp_min_snd_mss is the same).
+inline constexpr std::uint32_t mss_floor = 48;
+/// Smaller segments leave one by one, so that the scheduler sees what they cost.
+inline constexpr std::uint32_t large_segment_mss_min = 216;
 /// What a peer that announces nothing takes (RFC 9293 3.7.1): 576 - 40 and 1280 - 60.
 inline constexpr std::uint32_t mss_default_v4 = 536;
 inline constexpr std::uint32_t mss_default_v6 = 1220;

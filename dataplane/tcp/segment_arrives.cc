@@ -165,7 +165,7 @@ bool connection::check_stamps(const segment& arrived, instant now) {
 
 // First: the segment touches the window.
 bool connection::check_sequence(const segment& arrived, instant now) {
-  if (receiving_.is_in_window(arrived)) return true;
+  if (receiving_.is_in_window(arrived) || (arrived.has(flag::rst) && resets(arrived))) return true;
   env_.counts.out_of_window.add();
   if (arrived.has(flag::rst)) return false;
   // Repeated data means that the peer misses our ACK; anything else could be one end of a storm.
@@ -178,10 +178,17 @@ bool connection::check_sequence(const segment& arrived, instant now) {
   return false;
 }
 
-// Second (RFC 5961 3.2): only the exact number resets.
+// RFC 5961 3.2: only the exact number resets. After its FIN, macOS uses the number of that FIN.
+bool connection::resets(const segment& arrived) const noexcept {
+  const bool has_fin =
+      state_ == state::close_wait || state_ == state::last_ack || state_ == state::closing;
+  return arrived.seq == receiving_.next() || (has_fin && arrived.seq + 1 == receiving_.next());
+}
+
+// Second.
 bool connection::check_reset(const segment& arrived, instant now) {
   if (!arrived.has(flag::rst)) return true;
-  if (arrived.seq == receiving_.next()) {
+  if (resets(arrived)) {
     env_.counts.resets_in.add();
     end(stream::end_reason::peer_reset);
   } else {

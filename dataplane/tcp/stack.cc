@@ -169,6 +169,7 @@ void stack::to_no_connection(const four_tuple& tuple, const segment& arrived, fr
                          !arrived.has(flag::rst) && where != nullptr && cookies_.are_out(now);
   if (completes) return open_by_cookie(tuple, *where, arrived, std::move(packet), now);
   counts_.no_connection.add();
+  if (where != nullptr && !arrived.has(flag::ack) && !arrived.has(flag::syn)) return;
   out_.refuse(tuple, arrived, now);
 }
 

@@ -27,7 +27,7 @@ void connection::send_step(instant now) {
   env_.charge_send();
   if (sending_.is_on_short_path()) {
     if (sending_.has_sent_all()) return emit_acks(now);
-    if (sending_.may_send_single()) return emit_single(now) && emit_acks(now);
+    if (sending_.may_send_single() && !receiving_.has_gap()) return emit_single(now) && emit_acks(now);
   }
   return emit_any(now);
 }
@@ -77,6 +77,7 @@ bool connection::emit_text(instant now) {
     if (next->fin) flags |= flag::fin;
     segment out = header(next->at, flags, now);
     if (agreed_.ecn) sending_.mark_for_ecn(*next, out);
+    if (receiving_.has_gap()) add_sack_blocks(out, next->size);
     const emitter::text text{output(), next->position, next->size, sending_.numbers().mss};
     if (!env_.out.send(tuple, cache_, out, text, now)) return false;
     if (out.has(flag::cwr)) sending_.on_cwr_sent();
@@ -93,6 +94,16 @@ bool connection::emit_text(instant now) {
     }
   }
   return true;
+}
+
+// RFC 2018 4. A full segment has no room for them, but each segment behind the gap also gets a bare
+// ACK. Not inlined, because gaps are rare.
+[[gnu::noinline]] void connection::add_sack_blocks(segment& out, std::uint32_t size) noexcept {
+  const std::uint32_t mss = sending_.numbers().mss;
+  if (!agreed_.sack_permitted || size + sack_option_bytes(1) > mss) return;
+  std::uint32_t count = segment::sack_blocks_max;
+  while (size + sack_option_bytes(count) > mss) --count;
+  out.sack_count = receiving_.blocks_behind_gap(std::span(out.sack).first(count));
 }
 
 segment connection::header(sequence at, std::uint8_t flags, instant now) noexcept {

@@ -10,8 +10,9 @@ namespace wirebird::tcp {
 
 namespace {
 
-/// What a cookie can say of the MSS: floor, the IPv4 default, the IPv6 minimum, tunnels, Ethernet.
-constexpr std::uint32_t mss_values[] = {limits::mss_floor, 536, 1024, 1220, 1360, 1400, 1440, 1460};
+/// What a cookie can say of the MSS: tiny stacks, the IPv4 default, the IPv6 minimum, tunnels,
+/// Ethernet.
+constexpr std::uint32_t mss_values[] = {216, 536, 1024, 1220, 1360, 1400, 1440, 1460};
 static_assert(std::size(mss_values) == 8);
 
 constexpr std::uint32_t no_shift = 15;

@@ -59,7 +59,7 @@ std::uint8_t receiver::sack_blocks(std::span<sack_block> out) noexcept {
   std::uint8_t count = 0;
   if (has_repetition()) out[count++] = repeated_;
   if (!has_gap()) return count;
-  return count + buffer_.out_of_order().sack_blocks(out.subspan(count));
+  return count + blocks_behind_gap(out.subspan(count));
 }
 
 receiver::taken receiver::keep_frame(sequence seq, slice bytes) {

@@ -135,6 +135,10 @@ class receiver {
   /// Fills in what has arrived twice (RFC 2883), then what lies behind a gap. returns: how many
   /// blocks. requires: room for two.
   [[nodiscard]] std::uint8_t sack_blocks(std::span<sack_block> out) noexcept;
+  /// The same without a repetition, which only a bare ACK reports. requires: has_gap().
+  [[nodiscard]] std::uint8_t blocks_behind_gap(std::span<sack_block> out) noexcept {
+    return buffer_.out_of_order().sack_blocks(out);
+  }
 
   stream::input_meter meter;
 

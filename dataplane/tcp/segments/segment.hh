@@ -72,6 +72,10 @@ inline constexpr std::uint32_t header_bytes_min = 20;
 inline constexpr std::uint32_t header_bytes_max = 60;
 /// What the timestamps option adds to a header, padding included.
 inline constexpr std::uint32_t timestamps_bytes = 12;
+/// The same for the SACK option with at least one block.
+[[nodiscard]] constexpr std::uint32_t sack_option_bytes(std::uint32_t blocks) noexcept {
+  return 4 + 8 * blocks;
+}
 
 /// `bytes`: TCP header to the end of the IP packet. returns: nothing when the header is shorter
 /// than 20 bytes, or its data offset points outside. The checksum is not looked at.

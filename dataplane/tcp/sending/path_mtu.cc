@@ -21,7 +21,16 @@ bool sender::on_too_big(std::uint32_t mtu, instant now) noexcept {
   if (mtu == 0)
     for (const std::uint32_t plateau : limits::path_mtu_plateaus)
       if (mtu == 0 && plateau < packet_bytes()) mtu = plateau;
-  return shrink_to(mtu, env_.counts.path_mtu_lowered, now);
+  if (!shrink_to(mtu, env_.counts.path_mtu_lowered, now)) return false;
+  env_.path_mtus.remember({tuple_.remote.address, path_mtu_until_, packet_bytes()});
+  return true;
+}
+
+void sender::recall_path_mtu(instant now) noexcept {
+  const path_mtu_cache::entry* const known = env_.path_mtus.find(tuple_.remote.address, now);
+  if (known == nullptr || known->mtu >= packet_bytes()) return;
+  set_packet_bytes(known->mtu);
+  path_mtu_until_ = known->until;
 }
 
 bool sender::shrink_to(std::uint32_t mtu, counter& reason, instant now) noexcept {

@@ -1,8 +1,10 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
+#include "dataplane/tcp/limits.hh"
 #include "dataplane/tcp/segments/seq.hh"
 
+#include <algorithm>
 #include <cstdint>
 
 namespace wirebird::tcp {
@@ -30,6 +32,11 @@ struct send_variables {
 
   /// What the peer's window leaves.
   [[nodiscard]] std::uint32_t window_left() const noexcept { return bytes_between(nxt, una + wnd); }
+  /// The payload of new segments. A small window takes two of them, because a peer delays the ACK
+  /// of a single one.
+  [[nodiscard]] std::uint32_t full_segment() const noexcept {
+    return wnd_max > limits::mss_default_v4 ? std::min(mss, wnd_max / 2) : mss;
+  }
   /// The sequence number for an ACK or a RST, which the peer discards unless that number lies in
   /// its window (RFC 9293 3.10.7.4).
   [[nodiscard]] sequence acceptable() const noexcept {

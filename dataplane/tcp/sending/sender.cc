@@ -64,6 +64,7 @@ void sender::on_syn_acknowledged(const segment& arrived, instant now) {
   // After a timeout, or in a simultaneous open, our SYN may wait for room to go again.
   owes_syn_ = false;
   is_open_ = true;
+  recall_path_mtu(now);
   // The SYN's window was not scaled; that of other segments is, and counts whatever its number.
   if (!arrived.has(flag::syn)) take_window(arrived, now);
 }
@@ -88,8 +89,9 @@ std::uint32_t sender::sendable() const noexcept {
   if (unsent == 0) return 0;
   const std::uint32_t by_congestion = losses_.window_left();
   const std::uint32_t by_window = snd_.window_left();
-  const std::uint32_t size = std::min({unsent, snd_.mss, by_window, by_congestion});
-  if (size == snd_.mss || size == unsent) return size;
+  const std::uint32_t full = snd_.full_segment();
+  const std::uint32_t size = std::min({unsent, full, by_window, by_congestion});
+  if (size == full || size == unsent) return size;
   if (by_window <= by_congestion && size >= snd_.wnd_max / 2) return size;
   return 0;
 }
@@ -174,7 +176,7 @@ std::optional<sender::piece> sender::next_text(instant now) noexcept {
   if (size > 0 && !pacer_.may_send(losses_.pace(), now)) return std::nullopt;
   // CWR leaves in a single segment, because some devices would copy it to all that they cut.
   if (size == snd_.mss && env_.out.sends_large() && !black_hole_.is_searching() &&
-      !losses_.owes_cwr())
+      !losses_.owes_cwr() && size + timestamps_bytes >= limits::large_segment_mss_min)
     return piece_at(stage::text, snd_.nxt, sendable_at_once(now));
   if (size > 0 || owes_fin()) return piece_at(stage::text, snd_.nxt, size);
   losses_.on_stopped();

@@ -188,6 +188,7 @@ class sender {
   [[nodiscard]] bool shrink_to(std::uint32_t mtu, counter& reason, instant now) noexcept;
   /// The retransmission timer expired: perhaps the segment was too large, and no router tells.
   void suspect_black_hole(instant now) noexcept;
+  void recall_path_mtu(instant now) noexcept;
   void forget_path_mtu() noexcept;
 
   environment& env_;
