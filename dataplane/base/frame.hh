@@ -14,9 +14,9 @@ namespace wirebird {
 struct frame_marks {
   bool checksums_verified =
       false;  ///< received: IP and TCP checksums were good, as far as the port saw
-  bool checksum_wrong = false;      ///< received: the port saw a wrong checksum
-  bool is_for_reading = false;      ///< received: by another worker, which answers it
-  bool offload_checksums = false;   ///< leaving: the port fills in IP and TCP checksums
+  bool checksum_wrong = false;     ///< received: the port saw a wrong checksum
+  bool is_for_reading = false;     ///< received: by another worker, which answers it
+  bool offload_checksums = false;  ///< leaving: the port fills in IP and TCP checksums
   /// Leaving: the device cuts attached text to this size. Received: the mean size of the segments
   /// that were merged into the attached text, or 0 if unknown.
   std::uint16_t segment_bytes = 0;

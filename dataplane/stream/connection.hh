@@ -136,8 +136,8 @@ class connection {
   /// Ends the connection when the peer acknowledges nothing for so long while output waits (RFC 793
   /// 3.8, "user timeout"). At least one second; 0: as the transport decides.
   virtual void set_user_timeout(std::chrono::seconds) noexcept {}
-  /// For a session whose protocol has no timer that would notice a dead peer. Only our own TCP stack
-  /// sends keepalive probes then.
+  /// For a session whose protocol has no timer that would notice a dead peer. Only our own TCP
+  /// stack sends keepalive probes then.
   virtual void enable_keepalive(instant /*now*/) noexcept {}
   /// About how much of output() has been sent and only waits for its acknowledgement.
   [[nodiscard]] virtual std::size_t sent_bytes() const noexcept { return facts().in_flight; }

@@ -114,7 +114,8 @@ class connection final : public stream::connection,
     return !env_.blocked.empty() && send_task_.is_queued();
   }
   void renew_credit(instant now) noexcept {
-    receiving_.renew_credit({sending_.numbers().mss, sending_.shortest_round_trip(), round_trip()}, now);
+    receiving_.renew_credit({sending_.numbers().mss, sending_.shortest_round_trip(), round_trip()},
+                            now);
   }
   void reset(instant now);
   /// Input was thrown away unread, and our last bytes have arrived: a RST says so, the end.

@@ -85,7 +85,8 @@ void connection::close_timeout(instant now) {
   const bool was_heard = heard_at_ > now - env_.settings.close_time;
   const bool takes_nothing = timers_.armed() == timers::kind::persist &&
                              sending_.numbers().una == closed_una_ && was_heard;
-  const bool is_late = now - closed_at_ >= std::min(env_.settings.user_timeout, limits::closed_time_max);
+  const bool is_late =
+      now - closed_at_ >= std::min(env_.settings.user_timeout, limits::closed_time_max);
   if (!takes_nothing && !is_late && output().size() <= limits::closed_output_max) {
     closed_una_ = sending_.numbers().una;
     timers_.watch_close(now + env_.settings.close_time);

@@ -63,7 +63,7 @@ struct counters {
   counter window_updates;  ///< ACKs sent only to open the peer's window
   counter delayed_acks;    ///< ACKs sent by the delayed-ACK timer
   counter keepalives;      ///< keepalive probes sent
-  counter round_trip_probes;  ///< probes that measure the path to a publisher without timestamps
+  counter round_trip_probes;     ///< probes that measure the path to a publisher without timestamps
   counter path_errors_ignored;   ///< ICMP errors ignored: implausible (RFC 5927)
   counter path_errors_soft;      ///< ICMP errors without effect
   counter path_mtu_lowered;      ///< times that an ICMP error lowered the segment size

@@ -27,7 +27,8 @@ void connection::send_step(instant now) {
   env_.charge_send();
   if (sending_.is_on_short_path()) {
     if (sending_.has_sent_all()) return emit_acks(now);
-    if (sending_.may_send_single() && !receiving_.has_gap()) return emit_single(now) && emit_acks(now);
+    if (sending_.may_send_single() && !receiving_.has_gap())
+      return emit_single(now) && emit_acks(now);
   }
   return emit_any(now);
 }

@@ -35,6 +35,25 @@ TEST_F(path_mtu, what_was_too_big_goes_again_in_smaller_segments) {
   expect({.seq = 2921, .ack = 1, .text = text(1240)}, "and so it stays");
 }
 
+TEST_F(path_mtu, is_known_to_later_connections_of_the_same_host_until_it_ages) {
+  establish({.mss = 1460});
+  write(text(1460));
+  report(kind::too_big, 1, 1280);
+  send({.seq = 1, .ack = 1461});
+  const auto next_segment_bytes = [&] {
+    said.clear();
+    ++peer_.port;
+    establish({.mss = 1460});
+    return user.below->facts().segment_bytes;
+  };
+  EXPECT_EQ(next_segment_bytes(), 1240U);
+  const ip_address known = std::exchange(peer_.address, ip_address::from_v4(0x0a000003));
+  EXPECT_EQ(next_segment_bytes(), 1460U);
+  peer_.address = known;
+  skip_for(limits::path_mtu_ages);
+  EXPECT_EQ(next_segment_bytes(), 1460U);
+}
+
 TEST_F(path_mtu, timestamps_are_counted) {
   establish({.mss = 1460, .ts = 100});
   write(text(1448));

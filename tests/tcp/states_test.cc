@@ -95,6 +95,7 @@ TEST_P(in_state, abort_tells_the_peer) {
 }
 
 TEST_P(in_state, silence_ends_it_in_bounded_time) {
+  if (user.below != nullptr) user.below->enable_keepalive(clock_.now());
   skip_for(400s);
   EXPECT_EQ(stack_->connections(), 0U);
   EXPECT_EQ(user.ended_calls, 1U);

@@ -66,7 +66,7 @@ TEST_F(syn_cookies_test, timestamps_carry_sack_and_the_window_shift) {
   send({.seq = 1, .ack = 1, .win = 100, .ts = 101, .echo = answer.ts});
   ASSERT_NE(open_connection, nullptr);
   write(std::string(3000, 'x'));
-  expect({.seq = 1, .ack = 1, .text = std::string(800, 'x'), .echo = 101}, "100 << 3");
+  expect({.seq = 1, .ack = 1, .text = std::string(400, 'x'), .echo = 101}, "half of 100 << 3");
   send({.seq = 4, .ack = 801, .text = "later", .win = 100, .ts = 102, .echo = answer.ts});
   bool sacked = false;
   for (const spoken& each : said) sacked = sacked || !each.sack.empty();
@@ -80,7 +80,7 @@ TEST_F(syn_cookies_test, without_timestamps_nothing_is_offered_that_could_not_be
   send({.seq = 1, .ack = 1, .win = 900});
   ASSERT_NE(open_connection, nullptr);
   write(std::string(1000, 'x'));
-  expect({.seq = 1, .ack = 1, .text = std::string(900, 'x')}, "no shift");
+  expect({.seq = 1, .ack = 1, .text = std::string(450, 'x')}, "no shift");
 }
 
 TEST_F(syn_cookies_test, the_mss_is_rounded_down) {

@@ -48,7 +48,7 @@ class receive_credit {
     duration shortest_round_trip{};
     /// See path_delay. It may only show the pauses of a near peer, so it earns a window in
     /// proportion to the peer's rate, and never the large first window of a distant peer.
-    duration round_trip{};
+    duration round_trip = shortest_round_trip;
   };
 
   explicit receive_credit(const options&) noexcept;

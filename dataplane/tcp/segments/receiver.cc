@@ -31,8 +31,10 @@ receiver::taken receiver::take(const segment& arrived, frame&& packet, bool swal
   if (stop <= first) return taken::nothing;
   if (!closed_) {
     if (packet.attached_bytes() > 0)
-      return keep_large(first, packet.attached().front().part(bytes_between(start, first),
-                                                              bytes_between(first, stop)), packet.marks().segment_bytes);
+      return keep_large(
+          first,
+          packet.attached().front().part(bytes_between(start, first), bytes_between(first, stop)),
+          packet.marks().segment_bytes);
     packet.trim_front(arrived.header_bytes + bytes_between(start, first));
     packet.truncate(bytes_between(first, stop));
     return keep_frame(first, std::move(packet).into_slice());

@@ -144,7 +144,8 @@ bool parse_usual(byte_view bytes, segment& into) noexcept {
 
 std::uint32_t emitted_bytes(const segment& from) noexcept {
   const std::uint32_t blocks = emitted_sack_blocks(from);
-  return header_bytes_min + fixed_option_bytes(from) + (blocks != 0 ? sack_option_bytes(blocks) : 0);
+  return header_bytes_min + fixed_option_bytes(from) +
+         (blocks != 0 ? sack_option_bytes(blocks) : 0);
 }
 
 void emit(const segment& from, mutable_bytes out) noexcept {

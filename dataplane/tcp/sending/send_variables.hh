@@ -25,7 +25,8 @@ struct send_variables {
   sequence wl2{};             ///< SND.WL2
   std::uint32_t mss = 0;      ///< payload of a full segment, our options taken off
   std::uint8_t shift = 0;
-  /// The numbers in front of SND.NXT that were sent only beyond the window: a window probe or a FIN.
+  /// The numbers in front of SND.NXT that were sent only beyond the window: a window probe or a
+  /// FIN.
   std::uint16_t beyond = 0;
   instant closed_at = never;  ///< since when the window is closed
   duration closed_for{};      ///< and how long it was before
