@@ -27,7 +27,7 @@ void attacker::aim(segment& what, const view& about) {
   switch (dice_.below(5)) {
     case 0:  // a RST beside the number
       what.flags = static_cast<std::uint8_t>(flag::rst | (dice_.chance(1, 2) ? flag::ack : 0));
-      what.seq = dice_.chance(1, 2) ? inside : about.acked - 1;
+      what.seq = dice_.chance(1, 2) ? inside : about.acked - 2;  // one less may be that of a FIN
       break;
     case 1:  // a SYN anywhere
       what.flags = static_cast<std::uint8_t>(flag::syn | (dice_.chance(1, 4) ? flag::ack : 0));
