@@ -8,6 +8,7 @@ from tests.engine import engines
 from tests.harness import (certificates, cleanup, expect, free_port, main, minting, retry, settle,
                            wait_for)
 from tests.harness.mqtt5 import Device5
+from tests.harness.pauses import PauseWatch
 from tests.mqtt.brokers import Broker, accounts
 from tests.mqtt.logins_test import SECRET_HASH, STORAGE, bearer, operator_settings
 
@@ -134,12 +135,25 @@ def expect_unreadable(envelope):
     assert b'"user"' not in description and envelope.body != rest.split('.')[-1], envelope
 
 
+def stop(node, others):
+    """Returns for how long the machine has held up the other nodes meanwhile."""
+    with PauseWatch(others) as pause:
+        node.stop()
+    return pause.seconds
+
+
+def excuse_early_wills(pause):
+    """A node that stops must publish its wills if no peer offers to take them within 1.5 s."""
+    assert pause >= 0.5, f'wills were published early, although the machine paused for {pause} s'
+    return False
+
+
 def test_a_node_that_stays_waits_out_the_delay():
     retry('a stop without a pause of the machine', check_adopted_wills)
 
 
 def check_adopted_wills():
-    """Returns False if the stop has published wills early, as it must when no peer answers."""
+    """Returns False if a pause of the machine has made the stop publish wills early."""
     cleanup.close()
     first, second, third = start_nodes()
     watcher = third.client('a').subscribe('s.*')
@@ -150,10 +164,10 @@ def check_adopted_wills():
             's/' + name, name, 1, True, {'delay': 2 if name == 'due' else 3600}))
         for name in ('resumes', 'left', 'clean', 'denied', 'due', 'last')}
     devices['left'].leave(4)
-    first.stop()
+    pause = stop(first, [second, third])
     expect(devices['resumes'].reason(), 0x8b)
     if watcher.take().body != 'due' or watcher.flush().messages:
-        return False
+        return excuse_early_wills(pause)
     for name in 'resumes', 'left':
         second.device_soon(name, 'a', clean=False)
     expect_unreadable(envelope := observer.take(lambda each: each.subject.endswith('s.last')))
@@ -183,15 +197,16 @@ def test_a_will_without_a_confirmation_is_published_once():
 def check_unconfirmed_wills():
     """The routes lose all confirmations, and the envelope of one will."""
     cleanup.close()
-    first, second, _ = start_nodes('permissions { export: {deny: ["$MQTT.JSA.*.WA", s.lost]} }')
+    first, second, third = start_nodes(
+        'permissions { export: {deny: ["$MQTT.JSA.*.WA", s.lost]} }')
     watcher = second.client('a').subscribe('$MQTT.rmsgs.s.*')
     settle([watcher], [first.client('a')])
     for name in 'adopted', 'lost':
         first.device5(name, 'a', session=3600,
                       will=('s/' + name, name, 1, True, {'delay': 3600})).leave(4)
-    first.stop()
+    pause = stop(first, [second, third])
     if watcher.take().body != 'lost' or watcher.flush().messages:
-        return False
+        return excuse_early_wills(pause)
     for name in 'lost', 'adopted':
         second.device_soon(name, 'a')
     expect((watcher.take().body, watcher.flush().messages), ('adopted', []))
@@ -218,11 +233,11 @@ def check_wills_of_tokens():
     for name, own in ('revoked', bearer(account, key)), ('valid', token):
         first.device5(name, own, session=3600, will=(
             's/' + name, name, 1, True, {'delay': 3600, 'response': 'back'})).leave(4)
-    first.stop()
+    pause = stop(first, others)
     connected = [each.device_soon('', 'x', bearer(account, key)) for each in others]
     watcher = others[0].device5('', token).subscribe('s/+', qos=1)
     if watcher.flush().messages:
-        return False
+        return excuse_early_wills(pause)
     push(others, trust.account(account, limits=STORAGE, revocations={key.public: 2 ** 32}))
     for each in connected:
         each.ending()
