@@ -5,7 +5,7 @@ import shlex
 
 from tests.control.commands import host_test, invoking
 from tests.docs import manual
-from tests.harness import WIREBIRD, Server, expect, main, retry, wait_for
+from tests.harness import WIREBIRD, Server, expect, folder, main, retry, wait_for
 
 
 def page(name):
@@ -55,6 +55,13 @@ def test_host_check_on_a_recorded_machine():
     assert re.fullmatch(re.escape(shown).replace(re.escape('...'), '.*'), printed), printed
 
 
+def test_the_balancer_template():
+    words, shown = session('formats.md', 'wirebird lb render')
+    home = folder()
+    (home / 'nodes.template').write_text(manual.blocks(page('formats.md'), 'mustache')[0])
+    expect(invoking.run(*words, cwd=home), shown)
+
+
 def test_top_apart_from_its_numbers():
     words, shown = session('cli.md', 'wirebird top')
     server = Server(WIREBIRD, '--name', 'n1')
@@ -70,8 +77,10 @@ def test_top_apart_from_its_numbers():
             return top.poll() is not None
         wait_for('the end of top', publish)
         printed, _ = invoking.finish(top)
-        print(printed)
-        return without_numbers(printed) == without_numbers(shown)
+        is_alike = without_numbers(printed) == without_numbers(shown)
+        if not is_alike:
+            print(printed)
+        return is_alike
     # The lists cover only the last second, so a pause of the machine empties or reorders them.
     retry('top', prints_the_sample, most=10)
 
