@@ -192,6 +192,28 @@ TEST(slow_consumers, medium_payload_from_one_piece_is_shared_too) {
   EXPECT_EQ(readers.back().take(), "MSG a 1 10000\r\n" + body + "\r\n");
 }
 
+TEST(slow_consumers, stuck_subscribers_within_their_send_buffers_cannot_fill_the_memory) {
+  world_options given;
+  given.arena_bytes = 2 * 1024 * 1024;
+  world around(given);
+  client writer = around.connect_quiet();
+  std::vector<client> stuck;
+  for (int i = 0; i < 40; ++i) {
+    const std::string subject = "s" + std::to_string(i);
+    client& one = stuck.emplace_back(around.connect_quiet());
+    one.send("SUB " + subject + " 1\r\n");
+    one.on_wire().stalled = true;
+    one.on_wire().allowance = stream::send_buffer_bytes;
+    const std::string message = "PUB " + subject + " 1000\r\n" + std::string(1000, 'x') + "\r\n";
+    for (int sent = 0; sent < 100; ++sent) writer.send(message);
+    around.advance(1s);
+  }
+  EXPECT_GE(around.counts().slow_consumers_output_limit.value(), 20U);
+  EXPECT_EQ(around.counts().slow_consumers_write_deadline.value(), 0U);
+  EXPECT_EQ(around.counts().deliveries_no_memory.value(), 0U);
+  EXPECT_TRUE(writer.is_open());
+}
+
 TEST(slow_consumers, dry_arena_closes_those_with_a_backlog_and_costs_others_a_message) {
   world_options given;
   given.arena_bytes = 512 * 1024;

@@ -25,7 +25,7 @@ std::string limits_s08(run_size size) {
 // What the arena of a worker may hold, and room for the rest of the process.
 constexpr std::size_t growth_s08_bytes_max = (std::size_t{1024} + 64) * 1024 * 1024;
 
-/// The write deadline begins when a write blocks, and a kernel socket takes 128 KiB before. One
+/// The write deadline begins when a write blocks, and each transport takes 128 KiB before. One
 /// flush has up to 32 KiB.
 constexpr std::size_t unblocked_bytes_max = (std::size_t{128} + 32) * 1024;
 
@@ -83,10 +83,9 @@ void run_s08(stage& on) {
   source flood(on.broker().host(), on.broker().port(), 100);
   const load::nanoseconds begin = load::now_ns();
   load::nanoseconds blocked_at = begin;
-  const std::size_t buffered = on.uses_kernel_sockets() ? unblocked_bytes_max : 0;
   const auto all_gone = [&] {
     flood.turn();
-    if (army.members().back().received_bytes < buffered) blocked_at = load::now_ns();
+    if (army.members().back().received_bytes < unblocked_bytes_max) blocked_at = load::now_ns();
     most = std::max(most, on.broker().child().resident_bytes());
     return army.ended() == count;
   };

@@ -252,7 +252,7 @@ struct fake_port final : broker::session_port {
     close(reason, {});
   }
   void close_as_stale() override { close(close_reason::stale_connection, {}); }
-  void enable_keepalive() noexcept override {}
+  void enable_keepalive() noexcept override { uses_keepalive = true; }
 
   fake_worker& worker;
   broker::client_dialect* dialect = nullptr;
@@ -264,6 +264,7 @@ struct fake_port final : broker::session_port {
   std::string output;
   std::optional<close_reason> closed_for;
   bool paused = false;
+  bool uses_keepalive = false;
 };
 
 }  // namespace wirebird::mqtt::test

@@ -351,6 +351,19 @@ TEST_F(sessions, the_permit_for_a_response_names_the_importer) {
   EXPECT_EQ(port.permits["_R_.1"], headers);
 }
 
+TEST_F(sessions, only_a_client_without_a_keep_alive_gets_the_probes_of_tcp) {
+  EXPECT_FALSE(connect().port->uses_keepalive);
+  auto owned = std::make_unique<fake_port>(worker);
+  fake_port& port = *owned;
+  const auto dialect = service.accept(std::move(owned));
+  port.dialect = dialect.get();
+  const std::string level_flags_keep_alive{4, 2, 0, 0};
+  port.input = packet(0x10, field("MQTT") + level_flags_keep_alive + field("other"));
+  port.read();
+  worker.run(20ms);
+  EXPECT_TRUE(port.uses_keepalive);
+}
+
 TEST_F(sessions, a_silent_client_is_closed_after_one_and_a_half_intervals) {
   const device client = connect();
   worker.run(89s);
