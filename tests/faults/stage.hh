@@ -37,9 +37,6 @@ class stage {
 
   // For the scenario.
   [[nodiscard]] bool is_full() const { return setting_.size == run_size::full; }
-  [[nodiscard]] bool uses_kernel_sockets() const {
-    return setting_.where == support::transport::kernel;
-  }
   [[nodiscard]] double minutes() const { return setting_.minutes; }
   /// returns: how long a scenario without an end of its own repeats its fault.
   [[nodiscard]] seconds repeat_time(seconds in_ci) const {
