@@ -20,8 +20,6 @@ struct alignas(cache_line_bytes) shared_wire {
   alignas(cache_line_bytes) std::atomic<instant> free_at{instant{}};
   /// When the link will have brought what the windows admit (tcp/congestion/window_pacer.hh).
   alignas(cache_line_bytes) std::atomic<instant> reserved_until{instant{}};
-  /// How far the input has run ahead of a link that is nearly full (tcp/congestion/link_load.hh).
-  std::atomic<instant> loaded_until{instant{}};
 };
 
 }  // namespace wirebird

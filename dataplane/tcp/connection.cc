@@ -136,7 +136,7 @@ inline bool connection::deliver(instant now) {
         renew_credit(now);
         pace_window(now);
       }
-      if (read_bytes > 0) receiving_.grow_window(read_bytes, round_trip(), now);
+      if (read_bytes > 0) grow_window(read_bytes, now);
       if (receiving_.opens_window(sending_.numbers().mss)) owe_output();
       // The peer's window must not stay closed until our own backlog has its turn.
       if (waits_for_port()) static_cast<void>(emit_acks(now));

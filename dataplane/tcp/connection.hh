@@ -130,6 +130,12 @@ class connection final : public stream::connection,
     return delay_.current(sending_.shortest_round_trip());
   }
   void measure_path(instant now) noexcept;
+  /// window_growth allows for four times the round trip that it is given. With a third of a longer
+  /// one, the buffer therefore grows only while the peer nearly fills it.
+  void grow_window(std::uint32_t read_bytes, instant now) noexcept {
+    const duration covered = std::max(sending_.shortest_round_trip(), delay_.current({}) / 3);
+    receiving_.grow_window(read_bytes, covered, now);
+  }
   void on_bare_ack(instant now) noexcept;
 
   // paced_windows.cc

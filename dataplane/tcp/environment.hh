@@ -5,7 +5,6 @@
 #include "dataplane/base/slice_queue.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/stream/scheduler.hh"
-#include "dataplane/tcp/congestion/link_load.hh"
 #include "dataplane/tcp/congestion/receive_credit.hh"
 #include "dataplane/tcp/congestion/window_pacer.hh"
 #include "dataplane/tcp/counters.hh"
@@ -50,7 +49,6 @@ struct environment {
   duration uncharged{};   ///< of this iteration's sends; a lone message must not read the clock
   receive_credit credit{settings};
   window_pacer pacer{counts.segments_in};
-  link_load load{};
   path_mtu_cache path_mtus{};
 
   /// Wakes the first sender that waits for room. Its step wakes the next one.

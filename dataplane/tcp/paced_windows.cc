@@ -31,7 +31,8 @@ void receiver::await_turn(std::uint32_t bytes) noexcept {
   window_pacer& pacer = env_.pacer;
   if (receiving_.awaits_link()) return;
   // When a distant peer uses its window depends on its congestion control more than on our turns.
-  if (!pacer.is_active(now) || round_trip() >= distant_round_trip) return receiving_.end_pacing();
+  if (!pacer.is_active(now) || sending_.shortest_round_trip() >= distant_round_trip)
+    return receiving_.end_pacing();
   const std::uint32_t mss = sending_.numbers().mss;
   const instant exact = env_.tasks.exact_time();
   while (const std::uint32_t bytes = pacer.turn_bytes(receiving_.unreserved_bytes(), mss)) {

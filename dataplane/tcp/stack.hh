@@ -55,10 +55,7 @@ class stack final : public path_error_sink {
   [[nodiscard]] dscp_table& dscps() noexcept { return out_.dscps(); }
   void limit_large_segments(std::uint32_t bytes) noexcept { out_.large_bytes_max = bytes; }
   /// See window_pacer. The wire outlives the stack.
-  void pace_windows(shared_wire& wire) noexcept {
-    env_.pacer.use(wire);
-    env_.load.use(wire);
-  }
+  void pace_windows(shared_wire& wire) noexcept { env_.pacer.use(wire); }
   /// Whether flush() will soon have to open a window, so that the worker must not sleep.
   [[nodiscard]] bool has_paced_windows() const noexcept { return env_.pacer.has_waiting(); }
 

@@ -1,6 +1,5 @@
 // The receive window of a publisher whose round trip changes during the connection.
 #include "dataplane/base/flow_limits.hh"
-#include "dataplane/base/shared_wire.hh"
 #include "tests/tcp/dialogue.hh"
 
 #include <algorithm>
@@ -91,12 +90,20 @@ TEST_P(changing_path, near_publisher_that_pauses_keeps_a_small_window) {
   EXPECT_EQ(stack_->counts().keepalives.value(), 0U);
 }
 
-TEST_P(changing_path, queue_in_front_of_a_full_link_is_no_longer_path) {
-  shared_wire wire(1);
-  wire.speed_mbps = 10;
-  stack_->pace_windows(wire);
+TEST_P(changing_path, window_follows_a_second_increase) {
   join(50us);
-  EXPECT_LT(flood(5s, 10ms), near_window_max);
+  EXPECT_GT(flood(4s, 20ms), 200'000U);
+  EXPECT_GT(flood(20s, 200ms), 200'000U);
+}
+
+TEST_P(changing_path, queue_of_a_slow_line_does_not_inflate_the_window) {
+  constexpr duration time_per_byte = 1us;
+  join(50us);
+  std::uint32_t window = receive_window_min;
+  for (int round = 0; round < 1000; ++round) {
+    window = flood(1ns, window * time_per_byte);
+    ASSERT_LT(window, near_window_max) << round;
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(timestamps, changing_path, ::testing::Bool());

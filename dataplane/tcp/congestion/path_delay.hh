@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <utility>
 
 namespace wirebird::tcp {
 
@@ -23,20 +24,22 @@ class path_delay {
     return std::max<duration>(shortest, longer_);
   }
 
-  /// `may_be_queued`: our own link is full, so the delay may lie in front of it. A larger window
-  /// would only lengthen that queue.
-  void on_sample(duration sample, duration shortest, bool may_be_queued, instant now) noexcept {
+  /// `is_extended`: the window has already grown for a longer path. A further delay may then be the
+  /// queue that this window causes on a slow line, and must not lead to a still larger window.
+  void on_sample(duration sample, duration shortest, bool is_extended, instant now) noexcept {
     if (sample > sample_max) return;
     const auto measured = std::chrono::duration_cast<short_time>(sample);
-    longer_ = is_clearly_longer(sample, shortest) ? std::min(longer_, measured) : short_time{};
-    if (may_be_queued || !is_clearly_longer(sample, current(shortest))) {
+    const bool is_long = sample > 2 * shortest + margin;
+    longer_ = is_long ? std::min(longer_, measured) : short_time{};
+    if (is_extended || !is_long) {
       candidate_ = {};
     } else if (candidate_ == short_time{}) {
       candidate_ = measured;
       candidate_since_ = wrapped(now);
     } else {
       candidate_ = std::min(candidate_, measured);
-      if (wrapped(now) - candidate_since_ >= agreement_time) longer_ = candidate_;
+      if (wrapped(now) - candidate_since_ >= agreement_time)
+        longer_ = std::exchange(candidate_, {});
     }
   }
 
@@ -53,10 +56,10 @@ class path_delay {
     return true;
   }
   /// A segment without data has acknowledged nothing new, as the answer to a probe does.
-  void on_bare_ack(duration shortest, bool may_be_queued, instant now) noexcept {
+  void on_bare_ack(duration shortest, bool is_extended, instant now) noexcept {
     if (!is_probing_) return;
     is_probing_ = false;
-    on_sample(wrapped(now) - probed_at_, shortest, may_be_queued, now);
+    on_sample(wrapped(now) - probed_at_, shortest, is_extended, now);
   }
 
  private:
@@ -71,11 +74,10 @@ class path_delay {
   /// A publisher that sends less than two of the smallest windows is not probed.
   static constexpr std::uint8_t renewals_per_probe = 4;
 
-  /// The headroom of a window covers smaller differences. The constant part covers the tick of a
-  /// timestamp and a long iteration of the worker.
-  [[nodiscard]] static bool is_clearly_longer(duration sample, duration known) noexcept {
-    return sample > 2 * known + std::chrono::milliseconds(2);
-  }
+  /// The headroom of a window covers twice the shortest round trip. This margin beyond that covers
+  /// the tick of a timestamp and a long iteration of the worker.
+  static constexpr duration margin = std::chrono::milliseconds(2);
+
   [[nodiscard]] static short_time wrapped(instant now) noexcept {
     return std::chrono::duration_cast<short_time>(now.time_since_epoch());
   }

@@ -19,6 +19,13 @@ std::uint32_t own_bytes(std::uint32_t mss) noexcept {
   return std::max(4 * std::min(mss, usual_mss), 2 * mss + (1U << limits::window_shift));
 }
 
+/// On a long path, this window doubles in each round trip until it no longer limits the peer. If
+/// the delay was the queue of a slow line, the peer's rate stays the same, and so this window stays
+/// at one and a half times a large usual window, or at twice a small one.
+std::uint32_t extended_window(std::uint32_t usual, std::uint32_t path_bytes) noexcept {
+  return 2 * path_bytes - std::min(2 * path_bytes, (usual - receive_window_min) / 2);
+}
+
 /// Takes a quarter off, rounded up so that the value reaches zero.
 std::uint32_t decayed(std::uint32_t bytes) noexcept {
   return bytes - (bytes + 3) / 4;
@@ -92,6 +99,8 @@ std::uint32_t receive_credit::headroom_of(const share& own, std::uint32_t part) 
 void receive_credit::renew(share& own, const path& over, bool has_quiet_clients,
                            instant now) noexcept {
   const std::uint32_t fresh = std::exchange(own.fresh_bytes_, 0);
+  const bool is_longer = over.round_trip > over.shortest_round_trip;
+  own.is_extended_ = is_longer;
   const bool is_distant = over.shortest_round_trip >= distant_round_trip;
   if (bytes_ == 0 || over.shortest_round_trip >= unlimited_round_trip ||
       (is_distant && fresh == 0)) {
@@ -108,17 +117,21 @@ void receive_credit::renew(share& own, const path& over, bool has_quiet_clients,
   auto part = static_cast<std::uint32_t>(credit * own.recent_bytes_ / recent_bytes_);
   if (!has_quiet_clients && part < crowded_part_bytes) part /= quiet_divisor;
   measure_path(own, over.round_trip, part, has_quiet_clients, now);
+  if (is_longer) own.headroom_bytes_ = 0;
   own.sample_bytes_ += fresh;
   mean_part_ = moving_mean(mean_part_, part, fresh);
   mean_headroom_ = moving_mean(mean_headroom_, own.headroom_bytes_, fresh);
   const std::uint32_t headroom = headroom_of(own, part);
   // A path that is overestimated would let the peer displace the others little by little.
-  if (over.round_trip > local_round_trip && part > mean_part_)
+  if (over.shortest_round_trip > local_round_trip && part > mean_part_)
     part -= std::min(2 * (part - mean_part_), part / 2);
   const std::uint32_t in_ring =
       std::max(own_bytes(over.mss) + part, has_quiet_clients ? 0 : part * bulk_factor_);
-  own.window_ = std::max(is_distant ? distant_window_min : receive_window_min,
-                         in_ring + own.path_bytes_ + headroom);
+  const std::uint32_t least =
+      std::max(is_distant ? distant_window_min : receive_window_min, in_ring);
+  own.window_ = std::max(least, is_longer ? extended_window(least, own.path_bytes_)
+                                          : in_ring + own.path_bytes_ + headroom);
+  own.is_extended_ = is_longer && own.window_ > least;
   for (; recent_bytes_ >= 2 * credit * credits_per_epoch; ++epoch_) recent_bytes_ /= 2;
 }
 

@@ -25,6 +25,8 @@ class receive_credit {
     share() noexcept;
     /// The bytes that the peer may send beyond those that the handler has seen.
     [[nodiscard]] std::uint32_t window() const noexcept { return window_; }
+    /// Whether the window is larger than usual because the path has become longer.
+    [[nodiscard]] bool is_extended() const noexcept { return is_extended_; }
     /// returns: whether so much was read that renew() is due.
     [[nodiscard]] bool on_read(std::uint32_t bytes) noexcept {
       fresh_bytes_ += bytes;
@@ -41,13 +43,14 @@ class receive_credit {
     std::uint32_t sample_bytes_ = 0;  ///< since sampled_at_
     std::uint32_t path_bytes_ = 0;    ///< on their way at the recent rate, and so in no ring
     std::uint32_t headroom_bytes_ = 0;
-    std::uint32_t quiet_reads_ = 0;  ///< since the connection was last busy
+    std::uint8_t quiet_reads_ = 0;  ///< since the connection was last busy
+    bool is_extended_ = false;
   };
   struct path {
     std::uint32_t mss = 0;
     duration shortest_round_trip{};
-    /// See path_delay. It may only show the pauses of a near peer, so it earns a window in
-    /// proportion to the peer's rate, and never the large first window of a distant peer.
+    /// See path_delay. It may only show the pauses of a near peer or the queue of a slow line, so
+    /// it earns at most twice what the peer sends in this time, and no headroom.
     duration round_trip = shortest_round_trip;
   };
 

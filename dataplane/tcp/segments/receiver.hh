@@ -101,6 +101,7 @@ class receiver {
     return credit_.on_read(seen_bytes);
   }
   void renew_credit(const receive_credit::path&, instant now) noexcept;
+  [[nodiscard]] bool has_extended_window() const noexcept { return credit_.is_extended(); }
   /// returns: how far the edge could move beyond what is reserved on the link.
   [[nodiscard]] std::uint32_t unreserved_bytes() noexcept;
   void on_reserved(std::uint32_t bytes) noexcept { reserved_edge_ = reserved_edge_ + bytes; }
