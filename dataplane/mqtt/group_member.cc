@@ -7,6 +7,10 @@ namespace wirebird::mqtt {
 namespace {
 
 constexpr duration pass_on_interval = 10ms;
+/// A window is this multiple of the acknowledgements of one period. A client that works steadily
+/// thus holds the jobs of 2 s, and one that acknowledges in batches holds four batches.
+constexpr std::size_t window_growth = 4;
+constexpr duration acknowledgement_period = 500ms;
 /// The tag of a passed message is the receiver's listener, this character, and the start of
 /// `ack_wait` in Unix milliseconds. Release 0.3.0 writes and reads only the listener.
 constexpr char time_separator = '-';
@@ -109,9 +113,9 @@ void group_member::announce_load() {
 /// Each member gets an equal part of `max_ack_pending`, and one part stays free for a new member.
 /// Others may hang with the larger windows of an earlier time, so it also takes at most half of
 /// what they have left, and only the smallest window until its client has acknowledged something.
-std::size_t group_member::window() {
-  if (worker_.now < window_expires_at_) return window_;
-  window_expires_at_ = worker_.now + pass_on_interval;
+std::size_t group_member::share() {
+  if (worker_.now < share_expires_at_) return share_;
+  share_expires_at_ = worker_.now + pass_on_interval;
   const std::size_t total = store_.rules().max_ack_pending;
   std::map<std::string, std::size_t> loads;  // by address, which appears twice while a load changes
   for (const std::string& each : store_.announced(member_prefix(group), "members"))
@@ -123,8 +127,33 @@ std::size_t group_member::window() {
     left -= std::min(left, load);
     if (load > part && !session_.deliveries.has_acknowledged()) left = 0;
   }
-  window_ = std::max(std::min(part, left / 2), smallest_window(store_.rules()));
-  return window_;
+  share_ = std::max(std::min(part, left / 2), smallest_window(store_.rules()));
+  return share_;
+}
+
+/// A sent message cannot be taken back for a member that arrives later, so a client gets more than
+/// the smallest window only after it has shown that it needs more.
+std::size_t group_member::window() {
+  if (may_await_batch_) return share();
+  const std::size_t needed =
+      has_recent_acknowledgement() ? window_growth * std::ranges::max(acknowledgements_) : 0;
+  const std::size_t smallest = smallest_window(store_.rules());
+  return needed <= smallest ? smallest : std::min(needed, share());
+}
+
+bool group_member::has_recent_acknowledgement() const noexcept {
+  return acknowledgements_[0] > 0 && worker_.now - period_began_at_ < store_.rules().ack_wait;
+}
+
+void group_member::on_acknowledged() {
+  const bool is_recent = has_recent_acknowledgement();
+  if (!is_recent || worker_.now - period_began_at_ >= acknowledgement_period) {
+    acknowledgements_ = {0, is_recent ? acknowledgements_[0] : 0};
+    period_began_at_ = worker_.now;
+  }
+  ++acknowledgements_[0];
+  may_await_batch_ = false;
+  serve();
 }
 
 void group_member::set_idle(bool is_idle) {
@@ -196,6 +225,8 @@ void group_member::on_message(const internal_message& message, std::string_view 
   if (is_pushed)
     store_.groups.broadcast(group.hash(), copy_receipt::of(event, {subject, message.payload}));
   const bool is_repeat = session_.deliveries.ledger.id_of(consumer_, info->sequence) != 0;
+  // A client that acknowledges only whole batches would never fill a batch above its window.
+  if (is_repeat && !has_recent_acknowledgement()) may_await_batch_ = true;
   const bool fits = waiting.empty() && has_room();
   const bool may_wait = waiting_bytes_.bytes() < worker_.rules.max_pending &&
                         session_.deliveries.may_queue(message.payload.size());

@@ -19,6 +19,8 @@ class group_member : session_part, public std::enable_shared_from_this<group_mem
   void update_announcement();
   /// Sends waiting messages while the window has room.
   void serve();
+  /// The client has acknowledged a message of this group.
+  void on_acknowledged();
   [[nodiscard]] shared_group::member description() const;
 
   const shared_group group;
@@ -32,6 +34,9 @@ class group_member : session_part, public std::enable_shared_from_this<group_mem
   [[nodiscard]] bool has_room();
   /// returns: how many messages the client may have without an acknowledgement.
   [[nodiscard]] std::size_t window();
+  /// returns: the upper bound of the window, which leaves room for the other members.
+  [[nodiscard]] std::size_t share();
+  [[nodiscard]] bool has_recent_acknowledgement() const noexcept;
   /// Tells the other members that this one exists, and about how many messages its client has.
   void announce_load();
   /// returns: the ID of the store and the listener.
@@ -55,10 +60,14 @@ class group_member : session_part, public std::enable_shared_from_this<group_mem
   std::uint64_t consumer_announcement_ = 0;
   std::uint64_t load_announcement_ = 0;
   std::size_t announced_load_ = 0;
-  std::size_t window_ = 0;
-  instant window_expires_at_{};
+  std::size_t share_ = 0;
+  instant share_expires_at_{};
+  /// The acknowledgements of the last two periods that had any, the latest first.
+  std::array<std::size_t, 2> acknowledgements_{};
+  instant period_began_at_{};
   std::size_t turn_ = 0;
   bool will_pass_on_ = false;
+  bool may_await_batch_ = false;  ///< the client has held its messages for a whole `ack_wait`
 };
 
 }  // namespace wirebird::mqtt

@@ -292,7 +292,7 @@ void stored_deliveries::on_acknowledged(packet_type type, std::uint16_t id) {
   acknowledged_at_ = worker_.now;
   if (!will_report_) report_progress();
   send_queued();
-  if (freed != nullptr) freed->serve();
+  if (freed != nullptr) freed->on_acknowledged();
 }
 
 void stored_deliveries::on_pubrec(std::uint16_t id, const delivery_ledger::entry& known) {

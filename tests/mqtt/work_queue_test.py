@@ -5,13 +5,13 @@ import time
 
 from tests.engine import engines
 from tests.harness import WIREBIRD, expect, free_port, main, newest, settle, wait_for
-from tests.harness.mqtt import PUBACK, publish_packet
+from tests.harness.mqtt import PUBACK, packet, publish_packet, word
 from tests.mqtt.brokers import (Broker, accounts, cluster, consumers, hash_of,
-                                wait_until_acknowledged)
+                                wait_until_acknowledged, wait_until_offline)
 from tests.mqtt.lines import Sites
 
 OPTIONS = 'ack_wait: "1h", js_api_timeout: "60s", stream_replicas: 1, max_ack_pending: 64'
-WINDOW = 64 // 4  # of three members
+WINDOW = 64 // 16  # before the first acknowledgement
 
 
 def publish_many(source, count, topic='t', qos=1):
@@ -56,7 +56,7 @@ def test_hung_members_in_a_cluster():
 
 def test_members_that_hang_one_after_another_leave_room_for_the_next():
     server, members = Broker(mqtt=OPTIONS, workers=1), []
-    windows = [32] + 7 * [4]
+    windows = 8 * [WINDOW]
     for window in windows:
         (hung := server.device()).acknowledges = False
         members.append(hung.subscribe('$share/g/t', qos=1))
@@ -65,6 +65,31 @@ def test_members_that_hang_one_after_another_leave_room_for_the_next():
         wait_for(f'a window of {window}', lambda: len(hung.flush().messages) == window)
     expect_once([*members, server.device().subscribe('$share/g/t', qos=1)], 100)
     expect([len(each.messages) for each in members], windows)
+
+
+def test_members_that_return_one_after_another_share_the_backlog():
+    server, members = Broker(mqtt='ack_wait: "1h", js_api_timeout: "60s"', workers=3), []
+    names = [f'worker{number}' for number in range(5)]
+    for name in names:
+        server.device(name, clean=False).subscribe('$share/g/t', qos=1).disconnect()
+    wait_until_offline(server.client(), None)
+    publish_many(server.device(), 5 * 64)
+    for name in names:
+        (member := server.dial()).acknowledges = False
+        expect(member.login(name, clean=False), 0)
+        members.append(member)
+        wait_for('a full window', lambda: len(member.flush().messages) >= 64)
+    expect([len(each.flush().messages) for each in members], 5 * [64])
+
+
+def test_a_member_that_acknowledges_in_batches_reaches_half_of_the_limit():
+    server = Broker(mqtt=OPTIONS)
+    (member := server.device().subscribe('$share/g/t', qos=1)).acknowledges = False
+    publish_many(server.device(), 200)
+    for window in WINDOW, 4 * WINDOW, 32:
+        wait_for(f'a window of {window}', lambda: len(member.flush().messages) >= window)
+        batch, member.messages[:] = member.messages[:], []
+        member.send(b''.join(packet(PUBACK, word(each.id)) for each in batch))
 
 
 def test_a_skipped_job_returns_while_the_client_acknowledges_others():

@@ -182,7 +182,7 @@ TEST_F(sessions, ack_wait_is_extended_only_behind_the_last_acknowledged_message)
 }
 
 TEST_F(sessions, skipped_jobs_that_other_members_take_over_leave_the_window) {
-  worker.settings->max_ack_pending = 8;
+  worker.settings->max_ack_pending = 64;
   const device client = connect(false);
   client.subscribe(1, "$share/g/t");
   for (std::uint16_t id = 1; id <= 40; ++id) {
@@ -192,28 +192,62 @@ TEST_F(sessions, skipped_jobs_that_other_members_take_over_leave_the_window) {
   }
 }
 
-TEST_F(sessions, the_window_of_a_member_grows_as_the_others_leave) {
+/// A member of a group that has more jobs than it may hold.
+struct busy_group : sessions {
+  busy_group() {
+    client.subscribe(1, "$share/g/t");
+    for (unsigned sequence = 1; sequence <= 1500; ++sequence) deliver(sequence, "job");
+  }
+
+  /// returns: how many jobs the client holds after it has acknowledged so many at once, and waited.
+  std::size_t held_after(std::size_t count, duration wait = 100ms) {
+    std::string packets;
+    for (; count > 0; --count) packets += ack_packet(packet_type::puback, ++acknowledged);
+    received += client.send(packets, wait).size() / publish({1}, 1, "job").size();
+    return received - acknowledged;
+  }
+
+  const device client = connect(false);
+  std::size_t received = 0;
+  std::uint16_t acknowledged = 0;
+};
+
+TEST_F(busy_group, a_member_that_works_steadily_leaves_the_backlog_to_later_ones) {
+  EXPECT_EQ(held_after(0, 5s), 64U);
+  for (int i = 0; i < 200; ++i) ASSERT_EQ(held_after(1, 50ms), 64U);
+}
+
+TEST_F(busy_group, the_window_follows_the_batches_of_a_member) {
+  EXPECT_EQ(held_after(0), 64U);
+  EXPECT_EQ(held_after(64, 2s), 256U);
+  EXPECT_EQ(held_after(256, 2s), 512U);
+  for (int i = 0; i < 50; ++i) held_after(10, 500ms);
+  EXPECT_EQ(held_after(10), 64U) << "the member has become slow";
+}
+
+TEST_F(busy_group, a_member_that_awaits_a_larger_batch_gets_it_when_a_job_is_repeated) {
+  EXPECT_EQ(held_after(0), 64U);
+  deliver(1, "job", 2);
+  EXPECT_EQ(held_after(0), 512U + 1);
+}
+
+TEST_F(busy_group, the_window_of_a_member_grows_as_the_others_leave) {
   std::vector<std::string>& others = worker.announced["members"];
   for (int i = 0; i < 40; ++i) others.push_back("store." + std::to_string(i) + ".0");
-  const device client = connect(false);
-  client.subscribe(1, "$share/g/t");
-  for (unsigned sequence = 1; sequence <= 600; ++sequence) deliver(sequence, "job");
-  std::string output;
+  held_after(0);
+  held_after(64);
+  held_after(64);
   for (const auto& [count, window] : {std::pair(40U, 64U), {6U, 128U}, {1U, 341U}, {0U, 512U}}) {
     others.resize(count);
-    output += client.send({}, 100ms);
-    EXPECT_EQ(output.size() / publish({1}, 1, "job").size(), window);
+    EXPECT_EQ(held_after(0), window);
   }
 }
 
-TEST_F(sessions, beside_a_hung_member_the_window_grows_with_the_first_acknowledgement) {
+TEST_F(busy_group, beside_a_hung_member_the_window_is_half_of_the_rest) {
   worker.announced["members"] = {"store.1.512"};
-  const device client = connect(false);
-  client.subscribe(1, "$share/g/t");
-  for (unsigned sequence = 1; sequence <= 400; ++sequence) deliver(sequence, "job");
-  const std::size_t job_bytes = publish({1}, 1, "job").size();
-  EXPECT_EQ(client.send({}, 100ms).size() / job_bytes, 64U);
-  EXPECT_EQ(client.send(ack_packet(packet_type::puback, 1), 100ms).size() / job_bytes, 256U - 63);
+  EXPECT_EQ(held_after(0), 64U);
+  EXPECT_EQ(held_after(64), 256U);
+  EXPECT_EQ(held_after(256), 256U);
 }
 
 TEST_F(sessions, passes_between_members_do_not_use_up_ack_wait) {
