@@ -105,7 +105,8 @@ void import_quota::on_usage(std::string_view account, std::string_view stream) {
       std::max(reported, own + usage_beside_stream(reported - std::min(reported, own)));
   if (limit > 0) return set_free(free_for_imports(limit, used));
   // In a cluster, the account's other streams may lie on other servers.
-  set_free(free_for_imports(server_limit, store_.worker.rules.is_standalone ? used : own));
+  const std::uint64_t beside = store_.worker.rules.is_standalone ? used - own : 0;
+  set_free(free_for_imports(server_limit, own + beside, beside));
 }
 
 /// The reported value is too low while the stream grows, so one from before the burst counts too.

@@ -7,10 +7,11 @@ namespace wirebird::mqtt {
 /// So many workers can write at once without exceeding the free space.
 inline constexpr std::uint64_t quota_shares = 16;
 
-[[nodiscard]] inline std::uint64_t free_for_imports(std::uint64_t limit,
-                                                    std::uint64_t used) noexcept {
-  // Imports leave a quarter of the limit to the account's own messages.
-  const std::uint64_t usable = limit - limit / 4;
+/// Imports leave a quarter of the limit to logins and other messages. `exempt` is a part of `used`
+/// that only makes the limit smaller.
+[[nodiscard]] inline std::uint64_t free_for_imports(std::uint64_t limit, std::uint64_t used,
+                                                    std::uint64_t exempt = 0) noexcept {
+  const std::uint64_t usable = limit - (limit - std::min(limit, exempt)) / 4;
   return usable - std::min(usable, used);
 }
 

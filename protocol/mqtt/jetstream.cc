@@ -72,6 +72,15 @@ raw_members split_object(std::string_view json) {
   return all;
 }
 
+std::vector<std::string_view> split_array(std::string_view json) {
+  std::vector<std::string_view> all;
+  if (!json.starts_with('[')) return all;
+  json = json.substr(1, json.rfind(']') - 1);
+  for (auto next = take_json_element(json); !next.empty(); next = take_json_element(json))
+    all.push_back(next);
+  return all;
+}
+
 std::string join_object(const raw_members& members) {
   json_object_writer out;
   for (const auto& [key, json] : members) out.add_json(key, json);

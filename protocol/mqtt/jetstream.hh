@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 /// The requests and responses of the JetStream API that MQTT needs.
 namespace wirebird::protocol::mqtt {
@@ -16,6 +17,8 @@ namespace wirebird::protocol::mqtt {
 using raw_members = std::map<std::string, std::string_view, std::less<>>;
 /// returns: no member if the text is no valid object.
 [[nodiscard]] raw_members split_object(std::string_view json);
+/// returns: the elements, or nothing if it is no array. requires: a value from split_object().
+[[nodiscard]] std::vector<std::string_view> split_array(std::string_view json);
 /// returns: the object that split_object() would split into these members.
 [[nodiscard]] std::string join_object(const raw_members&);
 inline void add_members(json_object_writer&) noexcept {}

@@ -160,6 +160,33 @@ def test_importers_without_a_quota_share_that_of_their_server():
         expect(server.device('absent', each, clean=False).take().qos, 1)
 
 
+def test_importers_leave_a_quarter_of_what_other_streams_leave_free():
+    """One account imports a stream, and the other one exports a service."""
+    more = accounts(a='exports: [{stream: t.a}], imports: [{service: {account: J, subject: t.b}}]'
+                    ).replace('  SYS {', '''
+        I { jetstream: true, users: [{user: i, password: i}]
+            imports: [{stream: {account: A, subject: t.a}}] }
+        J { jetstream: true, users: [{user: j, password: j}], exports: [{service: t.b}] }
+        SYS {''')
+    # The large stream belongs to a third account, or to one of the importers.
+    for owner in 'bi':
+        server = Broker(mqtt=OPTIONS, jetstream='max_file: 5MB', more=more, workers=4)
+        engines.add_stream(client := server.client(owner), 'LOG')
+        for _ in range(8):
+            engines.store_message(client, 'LOG', (1 << 19) * 'x')
+        for each in 'ij':
+            server.device('absent', each, clean=False).subscribe('t/+', qos=1).disconnect()
+        for topic, count in ('t/a', 30), ('t/b', 70):
+            source = server.device(user='a')
+            for _ in range(count):
+                source.publish(topic, 10000 * 'x', 1)
+        counts = [count_of(server.client(each), '$MQTT_msgs') for each in 'ij']
+        assert counts[0] == 30 and 75 <= sum(counts) <= 80, counts
+        engines.store_message(client, 'LOG', 200_000 * 'x')
+        for each in 'ij':
+            expect(server.device('absent', each, clean=False).take().qos, 1)
+
+
 def check_feed_within_400_kb(server):
     client, source = server.client('b'), server.device(user='a')
     engines.add_stream(client, 'OWN')
