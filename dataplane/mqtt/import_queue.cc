@@ -1,5 +1,6 @@
 #include "dataplane/mqtt/import_queue.hh"
 
+#include "dataplane/accounts/imported_subjects.hh"
 #include "dataplane/mqtt/mqtt_service.hh"
 
 namespace wirebird::mqtt {
@@ -14,6 +15,9 @@ constexpr unsigned shutdown_checks = 10;
 /// The first write may be lost with the old leader, and the second may await its commit. A stream
 /// answers the third at once, because it knows the ID.
 constexpr unsigned ignored_attempts_max = 3;
+/// If no rule is known, silence is far more likely to come from a busy cluster than from the rules
+/// of another server. The writes are then repeated at every fourth check, so these take 5 s.
+constexpr unsigned ignored_attempts_without_rules_max = 12;
 /// A batch leaves half of the store's open requests to the account's own clients.
 constexpr std::size_t import_batch_max = 512;
 constexpr std::size_t queued_import_bytes_max = 8 * 1024 * 1024;
@@ -26,6 +30,11 @@ constexpr api_error stream_offline{10118};
 bool names_leader(const api_response& info) {
   raw_members cluster = split_object(split_object(info.json)["cluster"]);
   return !info.failed() && (cluster.contains("leader") || !cluster.contains("replicas"));
+}
+
+std::string leader_in(const api_response& info) {
+  raw_members cluster = split_object(split_object(info.json)["cluster"]);
+  return std::string(cluster["leader"]).append(cluster["leader_since"]);
 }
 
 bool fails_publisher(const import_queue::entry& of, const api_response& failure) noexcept {
@@ -205,7 +214,12 @@ void import_queue::check_stream() {
   };
   const auto on_info = [this, on_barrier, attempt = attempt_](const api_response& info) {
     if (attempt != attempt_) return;
-    if (names_leader(info)) return store_.await_writes(message_stream, on_barrier);
+    if (names_leader(info)) {
+      // Writes may have been lost with the former leader.
+      const std::string former = std::exchange(leader_, leader_in(info));
+      if (former != leader_) ignored_attempts_ = 0;
+      return store_.await_writes(message_stream, on_barrier);
+    }
     if (info.error == stream_offline) return give_up(stream_state::unreachable, info);
     const bool has_no_api = info.error == api_error::no_responders && !quota_.has_api();
     if (has_no_api && state_ == stream_state::present) return give_up(stream_state::missing, info);
@@ -215,14 +229,27 @@ void import_queue::check_stream() {
   store_.call("STREAM.INFO", message_stream, {}, on_info);
 }
 
+bool import_queue::may_be_blocked() const {
+  const broker::options& rules = store_.worker.rules;
+  // A JetStream domain does not extend over a leaf connection.
+  if (!blocked_until_.empty() || (rules.leaf != nullptr && !store_.is_local())) return true;
+  return std::ranges::any_of(batch_, [&rules](const entry& each) {
+    return !accounts::permits_imported(rules.route.exports, nullptr, each.copy.subject) ||
+           !accounts::permits_imported(rules.route.imports, nullptr, each.copy.subject);
+  });
+}
+
 void import_queue::on_leader(bool is_reachable) {
   if (is_reachable) state_ = stream_state::present;
   if (batch_.empty()) return;
   const auto awaits_timeout = [](const entry& each) { return each.request != 0 && !each.has_id; };
   if (is_committing_ || std::ranges::any_of(batch_, awaits_timeout)) return send_batch();
-  if (++ignored_attempts_ < ignored_attempts_max) {
+  const bool has_rules = may_be_blocked();
+  // Without rules, a leader that cannot be reached is an outage, which watch_progress() bounds.
+  ignored_attempts_ = is_reachable || has_rules ? ignored_attempts_ + 1 : 1;
+  if (ignored_attempts_ < (has_rules ? ignored_attempts_max : ignored_attempts_without_rules_max)) {
     send_batch();
-    if (is_reachable) check_stream();
+    if (is_reachable && has_rules) check_stream();
     return;
   }
   const api_response cause{api_error::no_responders, "a link keeps them from its stream"};

@@ -54,6 +54,8 @@ class import_queue {
   void release_publisher(entry&);
   void check_stream();
   void on_leader(bool is_reachable);
+  /// Whether a link with rules may keep the batch from the stream, as far as this server knows.
+  [[nodiscard]] bool may_be_blocked() const;
   void give_up(stream_state next, const api_response& cause);
   void await_recovery();
   void abandon(entry&, const api_response& cause);
@@ -68,9 +70,10 @@ class import_queue {
   std::vector<continuation> publishers_;
   std::map<std::string, instant> blocked_until_;  ///< subjects that do not reach the stream
   std::map<const counter*, instant> next_log_at_;
+  std::string leader_;             ///< its name and the beginning of its term, at the last check
   std::uint64_t attempt_ = 0;      ///< a change cancels the open checks and timers of the batch
   std::size_t open_writes_ = 0;    ///< of the batch
-  unsigned ignored_attempts_ = 0;  ///< in a row, although the stream had a leader
+  unsigned ignored_attempts_ = 0;  ///< in a row, although the stream had the same leader
   unsigned idle_checks_ = 0;       ///< by watch_progress(), since an entry was last finished
   duration commit_pause_{};
   instant next_lookup_at_{};

@@ -140,6 +140,7 @@ class fake_worker final : worker_data, public worker_services, public broker::ac
   bool imports(accounts::account_id, std::string_view) const override { return false; }
 
   const std::shared_ptr<mqtt_rules> settings = std::make_shared<mqtt_rules>();
+  broker::route_rules& routes = options.route;
   fake_jetstream jetstream;
   bool is_stopped = false;  ///< JetStream reads nothing, so requests stay in `held`
   std::vector<kept_message> held;

@@ -142,6 +142,7 @@ TEST_F(importer, a_stream_that_may_not_exist_gets_its_copies_without_holding_pub
 }
 
 TEST_F(importer, a_refused_or_dropped_subject_is_no_outage) {
+  worker.routes.exports.deny = {{"$MQTT.msgs.dropped", ""}};
   respond("$MQTT.msgs.refused", R"({"error":{"code":403}})");
   respond("$MQTT.msgs.dropped", std::nullopt);
   add("a", "$MQTT.msgs.refused");
@@ -155,6 +156,55 @@ TEST_F(importer, a_refused_or_dropped_subject_is_no_outage) {
   respond("$MQTT.msgs.another", std::nullopt);
   add("d", "$MQTT.msgs.another");
   EXPECT_EQ(acknowledged, "abcd");
+  EXPECT_TRUE(queue.accepts("$MQTT.msgs.t"));
+}
+
+TEST_F(importer, a_busy_leader_may_ignore_writes_that_no_rule_denies) {
+  worker.routes.exports.deny = {{"other.>", ""}};
+  add("a");
+  respond("$MQTT.msgs.t", std::nullopt);
+  add("bc");
+  worker.run(3s);
+  jetstream.fixed_responses.erase("$MQTT.msgs.t");
+  worker.run(1s);
+  EXPECT_EQ(stored(), "abc");
+  EXPECT_EQ(sent_with_qos_0(), "");
+}
+
+TEST_F(importer, each_new_leader_may_ignore_writes_again) {
+  add("a");
+  jetstream.fixed_responses[stream_info] = [this] {
+    const auto term = worker.now.time_since_epoch() / 2s;
+    return R"({"cluster":)" + object_of("leader", "n1", "leader_since", std::to_string(term)) + "}";
+  };
+  respond("$MQTT.msgs.t", std::nullopt);
+  add("b");
+  worker.run(15s);
+  jetstream.fixed_responses.erase("$MQTT.msgs.t");
+  worker.run(1s);
+  EXPECT_EQ(stored(), "ab");
+}
+
+TEST_F(importer, a_leader_whose_interest_is_late_is_awaited) {
+  add("a");
+  jetstream.has_leader = false;
+  respond(stream_info, R"({"cluster":{"leader":"n2"}})");
+  add("b");
+  worker.run(15s);
+  jetstream.has_leader = true;
+  worker.run(1s);
+  EXPECT_EQ(stored(), "ab");
+}
+
+TEST_F(importer, the_rules_of_another_server_delay_publishers_only_once) {
+  add("a");
+  respond("$MQTT.msgs.dropped", std::nullopt);
+  add("b", "$MQTT.msgs.dropped");
+  worker.run(6s);
+  EXPECT_EQ(sent_with_qos_0(), "b");
+  worker.run(1min);
+  add("c", "$MQTT.msgs.dropped");
+  EXPECT_EQ(acknowledged, "abc");
   EXPECT_TRUE(queue.accepts("$MQTT.msgs.t"));
 }
 
