@@ -86,6 +86,15 @@ void add_write_rules(broker::options& rules, const config::options& options) {
 
 }  // namespace
 
+duration read_wall_clock_offset() {
+  const auto read = [] {
+    const duration wall = std::chrono::system_clock::now().time_since_epoch();
+    return wall - std::chrono::steady_clock::now().time_since_epoch();
+  };
+  // If this thread is preempted between the two clocks, that reading is too low.
+  return std::max(read(), read());
+}
+
 broker::options rules_of(const config::options& options, const broker::options* previous) {
   const config::client_limits& limits = options.limits;
   constexpr std::uint32_t nine_digits =
@@ -119,8 +128,7 @@ broker::options rules_of(const config::options& options, const broker::options* 
     rules.account_table = std::make_shared<const accounts::account_table>(
         config::with_jetstream_rules(options), options.system_account,
         previous == nullptr ? nullptr : previous->account_table.get());
-  rules.wall_clock_offset = std::chrono::system_clock::now().time_since_epoch() -
-                            std::chrono::steady_clock::now().time_since_epoch();
+  rules.wall_clock_offset = read_wall_clock_offset();
   rules.is_standalone = options.is_standalone();
   rules.route.login_required = !options.cluster.user.empty();
   rules.route.login_timeout = options.cluster.auth_timeout;

@@ -10,4 +10,7 @@ namespace wirebird::agent {
 [[nodiscard]] broker::options rules_of(const config::options&,
                                        const broker::options* previous = nullptr);
 
+/// returns: the present value for broker::options::wall_clock_offset.
+[[nodiscard]] duration read_wall_clock_offset();
+
 }  // namespace wirebird::agent

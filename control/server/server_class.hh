@@ -70,6 +70,8 @@ class server {
   void serve_accounts_and_engine();
   void set_mqtt_replicas(const config::options&, broker::options&) const;
   void follow_route_addresses();
+  /// Workers read only the monotonic clock, so they need a snapshot after a step of the wall clock.
+  void follow_wall_clock();
   /// returns: whether the server may go on.
   bool serve_ocsp();
   void enter_lame_duck();

@@ -25,6 +25,9 @@ constexpr duration iteration_time_max = std::chrono::milliseconds(10);
 constexpr duration probe_check_interval = std::chrono::milliseconds(10);
 constexpr duration first_progress_line_delay = std::chrono::seconds(1);
 constexpr duration progress_line_interval = std::chrono::seconds(5);
+constexpr duration wall_clock_check_interval = std::chrono::seconds(2);
+/// Gradual corrections apply to both clocks, so only a step changes their difference.
+constexpr duration wall_clock_step_min = std::chrono::milliseconds(10);
 
 }  // namespace
 
@@ -83,6 +86,17 @@ void server::follow_route_addresses() {
     return;
   auto next_snapshot = snapshots_.copy();
   set_mqtt_replicas(options_, next_snapshot->rules);
+  publish(std::move(next_snapshot));
+}
+
+void server::follow_wall_clock() {
+  loop_.wake_in(wall_clock_check_interval);
+  const duration offset = read_wall_clock_offset();
+  if (is_committing_ || !workers_.is_confirmed() ||
+      std::chrono::abs(offset - snapshots_.now().rules.wall_clock_offset) < wall_clock_step_min)
+    return;
+  auto next_snapshot = snapshots_.copy();
+  next_snapshot->rules.wall_clock_offset = offset;
   publish(std::move(next_snapshot));
 }
 
@@ -191,6 +205,7 @@ std::optional<int> server::run_turn() {
     if (const auto exit_code = obey(signal)) return exit_code;
   serve_reloads();
   follow_route_addresses();
+  follow_wall_clock();
   control_.tell();
   if (workers_.is_confirmed()) announce_readiness();
   show_state();

@@ -42,3 +42,11 @@ foreach name : ['access', 'capture', 'commands/balancer', 'commands/messages',
     # These two judge load and memory figures; each of the others only needs its own network.
     is_parallel: name not in ['load', 'services/abuse'])
 endforeach
+
+stepped_clock = shared_module('stepped_clock', 'stepped_clock.cc',
+  override_options: ['b_sanitize=none'])
+wall_clock_environment = pages_environment
+wall_clock_environment.set('WIREBIRD_STEPPED_CLOCK', stepped_clock.full_path())
+test('control_wall_clock', find_program('python3'), args: files('wall_clock_test.py'),
+  env: wall_clock_environment, depends: [wirebird_exe, control_exe, stepped_clock],
+  suite: ['system', 'control'], timeout: 300)
