@@ -171,7 +171,8 @@ struct options : protocol::plane::server_block {
   bool proxy_protocol = false;   ///< clients come through load balancers that send PROXY headers
   std::vector<std::string> proxy_protocol_trusted;  ///< networks of those senders; empty: all
   std::string reported_version;                     ///< of nats-server, in INFO; empty: the default
-  std::string user;  ///< of the system: a server that root starts becomes this one
+  bool plain_info = false;  ///< clients' INFO has only the keys of nats-server
+  std::string user;         ///< of the system: a server that root starts becomes this one
   std::string pid_file;
   std::string ports_file_dir;
 

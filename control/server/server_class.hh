@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/config/reload.hh"
+#include "control/config/version.hh"
 #include "control/server/account_service.hh"
 #include "control/server/cluster/cluster.hh"
 #include "control/server/control_link/control_link.hh"
@@ -110,8 +111,7 @@ class server {
   service_manager manager_;
   jwt::server_keys keys_;
   snapshots snapshots_;
-  state_file state_{snapshots_.now().identity.server_name,
-                    snapshots_.now().identity.wirebird_version};
+  state_file state_{snapshots_.now().identity.server_name, config::wirebird_version};
   int probe_rounds_left_ = 0;
   route_address_counter route_addresses_{loop_};
   bool is_reload_wanted_ = false;  // all requests during a reload share the next one

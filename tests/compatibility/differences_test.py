@@ -42,6 +42,8 @@ MIGRATION = [
     ('each remote', True, False, probes.spoke_compresses, 'compression: s2_fast'),
     ('wirebird -t', True, False, probes.is_valid, logins('users: []')),
     ('proxy_protocol_trusted', True, False, probes.admits_a_direct_client, 'proxy_protocol: true'),
+    ('plain_info', False, True, probes.has_own_info_keys),
+    ('plain_info', False, False, probes.has_own_info_keys, 'plain_info: true'),
     ('SIGTERM', 0, 1, probes.exit_code_of_sigterm),
 ]
 # The first row depends on timing, and the last is no difference from 2.15.1.

@@ -46,6 +46,13 @@ def dialogue(binary, config, text):
     return answer(Connection(start(binary, config)).greeted(), text)
 
 
+def has_own_info_keys(binary, config=''):
+    """Whether INFO has a key that the newest nats-server does not send."""
+    ours, theirs = (start(each, text).client().info for each, text in (
+        (binary, '' if binary == newest() else config), (newest(), '')))
+    return bool(ours.keys() - theirs.keys())
+
+
 def admits_a_client(binary, config):
     return dialogue(binary, config, 'CONNECT {}\r\n') == 'PONG'
 

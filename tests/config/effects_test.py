@@ -1,6 +1,7 @@
 """What options and their reloads change, beside nats-server."""
 
 import re
+import signal
 import socket
 import subprocess
 import time
@@ -23,6 +24,23 @@ def test_version_and_commit():
     assert server.reload('server_tags: [new]')
     varz = wait_for('the tag', lambda: 'tags' in (now := server.json_of('/varz')) and now)
     expect((varz['wirebird']['version'], varz.get('git_commit', 'unknown')), (version, commit))
+
+
+def test_plain_info_leaves_only_the_handover_for_our_own_library():
+    def own_keys(client):
+        return {key for info in client.infos for key in info if key.startswith('wirebird')}
+
+    server = start(WIREBIRD, 'plain_info: true', wait='healthy')
+    version = server.json_of('/varz')['wirebird']['version']
+    assert version and f'Wirebird: {version}' in server.read_log()
+    assert server.reload_with('true', 'false')
+    expect(server.client().info['wirebird'], version)
+    assert server.reload_with('false', 'true')
+    clients = [server.client(lang=each, protocol=1) for each in ('php', 'wirebird')]
+    server.signal(signal.SIGUSR2)
+    for each in clients:
+        each.wait(lambda: each.info.get('ldm'))
+    expect([own_keys(each) for each in clients], [set(), {'wirebird_handover'}])
 
 
 @on_both

@@ -84,6 +84,7 @@ const std::map<std::string_view, std::string> samples{
     {"system_account", "other"},
     {"server_metadata", "{a: b}"},
     {"reported_version", "\"2.9.10\""},
+    {"plain_info", "true"},
     {"jetstream",
      "{store_dir: a, domain: b, max_mem: \"1G\", ek: c, limits: {max_ack_pending: 5}}, "
      "accounts {A: {users: [{user: a, password: a}], jetstream: {mem: 1MB, max_bytes: true}}}"},

@@ -2,6 +2,7 @@
 
 #include "control/config/effective.hh"
 #include "control/config/host_port.hh"
+#include "control/config/version.hh"
 #include "control/server/cluster/client_urls.hh"
 #include "control/server/cluster/gateway_policy.hh"
 #include "control/server/cluster/leaf_policy.hh"
@@ -223,7 +224,7 @@ std::string settings_text(const config::options& options, const protocol::server
   made.server_id = identity.server_id;
   made.server_name = identity.server_name;
   made.version = identity.version;
-  made.wirebird = identity.wirebird_version;
+  made.wirebird = config::wirebird_version;
   made.proto = identity.proto;
   made.go = identity.go;
   made.host = identity.host;

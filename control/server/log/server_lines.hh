@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/config/version.hh"
 #include "control/server/log/log.hh"
 #include "protocol/server_info.hh"
 
@@ -11,7 +12,7 @@ namespace wirebird::agent {
 inline void log_start(log& log, const protocol::server_info& identity, const std::string& commit) {
   log.info("Starting nats-server");
   log.info("  Version:  " + identity.version);
-  log.info("  Wirebird: " + identity.wirebird_version);
+  log.info("  Wirebird: " + std::string(config::wirebird_version));
   log.info("  Git:      [" + (commit.empty() ? "not set" : commit) + "]");
   if (!identity.cluster.empty()) log.info("  Cluster:  " + identity.cluster);
   log.info("  Name:     " + identity.server_name);

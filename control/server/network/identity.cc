@@ -23,7 +23,6 @@ protocol::server_info new_identity(const config::options& options, const jwt::se
   update_identity(options, identity);
   if (options.authorization.by_tokens || options.authorization.callout)
     identity.xkey = keys.curve.public_text();
-  identity.wirebird_version = config::wirebird_version;
   return identity;
 }
 
@@ -31,6 +30,7 @@ void update_identity(const config::options& options, protocol::server_info& iden
   identity.auth_required = options.authorization.required();
   // With routes, wirebird-control decides on the name.
   if (options.is_standalone()) identity.cluster = options.cluster.name;
+  identity.wirebird_version = options.plain_info ? "" : config::wirebird_version;
   identity.tags = options.server_tags;
   identity.metadata = options.server_metadata;
 }
