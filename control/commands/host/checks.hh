@@ -27,7 +27,7 @@ struct machine {
   std::vector<pci_nic> nics;
   cpu_plan cpus;
   bool allows_no_iommu = false;
-  std::string setup_options;  ///< to repeat in a suggested `wirebird host setup`
+  std::string setup_options;  ///< to repeat in a suggested `wirebird host`
   /// No NIC was named, and there are several: `nics` are candidates, not a choice.
   bool is_ambiguous = false;
   std::uint32_t mtu = 0;  ///< the server's `mtu=`; 0: any up to that of AWS
@@ -35,6 +35,8 @@ struct machine {
 
   /// The command that sets up this machine for these NICs; `more` are further options.
   [[nodiscard]] std::string setup_command(const std::string& more = "") const;
+  /// The command that checks the same.
+  [[nodiscard]] std::string check_command() const;
 };
 
 /// The command that adds kernel parameters with GRUB, in a file that is named after the topic.

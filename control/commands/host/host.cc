@@ -21,6 +21,7 @@ namespace wirebird::commands::host {
 namespace {
 
 constexpr std::string_view af_xdp_prefix = "af_xdp:";
+constexpr std::string_view setup_words = "wirebird host setup";
 
 struct settings {
   std::string root = "/";
@@ -97,6 +98,7 @@ machine read_machine(const system_files& files, const settings& given) {
   if (given.mtu != 0) host.setup_options += " --mtu " + std::to_string(given.mtu);
   if (given.lro) host.setup_options += " --lro";
   if (given.allows_no_iommu) host.setup_options += " --no-iommu";
+  if (given.is_dry_run) host.setup_options += " --dry-run";
   return host;
 }
 
@@ -128,6 +130,17 @@ void print_finding(const finding& one, bool as_json) {
   if (!one.fix.empty()) std::printf("%22s%s\n", "fix: ", one.fix.c_str());
 }
 
+/// `wirebird host setup` would also take the NIC from the kernel, so this names only the steps that
+/// the finding needs.
+void replace_setup_with_steps(finding& one) {
+  const std::size_t setup = one.fix.find(setup_words);
+  if (setup == one.fix.npos) return;
+  std::string steps;
+  for (const change& step : one.changes)
+    steps.append(steps.empty() ? "" : "; ").append(command_of(step));
+  one.fix.erase(setup).append(steps.empty() ? "true" : steps);
+}
+
 /// AF_XDP needs neither an IOMMU nor another driver, and huge pages only for `zero_copy`.
 std::vector<finding> findings_for_af_xdp(const system_files& files, settings given) {
   if (given.nics.size() > 1) throw failure("af_xdp: takes one interface", exit_usage);
@@ -141,13 +154,7 @@ std::vector<finding> findings_for_af_xdp(const system_files& files, settings giv
       one = {one.check, result::pass, "AF_XDP needs them only for zero_copy"};
     else if (one.check == "huge_pages" && one.status == result::warn)
       one.status = result::fail;
-    // `wirebird host setup` would also take the NIC from the kernel.
-    const std::size_t setup = one.fix.find("wirebird host setup");
-    if (setup == one.fix.npos) continue;
-    std::string steps;
-    for (const change& step : one.changes)
-      steps.append(steps.empty() ? "" : "; ").append(command_of(step));
-    one.fix.erase(setup).append(steps.empty() ? "true" : steps);
+    replace_setup_with_steps(one);
   }
   if (std::ranges::count(files.list("/sys/class/net"), name) > 0)
     all.push_back({"driver", result::pass, "AF_XDP uses the kernel's driver"});
@@ -164,6 +171,10 @@ std::vector<finding> findings_for_transport(const system_files& files, const set
   std::vector<finding> all = findings_of(host, given);
   if (!given.nics.empty() || std::ranges::any_of(host.nics, &pci_nic::is_in_user_space)) return all;
   for (finding& one : all) {
+    if (one.nic.empty())
+      replace_setup_with_steps(one);
+    else if (one.fix.starts_with(setup_words))
+      one.fix.replace(0, setup_words.size(), "wirebird host check");
     if (one.status != result::fail) continue;
     one.status = result::warn;
     one.detail += " (matters only for --nic pci:)";
@@ -251,8 +262,12 @@ int run_setup(const system_files& files, const settings& given) {
   const std::vector<finding> all = findings_of(host, given);
   std::vector<change> steps;
   for (const finding& one : all) {
-    if (one.status == result::fail && one.changes.empty())
-      throw failure(one.check + ": " + one.detail + "; nothing was changed. First run: " + one.fix);
+    if (one.status == result::fail && one.changes.empty()) {
+      // A dry run suggests no command that changes the machine.
+      const bool may_suggest = !given.is_dry_run || one.fix.starts_with("wirebird host ");
+      throw failure(one.check + ": " + one.detail + "; nothing was changed. First run: " +
+                    (may_suggest ? one.fix : host.check_command()));
+    }
     for (const change& step : one.changes) {
       refuse_if_in_use(files, step, given);
       const auto is_same = [&step](const change& other) { return other.target == step.target; };

@@ -13,10 +13,6 @@ namespace {
 
 constexpr std::size_t workers_max = 64;
 
-bool is_nic(const system_files& files, const std::string& address) {
-  return files.read(pci_path(address) + "/class").starts_with("0x0200");
-}
-
 std::string shared_driver_of(const system_files& files, const pci_nic& nic) {
   if (nic.driver == "mlx4_core" || nic.driver == "mana") return nic.driver;
   return files.read(pci_path(nic.address) + "/vendor") == "0x15b3" ? "mlx5_core" : "";
@@ -111,6 +107,10 @@ pci_nic read_nic(const system_files& files, const std::string& address) {
     nic.receive_queues = static_cast<unsigned>(
         files.list(net + "/" + nic.interfaces.front() + "/queues", "rx-").size());
   return nic;
+}
+
+bool is_nic(const system_files& files, const std::string& address) {
+  return files.read(pci_path(address) + "/class").starts_with("0x0200");
 }
 
 std::vector<pci_nic> find_nics(const system_files& files, const std::vector<std::string>& names) {

@@ -26,6 +26,7 @@ struct pci_nic {
 
 [[nodiscard]] std::string pci_path(const std::string& address);
 [[nodiscard]] std::string driver_of(const system_files&, const std::string& address);
+[[nodiscard]] bool is_nic(const system_files&, const std::string& address);
 [[nodiscard]] pci_nic read_nic(const system_files&, const std::string& address);
 
 /// `names`: PCI addresses or interfaces. Without any, the NICs that are bound for DPDK, or else

@@ -156,18 +156,24 @@ finding check_clock(const machine& host) {
           {{change::kind::write, path, *better}}};
 }
 
+std::string nic_arguments(const cpu_plan& cpus) {
+  const bool are_separate = cpus.devices.size() > 1;
+  std::string words = are_separate ? " --separate" : "";
+  for (const nic_device& device : cpus.devices)
+    for (const std::string& member : device.members)
+      words.append(are_separate && member != device.members.front() ? "+" : " ")
+          .append(shell_word(member));
+  return words;
+}
+
 }  // namespace
 
 std::string machine::setup_command(const std::string& more) const {
-  std::string command = "wirebird host setup" + setup_options + more;
-  if (is_ambiguous) return command + " NIC";
-  const bool are_separate = cpus.devices.size() > 1;
-  if (are_separate) command += " --separate";
-  for (const nic_device& device : cpus.devices)
-    for (const std::string& member : device.members)
-      command.append(are_separate && member != device.members.front() ? "+" : " ")
-          .append(shell_word(member));
-  return command;
+  return "wirebird host setup" + setup_options + more + nic_arguments(cpus);
+}
+
+std::string machine::check_command() const {
+  return "wirebird host check" + setup_options + nic_arguments(cpus);
 }
 
 std::string kernel_parameters_command(const std::string& topic, const std::string& parameters) {

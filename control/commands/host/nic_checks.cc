@@ -38,6 +38,11 @@ finding check_iommu(const machine& host, const pci_nic& nic) {
     if (std::ranges::count(host.nics, other, &pci_nic::address) > 0 || driver.empty() ||
         driver == "vfio-pci" || driver == "pcieport" || driver == "pci-stub")
       continue;
+    // The user has not asked about that NIC, and it may be the only way into the machine.
+    const std::string fix =
+        is_nic(host.files, other)
+            ? host.check_command() + " " + shell_word(other) + "  # both must leave the kernel"
+            : "echo " + shell_word(other) + " >" + shell_word(pci_path(other) + "/driver/unbind");
     return {"iommu", result::fail,
             std::string(group)
                 .append(" also has ")
@@ -45,7 +50,7 @@ finding check_iommu(const machine& host, const pci_nic& nic) {
                 .append(", which ")
                 .append(driver)
                 .append(" uses"),
-            "echo " + shell_word(other) + " >" + shell_word(pci_path(other) + "/driver/unbind")};
+            fix};
   }
   return {"iommu", result::pass, group};
 }

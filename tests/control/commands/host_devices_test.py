@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """The driver and the memory that `wirebird host` chooses for each kind of NIC."""
 
+import json
 import subprocess
 
 from tests import harness
-from tests.control.commands.host_test import INTEL, changed, findings, host, machine
+from tests.control.commands.host_test import INTEL, NVIDIA, changed, findings, host, machine
 from tests.control.commands.recorded_hosts import DEVICES
 
 
@@ -84,6 +85,40 @@ def test_check_fails_only_for_what_the_transport_needs():
         assert 'scaling_governor' in text and 'host setup' not in text and 'iommu' not in text, text
         assert 'fail  huge_pages' in host(tree, 'check', 'af_xdp:veth0,zero_copy', code=1)
         assert 'there is no interface eth9' in host(tree, 'check', 'af_xdp:eth9', code=1)
+
+
+def test_advice_takes_only_the_named_nics_from_the_kernel():
+    def fixes(*words, code=0):
+        lines = host(tree, 'check', '--json', *words, code=code).splitlines()
+        return [one['fix'] for one in map(json.loads, lines) if 'fix' in one]
+
+    with machine() as tree:
+        tree.write('run/irqbalance/socket', '')
+        tree.link('sys/kernel/iommu_groups/20/devices/0000:01:00.0', f'{DEVICES}/0000:01:00.0')
+        assert any(each.startswith(f'wirebird host check {INTEL} 0000:01:00.0 ')
+                   for each in fixes(INTEL, code=1))
+        assert 'unbind' not in str(fixes(INTEL, code=1))
+        assert f'wirebird host setup {INTEL} 0000:01:00.0' in fixes(INTEL, 'eno1', code=1)
+        tree.write('proc/cpuinfo', 'flags\t: fpu hypervisor')
+        (tree.root / DEVICES / '0000:01:00.0/iommu_group').unlink()
+        for is_single in False, True:
+            for other in (INTEL, NVIDIA) if is_single else ():
+                tree.write(f'{DEVICES}/{other}/class', '0x010802')
+            found = fixes()
+            assert not any('host setup' in each or 'bind' in each for each in found), found
+            assert any('>/proc/irq/40/smp_affinity_list' in each for each in found), found
+            assert {'wirebird host check 0000:01:00.0',
+                    'wirebird host check --no-iommu 0000:01:00.0'} <= set(found), found
+
+
+def test_a_dry_run_suggests_no_command_that_changes_the_machine():
+    with machine() as tree:
+        (tree.root / DEVICES / INTEL / 'iommu_group').unlink()
+        for flags, advice in (('fpu', f'check --dry-run {INTEL}'),
+                              ('fpu hypervisor', f'setup --dry-run --no-iommu {INTEL}')):
+            tree.write('proc/cpuinfo', 'flags\t: ' + flags)
+            refusal = host(tree, 'setup', '--dry-run', INTEL, code=1)
+            assert refusal.endswith(f'First run: wirebird host {advice}\n'), refusal
 
 
 if __name__ == '__main__':
