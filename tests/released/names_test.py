@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """Every name that a release offered is still offered.
 
-COMMIT.txt beside this file lists the names of one release: flags, commands with their flags, file
-options, metrics, label values, and the JSON keys of each endpoint. Lines are never removed. The
-keys below `drops` in /workerz appear only after a drop; the labels of wirebird_drops_total come
+Each line of names.txt has the release that added a name, and that name: a flag, a command or its
+flag, a file option, a metric, a label value, or a JSON key of an endpoint. Lines are never removed.
+The keys below `drops` in /workerz appear only after a drop; the labels of wirebird_drops_total come
 from the same table and stand for them. The keys of rows that show only recent traffic or events are
 not listed."""
 
@@ -15,15 +15,15 @@ import sys
 
 from tests import harness as server
 from tests.released import metric_list, surface
+from tests.released.names import releases_by_name
 
 HERE = pathlib.Path(__file__).resolve().parent
 METRIC_LIST = HERE.parents[1] / 'docs/metrics.md'
 
 
 def released(*kinds):
-    lines = {line for file in HERE.glob('*.txt') for line in file.read_text().splitlines()}
-    names = {line for line in lines if line.startswith(kinds)}
-    assert names, f'the lists have no names of the kinds {kinds}'
+    names = {name for name in releases_by_name() if name.startswith(kinds)}
+    assert names, f'the list has no names of the kinds {kinds}'
     return names
 
 

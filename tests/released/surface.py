@@ -1,6 +1,6 @@
 """Lists the names that users' programs can depend on, as the server under test offers them.
 
-Each name is one line of text, in the format of the lists beside this file."""
+Each name is one line of text, as it follows the release in names.txt."""
 
 import contextlib
 import http.client
