@@ -164,7 +164,7 @@ def test_the_cluster_behind_a_gateway_applies_the_suffix():
     collect(sticky, 0)
 
 
-def lose_nothing_beside(other):
+def lose_nothing_beside(other, has_policies=False):
     ours, theirs = servers = cluster([WIREBIRD, other], USERS, workers=3)
     publishers = [each.client('app') for each in 2 * servers]
     local = join(servers, 'q~local', 'app', 'near')
@@ -179,9 +179,12 @@ def lose_nothing_beside(other):
     publish(publishers[::2], SUBJECTS)
     for members in groups:
         collect(members, 2 * len(SUBJECTS))
-    spread(publishers[1::2], groups[0])
-    ours.wait_for_line(WARNING)
-    expect(ours.read_log().count(WARNING), 1)
+    shares = spread(publishers[1::2], groups[0])
+    if has_policies:
+        assert is_sticky(shares)
+    else:
+        ours.wait_for_line(WARNING)
+    expect(ours.read_log().count(WARNING), int(not has_policies))
 
 
 def test_nothing_is_lost_beside_nats_server():

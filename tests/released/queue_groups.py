@@ -1,10 +1,11 @@
-"""Queue groups beside release e91fa673, which has neither policies nor long lines.
+"""Queue groups beside a release. Before c0c02337, it has neither policies nor long lines.
 
     WIREBIRD_RELEASE=BINARY python3 -m tests.released.queue_groups
 """
 
 import os
 
+from tests.compatibility.probes import is_valid
 from tests.harness import main
 from tests.links.many_groups_test import LONG_LINE, pair, serve_all
 from tests.links.pairs import KINDS
@@ -12,7 +13,8 @@ from tests.links.queue_policies_test import lose_nothing_beside
 
 
 def test_policies_lose_nothing():
-    lose_nothing_beside(os.environ['WIREBIRD_RELEASE'])
+    release = os.environ['WIREBIRD_RELEASE']
+    lose_nothing_beside(release, has_policies=is_valid(release, 'local_queue_groups: true'))
 
 
 def test_all_groups_are_served_and_plain_subscriptions_once():

@@ -49,7 +49,7 @@ fresh() {
 
 # The clone of the release and its build are kept, so a second run only compiles today's changes.
 released() {
-  local last_release=e91fa673 commit clone
+  local last_release=c0c02337 commit clone
   commit=$(git rev-parse --verify "${names[0]:-$last_release}^{commit}") || exit 2
   clone=build/released/${commit:0:8}
   [[ -d $clone ]] || git clone --quiet --shared --no-checkout . "$clone" || exit 1
