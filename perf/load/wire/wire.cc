@@ -40,7 +40,7 @@ void wire::configure(client::connect_settings settings, std::shared_ptr<client::
   settings_ = std::move(settings);
   settings_.name = "wirebird-bench";
   settings_.profile = {.language = "c++",
-                       .version = "0.4.0",
+                       .version = "0.5.0",
                        .takes_cluster_updates = false,
                        .takes_no_responders = false};
   stack_ = std::move(stack);
