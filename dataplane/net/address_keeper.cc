@@ -101,7 +101,8 @@ void address_keeper::on_discovery(const ipv6_packet& packet, const mac_address& 
       }
       break;
     case icmpv6_type::router_advertisement:
-      plan_.offer_router(sender, message->preference, message->lifetime, now);
+      if (plan_.learns_router())
+        routers_.on_advertisement(sender, message->preference, message->lifetime, now);
       if (message->mac) remember(sender, mac, now);
       break;
     default:

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/timer_wheel.hh"
+#include "dataplane/net/router_watch.hh"
 #include "dataplane/net/transmitter.hh"
 
 #include <array>
@@ -51,6 +52,7 @@ class address_keeper final : private timer {
   transmitter& out_;
   timer_wheel& timers_;
   counters& counts_;
+  router_watch routers_{plan_.routers(), out_.table(), timers_};
   rate_limit reports_{listener_reports};
   std::array<instant, addresses_max> next_defence_{};  ///< in the order of the plan
   std::atomic<std::uint64_t> conflict_{0};  ///< the claimant's octets, and a place in the plan

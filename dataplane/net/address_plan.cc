@@ -193,7 +193,8 @@ const ip_address* address_plan::next_hop(const ip_address& destination,
   }
   if (network_of(destination) != nullptr) return &destination;
   if (const auto& gateway = gateway_for(destination)) return &*gateway;
-  return !destination.is_v4() && now < router_.until ? &router_.address : nullptr;
+  const advertised_router* const router = destination.is_v4() ? nullptr : routers_.best(now);
+  return router != nullptr ? &router->address : nullptr;
 }
 
 std::optional<ip_address> address_plan::source_for(const ip_address& peer) const noexcept {
@@ -216,15 +217,6 @@ std::optional<ip_address> address_plan::source_for(const ip_address& peer) const
 
 bool address_plan::learns_router() const noexcept {
   return !gateway_v6_ && is_member_of(all_nodes);
-}
-
-void address_plan::offer_router(const ip_address& address, int preference, duration lifetime,
-                                instant now) noexcept {
-  const bool is_better = now >= router_.until || preference >= router_.preference;
-  if (address == router_.address || (lifetime > duration::zero() && is_better)) {
-    router_ = {address, preference, now + lifetime};
-    ++version_;
-  }
 }
 
 }  // namespace wirebird::net

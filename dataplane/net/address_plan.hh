@@ -3,6 +3,7 @@
 #include "dataplane/base/address.hh"
 #include "dataplane/base/static_route.hh"
 #include "dataplane/base/time.hh"
+#include "dataplane/net/router_list.hh"
 
 #include <cstdint>
 #include <optional>
@@ -69,10 +70,11 @@ class address_plan {
   [[nodiscard]] const ip_address* next_hop(const ip_address& destination,
                                            instant now) const noexcept;
   /// Grows whenever next_hop() may give other results, except by the passing of time.
-  [[nodiscard]] std::uint64_t version() const noexcept { return version_; }
+  [[nodiscard]] std::uint64_t version() const noexcept { return routers_.version(); }
   /// returns: when the next route expires.
   [[nodiscard]] instant routes_valid_until(instant now) const noexcept {
-    return now < router_.until ? router_.until : never;
+    const advertised_router* const router = routers_.best(now);
+    return router != nullptr ? router->until : never;
   }
   /// Our address in the network of the peer, else in that of its gateway, else the most similar one
   /// of its family; never a balancer's.
@@ -80,16 +82,10 @@ class address_plan {
 
   /// Whether the gateway of IPv6 has to come from router advertisements.
   [[nodiscard]] bool learns_router() const noexcept;
-  /// A router offers itself for `lifetime` (RFC 4861 6.3.4). It replaces one that is not preferred.
-  void offer_router(const ip_address&, int preference, duration lifetime, instant now) noexcept;
+  [[nodiscard]] router_list& routers() noexcept { return routers_; }
+  [[nodiscard]] const router_list& routers() const noexcept { return routers_; }
 
  private:
-  struct advertised_router {
-    ip_address address;
-    int preference = 0;
-    instant until = instant::min();
-  };
-
   [[nodiscard]] const local_address* network_of(const ip_address&) const noexcept;
   [[nodiscard]] const std::optional<ip_address>& gateway_for(const ip_address& to) const noexcept {
     return to.is_v4() ? gateway_v4_ : gateway_v6_;
@@ -99,8 +95,7 @@ class address_plan {
   std::vector<static_route> routes_;  ///< by family, the longest prefix first, then by address
   std::optional<ip_address> gateway_v4_;
   std::optional<ip_address> gateway_v6_;
-  advertised_router router_;
-  std::uint64_t version_ = 0;
+  router_list routers_;
 };
 
 }  // namespace wirebird::net

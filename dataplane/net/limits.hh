@@ -73,6 +73,12 @@ inline constexpr unsigned arp_requests_max = 3;
 /// Packets to an unreachable neighbour are dropped without asking for this long.
 inline constexpr duration unreachable_for = std::chrono::seconds(3);
 
+/// IPv6 routers that are remembered. RFC 4861 6.3.4 asks for at least two.
+inline constexpr std::size_t routers_max = 8;
+/// With several routers, each is asked again this long after its last answer or failure. Three
+/// unicast and three multicast requests follow, so a failure is known within 20 s.
+inline constexpr duration router_fresh_for = std::chrono::seconds(10);
+
 /// Events per second, and how many may come at once after a pause.
 struct rate {
   std::uint32_t per_second;

@@ -141,13 +141,36 @@ void neighbours::resolve(const ip_address& address, frame&& packet, instant now,
       return;
     }
     if (entry == nullptr) entry = &insert(address);
-    entry->resolved_for = use;
-    entry->state = state::resolving;
-    entry->requests = 0;
-    ask(*entry, broadcast_mac, now);
+    start_resolving(*entry, use, now);
   }
   if (use == neighbour_use::connection) protect(*entry, now);
   enqueue(*entry, std::move(packet), use);
+}
+
+std::optional<bool> neighbours::check_reachability(const ip_address& address, duration fresh_for,
+                                                   instant now) noexcept {
+  neighbour* entry = lookup(address);
+  if (entry == nullptr) {
+    entry = &insert(address);
+    start_resolving(*entry, neighbour_use::connection, now);
+  }
+  protect(*entry, now);
+  if (entry->state != state::reachable && entry->state != state::unreachable) return std::nullopt;
+  if (now - entry->since < fresh_for) return entry->state == state::reachable;
+  if (entry->state == state::unreachable) {
+    start_resolving(*entry, neighbour_use::connection, now);
+    return false;
+  }
+  entry->state = state::probing;
+  ask(*entry, entry->mac, now);
+  return std::nullopt;
+}
+
+void neighbours::start_resolving(neighbour& entry, neighbour_use use, instant now) noexcept {
+  entry.resolved_for = use;
+  entry.state = state::resolving;
+  entry.requests = 0;
+  ask(entry, broadcast_mac, now);
 }
 
 void neighbours::ask(neighbour& entry, const mac_address& at, instant now) noexcept {

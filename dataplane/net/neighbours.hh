@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <optional>
 #include <vector>
 
 namespace wirebird::net {
@@ -68,6 +69,10 @@ class neighbours {
   /// for.
   void resolve(const ip_address&, frame&& packet, instant now,
                neighbour_use = neighbour_use::transient) noexcept;
+  /// Asks a neighbour whose last answer or failure is older than `fresh_for`, although no packet is
+  /// for it. returns: whether it answers; nothing while a request is open.
+  [[nodiscard]] std::optional<bool> check_reachability(const ip_address&, duration fresh_for,
+                                                       instant now) noexcept;
 
   /// A host says where it is: refreshes what is known of it and sends what waits (RFC 826's
   /// merge). returns: false when the host is unknown; nothing happened then.
@@ -128,6 +133,7 @@ class neighbours {
     return use == neighbour_use::connection ? connection_resolutions_ : transient_resolutions_;
   }
 
+  void start_resolving(neighbour&, neighbour_use, instant now) noexcept;
   void ask(neighbour&, const mac_address&, instant now) noexcept;
   void confirm(neighbour&, const mac_address&, instant now) noexcept;
   void on_deadline(neighbour&, instant now) noexcept;

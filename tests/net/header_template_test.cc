@@ -143,6 +143,8 @@ TEST_F(header_templates, follow_an_ipv6_router_that_is_replaced_withdrawn_or_exp
   router_offers("fe80::2", peer_mac, 30);
   EXPECT_EQ(hop_to(far), of(peer_mac));
   router_offers("fe80::2", peer_mac, 0);
+  EXPECT_EQ(hop_to(far), of(gateway_mac));
+  router_offers("fe80::1", gateway_mac, 0);
   EXPECT_EQ(hop_to(far), routers);
   router_offers("fe80::1", gateway_mac, 5);
   advance(5s - 1ms);

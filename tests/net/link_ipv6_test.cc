@@ -122,8 +122,6 @@ TEST_F(link_ipv6, router_is_learnt_preferred_withdrawn_and_forgotten) {
   EXPECT_EQ(hop_to(far), "fe80::1");
   EXPECT_EQ(hop_to("192.0.2.1"), "");
   router_offers("fe80::1", 0, 0);
-  EXPECT_EQ(hop_to(far), "");
-  router_offers("fe80::2", 0x18, 30);
   EXPECT_EQ(hop_to(far), "fe80::2");
   advance(30s);
   EXPECT_EQ(hop_to(far), "");
