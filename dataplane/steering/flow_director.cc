@@ -72,15 +72,10 @@ direction flow_director::of(byte_view frame) const noexcept {
   const byte_view packet = frame.subspan(net::ethernet_header_bytes);
   if (ethernet->type() == net::ethernet_type::ipv4) return of_ipv4(packet);
   if (ethernet->type() == net::ethernet_type::ipv6) return of_ipv6(packet);
-  if (ethernet->type() == net::ethernet_type::arp) return of_arp(packet);
+  // Whatever its target, an ARP packet updates what is known of its sender (RFC 826).
+  if (ethernet->type() == net::ethernet_type::arp && net::arp_view::of(packet))
+    return {direction::kind::everyone, 0};
   return {};
-}
-
-direction flow_director::of_arp(byte_view packet) const noexcept {
-  const auto arp = net::arp_view::of(packet);
-  const bool concerns_us =
-      arp && (is_ours(ip_address::from_v4(arp->target())) || arp->target() == arp->sender());
-  return {concerns_us ? direction::kind::everyone : direction::kind::here, 0};
 }
 
 direction flow_director::of_ipv4(byte_view packet) const noexcept {

@@ -57,13 +57,12 @@ class flow_director {
     return worker_of(hash_of(remote, local));
   }
   /// Of a whole Ethernet frame. TCP goes to its connection's worker; so does an ICMP error, by the
-  /// segment that it quotes. ARP and neighbour discovery that concern us are for all workers. What
-  /// cannot be read, or is not for us, is dropped with a counted reason wherever it is. Constant
-  /// time.
+  /// segment that it quotes. ARP, and neighbour discovery that concerns us, are for all workers.
+  /// What cannot be read, or is not for us, is dropped with a counted reason wherever it is.
+  /// Constant time.
   [[nodiscard]] direction of(byte_view frame) const noexcept;
 
  private:
-  [[nodiscard]] direction of_arp(byte_view packet) const noexcept;
   [[nodiscard]] direction of_ipv4(byte_view packet) const noexcept;
   [[nodiscard]] direction of_ipv6(byte_view packet) const noexcept;
   [[nodiscard]] direction of_tcp(const ip_address& from, const ip_address& to,

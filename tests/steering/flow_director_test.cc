@@ -49,10 +49,11 @@ TEST_F(directing, connections_to_every_port_are_spread) {
   }
 }
 
-TEST_F(directing, arp_about_us_and_announcements_are_for_everyone) {
+TEST_F(directing, arp_is_for_everyone_whatever_its_target) {
   EXPECT_EQ(director.of(who_has("10.0.0.1")).to, direction::kind::everyone);
   EXPECT_EQ(director.of(who_has("10.0.0.2")).to, direction::kind::everyone) << "an announcement";
-  EXPECT_EQ(director.of(who_has("10.0.0.3")).to, direction::kind::here);
+  for (const char* const target : {"10.0.0.3", "0.0.0.0", "255.255.255.255"})
+    EXPECT_EQ(director.of(who_has(target)).to, direction::kind::everyone) << target;
 }
 
 TEST_F(directing, what_belongs_to_no_connection_stays) {
