@@ -8,6 +8,12 @@
 
 namespace wirebird::net {
 
+namespace {
+
+constexpr std::uint8_t udp_number = 17;
+
+}  // namespace
+
 void icmp_responder::on_icmp(frame&& message, const known_path& back, instant now) noexcept {
   const auto view = icmp_view::of(message.bytes());
   // The port's marks speak of TCP; over ICMP they promise nothing.
@@ -41,21 +47,38 @@ void icmp_responder::answer_echo(frame&& message, std::uint8_t reply_type, const
   out_.send_icmp(std::move(message), back);
 }
 
-// RFC 1122 3.2.2.1, RFC 4443 3.1. What fits of the packet becomes the quote. UDP is answered as by
-// a host without an open port: traceroute and resolvers wait for that.
+// RFC 1122 3.2.2.1. UDP is answered as by a host without an open port: traceroute and resolvers
+// wait for that.
 void icmp_responder::refuse(frame&& packet, std::uint8_t protocol, const known_path& back,
                             instant now) noexcept {
+  send_error(std::move(packet),
+             {static_cast<std::uint8_t>(icmp_type::destination_unreachable),
+              protocol == udp_number ? icmp_port_unreachable : icmp_protocol_unreachable},
+             back, now);
+}
+
+// RFC 4443 3.1 and 3.4, RFC 8200 4.
+void icmp_responder::refuse(frame&& packet, const ipv6_packet& ip, const known_path& back,
+                            instant now) noexcept {
+  if (ip.protocol == ipv6_no_next_header) return counts_.ipv6_protocol_unknown.add();
+  icmp_header header{static_cast<std::uint8_t>(icmpv6_type::destination_unreachable),
+                     icmpv6_port_unreachable};
+  if (ip.protocol != udp_number) {
+    header = {static_cast<std::uint8_t>(icmpv6_type::parameter_problem),
+              icmpv6_next_header_unknown};
+    store_be32(header.data() + 4, ip.protocol_offset);
+  }
+  send_error(std::move(packet), header, back, now);
+}
+
+// What fits of the packet becomes the quote.
+void icmp_responder::send_error(frame&& packet, const icmp_header& header, const known_path& back,
+                                instant now) noexcept {
   constexpr std::uint32_t in_front = icmp_header_bytes + ipv6_header_bytes + ethernet_header_bytes;
-  constexpr std::uint8_t udp = 17;
-  const bool is_v4 = back.ours.is_v4();
-  if ((!is_v4 && protocol != udp) || packet.headroom() < in_front || !errors_.allow(now))
-    return (is_v4 ? counts_.ipv4_protocol_unknown : counts_.ipv6_protocol_unknown).add();
+  if (packet.headroom() < in_front || !errors_.allow(now))
+    return (back.ours.is_v4() ? counts_.ipv4_protocol_unknown : counts_.ipv6_protocol_unknown)
+        .add();
   counts_.icmp_unreachables_sent.add();
-  std::array<std::uint8_t, icmp_header_bytes> header{
-      static_cast<std::uint8_t>(icmpv6_type::destination_unreachable), icmpv6_port_unreachable};
-  if (is_v4)
-    header = {static_cast<std::uint8_t>(icmp_type::destination_unreachable),
-              protocol == udp ? icmp_port_unreachable : icmp_protocol_unreachable};
   packet.truncate(std::min(packet.size(), icmp_quote_bytes_max));
   std::ranges::copy(header, packet.prepend(icmp_header_bytes).begin());
   out_.send_icmp(std::move(packet), back);

@@ -1,9 +1,11 @@
 #pragma once
 
 #include "dataplane/base/path_error.hh"
+#include "dataplane/net/formats/icmp.hh"
 #include "dataplane/net/rate_limit.hh"
 #include "dataplane/net/transmitter.hh"
 
+#include <array>
 #include <cstdint>
 #include <optional>
 
@@ -23,11 +25,16 @@ class icmp_responder {
   void on_icmp(frame&&, const known_path& back, instant now) noexcept;
   /// Likewise; `packet` looks into the frame. requires: a whole header, and the right checksum.
   void on_icmpv6(frame&&, const ipv6_packet& packet, const known_path& back, instant now) noexcept;
-  /// The frame holds an IP packet that carries `protocol`.
+  /// The frame holds an IPv4 packet that carries `protocol`.
   void refuse(frame&&, std::uint8_t protocol, const known_path& back, instant now) noexcept;
+  /// The frame holds this IPv6 packet.
+  void refuse(frame&&, const ipv6_packet&, const known_path& back, instant now) noexcept;
 
  private:
+  using icmp_header = std::array<std::uint8_t, icmp_header_bytes>;
+
   void answer_echo(frame&&, std::uint8_t reply_type, const known_path& back, instant now) noexcept;
+  void send_error(frame&& packet, const icmp_header&, const known_path& back, instant now) noexcept;
   void report(const std::optional<path_error>&, const known_path& back, instant now) noexcept;
 
   transmitter& out_;

@@ -163,7 +163,7 @@ std::optional<datagram> link::receive_ipv6(frame& packet, const ethernet_view& e
       packet.trim_front(header_bytes);
       icmp_.on_icmpv6(std::move(packet), *ip, {ours, source, ethernet.source()}, now);
       break;
-    default: icmp_.refuse(std::move(packet), ip->protocol, {ours, source, ethernet.source()}, now);
+    default: icmp_.refuse(std::move(packet), *ip, {ours, source, ethernet.source()}, now);
   }
   return std::nullopt;
 }

@@ -186,6 +186,16 @@ TEST_F(link_ipv6, echo_and_udp_are_answered) {
   EXPECT_EQ(feed(in(udp)), frames_seen{out(icmpv6(us, peer, hex("0104 0000 00000000") + udp, 64))});
 }
 
+TEST_F(link_ipv6, unknown_protocol_is_answered_with_the_place_of_its_number) {
+  const packet_bytes plain = ipv6(peer, us, 253, packet_bytes(8));
+  EXPECT_EQ(feed(in(plain)),
+            frames_seen{out(icmpv6(us, peer, hex("0401 0000 00000006") + plain, 64))});
+  const packet_bytes extended = ipv6(peer, us, 0, hex("3c00 010400000000 fd00 010400000000"));
+  EXPECT_EQ(feed(in(extended)),
+            frames_seen{out(icmpv6(us, peer, hex("0401 0000 00000030") + extended, 64))});
+  EXPECT_EQ(dropped(in(ipv6(peer, us, net::ipv6_no_next_header, {}))), "ipv6_protocol_unknown");
+}
+
 TEST_F(link_ipv6, packet_too_big_reaches_tcp_unless_it_is_below_the_least_mtu) {
   const packet_bytes quoted = ipv6(us, peer, 6, hex("107e 9c40 01020304"));
   for (const std::uint32_t mtu : {1279U, 1280U})

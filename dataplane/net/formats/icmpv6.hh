@@ -28,6 +28,8 @@ enum class icmpv6_type : std::uint8_t {
 };
 
 inline constexpr std::uint8_t icmpv6_port_unreachable = 4;
+/// A code of parameter_problem (RFC 4443 3.4).
+inline constexpr std::uint8_t icmpv6_next_header_unknown = 1;
 /// RFC 4861 3.1: a message that has this hop limit has passed no router.
 inline constexpr std::uint8_t discovery_hop_limit = 255;
 /// Flags of a neighbour advertisement (RFC 4861 4.4).

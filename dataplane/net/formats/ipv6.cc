@@ -90,8 +90,10 @@ std::optional<ipv6_packet> parse_quoted_ipv6(byte_view bytes) noexcept {
       .protocol = at[6],
       .payload = bytes.subspan(ipv6_header_bytes)};
   if (packet.header.source.is_v4() || packet.header.destination.is_v4()) return std::nullopt;
-  for (unsigned count = 0; is_extension(packet.protocol) && !packet.has_fragment_header; ++count)
+  for (unsigned count = 0; is_extension(packet.protocol) && !packet.has_fragment_header; ++count) {
+    packet.protocol_offset = static_cast<std::uint32_t>(bytes.size() - packet.payload.size());
     if (count == ipv6_extensions_max || !skip_extension(packet)) return std::nullopt;
+  }
   return packet;
 }
 

@@ -16,6 +16,7 @@ inline constexpr std::uint32_t ipv6_mtu_min = 1280;
 inline constexpr unsigned ipv6_extensions_max = 4;
 inline constexpr unsigned ipv6_options_max = 8;
 inline constexpr std::uint8_t ipv6_hop_by_hop = 0;
+inline constexpr std::uint8_t ipv6_no_next_header = 59;
 
 inline constexpr ip_address all_nodes{{0xff, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}};
 inline constexpr ip_address all_routers{{0xff, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 2}};
@@ -58,6 +59,7 @@ struct ipv6_packet {
   bool more_fragments = false;
   std::uint16_t fragment_offset = 0;  ///< bytes
   std::uint32_t identification = 0;
+  std::uint32_t protocol_offset = 6;  ///< of the field that names `protocol`
 };
 
 /// returns: nothing unless the bytes hold a whole packet that a host may accept. That excludes
