@@ -1,6 +1,8 @@
 #include "dataplane/net/icmp_responder.hh"
 
+#include "dataplane/base/checksum.hh"
 #include "dataplane/net/formats/icmp.hh"
+#include "dataplane/net/formats/ipv4.hh"
 
 #include <algorithm>
 #include <array>
@@ -45,6 +47,36 @@ void icmp_responder::answer_echo(frame&& message, std::uint8_t reply_type, const
   message.writable()[0] = reply_type;
   message.writable()[1] = 0;
   out_.send_icmp(std::move(message), back);
+}
+
+bool icmp_responder::answer_reassembled_echo(ip_protocol protocol, byte_view message,
+                                             const known_path& back, instant now) noexcept {
+  const bool is_v4 = back.ours.is_v4();
+  const auto request = is_v4 ? static_cast<std::uint8_t>(icmp_type::echo_request)
+                             : static_cast<std::uint8_t>(icmpv6_type::echo_request);
+  if (protocol != (is_v4 ? ip_protocol::icmp : ip_protocol::icmpv6) ||
+      message.size() < icmp_header_bytes || message[0] != request)
+    return false;
+  const auto size = static_cast<std::uint32_t>(message.size());
+  // The sum of a pseudo header is the same in both directions.
+  const std::uint64_t seed =
+      is_v4 ? 0
+            : checksum_pseudo_header(back.ours, back.theirs, static_cast<std::uint8_t>(protocol),
+                                     size);
+  if (checksum_finish(checksum_add(seed, message)) != 0 ||
+      (is_v4 && size + ipv4_header_bytes > reassembled_bytes_max)) {
+    counts_.icmp_malformed.add();
+  } else if (!echoes_.allow(now, out_.fragments_for(size, is_v4))) {
+    counts_.icmp_echo_rate_limited.add();
+  } else {
+    counts_.icmp_echoes_answered.add();
+    std::array<std::uint8_t, 4> front{is_v4 ? static_cast<std::uint8_t>(icmp_type::echo_reply)
+                                            : static_cast<std::uint8_t>(icmpv6_type::echo_reply)};
+    const byte_view rest = message.subspan(front.size());
+    store_be16(front.data() + 2, checksum_finish(checksum_add(checksum_add(seed, front), rest)));
+    out_.send_icmp_in_fragments(front, rest, back);
+  }
+  return true;
 }
 
 // RFC 1122 3.2.2.1. UDP is answered as by a host without an open port: traceroute and resolvers

@@ -25,6 +25,10 @@ class icmp_responder {
   void on_icmp(frame&&, const known_path& back, instant now) noexcept;
   /// Likewise; `packet` looks into the frame. requires: a whole header, and the right checksum.
   void on_icmpv6(frame&&, const ipv6_packet& packet, const known_path& back, instant now) noexcept;
+  /// Answers in new frames, and in fragments where needed. returns: false, with nothing counted,
+  /// if the message is no echo request.
+  [[nodiscard]] bool answer_reassembled_echo(ip_protocol, byte_view message, const known_path& back,
+                                             instant now) noexcept;
   /// The frame holds an IPv4 packet that carries `protocol`.
   void refuse(frame&&, std::uint8_t protocol, const known_path& back, instant now) noexcept;
   /// The frame holds this IPv6 packet.

@@ -42,6 +42,9 @@ inline constexpr std::size_t addresses_max = 16;
 /// Packets whose fragments are collected at one time: 64 times the MTU. A router sends the
 /// fragments of one packet back to back, so few are in use.
 inline constexpr std::size_t reassemblies_max = 64;
+/// The same for ICMP, whose echo requests may have any size that IP allows: 256 KiB.
+inline constexpr std::size_t icmp_reassemblies_max = 4;
+inline constexpr std::uint32_t reassembled_bytes_max = 65'535;
 /// After this time TCP has sent the segment again.
 inline constexpr duration reassembly_time_max = std::chrono::seconds(3);
 
@@ -90,7 +93,7 @@ inline constexpr rate arp_resolutions{500, 1024};
 /// packets, nor overflow the receive ring with the answers. All answers arrive on one ring, so the
 /// workers of a NIC share this rate.
 inline constexpr rate neighbour_probes{1000, 128};
-/// Echo requests answered: any monitoring, no flood.
+/// Packets of echo replies: any monitoring, no flood.
 inline constexpr rate icmp_echoes{1000, 200};
 /// ICMP errors sent (RFC 1812 4.3.2.8).
 inline constexpr rate icmp_errors{100, 20};

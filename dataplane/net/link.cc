@@ -176,8 +176,11 @@ std::optional<datagram> link::receive_fragment(const fragment& piece, const ethe
   if (protocol != ip_protocol::tcp && protocol != ip_protocol::icmp &&
       protocol != ip_protocol::icmpv6)
     return ends_as(counts_.fragments_refused);
-  const auto [payload, is_marked] = fragments_.add(piece, now);
+  const auto [payload, is_marked] =
+      (protocol == ip_protocol::tcp ? tcp_fragments_ : icmp_fragments_).add(piece, now);
   if (payload.empty()) return std::nullopt;
+  const known_path back{piece.key.destination, piece.key.source, ethernet.source()};
+  if (icmp_.answer_reassembled_echo(protocol, payload, back, now)) return std::nullopt;
   datagram whole{piece.key.source, piece.key.destination, protocol, out_.new_frame()};
   if (!whole.payload || whole.payload.tailroom() < payload.size())
     return ends_as(counts_.fragments_refused);

@@ -116,7 +116,9 @@ class link final : public datagram_sink, public datagram_source {
   transmitter out_;
   address_keeper keeper_;
   icmp_responder icmp_{out_, counts_};
-  reassembly fragments_{out_.mtu(), counts_};
+  /// Our MSS allows no segment above the MTU.
+  reassembly tcp_fragments_{reassemblies_max, out_.mtu(), counts_};
+  reassembly icmp_fragments_{icmp_reassemblies_max, reassembled_bytes_max, counts_};
   frame_steering* steering_ = nullptr;
   std::optional<lease_keeper> lease_;
 };

@@ -14,16 +14,16 @@ class rate_limit {
         credit_max_(cost_ * of.burst),
         credit_(credit_max_) {}
 
-  /// returns: whether one more event may happen now; if so it is taken from the bucket.
-  [[nodiscard]] bool allow(instant now) noexcept {
+  /// returns: whether so many more events may happen now; if so they are taken from the bucket.
+  [[nodiscard]] bool allow(instant now, std::uint32_t events = 1) noexcept {
     if (now > last_) {
       // A long pause fills the bucket; the difference is not formed where it could overflow.
       credit_ =
           now - credit_max_ >= last_ ? credit_max_ : std::min(credit_max_, credit_ + (now - last_));
       last_ = now;
     }
-    if (credit_ < cost_) return false;
-    credit_ -= cost_;
+    if (credit_ < cost_ * events) return false;
+    credit_ -= cost_ * events;
     return true;
   }
   /// Returns the token of an earlier event to the bucket.

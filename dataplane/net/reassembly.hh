@@ -8,6 +8,7 @@
 #include <bitset>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <vector>
 
 namespace wirebird::net {
@@ -37,13 +38,13 @@ struct reassembled {
 
 /// Puts the fragments of IPv4 and IPv6 packets together, in memory of its own: it keeps no frame.
 ///
-/// Each new packet takes the next of reassemblies_max places, in a circle. So a packet that has
+/// Each new packet takes the next of a fixed number of places, in a circle. So a packet that has
 /// lost a fragment is gone long before its identification comes again (RFC 4963). Fragments that
 /// contradict each other drop their packet (RFC 5722). Part of a link, on its worker.
 class reassembly {
  public:
-  /// `mtu`: no larger payload is taken; our MSS allows none. At most mtu_max. `counts` outlives it.
-  reassembly(std::uint32_t mtu, counters& counts);
+  /// `bytes_max`: no larger payload is taken; at most reassembled_bytes_max. `counts` outlives it.
+  reassembly(std::size_t places, std::uint32_t bytes_max, counters& counts);
 
   /// returns: the payload of the packet that this fragment completes, valid until the next call.
   /// Else no bytes; then the fragment is counted as kept or refused.
@@ -52,7 +53,7 @@ class reassembly {
  private:
   /// Offsets count in these.
   static constexpr std::size_t block_bytes = 8;
-  using block_set = std::bitset<mtu_max / block_bytes + 1>;
+  using block_set = std::bitset<reassembled_bytes_max / block_bytes + 1>;
 
   struct partial_packet {
     /// returns: false when the fragment contradicts those that came before.
@@ -65,12 +66,13 @@ class reassembly {
     bool has_last = false;
     bool is_marked = false;
     block_set blocks;
-    std::vector<std::uint8_t> bytes;
+    std::unique_ptr<std::uint8_t[]> bytes;  ///< not initialised, so unused pages cost nothing
   };
 
   [[nodiscard]] partial_packet& place_of(const fragment_key&, instant now) noexcept;
 
   counters& counts_;
+  std::uint32_t bytes_max_;
   std::vector<partial_packet> packets_;
   std::size_t newest_ = 0;
 };

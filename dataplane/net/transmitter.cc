@@ -49,6 +49,35 @@ void emit_ip(const datagram& packet, std::uint16_t size, std::uint16_t identific
   emit(header, into, checksum);
 }
 
+/// RFC 791 3.2, RFC 8200 4.5. A whole IPv6 packet gets no fragment header (RFC 8021).
+void prepend_icmp_fragment_headers(frame& packet, const known_path& path,
+                                   std::uint16_t identification, std::uint32_t offset,
+                                   bool has_more) noexcept {
+  if (path.ours.is_v4()) {
+    const ipv4_header header{
+        .total_bytes = static_cast<std::uint16_t>(packet.size() + ipv4_header_bytes),
+        .identification = identification,
+        .more_fragments = has_more,
+        .fragment_offset = static_cast<std::uint16_t>(offset / 8),
+        .ttl = ipv4_ttl,
+        .protocol = static_cast<std::uint8_t>(ip_protocol::icmp),
+        .source = path.ours.v4(),
+        .destination = path.theirs.v4()};
+    return emit(header, packet.prepend(ipv4_header_bytes));
+  }
+  ipv6_header header{path.ours, path.theirs, 0, static_cast<std::uint8_t>(ip_protocol::icmpv6),
+                     ipv4_ttl};
+  if (offset > 0 || has_more) {
+    std::uint8_t* const at = packet.prepend(ipv6_fragment_header_bytes).data();
+    at[0] = std::exchange(header.next_header, ipv6_fragment_header);
+    at[1] = 0;
+    store_be16(at + 2, static_cast<std::uint16_t>(offset | (has_more ? 1U : 0U)));
+    store_be32(at + 4, identification);
+  }
+  header.payload_bytes = static_cast<std::uint16_t>(packet.size());
+  emit(header, packet.prepend(ipv6_header_bytes));
+}
+
 /// Copies a template in front of the payload. returns: the IP header.
 template <std::uint32_t IpHeaderBytes>
 std::uint8_t* prepend_template(const header_template& headers, frame& payload) noexcept {
@@ -161,6 +190,31 @@ void transmitter::send_icmp(frame&& message, const known_path& path) noexcept {
     finish_icmpv6(packet.payload.writable(), path.ours, path.theirs);
   prepend_ip(packet, identification_++);
   transmit(std::move(packet.payload), path.mac);
+}
+
+// The path's MTU is unknown. Routers may split IPv4 fragments further, but not those of IPv6.
+std::uint32_t transmitter::fragment_bytes(bool is_v4) const noexcept {
+  return is_v4 ? (std::min(mtu_, frame_data_bytes) - ipv4_header_bytes) / 8 * 8
+               : ipv6_mtu_min - ipv6_header_bytes - ipv6_fragment_header_bytes;
+}
+
+void transmitter::send_icmp_in_fragments(byte_view front, byte_view rest,
+                                         const known_path& path) noexcept {
+  const auto size = static_cast<std::uint32_t>(front.size() + rest.size());
+  const std::uint32_t step = fragment_bytes(path.ours.is_v4());
+  if (room_for_small() < fragments_for(size, path.ours.is_v4()))
+    return counts_.transmit_queue_full.add();
+  const std::uint16_t identification = identification_++;
+  for (std::uint32_t offset = 0; offset < size; offset += step) {
+    frame packet = new_frame();
+    if (!packet) return counts_.transmit_queue_full.add();
+    const mutable_bytes room = packet.append(std::min(step, size - offset));
+    const byte_view part = rest.first(room.size() - front.size());
+    std::ranges::copy(part, std::ranges::copy(std::exchange(front, {}), room.begin()).out);
+    rest = rest.subspan(part.size());
+    prepend_icmp_fragment_headers(packet, path, identification, offset, !rest.empty());
+    transmit(std::move(packet), path.mac);
+  }
 }
 
 void transmitter::send_arp(frame&& carrier, const arp_packet& packet, const mac_address& to,

@@ -39,6 +39,13 @@ class transmitter final : private neighbour_output {
   /// Sends a message of ICMP or ICMPv6, as the family is, and computes its checksum.
   /// requires: headroom for IP and Ethernet.
   void send_icmp(frame&& message, const known_path&) noexcept;
+  /// Sends a message of any size, which consists of `front` and `rest` and has its checksum. It is
+  /// dropped unless all fragments fit into the queue. requires: `front` has at most 8 bytes.
+  void send_icmp_in_fragments(byte_view front, byte_view rest, const known_path&) noexcept;
+  /// returns: the packets that send_icmp_in_fragments() makes of so many bytes.
+  [[nodiscard]] std::uint32_t fragments_for(std::uint32_t bytes, bool is_v4) const noexcept {
+    return (bytes - 1) / fragment_bytes(is_v4) + 1;
+  }
   /// `carrier` is any frame, whose bytes are replaced; `sent` counts the packet if there is one.
   void send_arp(frame&& carrier, const arp_packet&, const mac_address& to, counter& sent) noexcept;
   void send_discovery(const discovery_message&, const known_path&) noexcept;
@@ -72,6 +79,7 @@ class transmitter final : private neighbour_output {
   [[nodiscard]] bool is_valid(const header_template& headers, instant now) const noexcept {
     return now < headers.valid_until && headers.version == version();
   }
+  [[nodiscard]] std::uint32_t fragment_bytes(bool is_v4) const noexcept;
   void send_behind(header_template&, frame payload, ecn_field) noexcept;
   void enqueue(frame&&, const ethernet_header&) noexcept;
   /// requires: the frame has all its headers.

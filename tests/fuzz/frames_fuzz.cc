@@ -49,7 +49,7 @@ class judge final : public lone_queue {
       } else if (view->type() == net::ethernet_type::ipv6) {
         const auto ip = net::parse_ipv6(packet.bytes().subspan(net::ethernet_header_bytes));
         require(ip && (ip->header.source == our_ipv6 || ip->header.source == ip_address{}));
-        require(ip->protocol == 6 || net::icmpv6_checksum_holds(*ip));
+        require(ip->protocol == 6 || ip->has_fragment_header || net::icmpv6_checksum_holds(*ip));
       } else {
         require(view->type() == net::ethernet_type::arp);
       }

@@ -7,13 +7,12 @@ namespace wirebird::net {
 namespace {
 
 constexpr std::uint8_t routing_header = 43;
-constexpr std::uint8_t fragment_header = 44;
 constexpr std::uint8_t destination_options = 60;
 /// Lengths of extension headers count in these.
 constexpr std::size_t extension_unit = 8;
 
 bool is_extension(std::uint8_t type) noexcept {
-  return type == ipv6_hop_by_hop || type == routing_header || type == fragment_header ||
+  return type == ipv6_hop_by_hop || type == routing_header || type == ipv6_fragment_header ||
          type == destination_options;
 }
 
@@ -32,9 +31,10 @@ bool may_skip_options(byte_view options) noexcept {
 bool skip_extension(ipv6_packet& packet) noexcept {
   const byte_view rest = packet.payload;
   if (rest.size() < extension_unit) return false;
-  const std::size_t size = extension_unit * (packet.protocol == fragment_header ? 1 : rest[1] + 1U);
+  const std::size_t size =
+      extension_unit * (packet.protocol == ipv6_fragment_header ? 1 : rest[1] + 1U);
   if (size > rest.size()) return false;
-  if (packet.protocol == fragment_header) {
+  if (packet.protocol == ipv6_fragment_header) {
     packet.has_fragment_header = true;
     packet.more_fragments = (rest[3] & 1) != 0;
     packet.fragment_offset = static_cast<std::uint16_t>(load_be16(rest.data() + 2) & 0xfff8);

@@ -16,6 +16,8 @@ inline constexpr std::uint32_t ipv6_mtu_min = 1280;
 inline constexpr unsigned ipv6_extensions_max = 4;
 inline constexpr unsigned ipv6_options_max = 8;
 inline constexpr std::uint8_t ipv6_hop_by_hop = 0;
+inline constexpr std::uint8_t ipv6_fragment_header = 44;
+inline constexpr std::uint32_t ipv6_fragment_header_bytes = 8;
 inline constexpr std::uint8_t ipv6_no_next_header = 59;
 
 inline constexpr ip_address all_nodes{{0xff, 2, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}};
