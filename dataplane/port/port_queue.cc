@@ -75,6 +75,8 @@ std::size_t port_queue::receive(std::span<frame> into) noexcept {
     backlog_frames_ = has_more ? backlog_frames_ + got : 0;
     const std::size_t ours = place_.vlan == 0 ? got : keep_own_vlan(into.subspan(kept, got));
     for (frame& one : into.subspan(kept, ours)) {
+      if (vlan_tag::has_priority_tag(one.bytes())) [[unlikely]]
+        vlan_tag::remove(one);
       bytes += one.size() + one.attached_bytes();
       if (place_.trusts_checksums) one.marks() = {.checksums_verified = true};
     }

@@ -3,6 +3,7 @@
 #include "dataplane/base/bytes.hh"
 #include "dataplane/base/random.hh"
 #include "dataplane/port/host/frame_sorter.hh"
+#include "dataplane/port/offload/vlan_tag.hh"
 #include "dataplane/port/xdp/bpf.hh"
 #include "tests/port/kernel_side.hh"
 
@@ -99,7 +100,9 @@ class xdp_program_test : public tap_test {
         << arguments.test.retval;
     const bool is_taken = arguments.test.retval == XDP_DROP;
     const frame_sorter sorter(traffic_, program_->ports());
-    EXPECT_EQ(sorter.taker_of(bytes) == frame_taker::us, is_taken);
+    // The port removes a priority tag before the sorter sees the frame.
+    const std::size_t tag = vlan_tag::has_priority_tag(bytes) ? vlan_tag::bytes : 0;
+    EXPECT_EQ(sorter.taker_of(byte_view(bytes).subspan(tag)) == frame_taker::us, is_taken);
     return is_taken;
   }
 
@@ -165,6 +168,21 @@ TEST_F(xdp_program_test, shared_address_brings_icmp_errors_about_our_segments_on
   EXPECT_FALSE(is_ours(to_us(icmp, icmp_about(3, hosts))));
   const packet_bytes datagram = in_ip(17, ours, other, segment(4222, 999));
   EXPECT_FALSE(is_ours(to_us(icmp, icmp_about(3, datagram))));
+}
+
+TEST_F(xdp_program_test, priority_tag_is_skipped_and_a_vlan_stays_with_the_kernel) {
+  const auto tagged = [](std::uint8_t high, std::uint8_t low) {
+    return in_ethernet(
+        0x8100, packet_bytes{high, low, 0x08, 0x00} + in_ip(tcp, other, ours, segment(1, 4222)));
+  };
+  for (const bool is_shared : {false, true}) {
+    open(is_shared);
+    program_->ports().add(4222, 4222);
+    EXPECT_TRUE(is_ours(tagged(0x00, 0)));
+    EXPECT_TRUE(is_ours(tagged(0xF0, 0)));
+    EXPECT_FALSE(is_ours(tagged(0x60, 7)));
+    EXPECT_FALSE(is_ours(tagged(0x01, 0)));
+  }
 }
 
 TEST_F(xdp_program_test, kernel_gets_what_has_no_port) {

@@ -25,6 +25,12 @@ inline constexpr std::uint16_t ethertype = 0x8100;
   return bytes_in(whole) == 0 ? 0 : load_be16(&whole[offset + 2]) & 0x0fffU;
 }
 
+/// For any bytes. Whether the frame has a tag that only carries a priority (VLAN 0). Such a frame
+/// counts as untagged (9.6).
+[[nodiscard]] inline bool has_priority_tag(byte_view whole) noexcept {
+  return bytes_in(whole) != 0 && vlan_of(whole) == 0;
+}
+
 /// requires: an Ethernet header, and headroom for the tag.
 inline void insert(frame& into, std::uint16_t vlan) noexcept {
   std::uint8_t* const front = into.prepend(bytes).data();

@@ -177,11 +177,21 @@ void take_packets_to(bpf_text& text, const ip_address& address) {
   text.jump(label::ours);
 }
 
+/// r2 is at the frame, r3 its end. Behind a priority tag (VLAN 0), moves r2 on by the tag's size.
+void skip_priority_tag(bpf_text& text) {
+  text.need(r2, ip_at + ip_header_min, r3);
+  text.load(BPF_W, r5, r2, ethernet_type_at);
+  text.alu(BPF_AND, r5, static_cast<std::int32_t>(htonl(0xFFFF'0FFF)));
+  text.skip_unless(r5, htonl(0x8100'0000), 1);
+  text.alu(BPF_ADD, r2, 4);
+}
+
 bpf_text text_for(int sockets, int ports, const own_traffic& wanted) {
   bpf_text text;
   text.alu(BPF_MOV, r6, r1);
   text.load(BPF_W, r2, r6, offsetof(xdp_md, data));
   text.load(BPF_W, r3, r6, offsetof(xdp_md, data_end));
+  skip_priority_tag(text);
   text.need(r2, ip_at + ip_header_min, r3);
   text.load(BPF_H, r7, r2, ethernet_type_at);
   for (const ip_address& address : wanted.unshared()) take_packets_to(text, address);
