@@ -63,9 +63,10 @@ struct link_interest {
   std::string_view origin;
   std::string_view subject;
   std::string_view queue;
-  std::uint16_t route = 0;  ///< number of the route, if the holder is behind one
-  bool takes_text = false;  ///< other workers may write its messages in their final form
-  bool is_shared = false;   ///< the holder may appear in the interest directory
+  std::uint16_t route = 0;           ///< number of the route, if the holder is behind one
+  bool takes_text = false;           ///< other workers may write its messages in their final form
+  bool is_shared = false;            ///< the holder may appear in the interest directory
+  bool takes_second_copies = false;  ///< see protocol::group_offer
 };
 
 struct leaf_joined {

@@ -18,12 +18,16 @@ struct group_offer {
   /// The sender is Wirebird 0.3.0 or newer, so a repeated queue name keeps a message from its plain
   /// subscriptions. Routes have flow_offer::counts_passes for this.
   bool counts_passes = false;
+  /// The sender also keeps such a message from the plain subscriptions of the servers behind it.
+  /// Release 0.4.0 does not: it may choose a member at a nats-server that has the message already.
+  bool takes_second_copies = false;
 };
 
 /// Adds this server's offer to the last JSON object of a greeting.
 [[nodiscard]] inline std::string with_group_offer(std::string greeting) {
   if (const std::size_t end = greeting.rfind('}'); end != std::string::npos)
-    greeting.insert(end, R"(,"wirebird_groups":true,"wirebird_subgroups":true)");
+    greeting.insert(
+        end, R"(,"wirebird_groups":true,"wirebird_subgroups":true,"wirebird_second_copies":true)");
   return greeting;
 }
 
@@ -33,6 +37,7 @@ struct group_offer {
   const std::array wanted{json_member{"wirebird", &version},
                           json_member{"wirebird_checks_envelopes", &offer.counts_passes},
                           json_member{"wirebird_subgroups", &offer.has_subgroups},
+                          json_member{"wirebird_second_copies", &offer.takes_second_copies},
                           json_member{"wirebird_groups", &offer.has_extended_groups}};
   if (!read_json_object(json, wanted)) return {};
   if (offer.has_subgroups ||

@@ -1,11 +1,16 @@
 """Queue messages that the permissions of members deny, in a cluster with other servers."""
 
+import itertools
+
 from tests.harness import (WIREBIRD, Connection, Server, cluster, expect, free_port, main, newest,
                            settle, wait_for)
+from tests.harness.client import drain
 from tests.harness.programs import oldest
+from tests.links.pairs import linked
 
 USERS = '''authorization { timeout: 60, users: [{user: app, password: app},
     {user: denied, password: denied, permissions: {subscribe: {deny: "jobs.secret"}}}] }'''
+JOBS = 40
 
 
 def lost(server):
@@ -60,6 +65,52 @@ def test_only_a_peer_that_forgets_passes_gets_marks():
         if not offer:
             peer.send('RMSG $G jobs.secret | q q 01\r\nx\r\n')
             wait_for('the end of the message', lambda: lost(server) == 1)
+
+
+def refuse_jobs(near, far_clients):
+    """Publishes on all workers of a server whose only member may not read the jobs."""
+    publishers = [near.client('app') for _ in range(4)]
+    settle(publishers, members(near, 1) + far_clients)
+    for each in publishers * (JOBS // 4):
+        each.publish('jobs.secret')
+    return publishers
+
+
+def expect_each_job_once(publishers, audit):
+    settle(publishers, [audit])
+    expect(len(drain(audit)), JOBS)
+
+
+def test_a_link_with_plain_interest_gets_a_refused_job_unless_it_would_repeat_it():
+    for kind, binary in itertools.product(('hub', 'leaf', 'gateway'), (WIREBIRD, newest())):
+        here, there = linked(kind)
+        near = Server(config=f'{USERS}\n{here}', workers=4)
+        login = 'app:app@' if kind == 'leaf' else ''
+        far = Server(binary, config=there.replace('nats://', 'nats://' + login), workers=2)
+        member, audit = far.client().subscribe('jobs.* q'), far.client().subscribe('jobs.>')
+        publishers = refuse_jobs(near, [member, audit])
+        wait_for('the jobs', lambda: len(member.flush().messages) + lost(near) == JOBS)
+        assert binary != WIREBIRD or lost(near) == 0, kind
+        expect_each_job_once(publishers, audit)
+
+
+def test_a_hub_keeps_a_second_copy_from_the_nats_servers_behind_it():
+    for is_routed in True, False:
+        here, there = linked('hub')
+        hub, far = (cluster([WIREBIRD, newest()], lambda index: '' if index else there, workers=2)
+                    if is_routed else
+                    (Server(config=there, workers=2), Server(newest(), config=here)))
+        near = Server(config=f'{USERS}\n{here}', workers=4)
+        member, audit = far.client().subscribe('jobs.* q'), far.client().subscribe('jobs.>')
+        publishers = refuse_jobs(near, [member, audit])
+        wait_for('the jobs', lambda: len(member.flush().messages) + lost(hub) == JOBS)
+        expect_each_job_once(publishers, audit)
+
+        drain(member)
+        group = [member, hub.client().subscribe('jobs.* q')]
+        publishers = refuse_jobs(near, [*group, audit])
+        wait_for('the jobs', lambda: sum(len(each.flush().messages) for each in group) == JOBS)
+        expect_each_job_once(publishers, audit)
 
 
 if __name__ == '__main__':

@@ -46,6 +46,7 @@ foreach name : [
   'data_connections',
   'planned_stop',
   'pressure',
+  'queue_passes',
   'queue_policies',
   'requests',
 ]

@@ -249,7 +249,7 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
   const match_ref plan = with_.interest.match(message.key());
   // Another link may already have a redirected message for its plain subscriptions.
   if (chosen.is_link() && origin_.tried == 0)
-    if (const auto other = with_.choice.member_at_own_link(message, *plan, chosen.group))
+    if (const auto other = with_.choice.member_at_own_link(message, *plan, chosen))
       return links_.own_links.push_back({other->peer, chosen.group, chosen.passes});
   with_.output.enter(message, now);
   const std::size_t index = plan->index_of(chosen.group);
@@ -272,9 +272,8 @@ void arrived_messages::finish(publication& message, match_result* plan, std::siz
   const message_origin origin{origin_.worker, origin_.connection,
                               origin_.tried | (skips_self ? 0 : std::uint64_t{1} << self)};
   // After its shutdown a worker sends no messages: others could not know which one is the last.
-  // A redirect to a route was the last chance of a message, which bounds its way.
-  const bool gives_up =
-      with_.is_shut_down || (chosen.is_link() && chosen.passes > 0 && origin_.tried != 0);
+  // A link of a worker that was tried before is the last chance of a message, which bounds its way.
+  const bool gives_up = with_.is_shut_down || (chosen.is_link() && origin.tried == origin_.tried);
   if (const auto next =
           gives_up ? std::nullopt
                    : with_.choice.next_member(message, *with_.interest.match(message.key()), chosen,

@@ -66,6 +66,7 @@ void link_session::read_group_offer(std::string_view greeting_json) {
   terms_.knows_subgroups = offer.has_subgroups;
   if (terms_.link != link_class::route) terms_.counts_passes = offer.counts_passes;
   output_form_.has_extended_groups = offer.has_extended_groups;
+  output_form_.takes_second_copies = offer.takes_second_copies;
 }
 
 void link_session::set_source(std::string_view origin) {
@@ -88,6 +89,7 @@ bool link_session::register_link(const link_role& role) {
     wanted_.open({.link = id(),
                   .of = of,
                   .takes_text = role.takes_text,
+                  .takes_second_copies = output_form_.takes_second_copies,
                   .origin_name = std::string(role.origin),
                   .output = &output_form_},
                  number_);

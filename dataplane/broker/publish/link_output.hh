@@ -79,7 +79,8 @@ struct link_output {
   crossing::recent_requests* requests = nullptr;  ///< set for gateways, and routes with FLOW
   trace_collector* engine_trace = nullptr;        ///< set on a link of the engine
   copy_filter* copies = nullptr;                  ///< null on a link of the engine
-  bool has_extended_groups = false;               ///< see protocol::group_offer
+  bool has_extended_groups = false;               ///< this and the next: see protocol::group_offer
+  bool takes_second_copies = false;
 };
 
 }  // namespace wirebird::broker

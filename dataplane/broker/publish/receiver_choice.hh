@@ -146,10 +146,10 @@ class receiver_choice {
     if (peer == 0 || (is_route && with_.routes.is_silent(entry->number))) return std::nullopt;
     return destination{peer, entry->group->text()};
   }
-  /// Chooses a link of this worker in place of one that cannot take the message.
+  /// Chooses a link of this worker in place of `failed`, which cannot take the message.
   [[nodiscard]] std::optional<destination> member_at_own_link(const publication&,
                                                               const match_result&,
-                                                              std::string_view group);
+                                                              const destination& failed);
   /// Chooses again for a message that was published on the worker `origin`, after the workers in
   /// `tried`, a bit each, had no member left. This worker is the last of those.
   [[nodiscard]] std::optional<destination> next_member(const publication&, const match_result&,
@@ -213,7 +213,9 @@ class receiver_choice {
       at.is_taken = true;
       return true;
     }
-    if (to.link_names_bytes > crowded_names_bytes && takes_one_copy(*member, *at.plan))
+    if (served_ != nullptr
+            ? repeats_for_plain(*member, *served_)
+            : to.link_names_bytes > crowded_names_bytes && takes_one_copy(*member, *at.plan))
       return false;
     if (!add(to, member_at(member))) return false;
     (member->filtered ? at.has_filtered_member : at.has_unfiltered_member) = true;
@@ -229,7 +231,7 @@ class receiver_choice {
   bool serve_last_resort(selection&, publication&, destinations&, std::size_t group_index,
                          member_scope);
   /// Chooses by weight among the nearest leaf nodes and gateways of these workers, a bit each.
-  /// Peers with plain interest in `served` are left out, because they already have the message.
+  /// The plain subscriptions of `served`, or else of `served_`, have the message already.
   [[nodiscard]] subscription* link_member(const publication&,
                                           std::span<subscription* const> members,
                                           std::uint64_t workers = ~std::uint64_t{0},
@@ -248,6 +250,9 @@ class receiver_choice {
     return entry.kind == subscriber_kind::route && !with_.routes.state_of(entry.number).has_flow &&
            plan.routes().contains(entry.number);
   }
+  /// The same for an entry of any kind, and for the plain subscriptions of the servers behind it.
+  [[nodiscard]] bool repeats_for_plain(const subscription& entry,
+                                       const match_result& plan) const noexcept;
   /// Whether the publisher's worker may have sent the peer a copy on a connection of its own.
   [[nodiscard]] bool may_have_copy(unsigned route, const match_result& plan) const noexcept {
     return with_.routes.state_of(route).has_flow && plan.routes().contains(route);
@@ -265,6 +270,8 @@ class receiver_choice {
   collaborators with_;
   unsigned worker_;
   std::vector<std::size_t> named_;  ///< for reuse
+  /// While serve_groups_of_link() serves a message that was passed on: its plan. Otherwise null.
+  const match_result* served_ = nullptr;
   member_ranking ranking_;
   std::size_t refusable_bytes_ = 0;  ///< since link_must_wait() last returned true
   std::ptrdiff_t* untimed_ = nullptr;

@@ -56,6 +56,8 @@ class checker {
   bool has_failed_ = false;
 };
 
+/// Whether a server may have chosen this queue member for a message that its permissions deny.
+[[nodiscard]] bool may_have_refused(const simulation&, const message&, const subscription& member);
 /// Whether the choice of a queue member may have sent either message along an unusual path.
 [[nodiscard]] bool may_take_detour(const simulation&, const delivery&, const message& overtaker);
 

@@ -23,18 +23,6 @@ bool may_have_missed(const history& record, const message& sent, const subscript
   return (member.ended || home.is_leaving()) && home.count("queue_members_vanished") > 0;
 }
 
-/// Whether a server may have chosen this queue member for a message that its permissions deny.
-bool may_have_refused(const simulation& world, const message& sent, const subscription& member) {
-  const history& record = world.record;
-  if (member.queue.empty() || member.ended < record.period_start || !record.matches(sent, member))
-    return false;
-  auth::user login;
-  for (const user_options& each : world.accounts.users)
-    if (each.name == member.owner->user && each.configure) each.configure(login);
-  const std::string subject = record.subject_in(member.owner->account, sent);
-  return login.may && !auth::may_deliver(*login.may, subject, member.queue);
-}
-
 /// Whether a leaf connection may lie between the two, with a choice of nodes on the way.
 bool has_several_paths(const simulation& world, const node& from, const node& to) {
   if (from.options.cluster == to.options.cluster || (!from.options.hub && !to.options.hub))
@@ -107,6 +95,17 @@ class publisher_order_rule final : public rule {
 };
 
 }  // namespace
+
+bool may_have_refused(const simulation& world, const message& sent, const subscription& member) {
+  const history& record = world.record;
+  if (member.queue.empty() || member.ended < record.period_start || !record.matches(sent, member))
+    return false;
+  auth::user login;
+  for (const user_options& each : world.accounts.users)
+    if (each.name == member.owner->user && each.configure) each.configure(login);
+  const std::string subject = record.subject_in(member.owner->account, sent);
+  return login.may && !auth::may_deliver(*login.may, subject, member.queue);
+}
 
 bool may_take_detour(const simulation& world, const delivery& got, const message& overtaker) {
   const history& record = world.record;

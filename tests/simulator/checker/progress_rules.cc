@@ -158,7 +158,7 @@ class queue_group_rule final : public counted_loss_rule {
             !any_fellow([&](const subscription& each) {
               return each.ended || world.record.period_start < each.sent;
             }) &&
-            !world.record.has_link_fault)
+            !world.record.has_link_fault && !may_have_refused(world, sent, *member))
           return "has left a cluster with a member of " + member->queue;
       } else if (std::ranges::none_of(unserved, is_fellow) &&
                  !any_fellow([&](const subscription& each) {

@@ -1,0 +1,166 @@
+// The next choice for a queue message whose member has left or has refused it.
+#include "dataplane/broker/publish/member_draws.hh"
+#include "dataplane/broker/publish/receiver_choice.hh"
+#include "dataplane/broker/publish/refusal_marks.hh"
+#include "dataplane/broker/trace/message_trace.hh"
+
+#include <algorithm>
+#include <functional>
+
+namespace wirebird::broker {
+namespace {
+
+bool is_routed(const subscription* one) noexcept {
+  if (one->kind != subscriber_kind::link) return one->kind == subscriber_kind::route;
+  return !one->retired && peer_of(*one).of == link_class::routed_leaf;
+}
+
+/// Whether this server announces the group to its routes, so that they choose it again.
+bool has_own_members(const match_result& plan, std::size_t group_index) noexcept {
+  const auto is_own = [](const subscription* one) {
+    if (one->kind != subscriber_kind::link) return !is_routed(one);
+    return !one->retired && contains(receivers_of(link_class::route), peer_of(*one).of);
+  };
+  return !plan.group(group_index).clients().all.empty() ||
+         std::ranges::any_of(plan.link_members(group_index), is_own) ||
+         std::ranges::any_of(plan.standby(group_index), is_own);
+}
+
+/// Whether the message may have been passed on more often than its line says. nats-server forgets
+/// the passes of a message, and an early release of Wirebird reports one at most.
+bool has_unknown_passes(const publisher_ref& from, std::uint8_t passes) noexcept {
+  return passes <= 1 && from.link != nullptr && from.link->of() == link_class::route &&
+         from.here != nullptr && !from.here->terms().counts_passes;
+}
+
+/// Each server gives a traced message new sizes, but the trace counts the hops itself.
+bool may_count_refusal(const publication& message) noexcept {
+  constexpr std::ptrdiff_t traced_hops_max = 15;
+  const message_trace* const trace = message.from.trace;
+  return refusal_marks(message.item).has_room() &&
+         (trace == nullptr || std::ranges::count(trace->record().hop, '.') < traced_hops_max);
+}
+
+}  // namespace
+
+std::optional<destination> receiver_choice::next_member(const publication& message,
+                                                        const match_result& plan,
+                                                        const destination& gone, unsigned origin,
+                                                        std::uint64_t tried) {
+  const group_members members = plan.group_named(gone.group);
+  const std::size_t index = plan.index_of(gone.group);
+  const auto is_untried = [tried](const subscription& one) {
+    return one.kind == subscriber_kind::worker && (tried >> one.number & 1U) == 0;
+  };
+  const subscription* at_worker = next_in_server(message, plan, index, tried);
+  if (at_worker == nullptr)
+    at_worker = choose_weighted(members.remote(), with_.choices, is_untried);
+  for (const subscription* const one : plan.standby(index))
+    if (at_worker == nullptr && is_untried(*one)) at_worker = one;
+  const std::uint64_t self = std::uint64_t{1} << worker_;
+  const auto at_link_of = [&](std::uint64_t workers) {
+    std::optional<destination> member =
+        member_at(link_member(message, plan.link_members_named(gone.group), workers, &plan));
+    if (member) member->passes = gone.passes;
+    return member;
+  };
+  // The servers of a cluster may all refuse a message, and then pass it round in a circle.
+  if (gone.passes > 1)
+    if (const auto at_link = at_link_of(origin == worker_ ? ~tried | self : self)) return at_link;
+  if (origin != worker_) {
+    // This worker will not be asked again, so its links get their turn if no member is nearer.
+    const link_source* const source = message.from.link;
+    const bool is_from_hub = source != nullptr && source->of() == link_class::hub;
+    if (at_worker == nullptr && (is_from_hub || members.cluster().empty()))
+      if (const auto at_link = at_link_of(self)) return at_link;
+    // The publisher's worker decides: only it can tell when all workers have answered.
+    return destination{clients_of_worker(origin), gone.group, gone.passes};
+  }
+  if (at_worker != nullptr) {
+    std::optional<destination> member = member_at(at_worker);
+    if (member) member->passes = gone.passes;
+    return member;
+  }
+  if (const auto in_cluster = member_in_cluster(message, plan, index, gone.passes))
+    return in_cluster;
+  if (const auto at_link = at_link_of(~tried | self)) return at_link;
+  // A worker that was tried has skipped its links if a nearer member was left at that time.
+  return at_link_of(tried);
+}
+
+std::optional<route_table::own_connection> receiver_choice::arrival_of(
+    const publication& message) const noexcept {
+  const publisher* const from = message.from.here;
+  if (from == nullptr || from->terms().link != link_class::route) return std::nullopt;
+  return with_.routes.find_own(from->id());
+}
+
+bool receiver_choice::takes_requests_back(unsigned route) const noexcept {
+  const crossing::route_state& state = with_.routes.state_of(route);
+  return with_.routes.peer_of(route) != 0 && state.has_flow && !state.is_lame_duck &&
+         !state.is_leaving && !with_.routes.is_silent(route);
+}
+
+[[gnu::noinline]] std::optional<destination> receiver_choice::member_in_cluster(
+    const publication& message, const match_result& plan, std::size_t group_index,
+    std::uint8_t passes) {
+  const publisher_ref& from = message.from;
+  if (group_index == plan.groups() || (from.link != nullptr && from.link->of() == link_class::hub))
+    return std::nullopt;
+  // Servers whose own members refuse the message would pass it back and forth.
+  const bool refuses = has_own_members(plan, group_index);
+  const bool needs_mark = refuses && has_unknown_passes(from, passes);
+  if (needs_mark && !may_count_refusal(message)) return std::nullopt;
+  // The sender has been offered a marked message, so its members have refused it too.
+  const bool may_return = (from.here == nullptr || from.here->terms().echo) &&
+                          (!needs_mark || refusal_marks(message.item).count() == 0);
+  const std::optional<route_table::own_connection> arrival = arrival_of(message);
+  const auto may_use = [&](unsigned route) {
+    if (with_.routes.peer_of(route) == 0) return false;
+    if (plan.routes().contains(route) && !with_.routes.state_of(route).has_flow) return false;
+    return may_return || !arrival || arrival->route != route;
+  };
+  const auto is_candidate = [&](const subscription& one) { return may_use(one.number); };
+  const group_members group = plan.group(group_index);
+  const auto answers = [&](const subscription& one) {
+    return !with_.routes.is_silent(one.number) && is_candidate(one);
+  };
+  const subscription* chosen = nullptr;
+  if (plan.policy(group_index).is_sticky() || (passes > 0 && can_pass_by_rank(group)))
+    chosen = next_in_cluster(message, plan, group_index, std::cref(answers));
+  else if (passes > 0 && arrival)  // the sender had no member for the message either
+    chosen = choose_weighted(group.cluster(), with_.choices, [&](const subscription& one) {
+      return one.number != arrival->route && answers(one);
+    });
+  if (chosen == nullptr) chosen = choose_weighted(group.cluster(), with_.choices, answers);
+  if (chosen == nullptr) chosen = choose_weighted(group.cluster(), with_.choices, is_candidate);
+  std::optional<destination> next;
+  const auto choose = [&](const subscription& one) {
+    if (one.retired || !is_routed(&one)) return false;
+    const bool is_leaf = one.kind == subscriber_kind::link;
+    if (is_leaf && from.link != nullptr && from.link->origin == peer_of(one).origin) return false;
+    const unsigned route = is_leaf ? peer_of(one).route : one.number;
+    if (may_use(route)) next = destination{with_.routes.peer_of(route), one.group->text()};
+    return next.has_value();
+  };
+  // The members behind the leaf nodes of other servers come next, and then those on standby.
+  const bool is_turn_of_leaves =
+      chosen == nullptr ? !refuses || arrival.has_value() : refuses && passes > group.routes;
+  if (is_turn_of_leaves) serve_any(plan.link_members(group_index), with_.choices, choose);
+  if (!next && chosen != nullptr) choose(*chosen);
+  if (!next && !refuses) serve_any(plan.standby(group_index), with_.choices, choose);
+  if (!next || (refuses && passes >= passes_max_of(next->group))) return std::nullopt;
+  // A third server may not know the inbox yet. The sender's route to it carries the SUB first.
+  const bool is_new_request =
+      passes == 0 && !refuses && !message.item.reply.empty() && passes_max_of(next->group) > 0;
+  // A message returns on the connection that has brought it, because a lane could be full.
+  if (arrival && from.link != nullptr &&
+      (next->peer == with_.routes.peer_of(arrival->route) ||
+       (is_new_request && may_return && takes_requests_back(arrival->route))))
+    next->peer = arrival->peer;
+  next->passes = passes == UINT8_MAX ? passes : static_cast<std::uint8_t>(passes + 1);
+  next->is_refused = needs_mark;
+  return next;
+}
+
+}  // namespace wirebird::broker
