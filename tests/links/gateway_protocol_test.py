@@ -143,6 +143,25 @@ def test_lines_of_messages_and_the_prefix_of_replies():
     assert not any(each.subject.startswith('_GR_') for each in client.messages)
 
 
+def test_the_subject_of_an_acknowledgement_gets_no_prefix():
+    port = server.free_port()
+    west = West(f'leafnodes {{ listen: "127.0.0.1:{port}" }}\n')
+    outbound = west.outbound('RS+ A deliver\r\n')
+    wait_for_interest(Client(west.ours, 'a'), 'deliver')
+    storage = Connection(port).greeted()
+    storage.send('CONNECT {"name":"edge","user":"a","pass":"a"}\r\n')
+    storage.line('LS+ deliver')
+    ack = '$JS.ACK.s.c.1.1.1.1.0@stored'
+
+    def replies():
+        storage.send(f'LS- >\r\nLS+ >\r\nLMSG deliver {ack} 1\r\na\r\nLMSG deliver in 1\r\nb\r\n')
+        lines = outbound.lines_through('b')
+        return [each.split()[3] for each in lines if each.endswith(' 1')]
+
+    expect(server.wait_for('a prefix for the other reply', lambda: (
+        (both := replies())[1].startswith('_GR_.') and both))[0], ack)
+
+
 def test_a_message_from_a_gateway_goes_to_no_other_and_an_unknown_account_blocks_nothing():
     west = West()
     outbound = west.outbound('RS+ UNKNOWN a\r\nRS+ A x\r\nRS+ A x q 1\r\nRS+ A end\r\n')

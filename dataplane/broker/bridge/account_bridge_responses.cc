@@ -2,6 +2,7 @@
 #include "dataplane/broker/bridge/account_bridge.hh"
 #include "dataplane/broker/publish/special_headers.hh"
 #include "dataplane/broker/trace/message_trace.hh"
+#include "protocol/route/gateway.hh"
 
 #include <string>
 #include <utility>
@@ -67,7 +68,11 @@ bool account_bridge::return_response(const publication& responses, account_state
   if (step == nullptr) return false;
   reply_.assign(responses.item.reply);
   // Acknowledgements of JetStream keep their subject; the importer needs an import for them.
-  if (!reply_.empty() && !reply_.starts_with("$JS.ACK.")) {
+  // Earlier releases put the prefix of a gateway in front of that subject.
+  if (const std::string_view bare = protocol::bare_reply(responses.item.reply);
+      bare.starts_with("$JS.ACK.")) {
+    reply_.assign(bare);
+  } else if (!reply_.empty()) {
     reply_mapping& back = open_mapping(responses, reply_, requester, way);
     reply_.clear();
     replies_.renew(back, way.now);
