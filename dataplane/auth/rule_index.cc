@@ -116,7 +116,7 @@ rule_index::node_id rule_index::find_child(node_id parent, std::string_view toke
                                                         std::string_view subject,
                                                         std::string_view queue,
                                                         unsigned enough) const noexcept {
-  search state{{}, relation, protocol::is_well_formed(queue) ? queue : std::string_view(), enough};
+  search state{{}, relation, queue, enough};
   if (!nodes_.empty() && (relation != rule_relation::matches || protocol::is_well_formed(subject)))
     walk({0, protocol::tokens(subject).begin()}, state);
   return {state.kinds, state.visited_nodes};
@@ -151,7 +151,7 @@ void rule_index::walk(branch path, search& state) const noexcept {
       if (is_rest) collect(child, state);
       if (const node_id earlier = std::exchange(next, child)) walk({earlier, path.rest}, state);
     };
-    visit(at.any_token);
+    if (!token.empty() || state.relation != rule_relation::matches) visit(at.any_token);
     if (state.relation == rule_relation::overlaps && (is_rest || token == "*")) {
       visit(at.any_literal);
       visit(at.merged);

@@ -8,6 +8,10 @@
 
 namespace wirebird::auth {
 
+/// Whether the queue pattern of a rule matches this name. Unlike a subject, a name may have empty
+/// tokens: as in nats-server, `>` matches those and `*` does not. An empty name matches no pattern.
+[[nodiscard]] bool matches_queue(std::string_view pattern, std::string_view queue) noexcept;
+
 /// The rules of a long rule_list, and a trie of their tokens. The tokens of a queue pattern
 /// continue the path of their subject. A search takes a few steps for each token, and allocates
 /// nothing.

@@ -23,6 +23,19 @@ bool has_literal_token(std::string_view subject) noexcept {
   return false;
 }
 
+bool matches_queue(std::string_view pattern, std::string_view queue) noexcept {
+  if (queue.empty()) return false;
+  const protocol::tokens given(queue);
+  auto have = given.begin();
+  for (const std::string_view want : protocol::tokens(pattern)) {
+    if (have == given.end()) return false;
+    if (want == ">") return true;
+    if (want == "*" ? (*have).empty() : want != *have) return false;
+    ++have;
+  }
+  return have == given.end();
+}
+
 rule_list::rule_list(std::initializer_list<subject_rule> rules) {
   for (const subject_rule& each : rules) push_back(each);
 }
@@ -94,7 +107,7 @@ unsigned rule_list::find(std::string_view subject, std::string_view queue,
   for (const subject_rule& each : std::span(few_.get(), size_)) {
     if (!is_related(each.subject, subject)) continue;
     found |= each.queue.empty() ? without_queue : with_any_queue;
-    if (!each.queue.empty() && protocol::matches(each.queue, queue)) found |= with_this_queue;
+    if (!each.queue.empty() && matches_queue(each.queue, queue)) found |= with_this_queue;
     if ((found & enough) != 0) break;
   }
   return found;

@@ -53,12 +53,12 @@ TEST(rule_index, finds_what_a_pass_over_all_rules_finds) {
     for (int i = 0; i < 200; ++i) {
       const auto relation = static_cast<rule_relation>(i % 4);
       const std::string subject = random_subject(random, variety) + (i % 40 == 0 ? "." : "");
-      const std::string group = queue();
+      const std::string group = queue() + (i % 7 == 0 ? "." : i % 11 == 0 ? "..1" : "");
       unsigned kinds = 0;
       for (const subject_rule& each : index.rules()) {
         if (!is_related(relation, each.subject, subject)) continue;
         kinds |= each.queue.empty() ? without_queue : with_any_queue;
-        if (!each.queue.empty() && protocol::matches(each.queue, group)) kinds |= with_this_queue;
+        if (!each.queue.empty() && matches_queue(each.queue, group)) kinds |= with_this_queue;
       }
       ASSERT_EQ(index.find(relation, subject, group, 0).kinds, kinds)
           << round << " " << i << ": " << subject << " " << group;
@@ -101,6 +101,23 @@ TEST(rule_index, rules_that_differ_in_every_token_take_bounded_memory_and_are_al
   for (int i = 0; i <= 500; i += 10)
     EXPECT_EQ(index.find(overlaps, wildcards + "end" + std::to_string(i), "", 0).kinds != 0,
               i < 500);
+}
+
+TEST(rule_list, a_queue_name_with_empty_tokens_does_not_pass_a_deny_rule) {
+  for (const int other_rules : {0, 20}) {
+    permission rules;
+    for (int i = 0; i < other_rules; ++i) rules.deny.push_back({std::to_string(i), ""});
+    rules.deny.push_back({"jobs", ">"});
+    rules.deny.push_back({"mail", "q.>"});
+    for (const char* queue : {"q", "q.", ".q", "a..b", "."}) {
+      EXPECT_EQ(may_subscribe(rules, "jobs", queue), subscribe_verdict::refused) << queue;
+      EXPECT_EQ(may_subscribe(rules, "*", queue), subscribe_verdict::filtered) << queue;
+      EXPECT_FALSE(may_deliver(rules, "jobs", queue)) << queue;
+    }
+    EXPECT_FALSE(may_deliver(rules, "mail", "q..b"));
+    EXPECT_TRUE(may_deliver(rules, "mail", "a..b"));
+    EXPECT_TRUE(may_deliver(rules, "jobs", ""));
+  }
 }
 
 TEST(rule_list, copies_share_a_long_list_until_one_changes) {
