@@ -82,9 +82,10 @@ struct broker::parts {
                        flow.eviction, routed, subject_buffer, recent, post},
                       linked,
                       peers};
-  receiver_choice choice{{routes, linked, output.clients, output.links, counts, choices},
-                         peers.self(),
-                         identity->server_id};
+  receiver_choice choice{
+      {routes, linked, interest.denied(), output.clients, output.links, counts, choices},
+      peers.self(),
+      identity->server_id};
   fanout fanouts{{tasks, interest, peers, output, choice, routes, counts, flow.messages,
                   flow.memory_use, flow.flushes, flow.marks, recent, is_shut_down}};
   /// The bridge publishes latency reports, and such a report may be a response that it has to take.

@@ -13,6 +13,8 @@ struct interest_head {
   std::uint32_t members;
   std::uint32_t subject_bytes;
   std::uint32_t queue_bytes;
+  std::uint16_t denied_bytes;
+  bool replaces_denied;
 };
 
 struct link_interest_head {
@@ -107,7 +109,7 @@ std::uint32_t bytes_of(std::string_view text) noexcept {
 }  // namespace
 
 std::size_t size_of(const interest& what) noexcept {
-  return sizeof(interest_head) + what.subject.size() + what.queue.size();
+  return sizeof(interest_head) + what.subject.size() + what.queue.size() + what.denied.size();
 }
 
 std::size_t size_of(const link_interest& what) noexcept {
@@ -157,9 +159,11 @@ std::size_t size_of(const fence&) noexcept {
 void write(mutable_bytes into, const interest& what) noexcept {
   appender out(into);
   out.head(interest_head{record_kind::interest, what.filtered, what.route, what.members,
-                         bytes_of(what.subject), bytes_of(what.queue)});
+                         bytes_of(what.subject), bytes_of(what.queue),
+                         static_cast<std::uint16_t>(what.denied.size()), what.replaces_denied});
   out.text(what.subject);
   out.text(what.queue);
+  if (!what.denied.empty()) out.text(what.denied);
 }
 
 void write(mutable_bytes into, const link_interest& what) noexcept {
@@ -237,6 +241,8 @@ interest read_interest(byte_view record) noexcept {
   what.route = head.route;
   what.subject = in.text(head.subject_bytes);
   what.queue = in.text(head.queue_bytes);
+  what.replaces_denied = head.replaces_denied;
+  what.denied = in.text(head.denied_bytes);
   return what;
 }
 

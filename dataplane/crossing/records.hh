@@ -50,6 +50,8 @@ struct interest {
   std::uint32_t members = 0;  ///< subscriptions it stands for now; 0: none any more
   bool filtered = false;      ///< all of the plain ones, or any of a group, may refuse a message
   std::optional<std::uint16_t> route{};  ///< its number; nothing for clients
+  bool replaces_denied = false;
+  std::string_view denied{};  ///< see broker::interest_change; less than 64 KiB
 };
 
 /// Interest of one holder on a link of the sender. Without a subject, it only describes the holder.

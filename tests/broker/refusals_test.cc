@@ -103,5 +103,33 @@ TEST_F(refusals, publisher_does_not_wait_if_one_member_takes_everything) {
   EXPECT_EQ(all[0].counts().pongs_delayed.value(), 1U);
 }
 
+TEST_F(refusals, publisher_waits_only_for_the_subjects_that_a_member_may_not_read) {
+  auth::user& other = judges_[1].add("other");
+  other.may.emplace().subscribe.deny = {{"mail", "q"}, {"news", "another_group"}};
+  for (int i = 0; i < 100; ++i) other.may->subscribe.deny.push_back({std::to_string(i), ""});
+  client writer = root_at(0);
+  const auto waits_for = [&](const std::string& subject) {
+    settle();
+    const std::uint64_t before = all[0].counts().pongs_delayed.value();
+    writer.on_wire().send("PUB " + subject + " 0\r\n\r\n");
+    all[0].settle();
+    return all[0].counts().pongs_delayed.value() > before;
+  };
+  client denied = user_at(1);
+  denied.send("SUB * q 1\r\n");
+  EXPECT_TRUE(waits_for("service"));
+  EXPECT_FALSE(waits_for("mail"));
+  client second = all[1].connect(login_as("other"));
+  second.send("SUB * q 1\r\n");
+  for (const char* subject : {"service", "mail", "99"}) EXPECT_TRUE(waits_for(subject)) << subject;
+  EXPECT_FALSE(waits_for("news"));
+  second.send("UNSUB 1\r\n");
+  for (int sid = 2; sid < 40; ++sid) denied.send("SUB * q " + std::to_string(sid) + "\r\n");
+  EXPECT_FALSE(waits_for("mail")) << "the rules of a member that has left are forgotten";
+  second.send("SUB * q 1\r\n");
+  for (const char* subject : {"service", "mail"}) EXPECT_TRUE(waits_for(subject)) << subject;
+  EXPECT_FALSE(waits_for("news")) << "in a large group too";
+}
+
 }  // namespace
 }  // namespace wirebird::broker

@@ -10,7 +10,7 @@ namespace {
 
 TEST(records, interest_and_refusals_come_across) {
   std::vector<std::uint8_t> record;
-  const interest wanted{"a.*", "group", 3, true};
+  const interest wanted{"a.*", "group", 3, true, {}, true, "a.b a.c"};
   record.resize(size_of(wanted));
   write(record, wanted);
   EXPECT_EQ(kind_of(record), record_kind::interest);
@@ -18,6 +18,8 @@ TEST(records, interest_and_refusals_come_across) {
   EXPECT_EQ(read_interest(record).queue, "group");
   EXPECT_EQ(read_interest(record).members, 3U);
   EXPECT_TRUE(read_interest(record).filtered);
+  EXPECT_TRUE(read_interest(record).replaces_denied);
+  EXPECT_EQ(read_interest(record).denied, "a.b a.c");
 
   const no_responders none{11, 12, "inbox", "service"};
   record.resize(size_of(none));

@@ -14,8 +14,11 @@ namespace {
 /// returns: the work that a change of interest takes beyond that of an ordinary record.
 std::size_t further_table_work(byte_view record) noexcept {
   switch (crossing::kind_of(record)) {
-    case crossing::record_kind::interest:
-      return table_work_of(crossing::read_interest(record).subject) - 1;
+    case crossing::record_kind::interest: {
+      constexpr std::size_t denied_bytes_per_change = 16;
+      const crossing::interest change = crossing::read_interest(record);
+      return table_work_of(change.subject) - 1 + change.denied.size() / denied_bytes_per_change;
+    }
     case crossing::record_kind::link_interest:
       return table_work_of(crossing::read_link_interest(record).subject) - 1;
     default: return 0;
@@ -113,8 +116,9 @@ void lane_reader::report_congestion(crossing::worker_set lanes, instant now) noe
   switch (crossing::kind_of(record)) {
     case crossing::record_kind::interest: {
       const crossing::interest change = crossing::read_interest(record);
-      with_.interest.set_interest(from.to.worker, {change.subject, change.queue, change.members,
-                                                   change.filtered, change.route});
+      with_.interest.set_interest(from.to.worker,
+                                  {change.subject, change.queue, change.members, change.filtered,
+                                   change.route, change.replaces_denied, change.denied});
       break;
     }
     case crossing::record_kind::mirrored:

@@ -1,6 +1,7 @@
 #include "dataplane/broker/client/client_subscriptions.hh"
 
 #include "dataplane/broker/bridge/account_bridge.hh"
+#include "dataplane/broker/client/deny_rules.hh"
 #include "dataplane/broker/client/stream_shadows.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/peers/worker_links.hh"
@@ -66,6 +67,7 @@ void client_subscriptions::add(subscriber& owner, const protocol::subscribe_op& 
 }
 
 void client_subscriptions::follow_imports(subscription& one, std::string_view subgroup) {
+  share_deny_rules(with_.interest, one);
   std::size_t bytes = held_bytes_;
   with_.shadows.update(one, one.owner->terms().account->streams, subgroup, bytes);
   hold(*one.owner, bytes);

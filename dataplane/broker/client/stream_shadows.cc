@@ -1,6 +1,7 @@
 #include "dataplane/broker/client/stream_shadows.hh"
 
 #include "dataplane/auth/permission.hh"
+#include "dataplane/broker/client/deny_rules.hh"
 #include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/flow/subscriber.hh"
 #include "dataplane/broker/options.hh"
@@ -70,6 +71,7 @@ void stream_shadows::update(subscription& original, std::span<const stream_sourc
     join_subgroup(source);
   }
   retire(before, heap_bytes);
+  for (const shadow& each : after) share_deny_rules(interest_, *each.entry);
   original.has_shadows = !after.empty();
   if (original.has_shadows) by_original_.emplace(&original, std::move(after));
 }

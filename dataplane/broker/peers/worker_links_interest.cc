@@ -24,7 +24,7 @@ void worker_links::replicate(const Record& change, bool adds_interest) {
 void worker_links::on_interest(const interest_change& changed) {
   if (!changed.queue.empty() || !shared_interest::covers(changed.subject)) {
     replicate(crossing::interest{changed.subject, changed.queue, changed.members, changed.filtered,
-                                 changed.route},
+                                 changed.route, changed.replaces_denied, changed.denied},
               changed.members > 0);
   } else {
     crossing::interest_holder holder =

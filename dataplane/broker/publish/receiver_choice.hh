@@ -6,6 +6,7 @@
 #include "dataplane/broker/publish/destinations.hh"
 #include "dataplane/broker/publish/link_delivery.hh"
 #include "dataplane/broker/publish/member_ranking.hh"
+#include "dataplane/broker/subjects/denied_subjects.hh"
 #include "dataplane/broker/subjects/match_result.hh"
 
 #include <algorithm>
@@ -48,7 +49,7 @@ struct selection {
   match_result* plan = nullptr;
   drawn_member drawn{};                ///< for the next group, if it has been drawn already
   bool is_taken = false;               ///< by a subscriber, or by another worker
-  bool has_unfiltered_member = false;  ///< a chosen member on another worker takes everything
+  bool has_unfiltered_member = false;  ///< a chosen member on another worker will take it
   bool has_filtered_member = false;    ///< a chosen member on another worker may refuse it
   bool has_named_groups = false;       ///< the sender has chosen the queue groups
 };
@@ -68,6 +69,7 @@ class receiver_choice {
   struct collaborators {
     const route_table& routes;
     const link_interest& linked;
+    const denied_subjects& denied;
     client_delivery& clients;
     link_delivery& links;
     counters& counts;
@@ -218,9 +220,12 @@ class receiver_choice {
             : to.link_names_bytes > crowded_names_bytes && takes_one_copy(*member, *at.plan))
       return false;
     if (!add(to, member_at(member))) return false;
-    (member->filtered ? at.has_filtered_member : at.has_unfiltered_member) = true;
+    const bool is_in_doubt = member->filtered && may_refuse(*member, message);
+    (is_in_doubt ? at.has_filtered_member : at.has_unfiltered_member) = true;
     return true;
   }
+  /// Whether the filtered members of another worker may refuse this message.
+  [[nodiscard]] bool may_refuse(const subscription& entry, const publication&) const noexcept;
   /// Serves a group with several subgroups. returns: false if the caller has to serve one member.
   /// If that is an MQTT client, its worker relays the message to the other shared subscriptions.
   bool serve_subgroups(selection&, publication&, destinations&, std::size_t group_index,

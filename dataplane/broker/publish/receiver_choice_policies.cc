@@ -1,5 +1,6 @@
 // The choice in local and sticky queue groups (subjects/group_policy.hh), and after refusals.
 #include "dataplane/broker/publish/receiver_choice.hh"
+#include "protocol/mqtt/guarded_copy.hh"
 #include "protocol/route/ack_reply.hh"
 #include "protocol/route/gateway.hh"
 
@@ -82,6 +83,14 @@ void receiver_choice::rank(const group_members& members, std::uint32_t slot,
   return (scope != member_scope::worker &&
           offer(link_member(message, plan.link_members(group_index)))) ||
          serve_last_resort(at, message, to, group_index, scope);
+}
+
+[[gnu::noinline]] bool receiver_choice::may_refuse(const subscription& entry,
+                                                   const publication& message) const noexcept {
+  // The rules apply to the subject that such a message carries, and some events are hidden.
+  const std::string_view subject = message.item.subject;
+  return message.from.names_subject || protocol::mqtt::may_be_guarded(subject) ||
+         subject.starts_with("$SYS.") || with_.denied.covers(entry, subject);
 }
 
 bool receiver_choice::link_must_wait(const publication& message) noexcept {

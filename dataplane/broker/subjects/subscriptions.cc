@@ -147,10 +147,8 @@ void subscriptions::tell(const subscription& one, const counted& before, const c
   if (others_ == nullptr) return;
   if (one.group != nullptr) {
     const bool filtered = after.filtered > 0;
-    const std::uint32_t members =
-        after.all > 0 && after.active() == 0 ? standby_only : after.active();
     if (has_other_count || filtered != (before.filtered > 0))
-      others_->on_interest({one.subject->text(), one.group->text(), members, filtered});
+      others_->on_interest({one.subject->text(), one.group->text(), after.members(), filtered});
     return;
   }
   if ((one.subject->workers & own_worker_) != 0) return;  // it stays wanted, without a filter
@@ -286,6 +284,7 @@ bool subscriptions::forget_some(unsigned route, subject_walk& walk, std::uint32_
 
 void subscriptions::set_group(subscriber_kind kind, unsigned number, const interest_change& told) {
   subscription* const known = table_.find_remote(told.subject, told.queue, kind, number);
+  if (known != nullptr && known->filtered) denied_.apply(*known, told);
   if (told.members == 0) {
     if (known == nullptr) return;
     subscription*& place = remotes_[known->delivered];

@@ -5,6 +5,7 @@
 #include "dataplane/broker/counters.hh"
 #include "dataplane/broker/link_class.hh"
 #include "dataplane/broker/subjects/account.hh"
+#include "dataplane/broker/subjects/denied_subjects.hh"
 #include "dataplane/broker/subjects/match_cache.hh"
 #include "dataplane/broker/subjects/match_result.hh"
 #include "dataplane/broker/subjects/parent_keys.hh"
@@ -37,6 +38,8 @@ struct interest_change {
   std::uint32_t members = 0;
   bool filtered = false;  ///< all plain subscriptions, or any member, may refuse a message
   std::optional<std::uint16_t> route{};  ///< whose peer wants it; otherwise clients do
+  bool replaces_denied = false;  ///< `denied` is about all members of the group, not a new one
+  std::string_view denied{};     ///< the patterns that members may not read, with spaces between
 
   [[nodiscard]] std::uint32_t weight() const noexcept {
     return members == standby_only ? 0 : members;
@@ -154,6 +157,18 @@ class subscriptions {
   /// Whether its owner lacks the permission for some messages that match. requires: it is in the
   /// table.
   void set_filtered(subscription&, bool filtered);
+  /// Tells the other workers what the group of this member may refuse; see interest_change.
+  /// requires: has_other_workers(), and a member of a group that has filtered ones.
+  void share_denied(const subscription& member, std::string_view patterns, bool replaces) {
+    others_->on_interest({member.subject->text(),
+                          member.group->text(),
+                          count_beside(member).members(),
+                          true,
+                          {},
+                          replaces,
+                          patterns});
+  }
+  [[nodiscard]] bool has_other_workers() const noexcept { return others_ != nullptr; }
   /// requires: a client's queue member that is in the table.
   void set_standby(subscription&, bool is_standby);
   /// Applies what on_interest() told on another worker.
@@ -219,6 +234,7 @@ class subscriptions {
   [[nodiscard]] const subject_hash& hash() const noexcept { return hash_; }
   [[nodiscard]] const subject_table& table() const noexcept { return table_; }
   [[nodiscard]] const match_cache& cache() const noexcept { return cache_; }
+  [[nodiscard]] const denied_subjects& denied() const noexcept { return denied_; }
   [[nodiscard]] std::size_t retired() const noexcept { return retired_.size(); }
 
  private:
@@ -240,6 +256,10 @@ class subscriptions {
     std::uint32_t filtered = 0;
     std::uint32_t standby = 0;
     [[nodiscard]] std::uint32_t active() const noexcept { return all - standby; }
+    /// returns: interest_change::members of a group.
+    [[nodiscard]] std::uint32_t members() const noexcept {
+      return all > 0 && active() == 0 ? standby_only : active();
+    }
   };
   [[nodiscard]] static counted count_beside(const subscription&) noexcept;
   void tell(const subscription&, const counted& before, const counted& after);
@@ -276,6 +296,7 @@ class subscriptions {
   std::uint64_t own_worker_ = 0;  ///< its bit, once it has interest of its own
   std::uint64_t walks_ = 0;
   std::string key_;  ///< for reuse
+  denied_subjects denied_;
 };
 
 }  // namespace wirebird::broker
