@@ -64,9 +64,10 @@ struct client_identity {
   bool is_mqtt = false;                       ///< `name` is its client ID
 };
 
-/// Why a client was too slow: which limit, and what waited for it.
+/// Why a client was too slow: which limit, and what waited for it. If neither limit is set, the
+/// server was short of memory.
 struct slow_consumer {
-  std::uint64_t limit_bytes = 0;         ///< max_pending, or 0: it was the deadline
+  std::uint64_t limit_bytes = 0;         ///< max_pending
   duration deadline = duration::zero();  ///< of writing
   std::size_t chunks = 0;                ///< pieces of memory that the bytes lay in
   std::size_t bytes = 0;                 ///< that waited

@@ -58,6 +58,7 @@ TEST_F(backlog, thousands_of_stopped_readers_stay_within_the_limit_and_cost_othe
   EXPECT_GT(around.counts().slow_consumers_output_limit.value(), 0U);
   EXPECT_EQ(around.counts().deliveries_no_memory.value(), 0U);
   EXPECT_EQ(around.events.last_reason, "Slow Consumer (Pending Bytes)");
+  EXPECT_EQ(around.events.last_slow.limit_bytes, 0U) << "max_pending is not the cause";
 }
 
 TEST_F(backlog, stopped_reader_with_the_largest_backlog_is_closed_first) {

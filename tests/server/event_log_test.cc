@@ -39,6 +39,7 @@ TEST(event_log, writes_clients_as_operators_know_them) {
     events.on_client_closed(client(5), broker::close_reason::client_closed);
     events.on_slow_consumer(client(6), {1000, {}, 3, 1001});
     events.on_slow_consumer(client(7), {0, std::chrono::seconds(10), 3, 1001});
+    events.on_slow_consumer(client(9), {0, {}, 3, 1001});
     events.on_slow_consumer(
         {8, {ip_address::from_v4(0x7f000001), 6222}, "n2", {}, {}, broker::link_class::route},
         {1000, {}, 3, 1001});
@@ -57,6 +58,10 @@ TEST(event_log, writes_clients_as_operators_know_them) {
       << text;
   EXPECT_NE(text.find("cid:6 - \"v1.2:go:app\" - "
                       "Slow Consumer Detected: MaxPending of 1000 Exceeded\n"),
+            std::string::npos)
+      << text;
+  EXPECT_NE(text.find("cid:9 - \"v1.2:go:app\" - Slow Consumer Detected: the server is short of "
+                      "memory, and closes this connection with 3 chunks of 1001 total bytes.\n"),
             std::string::npos)
       << text;
   EXPECT_NE(text.find("cid:7 - \"v1.2:go:app\" - Slow Consumer Detected: WriteDeadline of 10s "

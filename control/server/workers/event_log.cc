@@ -61,11 +61,14 @@ std::string text_of(const broker::publisher_stall& stall) {
          (stall.is_at_limit ? ", which is max_publisher_wait, and now continue" : "");
 }
 
-/// The words are nats-server's.
+/// The words are nats-server's, which has no limit for the memory of all clients.
 std::string text_of(const broker::slow_consumer& why) {
   if (why.limit_bytes != 0) return "MaxPending of " + std::to_string(why.limit_bytes) + " Exceeded";
-  return "WriteDeadline of " + config::to_text(why.deadline) + " exceeded with " +
-         std::to_string(why.chunks) + " chunks of " + std::to_string(why.bytes) + " total bytes.";
+  const std::string cause = why.deadline == duration::zero()
+                                ? "the server is short of memory, and closes this connection"
+                                : "WriteDeadline of " + config::to_text(why.deadline) + " exceeded";
+  return cause + " with " + std::to_string(why.chunks) + " chunks of " + std::to_string(why.bytes) +
+         " total bytes.";
 }
 
 }  // namespace

@@ -266,7 +266,7 @@ void subscriber::close_as_slow(counter& count, close_reason reason, instant now)
   slow_consumer why;
   if (reason == close_reason::slow_consumer_write_deadline)
     why.deadline = silence_max();
-  else
+  else if (&count == &flow_.counts.slow_consumers)
     why.limit_bytes = flow_.rules.max_pending;
   why.chunks = output_->pieces();
   why.bytes = output_->size();
