@@ -3,6 +3,8 @@
 #include "dataplane/broker/route/route_session.hh"
 #include "dataplane/broker/route/routes.hh"
 
+#include <algorithm>
+
 namespace wirebird::broker {
 namespace {
 
@@ -105,14 +107,21 @@ void data_flow::reach(std::uint64_t fence, instant now) {
 void data_flow::on_heartbeat(duration silence, instant now) {
   route_session& session = with_.session;
   session.on_round_trip(round_trip());
+  if (silence <= heartbeat_interval) shared_silence_ = {};
   // The route's own PINGs decide about a peer that is silent on all connections.
-  if (with_.table.state_of(with_.route).is_silent) return;
+  if (with_.table.state_of(with_.route).is_silent) {
+    shared_silence_ = silence;
+    return;
+  }
   if (awaited_fence_ > reached_fence_) fence_wait_ += heartbeat_interval;
   const peer_timeouts timeouts = session.timeouts();
+  // TCP doubles its timeout, so after an outage this connection may need as long again to recover.
+  const bool is_dead_alone =
+      silence - 2 * shared_silence_ > std::max(timeouts.write_deadline, drain_timeout);
   if (fence_wait_ > fence_timeout)
     session.close_with({}, "The route has not brought the mark that a data connection waits for",
                        close_reason::stale_connection, now);
-  else if ((silence - drain_timeout) / timeouts.ping_max > timeouts.ping_interval)
+  else if (is_dead_alone || (silence - drain_timeout) / timeouts.ping_max > timeouts.ping_interval)
     session.close_as_stale(now);
 }
 

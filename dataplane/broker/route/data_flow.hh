@@ -38,6 +38,7 @@ class data_flow final : public connection_flow {
   std::uint64_t awaited_fence_ = 0;  ///< of the peer's last AFTER
   std::uint64_t reached_fence_ = 0;  ///< of the peer's last MARK that all workers have passed
   duration fence_wait_{};
+  duration shared_silence_{};  ///< the part of the present silence in which the route was silent
   instant route_ended_at_ = never;
   crossing::data_state reported_{};
   bool is_silent_ = false;

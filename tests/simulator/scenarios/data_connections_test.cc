@@ -255,6 +255,61 @@ TEST_P(data_connection, is_avoided_by_all_workers_while_it_is_silent) {
   EXPECT_EQ(near.received, 20 * node_workers);
 }
 
+/// Two nodes with the default PINGs, and a message from the dialler every 100 ms.
+class ticking_route {
+ public:
+  explicit ticking_route(unsigned connections)
+      : sim(1, {node_with(connections), node_with(connections)}), reader(sim.connect(0)) {
+    reader.subscribe("tick");
+    nats_client& writer = sim.connect(1, {.worker = connection_of(sim[1], true).flow.worker});
+    sim.settle();
+    sim.script.every(100ms, [&writer] {
+      writer.publish("tick");
+      return true;
+    });
+  }
+  void black_hole(bool is_data) {
+    const endpoint dialler = connection_of(sim[0], is_data).identity.remote;
+    const endpoint listener = connection_of(sim[1], is_data).identity.remote;
+    sim.network.cuts.push_back({listener, dialler, false});
+    sim.network.cuts.push_back({dialler, listener, false});
+  }
+
+  simulation sim;
+  nats_client& reader;
+
+ private:
+  static node_options node_with(unsigned connections) {
+    return {.workers = node_workers, .configure = [connections](broker::options& rules) {
+              rules.route.connections_max = connections;
+              rules.route.separating_workers_min = node_workers;
+            }};
+  }
+};
+
+TEST_P(data_connection, is_replaced_after_the_write_deadline_if_it_alone_is_black_holed) {
+  ticking_route route(GetParam());
+  route.sim.checks.on_link_fault();
+  route.black_hole(true);
+  route.sim.run(9s);
+  EXPECT_EQ(route.reader.received, 0U);
+  EXPECT_TRUE(route.sim[0].closed_links.empty());
+  route.sim.run_until([&] { return route.reader.received > 0; }, 4s);
+}
+
+TEST_P(data_connection, outlasts_an_outage_that_ends_earlier_for_the_route) {
+  ticking_route route(GetParam());
+  route.black_hole(true);
+  route.black_hole(false);
+  route.sim.run(6s);
+  route.sim.network.cuts.resize(2);
+  route.sim.run(6s);
+  route.sim.network.cuts.clear();
+  route.sim.network.last_drop = route.sim.now();
+  route.sim.run_until([&] { return route.reader.received > 120; }, 10s);
+  EXPECT_TRUE(route.sim[0].closed_links.empty());
+}
+
 INSTANTIATE_TEST_SUITE_P(, data_connection, ::testing::Values(1U, 2U));
 
 /// Each worker of the node sends one message. returns: the sorted counts of its connections.
