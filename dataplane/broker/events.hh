@@ -4,6 +4,7 @@
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/client_roster.hh"
 #include "dataplane/broker/close_reason.hh"
+#include "dataplane/broker/leaf_login_times.hh"
 #include "dataplane/broker/link_class.hh"
 
 #include <atomic>
@@ -41,6 +42,7 @@ class id_source {
       if (hub_max_payload_.compare_exchange_weak(known, bytes)) return;
   }
   [[nodiscard]] client_roster& roster() noexcept { return roster_; }
+  [[nodiscard]] leaf_login_times& leaf_logins() noexcept { return leaf_logins_; }
 
  protected:
   ~id_source() = default;
@@ -49,6 +51,7 @@ class id_source {
   std::atomic<std::size_t> open_{0};
   std::atomic<std::int64_t> hub_max_payload_{INT64_MAX};
   client_roster roster_;
+  leaf_login_times leaf_logins_;
 };
 
 /// A client or link as the log names it. Views are good during the call only.

@@ -5,6 +5,7 @@ import json
 import re
 import socket
 import subprocess
+import time
 
 from tests import harness as server
 from tests.harness import Client, Connection, expect, nodes, settle
@@ -301,6 +302,24 @@ def test_a_silent_hub_is_given_up():
     expect(hub.accept().rest(), b'')
     hub.spoke.wait_for_line('first_info_timeout')
     hub.accept()
+
+
+def test_a_handshake_that_hangs_is_repeated_with_more_time_for_a_slow_login():
+    """The timeout of a second remote, whose hub sends nothing, is the spoke's own stopwatch."""
+    silent = nodes.cleanup.enter_context(socket.create_server(('127.0.0.1', 0)))
+    hub = Hub('first_info_timeout: "3s"}, {first_info_timeout: "19s", account: B\n'
+              f'url: "nats://127.0.0.1:{silent.getsockname()[1]}"')
+    peer = hub.accept()
+    peer.send(Hub.info())
+    peer.line('CONNECT ')
+    hub.spoke.wait_for_line('the login was not confirmed in time')
+    assert 'first_info_timeout' not in hub.spoke.read_log().split('was not confirmed')[0]
+    peer = hub.accept()
+    peer.send(Hub.info())
+    peer.line('CONNECT ')
+    time.sleep(5.5)  # a login that is too slow for the first attempt
+    peer.send(Hub.info(connect_info=True))
+    peer.line('LS+ $LDS.')
 
 
 def test_a_url_without_a_port_has_the_default_one():

@@ -48,7 +48,9 @@ dialled_leaf::dialled_leaf(leaves& all, const collaborators& shared, links& shar
 }
 
 void dialled_leaf::on_timer(instant now) {
-  close_for({}, first_ == nullptr ? no_first_info : "the login was not confirmed in time", now);
+  if (first_ == nullptr) return close_for({}, no_first_info, now);
+  server_.ids.leaf_logins().on_attempt(key_, now - login_sent_);
+  close_for({}, "the login was not confirmed in time", now);
 }
 
 /// Before the handshake is over: INFO, PING, PONG, +OK and -ERR.
@@ -70,6 +72,7 @@ void dialled_leaf::on_info(std::string_view json, instant now) {
   if (!protocol::read_info(json, info)) return refuse("Protocol Violation: malformed INFO", now);
   if (is_registered()) return report_urls(info, now);
   if (!info.connect_info) return;
+  server_.ids.leaf_logins().on_attempt(key_, now - login_sent_);
   read_group_offer(json);
   finish_handshake(info, now);
 }
@@ -115,8 +118,10 @@ void dialled_leaf::on_first_info(std::string_view json, instant now) {
   said.back_pressure = offers_back_pressure_ = flow_.rules.leaf_back_pressure;
   write("CONNECT " + protocol::with_group_offer(protocol::to_json(said)) + "\r\n");
   first_ = std::move(info);
-  if (first_->info_on_connect) return flow_.timers.arm(*this, now + leaf_confirmation_time_max);
-  finish_handshake({}, now);
+  if (!first_->info_on_connect) return finish_handshake({}, now);
+  login_sent_ = now;
+  const duration limit = server_.ids.leaf_logins().limit_for(key_);
+  flow_.timers.arm(*this, now + remote_rules_.first_info_timeout + limit);
 }
 
 void dialled_leaf::finish_handshake(const protocol::leaf_info& confirmation, instant now) {

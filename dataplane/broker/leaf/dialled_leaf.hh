@@ -51,6 +51,7 @@ class dialled_leaf final : public leaf_session, private timer {
   std::string login_;                           ///< until CONNECT is sent
   std::unique_ptr<protocol::leaf_info> first_;  ///< from then until it has joined
   std::string cluster_;                         ///< ours, as CONNECT has told it
+  instant login_sent_{};
   bool offers_back_pressure_ = false;
   bool is_reported_ = false;   ///< wirebird-control has heard that it is open
   bool is_in_domain_ = false;  ///< its account is in leaves::accounts_in_domain()

@@ -33,8 +33,6 @@ inline constexpr std::uint32_t first_info_bytes_max = 32 * 1024;
 /// Room for a CONNECT with a large user token, and for no message.
 inline constexpr protocol::limits leaf_limits_before_login{.max_control_line = 16 * 1024,
                                                            .max_payload = 0};
-/// From CONNECT until the hub has confirmed the login, which may wait for a resolver or a callout.
-inline constexpr duration leaf_confirmation_time_max = std::chrono::seconds(20);
 /// Of the reasons that wirebird-control hears.
 inline constexpr std::size_t leaf_reason_bytes_max = 256;
 inline constexpr std::string_view no_first_info = "no INFO within first_info_timeout";
