@@ -14,50 +14,13 @@ namespace {
 
 constexpr std::size_t ethernet_bytes = 14;
 constexpr std::uint16_t ethertype_ipv4 = 0x0800;
-constexpr std::size_t ipv4_bytes_min = 20;
 constexpr std::uint16_t ethertype_ipv6 = 0x86dd;
 constexpr std::size_t ipv6_bytes = 40;
 constexpr std::uint8_t protocol_tcp = 6;
-constexpr std::uint8_t protocol_udp = 17;
-constexpr std::uint16_t fragment_offset_mask = 0x1fff;
-
-/// The two ends of an IP packet. Ports are 0 where none follow the IP header.
-struct packet_ends {
-  endpoint source;
-  endpoint destination;
-  bool is_tcp = false;
-};
-
-/// Reads the ports at `header`, the length of the IP header.
-packet_ends with_ports(packet_ends ends, std::uint8_t carried, byte_view packet,
-                       std::size_t header) noexcept {
-  ends.is_tcp = carried == protocol_tcp;
-  if ((!ends.is_tcp && carried != protocol_udp) || packet.size() < header + 4) return ends;
-  ends.source.port = load_be16(&packet[header]);
-  ends.destination.port = load_be16(&packet[header + 2]);
-  return ends;
-}
-
-std::optional<packet_ends> ends_of(byte_view frame) noexcept {
-  if (frame.size() < ethernet_bytes + ipv4_bytes_min) return std::nullopt;
-  const std::uint16_t type = load_be16(&frame[12]);
-  const byte_view packet = frame.subspan(ethernet_bytes);
-  packet_ends ends;
-  if (type == ethertype_ipv6 && packet.size() >= ipv6_bytes) {
-    std::ranges::copy(packet.subspan(8, 16), ends.source.address.octets.begin());
-    std::ranges::copy(packet.subspan(24, 16), ends.destination.address.octets.begin());
-    return with_ports(ends, packet[6], packet, ipv6_bytes);
-  }
-  if (type != ethertype_ipv4) return std::nullopt;
-  ends.source.address = ip_address::from_v4(load_be32(&packet[12]));
-  ends.destination.address = ip_address::from_v4(load_be32(&packet[16]));
-  if ((load_be16(&packet[6]) & fragment_offset_mask) != 0) return ends;
-  return with_ports(ends, packet[9], packet, std::size_t{4} * (packet[0] & 0x0f));
-}
 
 tcp::flow_status status_of(byte_view frame, bool outbound, const tcp::stack& stack) noexcept {
   const auto ends = ends_of(frame);
-  if (!ends || !ends->is_tcp) return {};
+  if (!ends || ends->protocol != protocol_tcp) return {};
   return outbound ? stack.status_of({ends->source, ends->destination})
                   : stack.status_of({ends->destination, ends->source});
 }
@@ -109,19 +72,19 @@ void keep_in_segments(capture& into, captured_frame one, std::span<const slice> 
 }
 
 void keep(capture& into, const captured_frame& one, std::span<const slice> text) noexcept {
-  if (text.empty() || !ends_of(one.bytes)) return keep(into, one);
+  const std::uint16_t type = load_be16(&one.bytes[12]);
+  if (text.empty() || (type != ethertype_ipv4 && type != ethertype_ipv6)) return keep(into, one);
   keep_in_segments(into, one, text);
 }
 
 }  // namespace
 
-bool capture_filter::wants(byte_view frame) const noexcept {
-  if (!address && port == 0) return true;
-  const auto ends = ends_of(frame);
-  if (!ends) return false;
-  if (address && ends->source.address != *address && ends->destination.address != *address)
-    return false;
-  return port == 0 || ends->source.port == port || ends->destination.port == port;
+[[gnu::noinline]] bool capture_queue::is_wanted(const frame& one) const noexcept {
+  const capture_filter& filter = into_->filter;
+  if (filter.wants(one.bytes())) return true;
+  // Each worker gets a copy of an ARP packet, and only the original is recorded.
+  return routes_ != nullptr && !one.marks().is_for_reading &&
+         filter.wants_resolution(one.bytes(), *routes_, read_clock());
 }
 
 std::size_t capture_queue::receive(std::span<frame> into) noexcept {
@@ -130,8 +93,7 @@ std::size_t capture_queue::receive(std::span<frame> into) noexcept {
   if (wanted != into_) seen_.store(into_ = wanted, std::memory_order_release);
   if (into_ == nullptr) return count;
   for (const frame& one : into.first(count))
-    if (into_->filter.wants(one.bytes()))
-      keep(*into_, copy_of(one.bytes(), false, stack_), one.attached());
+    if (is_wanted(one)) keep(*into_, copy_of(one.bytes(), false, stack_), one.attached());
   return count;
 }
 
@@ -142,7 +104,7 @@ std::size_t capture_queue::send(std::span<frame> from) noexcept {
 /// Counts one frame at a time: only frames that the port accepts are sent.
 std::size_t capture_queue::send_and_keep(std::span<frame> from) noexcept {
   for (std::size_t i = 0; i < from.size(); ++i) {
-    const bool wanted = into_->filter.wants(from[i].bytes());
+    const bool wanted = is_wanted(from[i]);
     const captured_frame copy = wanted ? copy_of(from[i].bytes(), true, stack_) : captured_frame{};
     const std::vector<slice> text(from[i].attached().begin(), from[i].attached().end());
     if (real_.send(from.subspan(i, 1)) == 0) return i;

@@ -1,32 +1,22 @@
 #pragma once
 
-#include "dataplane/base/address.hh"
 #include "dataplane/base/bytes.hh"
 #include "dataplane/base/counter.hh"
 #include "dataplane/base/packet_queue.hh"
 #include "dataplane/base/spsc_ring.hh"
 #include "dataplane/tcp/flow_status.hh"
+#include "dataplane/worker/capture_filter.hh"
 
 #include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 
 namespace wirebird::tcp {
 class stack;
 }
 
 namespace wirebird::worker {
-
-/// The frames that a capture records. Without any setting: all frames.
-struct capture_filter {
-  std::optional<ip_address> address;  ///< of either end
-  std::uint16_t port = 0;             ///< TCP or UDP, of either end; 0: any
-
-  /// `frame`: Ethernet. Only the first fragment of a packet has a port.
-  [[nodiscard]] bool wants(byte_view frame) const noexcept;
-};
 
 /// A recorded frame, or its front.
 struct captured_frame {
@@ -57,8 +47,12 @@ class capture_queue final : public packet_queue {
   /// `real` outlives this object.
   explicit capture_queue(packet_queue& real) noexcept : real_(real) {}
 
-  /// Before the worker starts: frames get their status from `stack`, which lives while frames pass.
-  void annotate_from(const tcp::stack& stack) noexcept { stack_ = &stack; }
+  /// Before the worker starts: frames get their status from `stack`, and `routes` selects the
+  /// address resolution of a filtered capture. Both live while frames pass.
+  void annotate_from(const tcp::stack& stack, const net::address_plan& routes) noexcept {
+    stack_ = &stack;
+    routes_ = &routes;
+  }
 
   /// Main thread: starts to fill `into`; null: stops. The previous capture stays in use until
   /// is_done_with().
@@ -93,10 +87,12 @@ class capture_queue final : public packet_queue {
   void show_counters(counter_visitor& visitor) const override { real_.show_counters(visitor); }
 
  private:
+  [[nodiscard]] bool is_wanted(const frame&) const noexcept;
   [[nodiscard]] std::size_t send_and_keep(std::span<frame> from) noexcept;
 
   packet_queue& real_;
   const tcp::stack* stack_ = nullptr;
+  const net::address_plan* routes_ = nullptr;
   std::atomic<capture*> wanted_{nullptr};
   std::atomic<capture*> seen_{nullptr};
   capture* into_ = nullptr;  ///< the capture that the worker fills

@@ -15,6 +15,7 @@ OURS, THEIRS, PORT = '10.222.0.2', '10.222.0.1', 4222
 PACKET_BLOCK = 6
 COMMENT = 1
 SYN_ACK = 0x12
+ARP = b'\x08\x06'
 
 
 def packets_of(file):
@@ -92,6 +93,8 @@ def check(folder, path):
 
         frames = server.wait_for('the message in the file', captured)
     for left, frame, said in frames:
+        if frame[12:14] == ARP:
+            continue
         ports = struct.unpack_from('>HH', frame, 34)
         assert ports[0 if left else 1] == PORT, ports
         if left and b'hello' in frame:

@@ -193,7 +193,7 @@ void transport::start_stacks(const opening_nic& opening, const sockets::options&
     if (made->flows) path.tcp.report_flows_to(*made->flows);
     if (workers.size() > 1 && number == steering::flow_director::reassembler)
       path.link.pass_reassembled_to(*made->views[number]);
-    queue.annotate_from(path.tcp);
+    queue.annotate_from(path.tcp, path.link.addresses());
     queue.wake_by(one.sockets->descriptor());
   }
   take_from_kernel(nics_.back(), tcp::limits::ephemeral_port_first,
