@@ -65,6 +65,7 @@ void address_keeper::on_arp(frame&& received, instant now) noexcept {
     return only_learns ? counts_.arp_processed.add()
                        : on_conflict(*claimed, packet.sender_mac, now);
   const bool is_reply = packet.operation == arp_operation::reply;
+  if (is_reply && gateways_ != nullptr) gateways_->on_answer(sender, packet.sender_mac, now);
   const local_address* const wanted = plan_.find_own(ip_address::from_v4(packet.target));
   if (is_reply || wanted == nullptr) {
     const bool is_known = out_.table().update(sender, packet.sender_mac, now);
@@ -83,6 +84,7 @@ void address_keeper::on_discovery(const ipv6_packet& packet, const mac_address& 
   if (!message || message->mac == out_.mac()) return counts_.discovery_malformed.add();
   const ip_address& sender = packet.header.source;
   const mac_address mac = message->mac.value_or(from);
+  if (gateways_ != nullptr) gateways_->on_discovery(*message, sender, mac, now);
   switch (message->type) {
     case icmpv6_type::neighbour_solicitation:
       on_solicitation(*message, {message->target, sender, mac}, marks, now);

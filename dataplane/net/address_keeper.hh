@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/timer_wheel.hh"
+#include "dataplane/net/gateway_watch.hh"
 #include "dataplane/net/router_watch.hh"
 #include "dataplane/net/transmitter.hh"
 
@@ -35,6 +36,9 @@ class address_keeper final : private timer {
   void on_discovery(const ipv6_packet&, const mac_address& from, const frame_marks&,
                     instant now) noexcept;
 
+  /// Passes answers and router advertisements to `watch` from now on.
+  void inform(gateway_watch& watch) noexcept { gateways_ = &watch; }
+
   /// Any thread.
   [[nodiscard]] address_conflict last_conflict() const noexcept;
 
@@ -53,6 +57,7 @@ class address_keeper final : private timer {
   timer_wheel& timers_;
   counters& counts_;
   router_watch routers_{plan_.routers(), out_.table(), timers_};
+  gateway_watch* gateways_ = nullptr;
   rate_limit reports_{listener_reports};
   std::array<instant, addresses_max> next_defence_{};  ///< in the order of the plan
   std::atomic<std::uint64_t> conflict_{0};  ///< the claimant's octets, and a place in the plan

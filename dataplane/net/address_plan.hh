@@ -5,6 +5,7 @@
 #include "dataplane/base/time.hh"
 #include "dataplane/net/router_list.hh"
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -63,6 +64,10 @@ class address_plan {
   [[nodiscard]] bool is_neighbour(const ip_address&) const noexcept;
 
   [[nodiscard]] std::span<const static_route> routes() const noexcept { return routes_; }
+  /// Of IPv4 and of IPv6, without a router that has advertised itself.
+  [[nodiscard]] std::array<std::optional<ip_address>, 2> default_gateways() const noexcept {
+    return {gateway_v4_, gateway_v6_};
+  }
   /// returns: the static route with the longest matching prefix; null if there is none, or if one
   /// of our networks matches at least as well.
   [[nodiscard]] const static_route* route_to(const ip_address&) const noexcept;

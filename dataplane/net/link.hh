@@ -10,6 +10,7 @@
 #include "dataplane/net/dhcp/lease_keeper.hh"
 #include "dataplane/net/formats/ipv4.hh"
 #include "dataplane/net/frame_steering.hh"
+#include "dataplane/net/gateway_watch.hh"
 #include "dataplane/net/icmp_responder.hh"
 #include "dataplane/net/reassembly.hh"
 #include "dataplane/net/transmitter.hh"
@@ -17,6 +18,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <utility>
 
 namespace wirebird::net {
@@ -96,8 +98,17 @@ class link final : public datagram_sink, public datagram_source {
                   timer_wheel& timers) noexcept {
     lease_.emplace(bound, status, out_, queue, timers, counts_);
   }
+  /// Probes the gateways from now on. `timers` are the link's own; `observer` outlives the link.
+  void watch_gateways(timer_wheel& timers, gateway_observer& observer, instant now) {
+    keeper_.inform(gateways_.emplace(plan_, out_, timers, observer, now));
+  }
 
   [[nodiscard]] const address_plan& addresses() const noexcept { return plan_; }
+  [[nodiscard]] const neighbours& neighbour_table() const noexcept { return out_.table(); }
+  /// Empty without watch_gateways().
+  [[nodiscard]] std::span<const watched_gateway> gateways() const noexcept {
+    return gateways_ ? gateways_->all() : std::span<const watched_gateway>();
+  }
   [[nodiscard]] const counters& counts() const noexcept { return counts_; }
   /// Any thread: the last one of counters::arp_conflicts.
   [[nodiscard]] address_conflict last_conflict() const noexcept { return keeper_.last_conflict(); }
@@ -121,6 +132,7 @@ class link final : public datagram_sink, public datagram_source {
   reassembly icmp_fragments_{icmp_reassemblies_max, reassembled_bytes_max, counts_};
   frame_steering* steering_ = nullptr;
   std::optional<lease_keeper> lease_;
+  std::optional<gateway_watch> gateways_;
 };
 
 }  // namespace wirebird::net

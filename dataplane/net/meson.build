@@ -3,7 +3,7 @@ net_sources = files(
   'transmitter.cc', 'address_keeper.cc', 'formats/arp.cc', 'formats/icmp.cc', 'formats/icmpv6.cc',
   'icmp_responder.cc', 'reassembly.cc', 'dhcp/client.cc', 'dhcp/lease_keeper.cc',
   'dhcp/message.cc',
-  'router_list.cc', 'router_watch.cc', 'send_limit.cc')
+  'router_list.cc', 'router_watch.cc', 'send_limit.cc', 'gateway_watch.cc')
 net_lib = static_library('net', net_sources,
   include_directories: root_include, cpp_args: packet_path_args, dependencies: base_dep,
   override_options: as_one_unit)

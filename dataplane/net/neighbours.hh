@@ -90,12 +90,24 @@ class neighbours {
   /// Entries of all states.
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
 
+  enum class state : std::uint8_t { unused, unreachable, resolving, probing, reachable };
+  struct summary {
+    ip_address address;
+    neighbours::state state;
+    mac_address mac;  ///< when reachable or probing
+    instant since;    ///< of the last answer, or of giving up; not valid while resolving
+  };
+  /// An entry stays in its place, and the number of places never falls.
+  [[nodiscard]] std::size_t places() const noexcept { return entries_.size(); }
+  [[nodiscard]] summary summary_at(std::size_t place) const noexcept {
+    const neighbour& entry = entries_[place];
+    return {entry.address, entry.state, entry.mac, entry.since};
+  }
+
  private:
   using index = std::uint16_t;
   static constexpr index none = 0xffff;
   static_assert(neighbours_max < none && waiting_frames_max < none);
-
-  enum class state : std::uint8_t { unused, unreachable, resolving, probing, reachable };
 
   struct list_tag;
   struct neighbour final : timer, list_hook<list_tag> {

@@ -56,6 +56,9 @@ class transmitter final : private neighbour_output {
   /// Of IPv6, unless the operator has named one; rate limited.
   void ask_for_router(instant now) noexcept;
 
+  /// Asks a neighbour for its Ethernet address, whatever the table knows.
+  void probe(const ip_address& wanted, const mac_address& ask) noexcept { request(wanted, ask); }
+
   /// As those of link.
   [[nodiscard]] std::size_t room() const noexcept {
     return transmit_.has_much_text() ? 0 : room_for_small();
@@ -71,6 +74,7 @@ class transmitter final : private neighbour_output {
   [[nodiscard]] std::uint32_t mtu() const noexcept { return mtu_; }
   [[nodiscard]] frame new_frame() noexcept { return frames_.take(); }
   [[nodiscard]] neighbours& table() noexcept { return neighbours_; }
+  [[nodiscard]] const neighbours& table() const noexcept { return neighbours_; }
 
  private:
   void request(const ip_address& wanted, const mac_address& ask) noexcept override;

@@ -18,6 +18,7 @@
 #include "dataplane/worker/capture.hh"
 #include "dataplane/worker/clock.hh"
 #include "dataplane/worker/dialers.hh"
+#include "dataplane/worker/gateway_log.hh"
 #include "dataplane/worker/listeners.hh"
 #include "dataplane/worker/load_meter.hh"
 #include "dataplane/worker/load_reporter.hh"
@@ -31,6 +32,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 namespace wirebird::worker {
@@ -69,6 +71,7 @@ struct port_path {
   std::optional<net::send_limit> limit;  ///< without one, the send ring takes all that fits
   counter frames_in;
   burst_queue received;
+  std::string device;         ///< as the log names it
 };
 
 /// Passes events of filter stages to the log.
@@ -136,6 +139,7 @@ struct worker {
   proxy_stages proxies;
   listener_set listeners;                     ///< for connections of each kind
   std::optional<capture_queue> capture_of;    ///< between the port and its queue
+  std::optional<gateway_log> gateway_events;  ///< on the first worker of a port
   std::optional<port_path> port;              ///< with --nic
   std::optional<sockets::transport> sockets;  ///< absent only in simulations
   dialers dials;

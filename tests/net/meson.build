@@ -4,6 +4,7 @@ net_test = executable('net_test',
   'neighbours_test.cc', 'rate_limit_test.cc', 'link_addresses_test.cc', 'link_fragments_test.cc',
   'link_ipv6_test.cc', 'dhcp_test.cc', 'header_template_test.cc', 'send_limit_test.cc',
   'link_routers_test.cc', 'link_large_echo_test.cc',
+  'gateway_watch_test.cc',
   include_directories: root_include, cpp_args: test_args,
   dependencies: [net_dep, sim_dep, gtest_dep],
   override_options: in_test_groups)

@@ -193,6 +193,7 @@ void transport::start_stacks(const opening_nic& opening, const sockets::options&
     if (made->flows) path.tcp.report_flows_to(*made->flows);
     if (workers.size() > 1 && number == steering::flow_director::reassembler)
       path.link.pass_reassembled_to(*made->views[number]);
+    path.device = made->nic->device_name();
     queue.annotate_from(path.tcp, path.link.addresses());
     queue.wake_by(one.sockets->descriptor());
   }
@@ -200,6 +201,9 @@ void transport::start_stacks(const opening_nic& opening, const sockets::options&
                    tcp::limits::ephemeral_port_first + (tcp::limits::ephemeral_ports - 1));
   worker::worker& first = *workers.front();
   first.port->link.announce(worker::read_clock());
+  first.port->link.watch_gateways(
+      first.port_timers, first.gateway_events.emplace(first.port->device, first.rests.events),
+      worker::read_clock());
   if (opening.options.dhcp)
     first.port->link.keep_lease(opening.dhcp.client(), opening.dhcp.status(), first.port->queue,
                                 first.port_timers);
