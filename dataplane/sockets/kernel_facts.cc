@@ -28,7 +28,10 @@ stream::path_facts kernel_facts(int descriptor) noexcept {
                            : 0,
           .false_alarms = told.tcpi_dsack_dups,
           .reordered = told.tcpi_reord_seen,
-          .window_closed = std::chrono::microseconds(told.tcpi_rwnd_limited)};
+          .window_closed = std::chrono::microseconds(told.tcpi_rwnd_limited),
+          .behind_gap = told.tcpi_rcv_ooopack,
+          .incoming = {told.tcpi_rcv_ooopack, told.tcpi_data_segs_in},
+          .outgoing = {told.tcpi_total_retrans - told.tcpi_dsack_dups, told.tcpi_data_segs_out}};
 }
 
 }  // namespace wirebird::sockets

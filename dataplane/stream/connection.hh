@@ -40,6 +40,13 @@ struct tls_facts;
 /// The unsent output that a transport takes from a session although the peer reads nothing.
 inline constexpr std::size_t send_buffer_bytes = std::size_t{128} * 1024;
 
+/// Two running totals of one direction of a path, modulo 2^32. The transport chooses their common
+/// unit, so only the ratio of their increases has a meaning.
+struct loss_totals {
+  std::uint32_t affected = 0;
+  std::uint32_t all = 0;
+};
+
 /// What a transport knows of the path to a peer. Zeros where it does not know.
 struct path_facts {
   duration round_trip{};                ///< smoothed
@@ -52,8 +59,11 @@ struct path_facts {
   std::uint32_t segment_bytes = 0;      ///< payload of a full segment
   std::uint64_t threshold = 0;          ///< of slow start, bytes; 0: no loss has set one
   std::uint64_t false_alarms = 0;       ///< retransmissions that turned out to be needless
-  std::uint64_t reordered = 0;  ///< times that a segment arrived after one that was sent later
-  duration window_closed{};     ///< how long the peer's window was closed, in all
+  std::uint64_t reordered = 0;   ///< times that a segment arrived after one that was sent later
+  duration window_closed{};      ///< how long the peer's window was closed, in all
+  std::uint32_t behind_gap = 0;  ///< incoming segments that arrived behind a gap
+  loss_totals incoming{};        ///< affected: data that arrived behind a gap
+  loss_totals outgoing{};        ///< affected: data that was retransmitted to repair a loss
 };
 
 /// Input that has arrived, and that the handler would be offered if it went on reading.

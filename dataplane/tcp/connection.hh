@@ -86,7 +86,10 @@ class connection final : public stream::connection,
     return bytes_between(sent.una, sent.nxt) + stream::send_buffer_bytes;
   }
   [[nodiscard]] bool waits_for_nic() const noexcept override { return send_task_.is_queued(); }
-  [[nodiscard]] stream::path_facts facts() const noexcept override { return sending_.facts(); }
+  [[nodiscard]] std::size_t sent_bytes() const noexcept override {
+    return bytes_between(sending_.numbers().una, sending_.numbers().nxt);
+  }
+  [[nodiscard]] stream::path_facts facts() const noexcept override;
 
  private:
   struct alarm final : timer {
@@ -165,6 +168,9 @@ class connection final : public stream::connection,
   void check_fin(instant now);
   void challenge(instant now);
 
+  // connection_statistics.cc
+  void count_if_behind_gap(const segment&) noexcept;
+
   // transmit.cc
   void send_step(instant now);
   [[nodiscard]] bool emit_any(instant now);
@@ -220,10 +226,12 @@ class connection final : public stream::connection,
 
   // The short path touches neither the end of the sender nor these members; see hot_bytes().
   stream::acceptor* acceptor_;
-  rate_limit challenges_;
+  [[no_unique_address]] rate_limit challenges_;  ///< the next member fills its padding
+  std::uint32_t segments_behind_gap_ = 0;
   std::chrono::seconds user_timeout_{};  ///< 0: options::user_timeout
   instant closed_at_{};                  ///< when close() was called
   sequence closed_una_;                  ///< SND.UNA then, or at the last close_timeout()
+  std::uint32_t bytes_behind_gap_ = 0;
 };
 
 }  // namespace wirebird::tcp

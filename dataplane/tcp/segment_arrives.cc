@@ -307,7 +307,7 @@ void connection::note_peer(const segment& arrived, instant now) noexcept {
   if (receiving_.has_gap() && (!had_gap || taken != receiver::taken::nothing))
     timers_.watch_gap(now + limits::gap_time_max);
   switch (taken) {
-    case receiver::taken::nothing: break;
+    case receiver::taken::nothing: count_if_behind_gap(arrived); break;
     case receiver::taken::text: become_ready(); break;
     case receiver::taken::lone_text:
       become_ready();

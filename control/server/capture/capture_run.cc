@@ -42,6 +42,7 @@ std::string comment_on(const tcp::flow_status& status) {
   add("in_flight_bytes", path.in_flight);
   add("retransmits", path.retransmitted);
   add("reordered", path.reordered);
+  add("behind_gap", path.behind_gap);
   add("false_alarms", path.false_alarms);
   add("window_closed_us", path.window_closed / us);
   return text;

@@ -197,6 +197,10 @@ bool sender::on_sent(const piece& sent, instant now) noexcept {
     if (sent.what == stage::probe && !is_window_probe) losses_.on_tail_probe_sent(sent.at, end);
     losses_.on_sent(sent.at, end, now);
     pacer_.on_sent(losses_.pace(), sent.size, now);
+    // A probe that leaves before the timeout is often caused by a delayed ACK, and shows no loss.
+    if (sent.at < snd_.nxt &&
+        (sent.what != stage::probe || now - last_sent_at_ >= env_.settings.rto_min))
+      repaired_bytes_ += sent.size;
   }
   if (is_window_probe) probe_owed_ = false;
   const sequence within = later(snd_.nxt - snd_.beyond, earlier(end, snd_.una + snd_.wnd));
@@ -372,7 +376,8 @@ stream::path_facts sender::facts() const noexcept {
           .threshold = threshold < limits::congestion_window_max ? threshold : 0,
           .false_alarms = losses_.false_alarms(),
           .reordered = losses_.reordered(),
-          .window_closed = snd_.closed_for + closed};
+          .window_closed = snd_.closed_for + closed,
+          .outgoing = {repaired_bytes_, snd_.nxt.value + repaired_bytes_}};
 }
 
 }  // namespace wirebird::tcp

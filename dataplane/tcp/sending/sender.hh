@@ -209,7 +209,8 @@ class sender {
   std::optional<sequence> fin_;         ///< our FIN, once sent: the output ends there
   std::optional<timed_segment> timed_;  ///< whose ACK is a round-trip sample
   instant path_mtu_until_ = never;      ///< when a lowered mss is no longer believed
-  std::uint64_t retransmitted_ = 0;     ///< segments
+  std::uint32_t retransmitted_ = 0;     ///< segments
+  std::uint32_t repaired_bytes_ = 0;    ///< retransmitted because they seemed to be lost
   unsigned probes_ = 0;                 ///< into a window that is still closed
   bool probe_owed_ = false;             ///< into a closed window
   bool owes_syn_ = true;
