@@ -28,6 +28,7 @@ namespace wirebird::broker {
 
 class auth_client;
 class client_ranking;
+class loss_watch;
 class dialect_host;
 class dialect_module;
 class engine_port;
@@ -42,6 +43,7 @@ struct traffic_tables {
   subject_sketch& busiest;
   subject_sketch& unmatched;
   client_ranking& clients;
+  loss_watch& losses;
 };
 
 /// The broker of one worker: accepts connections, speaks the NATS client protocol on them, and

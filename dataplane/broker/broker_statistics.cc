@@ -124,8 +124,8 @@ std::optional<account_summary> broker::account(std::size_t place) const noexcept
 }
 
 traffic_tables broker::traffic() noexcept {
-  auto& [busiest, unmatched, clients] = state_->traffic.counted();
-  return {busiest, unmatched, clients};
+  auto& [busiest, unmatched, clients, losses] = state_->traffic.counted();
+  return {busiest, unmatched, clients, losses};
 }
 
 void broker::end_traffic_window() noexcept {
@@ -134,7 +134,10 @@ void broker::end_traffic_window() noexcept {
 }
 
 bool broker::rank_some_clients(std::size_t count) noexcept {
-  for (; count > 0 && !state_->unranked.empty(); --count) {
+  // A reading of a connection's losses may be a system call, which takes much longer than the rest.
+  const loss_watch& losses = traffic().losses;
+  const std::size_t readings_end = losses.readings() + std::max<std::size_t>(count / 4, 1);
+  for (; count > 0 && !state_->unranked.empty() && losses.readings() < readings_end; --count) {
     subscriber& next = state_->unranked.pop_front();
     if (next.kind() == subscriber_kind::client) static_cast<client_session&>(next).rank_traffic();
   }

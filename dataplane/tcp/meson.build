@@ -1,6 +1,6 @@
 tcp_sources = files(
-  'connection.cc', 'connection_timers.cc',
-  'connection_statistics.cc', 'demux.cc', 'dialer.cc', 'emitter.cc',
+  'connection.cc', 'connection_statistics.cc', 'connection_timers.cc', 'demux.cc', 'dialer.cc',
+  'emitter.cc',
   'segment_arrives.cc', 'stack.cc', 'transmit.cc', 'congestion/cubic.cc', 'handshake/handshake.cc',
   'handshake/isn.cc', 'handshake/listener.cc', 'handshake/syn_cookies.cc',
   'handshake/time_wait.cc', 'segments/reassembly.cc', 'segments/receive_buffer.cc',

@@ -67,7 +67,7 @@ void lookup_writer::add(const broker::session_summary& client,
                         const stream::path_facts& path) noexcept {
   if (rows_ == area_.row_count) return;
   protocol::plane::connection_row row = row_of(client, nullptr, {});
-  row.path = path_of(path);
+  set_path(row, path);
   area_.tokens.add_open(client.id, details_of(client, row));
   protocol::plane::write_locked(area_.rows + rows_++ * protocol::plane::row_stride, &row,
                                 sizeof row);

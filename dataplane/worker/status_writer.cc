@@ -111,22 +111,23 @@ connection_row row_of(const broker::session_summary& from, const broker::close_r
   return row;
 }
 
-protocol::plane::path_record path_of(const stream::path_facts& from) noexcept {
-  return {.round_trip_ns = static_cast<std::uint64_t>(from.round_trip.count()),
-          .variation_ns = static_cast<std::uint64_t>(from.variation.count()),
-          .timeout_ns = static_cast<std::uint64_t>(from.timeout.count()),
-          .congestion_window = from.congestion_window,
-          .peer_window = from.peer_window,
-          .in_flight = from.in_flight,
-          .retransmitted = from.retransmitted,
-          .segment_bytes = from.segment_bytes,
-          .threshold = from.threshold,
-          .false_alarms = from.false_alarms,
-          .reordered = from.reordered,
-          .window_closed_ns = static_cast<std::uint64_t>(from.window_closed.count())};
+void set_path(connection_row& row, const stream::path_facts& from) noexcept {
+  row.behind_gap = from.behind_gap;
+  row.path = {.round_trip_ns = static_cast<std::uint64_t>(from.round_trip.count()),
+              .variation_ns = static_cast<std::uint64_t>(from.variation.count()),
+              .timeout_ns = static_cast<std::uint64_t>(from.timeout.count()),
+              .congestion_window = from.congestion_window,
+              .peer_window = from.peer_window,
+              .in_flight = from.in_flight,
+              .retransmitted = from.retransmitted,
+              .segment_bytes = from.segment_bytes,
+              .threshold = from.threshold,
+              .false_alarms = from.false_alarms,
+              .reordered = from.reordered,
+              .window_closed_ns = static_cast<std::uint64_t>(from.window_closed.count())};
 }
 
-void status_writer::begin(worker& self, std::uint64_t number) noexcept {
+void status_writer::begin(worker& self, std::uint64_t number, instant now) noexcept {
   // These bits may belong to a later request, which gets a sweep of its own.
   const std::uint64_t wanted = wanted_.load(std::memory_order_relaxed);
   at_work_on_ = number;
@@ -143,6 +144,8 @@ void status_writer::begin(worker& self, std::uint64_t number) noexcept {
   const bool has_accounts = (wanted & protocol::plane::wanted_accounts) != 0;
   accounts_left_ = has_accounts ? self.broker.account_places() : 0;
   accounts_written_ = 0;
+  if (self.port && (wanted & protocol::plane::wanted_network) != 0)
+    network_.begin_list(*self.port, self.number == self.port->first_worker, now);
   lists_ = (wanted & protocol::plane::wanted_subscriptions) != 0;
   if (!lists_) return;
   self.broker.begin_listing();
@@ -169,7 +172,7 @@ void status_writer::copy_rows(const worker& self) noexcept {
     const auto summary = self.broker.summary(--places_left_);
     if (!summary) continue;
     connection_row row = row_of(*summary, nullptr, {});
-    if (paths_) row.path = path_of(self.broker.facts(places_left_));
+    if (paths_) set_path(row, self.broker.facts(places_left_));
     add_row(*summary, row);
   }
 }
@@ -252,7 +255,7 @@ bool status_writer::step(worker& self, instant now) noexcept {
   if (at_work_on_ == 0) {
     const std::uint64_t asked = asked_.load(std::memory_order_acquire);
     if (asked == done_) return false;
-    begin(self, asked);
+    begin(self, asked, now);
   }
   lookups.begin(self.broker);  // also during a long list that control has stopped waiting for
   if (lookups.step(self.broker)) return true;
@@ -264,8 +267,11 @@ bool status_writer::step(worker& self, instant now) noexcept {
     list_subscriptions(self);
   else if (cache_)
     count_cache(self);
+  else if (network_.is_listing())
+    network_.continue_list(*self.port, now);
   if (accounts_left_ > 0) copy_accounts(self);
-  if (places_left_ == 0 && leaves_left_ == 0 && accounts_left_ == 0 && !lists_ && !cache_)
+  if (places_left_ == 0 && leaves_left_ == 0 && accounts_left_ == 0 && !lists_ && !cache_ &&
+      !network_.is_listing())
     finish(self, now);
   return at_work_on_ != 0;
 }
@@ -290,6 +296,7 @@ void status_writer::finish(worker& self, instant now) noexcept {
     store(offsetof(worker_record, tokens_missing), tokens_missing_);
   }
   copy_routes(self);
+  if (self.port) network_.write_device(*self.port);
   if (paths_) store(offsetof(worker_record, facts_refresh), at_work_on_);
   beat(self, now);
   write_histogram(share_.latency, self.load.latency());

@@ -6,6 +6,7 @@
 #include "dataplane/worker/client_command.hh"
 #include "dataplane/worker/closed_ring.hh"
 #include "dataplane/worker/lookup_writer.hh"
+#include "dataplane/worker/network_writer.hh"
 #include "dataplane/worker/ring_history.hh"
 #include "dataplane/worker/subscription_writer.hh"
 #include "dataplane/worker/token_writer.hh"
@@ -42,6 +43,7 @@ struct status_area {
   traffic_area traffic;
   token_writer tokens;
   lookup_area found;
+  network_area network;
 };
 
 /// Writes one worker's figures into the memory that wirebird-control reads, and never waits.
@@ -55,7 +57,8 @@ class status_writer final : public broker::closed_sink {
       : traffic(share.traffic),
         lookups(share.found),
         share_(share),
-        list_(share.list, share.list_bytes) {}
+        list_(share.list, share.list_bytes),
+        network_(share.network) {}
 
   /// Any thread: requests new figures. refresh_done becomes `number`, or a later one, when they are
   /// written. Numbers increase. It does not wake the worker. `wanted`: bits of
@@ -103,7 +106,7 @@ class status_writer final : public broker::closed_sink {
   static constexpr duration heartbeat_interval = std::chrono::milliseconds(100);
 
  private:
-  void begin(worker&, std::uint64_t number) noexcept;
+  void begin(worker&, std::uint64_t number, instant now) noexcept;
   void store(std::size_t offset, std::uint64_t value) noexcept;
   void beat(worker&, instant now) noexcept;
   void copy_rows(const worker&) noexcept;
@@ -135,6 +138,7 @@ class status_writer final : public broker::closed_sink {
   bool cache_ = false;  ///< it includes figures of the match cache, which are not complete yet
   broker::cache_walk cache_walk_;
   subscription_writer list_;
+  network_writer network_;
   instant heartbeat_at_{};
 };
 
@@ -142,7 +146,7 @@ class status_writer final : public broker::closed_sink {
 [[nodiscard]] protocol::plane::connection_row row_of(const broker::session_summary&,
                                                      const broker::close_reason* why,
                                                      instant now) noexcept;
-[[nodiscard]] protocol::plane::path_record path_of(const stream::path_facts&) noexcept;
+void set_path(protocol::plane::connection_row&, const stream::path_facts&) noexcept;
 
 /// The names of a worker's counters, one `room.name` per line, in the order of status_writer. Call
 /// it at start, when the worker has its transport.

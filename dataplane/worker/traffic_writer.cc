@@ -2,6 +2,7 @@
 
 #include "dataplane/broker/broker.hh"
 #include "dataplane/broker/insight/client_ranking.hh"
+#include "dataplane/broker/insight/loss_watch.hh"
 #include "dataplane/broker/insight/subject_sketch.hh"
 
 #include <chrono>
@@ -46,6 +47,7 @@ void traffic_writer::step(broker::broker& from, duration busy, instant now) noex
   if (phase_ == phase::clients) {
     if (!from.rank_some_clients(clients_per_step)) return;
     write_clients(from);
+    write_lossy_clients(from);
     phase_ = phase::subjects;
     next_subject_ = 0;
   }
@@ -81,6 +83,19 @@ void traffic_writer::write_clients(broker::broker& from) noexcept {
   client_rows_ = written;
   summary_.rates = rates_of(ranking.total(), window_);
   ranking.clear();
+}
+
+void traffic_writer::write_lossy_clients(broker::broker& from) noexcept {
+  broker::loss_watch& losses = from.traffic().losses;
+  losses.end_window();
+  if (share_.lossy_clients == nullptr) return;
+  std::size_t written = 0;
+  for (std::size_t place = 0; place < broker::loss_watch::places; ++place)
+    if (const auto* const row = losses.lossy_at(place))
+      write_traffic_row(share_.lossy_clients, written++, *row);
+  for (std::size_t i = written; i < lossy_rows_; ++i)
+    write_traffic_row(share_.lossy_clients, i, protocol::plane::lossy_client_row{});
+  lossy_rows_ = written;
 }
 
 bool traffic_writer::write_subjects(broker::broker& from) noexcept {

@@ -17,6 +17,7 @@ struct traffic_area {
   std::uint8_t* subjects = nullptr;
   std::uint8_t* clients = nullptr;
   std::uint8_t* history = nullptr;
+  std::uint8_t* lossy_clients = nullptr;  ///< of protocol/plane/network_layout.hh
 };
 
 /// Ends a window of the broker's traffic insight once a second, and writes the results into the
@@ -41,6 +42,7 @@ class traffic_writer {
 
   void end_window(broker::broker&, duration busy, instant now) noexcept;
   void write_clients(broker::broker&) noexcept;
+  void write_lossy_clients(broker::broker&) noexcept;
   /// returns: whether all are written.
   [[nodiscard]] bool write_subjects(broker::broker&) noexcept;
 
@@ -52,6 +54,7 @@ class traffic_writer {
   std::uint64_t unmatched_before_ = 0;
   protocol::plane::history_row summary_{};  ///< of that window
   std::size_t client_rows_ = 0;             ///< in use
+  std::size_t lossy_rows_ = 0;              ///< likewise
   std::size_t next_subject_ = 0;
 };
 

@@ -72,6 +72,7 @@ struct port_path {
   counter frames_in;
   burst_queue received;
   std::string device;         ///< as the log names it
+  unsigned first_worker = 0;  ///< of that device
 };
 
 /// Passes events of filter stages to the log.

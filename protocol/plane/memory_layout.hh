@@ -69,6 +69,11 @@ enum class section_id : std::uint32_t {
   found_connections = 24,
   found_subscriptions = 25,
   found_tokens = 26,
+  // As network_layout.hh says: an equal share for each worker, which writes it.
+  lossy_clients = 27,
+  devices = 28,
+  gateways = 29,
+  network_entries = 30,
 };
 
 struct section_entry {
@@ -234,6 +239,7 @@ struct connection_row {
   row_text<63> proxy_key;     ///< of the trusted proxy that has signed the connection
   process_record process;
   route_flow_record route_flow;
+  std::uint64_t behind_gap;  ///< incoming segments; written together with `path`
 
   void set_user(std::string_view whole) noexcept {
     user.assign(whole);
@@ -248,7 +254,7 @@ struct connection_row {
     return std::string(user.view()).append(user_rest.view());
   }
 };
-static_assert(sizeof(connection_row) == 1288);
+static_assert(sizeof(connection_row) == 1296);
 static_assert(std::is_trivially_copyable_v<connection_row>);
 
 /// Messages, and the bytes of their headers and payloads, as the server sees them.
@@ -277,7 +283,7 @@ struct account_row {
 /// What precedes a row or a text: odd while the writer is at work.
 inline constexpr std::size_t sequence_bytes = 8;
 inline constexpr std::size_t row_stride = sequence_bytes + sizeof(connection_row);
-static_assert(row_stride == 1296);
+static_assert(row_stride == 1304);
 inline constexpr std::size_t account_row_stride = sequence_bytes + sizeof(account_row);
 /// A text_record: sequence, length in bytes as a 64-bit number, text.
 inline constexpr std::size_t text_head_bytes = 2 * sequence_bytes;

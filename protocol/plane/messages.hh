@@ -68,6 +68,8 @@ inline constexpr std::uint64_t wanted_cache = 8;
 inline constexpr std::uint64_t wanted_accounts = 16;
 /// The subscriptions of the connections that the lookups find.
 inline constexpr std::uint64_t wanted_found_subscriptions = 32;
+/// The addresses, routes and neighbours of our own stack.
+inline constexpr std::uint64_t wanted_network = 64;
 
 /// The next control gets this in its hello.
 struct keep_state {

@@ -18,7 +18,7 @@ PAGES = ['/', '/varz', '/connz?auth=1&subs=detail', '/connz?state=closed&auth=1'
          '/connz?state=all&auth=1', '/routez', '/subsz?subs=1', '/accountz', '/accountz?acc=$G',
          '/accstatz', '/gatewayz', '/leafz', '/jsz?config=1', '/ipqueuesz', '/healthz', '/metrics',
          '/workerz?buckets=1', '/live.js', '/live.css', '/servicez', '/trafficz', '/tierz',
-         '/nothing', '/connz?sort=nonsense']
+         '/netz', '/nothing', '/connz?sort=nonsense']
 PUBLIC_KEY = 'UDXU4RCSJNZOIQHZNWXHXORDPRTGNJAHAHFRGZNEEJCPQTT2M7NLCNF4'
 HASH = '$2a$05$CCCCCCCCCCCCCCCCCCCCC.E5YPO9kmyuRGyh0XouQYb4YMJKvyOeW'  # of a password
 NUMBERS = itertools.count(1)

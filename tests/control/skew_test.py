@@ -19,7 +19,7 @@ WORKERS = 2
 PAGES = ['/', '/varz', '/connz', '/connz?subs=1', '/connz?state=closed', '/connz?auth=1', '/routez',
          '/subsz', '/subsz?subs=1', '/accountz', '/accountz?acc=$G', '/accstatz', '/healthz',
          '/gatewayz', '/leafz', '/jsz', '/ipqueuesz', '/metrics', '/workerz', '/workerz?buckets=1',
-         '/eventz']
+         '/eventz', '/netz']
 
 
 @contextlib.contextmanager

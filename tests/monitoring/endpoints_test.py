@@ -92,7 +92,7 @@ def test_other_sites_read_the_endpoints_of_nats_server_unless_access_is_limited(
         for method in 'GET', 'HEAD':
             expect((name, server.get('/' + name, method).headers.get(ORIGIN)), (name, '*'))
     for name in ['', 'connz?sort=x',
-                 *'metrics workerz servicez eventz trafficz historyz streamz tierz'.split()]:
+                 *'metrics workerz servicez eventz trafficz historyz streamz tierz netz'.split()]:
         assert ORIGIN not in server.get('/' + name).headers, name
     assert 'cross-origin-resource-policy' not in server.get('/varz?callback=f').headers
     if server.is_ours:

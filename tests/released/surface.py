@@ -19,7 +19,7 @@ from tests.harness import certificates
 ENDPOINTS = ('varz', 'connz', 'connz?subs=detail&auth=1', 'connz?state=closed', 'routez?subs=1',
              'subsz?subs=1', 'accountz', 'accstatz', 'healthz', 'gatewayz', 'leafz', 'jsz',
              'workerz', 'eventz', 'servicez', 'trafficz', 'historyz', 'tierz', 'accountz?acc=$G',
-             'streamz')
+             'streamz', 'netz')
 # The values of the other labels name workers, peers, connections and services.
 ENUMERATED_LABELS = ('what', 'reason', 'result', 'transport')
 COMMANDS = ('pub', 'sub', 'req', 'reply', 'services', 'register', 'top', 'lb', 'bench', 'trace',

@@ -42,6 +42,7 @@ constexpr std::array bundled_endpoints{
     bundled_endpoint{"accstatz.json", "/accstatz"},
     bundled_endpoint{"jsz.json", "/jsz"},
     bundled_endpoint{"workerz.json", "/workerz"},
+    bundled_endpoint{"netz.json", "/netz"},
     bundled_endpoint{"eventz.json", "/eventz"},
     bundled_endpoint{"servicez.json", "/servicez"},
     bundled_endpoint{"streamz.json", "/streamz"},

@@ -3,6 +3,7 @@
 #include "control/daemon/monitor/drops.hh"
 #include "control/daemon/monitor/engine.hh"
 #include "control/daemon/monitor/http/page.hh"
+#include "control/daemon/monitor/netz.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -111,6 +112,7 @@ page render_nodez(const snapshot& from) {
   add_discovery(out, from);
   add_stalling_subscribers(out, from);
   add_ring_overflow(out, from);
+  add_network_faults(out, from);
   add_engine_state(out, from);
   out.end_object();
   return {.body = std::move(out).take()};
@@ -119,7 +121,7 @@ page render_nodez(const snapshot& from) {
 }  // namespace
 
 page_plan plan_nodez(const query&) {
-  return {{}, render_nodez};
+  return {{.network = true}, render_nodez};
 }
 
 }  // namespace wirebird::control

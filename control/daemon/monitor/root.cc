@@ -17,6 +17,7 @@ constexpr std::pair<const char*, const char*> links[] = {
     {"healthz", "Health Probe"}, {"metrics", "Metrics"},        {"workerz", "Workers"},
     {"eventz", "Events"},        {"servicez", "Services"},      {"trafficz", "Traffic"},
     {"historyz", "History"},     {"streamz", "Streams"},        {"tierz", "Tier"},
+    {"netz", "Network"},
 };
 
 /// Escapes text for HTML, also within quotes.

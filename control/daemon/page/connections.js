@@ -5,6 +5,7 @@ import {address, badge, card, choice, columns, facts, h, link, note, patch} from
 import {coverage} from './findings.js';
 import * as format from './format.js';
 import {is_hidden_subscription} from './internal.js';
+import {loss_of, loss_text} from './network.js';
 import {Table, minor, number_column, text_column} from './table.js';
 import {Rates, ask, ask_each, recent_rates} from './tier.js';
 import {account_column, account_link, client_link, client_name, node_column, node_link}
@@ -38,7 +39,8 @@ function busy_rows(node, listed, account) {
 }
 
 // nats-server also lists its leaf nodes here.
-const flags = ({kind, wirebird: one = {}}) => [
+const flags = ({kind, node, cid, wirebird: one = {}}) => [
+  loss_of(node, cid) && [' ', badge('packet loss', 'warn')],
   kind === 'Leafnode' && [' ', badge('leaf node')],
   one.throttled && [' ', badge('throttled', 'warn')],
   one.dropped_msgs > 0 && [' ', badge(`${count(one.dropped_msgs)} dropped`, 'warn')],
@@ -115,6 +117,7 @@ function traffic(one) {
   const {tcp, rate_limit = {}, throttled_ms, slow_consumer_policy, dropped_msgs, dropped_bytes} =
     one.wirebird || {};
   const {msgs_per_sec, bytes_per_sec} = rate_limit;
+  const loss = loss_of(one.node, one.cid);
   return facts([
     ['Published', `${exact(one.in_msgs)} (${bytes(one.in_bytes)})`],
     ['Delivered', `${exact(one.out_msgs)} (${bytes(one.out_bytes)})`],
@@ -126,6 +129,7 @@ function traffic(one) {
     ['Slow-consumer policy', slow_consumer_policy],
     ['Dropped', dropped_msgs && `${exact(dropped_msgs)} (${bytes(dropped_bytes)})`],
     ['TCP round trip', tcp && duration(1000 * tcp.rtt_us)], ['Retransmissions', tcp?.retransmits],
+    ['Segments behind a gap', tcp?.behind_gap], ['Packet loss', loss && loss_text(loss)],
     ['Congestion window', tcp && bytes(tcp.cwnd_bytes)],
   ]);
 }

@@ -2,6 +2,7 @@
 
 import {h, link} from './dom.js';
 import {ago, count, percent, plural, rate, span} from './format.js';
+import {network_findings} from './network.js';
 import {storage_alarm, storage_findings} from './storage_findings.js';
 import {is_down} from './tier.js';
 import {client_link, node_link, subject_link} from './traffic_tables.js';
@@ -36,7 +37,7 @@ function of_node(node, tier) {
     ...(is_down(node) ? [] : stalling_subscribers).map(one =>
       finding('warn', client_link({...one, node}), ' on ', name(),
         ` reads slowly and has stalled its publishers for ${span(one.stalled_ms)}.`)),
-    ...(is_down(node) ? [] : of_rings(node)),
+    ...(is_down(node) ? [] : [...of_rings(node), ...network_findings(node, tier.now)]),
     ...warnings.map(text => finding('warn', name(), `: ${text}`)),
     ...discovery.filter(one => one.error).map(one =>
       finding('warn', 'Discovery on ', name(), ` fails: ${one.source}: ${one.error}`)),
@@ -130,6 +131,8 @@ export function health(tier) {
   const down = tier.nodes.filter(is_down).length;
   if (down > 0) return [`${plural(down, 'node')} down`, 'bad'];
   if (tier.nodes.some(node => node.status?.stalled_workers)) return ['worker stalled', 'bad'];
+  if (tier.nodes.some(node => node.status?.silent_gateways?.length))
+    return ['IP gateway down', 'bad'];
   const alarm = storage_alarm(tier);
   if (alarm) return [alarm, 'bad'];
   return [`${plural(tier.nodes.filter(node => node.state !== 'left').length, 'node')} up`, 'good'];

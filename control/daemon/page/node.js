@@ -5,6 +5,7 @@ import {card, columns, facts, h, link, note, patch, with_bar} from './dom.js';
 import {bytes, count, date_time, duration, exact, percent, plural, rate, sum} from './format.js';
 import {internal} from './internal.js';
 import {difference, histogram_of, latency_window_ms, percentile} from './latency.js';
+import {network_details} from './network.js';
 import {software, state_badge} from './nodes.js';
 import {engine_fault} from './storage.js';
 import {Table, minor, number_column, text_column} from './table.js';
@@ -105,11 +106,11 @@ export function node(root, {id}) {
   const history = new History();
   const charts = columns(history.chart('Message rate', message_series),
     history.chart('Data rate', byte_series), history.chart('Clients', client_series));
-  const details = worker_details();
+  const [details, network] = [worker_details(), network_details()];
   const jetstream = card('JetStream', link('All streams', 'streams'), streams);
   jetstream.hidden = true;
   root.append(card('Summary', link('All nodes', 'nodes'), summary), charts, details.element,
-    jetstream);
+    network.element, jetstream);
   return async tier => {
     const one = tier.by_id.get(id);
     const is_readable = tier.readable.includes(one);
@@ -119,6 +120,7 @@ export function node(root, {id}) {
     charts.hidden = !is_readable;
     details.element.hidden = !is_readable || !one.traffic;
     jetstream.hidden = !is_readable || !one.jetstream || Boolean(engine_fault(one));
+    await network.update(is_readable ? one : undefined);
     if (!is_readable) return;
     history.update([one]);
     if (one.traffic) details.update(await ask(one, 'workerz', {buckets: 1}));

@@ -22,6 +22,8 @@ struct rows_wanted {
   bool all_new = false;             ///< no list may rest, see refresher
   bool traffic = false;             ///< the busiest subjects and clients
   std::size_t history_seconds = 0;  ///< the workers' windows of that many seconds
+  bool network = false;             ///< NICs, their gateways, and clients with packet loss
+  bool network_lists = false;       ///< with `network`: addresses, routes and neighbours
   bool user_tokens = false;         ///< of the wanted connections; those of open ones need `paths`
   std::string
       account_keys{};  ///< accounts from tokens whose details are wanted, without separators
@@ -40,6 +42,8 @@ struct rows_wanted {
     all_new = all_new || more.all_new;
     traffic = traffic || more.traffic;
     history_seconds = std::max(history_seconds, more.history_seconds);
+    network = network || more.network;
+    network_lists = network_lists || more.network_lists;
     user_tokens = user_tokens || more.user_tokens;
     if (account_keys.find(more.account_keys) == std::string::npos)
       account_keys += more.account_keys;

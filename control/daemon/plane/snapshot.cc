@@ -240,6 +240,7 @@ snapshot snapshot::take(const memory_view& memory, const rows_wanted& wanted,
       made.closed.size() > closed_max)
     made.closed.erase(made.closed.begin(),
                       made.closed.end() - static_cast<std::ptrdiff_t>(closed_max));
+  if (wanted.network) made.network = network_view::read(memory, wanted.network_lists);
   add_accounts(made, memory, wanted.accounts);
   add_tokens(made, memory, wanted);
   return made;

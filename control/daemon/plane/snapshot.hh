@@ -6,6 +6,7 @@
 #include "control/daemon/plane/events.hh"
 #include "control/daemon/plane/latency.hh"
 #include "control/daemon/plane/memory_view.hh"
+#include "control/daemon/plane/network_view.hh"
 #include "control/daemon/plane/rows_wanted.hh"
 #include "protocol/plane/memory_layout.hh"
 #include "protocol/plane/settings.hh"
@@ -116,6 +117,7 @@ struct snapshot {
   std::shared_ptr<const account_directory> account_details;
   cluster_view cluster;
   discovery_view discovery;
+  network_view network;  ///< if rows_wanted has it
   // Of all workers, if rows_wanted has `traffic`.
   std::vector<protocol::plane::subject_row> subjects;
   std::vector<protocol::plane::busy_client_row> busy_clients;

@@ -52,6 +52,7 @@ constexpr std::array of_servers{
     answer_kind{"TRAFFICZ", plan_trafficz},
     answer_kind{"HISTORYZ", plan_historyz},
     answer_kind{"WORKERZ", plan_workerz},
+    answer_kind{"NETZ", plan_netz},
     answer_kind{"EVENTZ", plan_eventz},
     answer_kind{"SERVICEZ", plan_servicez},
     answer_kind{"STREAMZ", plan_streamz},

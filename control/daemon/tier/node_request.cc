@@ -19,7 +19,7 @@ struct node_endpoint {
   bool is_wirebird_only = false;
 };
 
-constexpr std::array<node_endpoint, 16> node_endpoints{{
+constexpr std::array<node_endpoint, 17> node_endpoints{{
     {"varz", "VARZ"},
     {"connz", "CONNZ"},
     {"subsz", "SUBSZ"},
@@ -36,6 +36,7 @@ constexpr std::array<node_endpoint, 16> node_endpoints{{
     {"workerz", "WORKERZ", true},
     {"eventz", "EVENTZ", true},
     {"servicez", "SERVICEZ", true},
+    {"netz", "NETZ", true},
 }};
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include "control/server/network/nic_news.hh"
 #include "protocol/plane/histogram.hh"
 #include "protocol/plane/memory_layout.hh"
+#include "protocol/plane/network_layout.hh"
 #include "protocol/plane/traffic_layout.hh"
 
 #include <algorithm>
@@ -22,7 +23,8 @@ namespace {
 namespace plane = protocol::plane;
 
 constexpr std::size_t alignment = 64;
-constexpr std::size_t section_count = 23;
+constexpr std::size_t section_count = 27;
+constexpr std::size_t entry_stride = plane::stride_of<plane::network_entry>;
 
 [[nodiscard]] constexpr std::size_t aligned(std::size_t size) noexcept {
   return (size + alignment - 1) / alignment * alignment;
@@ -74,6 +76,11 @@ status_memory::status_memory(const shape& wanted)
   found_connections_ = reserve(end, connections_.stride, connections_.count);
   found_lists_ = reserve(end, lists_.stride, lists_.count);
   found_tokens_ = reserve(end, open_tokens_.stride, open_tokens_.count);
+  lossy_clients_ = reserve(end, plane::stride_of<plane::lossy_client_row>,
+                           wanted.workers * plane::lossy_client_rows);
+  devices_ = reserve(end, plane::stride_of<plane::device_row>, wanted.workers);
+  gateways_ = reserve(end, entry_stride, wanted.workers * plane::gateway_rows_max);
+  network_entries_ = reserve(end, entry_stride, wanted.workers * plane::network_entry_rows);
   bytes_ = end;
 
   descriptor_.reset(memfd_create("wirebird-plane", MFD_CLOEXEC | MFD_ALLOW_SEALING));
@@ -136,6 +143,10 @@ void status_memory::write_header() noexcept {
       entry(plane::section_id::found_connections, found_connections_),
       entry(plane::section_id::found_subscriptions, found_lists_),
       entry(plane::section_id::found_tokens, found_tokens_),
+      entry(plane::section_id::lossy_clients, lossy_clients_),
+      entry(plane::section_id::devices, devices_),
+      entry(plane::section_id::gateways, gateways_),
+      entry(plane::section_id::network_entries, network_entries_),
   };
   const plane::memory_header header{0,
                                     plane::memory_version,
@@ -192,7 +203,9 @@ worker::status_area status_memory::share(std::size_t worker) const noexcept {
   };
   made.closed = closed_ring_.get();
   made.closed_rows = {first_row(closed_), closed_.count / shape_.workers * closed_.stride};
-  made.traffic = {first_row(subjects_), first_row(busy_clients_), first_row(history_)};
+  made.traffic = {first_row(subjects_), first_row(busy_clients_), first_row(history_),
+                  first_row(lossy_clients_)};
+  made.network = {first_row(devices_), first_row(gateways_), first_row(network_entries_)};
   const auto lines = [&](const region& of, std::size_t index) {
     return plane::line_record(first_row(of) + index * of.stride, of.stride);
   };

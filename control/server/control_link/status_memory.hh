@@ -72,6 +72,7 @@ class status_memory {
       steps_, routes_, nic_, directory_, accounts_;
   region subjects_, busy_clients_, history_, details_, open_tokens_, closed_tokens_;
   region found_connections_, found_lists_, found_tokens_;
+  region lossy_clients_, devices_, gateways_, network_entries_;
   owned_descriptor descriptor_;
   int error_ = 0;
   std::uint8_t* memory_ = nullptr;

@@ -194,6 +194,7 @@ void transport::start_stacks(const opening_nic& opening, const sockets::options&
     if (workers.size() > 1 && number == steering::flow_director::reassembler)
       path.link.pass_reassembled_to(*made->views[number]);
     path.device = made->nic->device_name();
+    path.first_worker = workers.front()->number;
     queue.annotate_from(path.tcp, path.link.addresses());
     queue.wake_by(one.sockets->descriptor());
   }

@@ -18,6 +18,13 @@ namespace wirebird::broker {
 void client_session::rank_traffic() noexcept {
   if (!is_open() || terms_.is_control) return;
   traffic_insight::tables& counted = with_.traffic.counted();
+  if (counted.losses.wants_reading(id(), meter_.losses())) {
+    if (auto* const watched = counted.losses.on_reading(id(), meter_.losses(), facts())) {
+      watched->port = remote().port;
+      watched->address = remote().address.octets;
+      watched->name.assign(summary().name);
+    }
+  }
   const protocol::plane::traffic_record added = meter_.end_window(traffic_);
   if (!counted.clients.count(added)) return;
   const session_summary self = summary();

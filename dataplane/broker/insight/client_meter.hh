@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/broker/insight/loss_watch.hh"
 #include "dataplane/broker/summaries.hh"
 #include "protocol/plane/memory_layout.hh"
 
@@ -24,6 +25,7 @@ class client_meter {
     }
   }
   [[nodiscard]] std::uint64_t subject_key() const noexcept { return subject_key_; }
+  [[nodiscard]] loss_mark& losses() noexcept { return losses_; }
 
   /// returns: the traffic since the last call. `total`: since the start of the client.
   [[nodiscard]] protocol::plane::traffic_record end_window(const session_traffic& total) noexcept {
@@ -50,6 +52,7 @@ class client_meter {
   std::uint32_t in_msgs_ = 0;  ///< modulo 2^32, which no window reaches
   std::uint32_t out_msgs_ = 0;
   std::uint32_t lead_ = 0;
+  loss_mark losses_;
 };
 
 }  // namespace wirebird::broker

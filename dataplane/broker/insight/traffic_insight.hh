@@ -5,6 +5,7 @@
 #include "dataplane/broker/counters.hh"
 #include "dataplane/broker/insight/client_ranking.hh"
 #include "dataplane/broker/insight/item_sampler.hh"
+#include "dataplane/broker/insight/loss_watch.hh"
 #include "dataplane/broker/insight/subject_sketch.hh"
 #include "dataplane/broker/subjects/subject_hash.hh"
 #include "dataplane/broker/tenants/local_accounts.hh"
@@ -20,13 +21,14 @@ class client_meter;
 /// The busiest subjects and clients of one worker, and the subjects that had no subscriber. The
 /// subjects of published messages are sampled; messages without a subscriber are all counted, so a
 /// rare mistake shows beside a flood. worker::traffic_writer ends a window each second and
-/// publishes the results. Takes about 210 KiB at the start and nothing later.
+/// publishes the results. Takes about 230 KiB at the start and nothing later.
 class traffic_insight {
  public:
   struct tables {
     subject_sketch busiest;
     subject_sketch unmatched;
     client_ranking clients;
+    loss_watch losses;
   };
 
   traffic_insight(const siphash_key& secret, local_accounts&, counters&);

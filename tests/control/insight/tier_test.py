@@ -60,6 +60,7 @@ def test_one_node_shows_the_traffic_and_the_endpoints_of_all():
             assert through(name, endpoint).json['server_id'] == found[name]['id'], (name, endpoint)
     assert any(through('old', 'historyz').json['in_msgs'])
     assert through('second', 'workerz&buckets=1').json['workers'][0]['latency']['buckets']
+    assert through('second', 'netz&limit=7').json['limit'] == 7
     for name, rest, cause in (('second', 'reload', 'endpoint must be one of'),
                               ('old', 'workerz', 'old does not serve workerz'),
                               ('second', 'connz&sort=size', 'invalid sorting option'),

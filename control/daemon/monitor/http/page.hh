@@ -51,6 +51,7 @@ struct page_plan {
 [[nodiscard]] page_plan plan_healthz_with_code(const query&);
 [[nodiscard]] page_plan plan_metrics(const query&);
 [[nodiscard]] page_plan plan_workerz(const query&);
+[[nodiscard]] page_plan plan_netz(const query&);
 [[nodiscard]] page_plan plan_servicez(const query&);
 [[nodiscard]] page_plan plan_eventz(const query&);
 [[nodiscard]] page_plan plan_trafficz(const query&);

@@ -38,6 +38,7 @@ constexpr endpoint endpoints[] = {
     {"/ipqueuesz", "", counting::never, plan_ipqueuesz},
     {"/metrics", "", counting::never, plan_metrics, true},
     {"/workerz", "", counting::never, plan_workerz, true},
+    {"/netz", "", counting::never, plan_netz, true},
     {"/servicez", "", counting::never, plan_servicez, true},
     {"/eventz", "", counting::never, plan_eventz, true},
     {"/trafficz", "", counting::never, plan_trafficz, true},

@@ -16,7 +16,8 @@ namespace wirebird::control {
 namespace {
 
 /// TCP figures, which nats-server does not show.
-void add_path(json_text& out, const protocol::plane::path_record& path) {
+void add_path(json_text& out, const protocol::plane::connection_row& one) {
+  const protocol::plane::path_record& path = one.path;
   constexpr std::uint64_t ns_per_us = 1000;
   out.begin_object("tcp");
   out.add("rtt_us", path.round_trip_ns / ns_per_us);
@@ -31,6 +32,7 @@ void add_path(json_text& out, const protocol::plane::path_record& path) {
   out.add("false_alarms", path.false_alarms);
   out.add("reordered", path.reordered);
   out.add("window_closed_us", path.window_closed_ns / ns_per_us);
+  out.add("behind_gap", one.behind_gap);
   out.end_object();
 }
 
@@ -65,7 +67,7 @@ void add_own_fields(json_text& out, const protocol::plane::connection_row& one) 
   const bool has_path = one.stop_ns == 0 && one.path.segment_bytes != 0;
   if (!has_path && !has_rate_limit(one.flow) && !has_policy(one.flow)) return;
   out.begin_object("wirebird");
-  if (has_path) add_path(out, one.path);
+  if (has_path) add_path(out, one);
   add_flow(out, one.flow);
   out.end_object();
 }

@@ -19,21 +19,28 @@ std::string_view take_nic_field(std::string_view& text, char separator) {
 
 }  // namespace
 
+std::vector<nic_sample> nic_samples(std::string_view section, std::string_view metric) {
+  std::vector<nic_sample> samples;
+  while (!section.empty()) {
+    std::string_view line = take_nic_field(section, '\n');
+    if (take_nic_field(line, '\t') != metric) continue;
+    nic_sample next;
+    next.device = take_nic_field(line, '\t');
+    next.name = take_nic_field(line, '\t');
+    if (std::from_chars(line.data(), line.data() + line.size(), next.value).ec == std::errc{})
+      samples.push_back(next);
+  }
+  return samples;
+}
+
 void add_nic_metrics(metrics_text& out, std::string_view section) {
   for (const auto& metric : protocol::plane::nic_metrics::all) {
-    bool has_begun = false;
-    for (std::string_view rest = section; !rest.empty();) {
-      std::string_view line = take_nic_field(rest, '\n');
-      if (take_nic_field(line, '\t') != metric.name) continue;
-      const std::string_view device = take_nic_field(line, '\t');
-      const std::string_view name = take_nic_field(line, '\t');
-      std::uint64_t value = 0;
-      if (std::from_chars(line.data(), line.data() + line.size(), value).ec != std::errc{})
-        continue;
-      if (!std::exchange(has_begun, true))
-        out.begin(metric.name,
-                  metric.name.ends_with("_total") ? metric_type::counter : metric_type::gauge,
-                  metric.help);
+    const std::vector<nic_sample> samples = nic_samples(section, metric.name);
+    if (samples.empty()) continue;
+    out.begin(metric.name,
+              metric.name.ends_with("_total") ? metric_type::counter : metric_type::gauge,
+              metric.help);
+    for (const auto& [device, name, value] : samples) {
       if (name.empty())
         out.add({{"device", device}}, value);
       else

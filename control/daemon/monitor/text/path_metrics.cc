@@ -41,8 +41,8 @@ std::vector<const connection_row*> most_troubled(std::span<const connection_row>
   const auto count = std::min<std::uint64_t>({wanted, connections_max, rows.size()});
   std::ranges::partial_sort(rows, rows.begin() + static_cast<std::ptrdiff_t>(count),
                             [](const connection_row* a, const connection_row* b) {
-                              return std::tie(b->path.retransmitted, a->cid) <
-                                     std::tie(a->path.retransmitted, b->cid);
+                              return std::tuple(b->path.retransmitted + b->behind_gap, a->cid) <
+                                     std::tuple(a->path.retransmitted + a->behind_gap, b->cid);
                             });
   rows.resize(count);
   return rows;
@@ -62,6 +62,10 @@ void add_path_metrics(metrics_text& out, std::span<const connection_row> all,
       out.add({{"cid", std::to_string(row->cid)}},
               static_cast<double>(row->path.*metric.field) / per_unit);
   }
+  out.begin("connection_behind_gap_total", metric_type::counter,
+            "incoming segments that arrived behind a gap");
+  for (const connection_row* row : rows)
+    out.add({{"cid", std::to_string(row->cid)}}, row->behind_gap);
 }
 
 }  // namespace wirebird::control
