@@ -143,13 +143,12 @@ inline bool connection::deliver(instant now) {
     }
     if (receiving_.tells_end_of_stream()) user().on_end_of_stream(now);
   }
-  if (!ended_ && has_user() && state_ == state::fin_wait_2) {
-    // All that the handler wanted sent has arrived. When the peer closes its half is the peer's
-    // affair, so a client that never does keeps a control block for the FIN_WAIT_2 time and no
-    // session.
+  if (!ended_ && has_user() && (state_ == state::fin_wait_2 || is_orphan_)) {
+    // A peer that never closes its half, or never reads, keeps a control block and no session.
     stream::handler& user = this->user();
     clear_handler();
-    user.on_ended(stream::end_reason::closed_by_us, now);
+    user.on_ended(is_orphan_ ? stream::end_reason::timed_out : stream::end_reason::closed_by_us,
+                  now);
   }
   if (!ended_ || stays_for_input(now)) return false;
   if (has_user()) user().on_ended(*ended_, now);

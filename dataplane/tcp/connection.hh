@@ -60,6 +60,9 @@ class connection final : public stream::connection,
   /// Sends what it owes, unless it belongs to a crowd for which no time is left.
   void send_owed(instant now);
   [[nodiscard]] state current_state() const noexcept { return state_; }
+  /// After close(), the peer has kept its window closed for options::close_time. The handler has
+  /// been released, and the output waits for the peer as it would in a closed kernel socket.
+  [[nodiscard]] bool is_orphan() const noexcept { return is_orphan_ && !is_over(); }
 
   // burst.cc: the stages of prefetching. Each reads what the preceding one has loaded.
   /// `likely` need not be a connection.
@@ -187,8 +190,8 @@ class connection final : public stream::connection,
   void on_alarm(instant now);
   void keepalive_timeout(instant now);
   /// options::close_time has passed since close(), or since the last call. Ends the connection with
-  /// a RST when the peer has taken nothing in this time and said that its window is still closed,
-  /// when more than limits::closed_output_max is left, or limits::closed_time_max after close().
+  /// a RST when more than buffer_allowance() is left, limits::closed_time_max after close(), or
+  /// when an orphan's memory is needed.
   void close_timeout(instant now);
   /// Brings the exclusive timer in line with what is in flight, and the wheel with the timer.
   void settle_timers(instant now) noexcept;
@@ -209,6 +212,7 @@ class connection final : public stream::connection,
   bool keepalive_owed_ = false;
   bool progress_ = false;  ///< acknowledgements to tell of
   std::optional<stream::end_reason> ended_;
+  bool is_orphan_ = false;
   bool uses_keepalive_ = false;
   std::uint8_t keepalives_ = 0;  ///< unanswered
   handshake agreed_;

@@ -87,12 +87,13 @@ void connection::close_timeout(instant now) {
                              sending_.numbers().una == closed_una_ && was_heard;
   const bool is_late =
       now - closed_at_ >= std::min(env_.settings.user_timeout, limits::closed_time_max);
-  if (!takes_nothing && !is_late && output().size() <= limits::closed_output_max) {
-    closed_una_ = sending_.numbers().una;
-    timers_.watch_close(now + env_.settings.close_time);
-    return;
-  }
-  end_unfinished(now);
+  is_orphan_ = is_orphan_ || takes_nothing;
+  const bool needs_memory =
+      is_orphan_ && env_.memory.used_bytes() > env_.memory.limit_bytes() / limits::orphan_fraction;
+  if (is_late || needs_memory || output().size() > buffer_allowance()) return end_unfinished(now);
+  if (is_orphan_ && has_user()) become_ready();
+  closed_una_ = sending_.numbers().una;
+  timers_.watch_close(now + env_.settings.close_time);
 }
 
 void connection::end_unfinished(instant now) {

@@ -149,9 +149,9 @@ inline constexpr unsigned quick_acks_after_delay = 1000;
 inline constexpr unsigned duplicate_acks_per_flush = 32;
 
 // Closing.
-/// Output that a closed connection may keep when options::close_time is over: as much as the kernel
-/// transport leaves to the kernel.
-inline constexpr std::size_t closed_output_max = 128 * 1024;
+/// Orphans keep their output only while at most this part of the arena is in use. No eviction can
+/// find them, and open connections begin to save memory at one half.
+inline constexpr std::size_t orphan_fraction = 4;
 /// A closed connection keeps its output for at most this long, or for a shorter user timeout.
 inline constexpr duration closed_time_max = 2min;
 

@@ -60,6 +60,12 @@ void stack::stop_listening() {
   syns_.clear();
 }
 
+void stack::reset_orphans(instant now) {
+  all_.for_each([now](connection& each) {
+    if (each.is_orphan() && !each.output().empty()) each.end_unfinished(now);
+  });
+}
+
 const listener* stack::listener_for(const endpoint& local) const noexcept {
   const listener* any = nullptr;
   for (const listener& which : listeners_) {

@@ -46,6 +46,8 @@ class stack final : public path_error_sink {
   void stop_listening(std::uint16_t port);
   /// The same for all ports.
   void stop_listening();
+  /// Before the stack ends: resets the peers that would otherwise wait for the output of an orphan.
+  void reset_orphans(instant now);
   /// Active open. Port 0 in `local`: an ephemeral one. `user` may write to output() at once; its
   /// first on_progress() says that the connection is established, on_ended() that it failed.
   /// returns: the connection, or null when the 4-tuple or all ports are taken or the stack is full.

@@ -239,6 +239,9 @@ void worker_thread::drain() {
     if (seen - before > broker::worker_pause_max)
       deadline = std::min(deadline + (seen - before), latest);
   } while (!is_drained() && seen < deadline);
+  if (!self_.port) return;
+  self_.port->tcp.reset_orphans(seen);
+  iterate_once();
 }
 
 /// When all workers have drained, none publishes any more. When all lanes are empty, none refers to

@@ -11,7 +11,7 @@ class closed_with_output : public dialogue {
   /// The peer answers every probe for `length`, and its window stays at `win`.
   void answer_for(duration length, std::uint32_t win) {
     const instant end = clock_.now() + length;
-    while (clock_.now() < end && !user.ended) {
+    while (clock_.now() < end && stack_->connections() > 0) {
       clock_.advance_to(std::min(end, std::max(next_deadline(), clock_.now() + 1ms)));
       iterate();
       if (said.empty() || said.back().flags == "AR") continue;
@@ -19,24 +19,76 @@ class closed_with_output : public dialogue {
       send({.seq = 1, .ack = 1, .win = win});
     }
   }
+  void close_behind_shut_window(std::size_t bytes) {
+    establish({.mss = 1000}, 0);
+    write(std::string(bytes, 'x'));
+    user.below->close(clock_.now());
+  }
+  void expect_lost_output() {
+    EXPECT_EQ(stack_->connections(), 0U);
+    EXPECT_EQ(memory_->blocks_in_use(), 0U);
+    EXPECT_EQ(stack_->counts().output_lost.value(), 1U);
+    expect({.flags = "AR", .seq = 1, .ack = 1}, "the peer hears that something is missing");
+  }
 };
 
-TEST_F(closed_with_output, ends_after_two_seconds_when_the_window_stays_shut) {
-  establish({.mss = 1000}, 0);
-  write(std::string(60000, 'x'));
-  user.below->close(clock_.now());
+TEST_F(closed_with_output, releases_its_handler_after_two_seconds_when_the_window_stays_shut) {
+  close_behind_shut_window(60000);
   answer_for(1900ms, 0);
   EXPECT_FALSE(user.ended);
   answer_for(200ms, 0);
   EXPECT_EQ(user.ended, end_reason::timed_out);
+  EXPECT_EQ(stack_->counts().resets_out.value(), 0U);
+  said.clear();
+}
+
+TEST_F(closed_with_output, delivers_it_to_a_peer_that_reads_again_after_a_minute) {
+  close_behind_shut_window(500);
+  answer_for(1min, 0);
+  said.clear();
+  send({.seq = 1, .ack = 1, .win = 1000});
+  ASSERT_FALSE(said.empty());
+  EXPECT_EQ(said.back().flags, "AFP");
+  EXPECT_EQ(said.back().text, std::string(500, 'x'));
+  send({.flags = "AF", .seq = 1, .ack = 502});
+  iterate();
   EXPECT_EQ(stack_->connections(), 0U);
-  EXPECT_EQ(memory_->blocks_in_use(), 0U);
-  EXPECT_EQ(stack_->counts().output_lost.value(), 1U);
-  expect({.flags = "AR", .seq = 1, .ack = 1}, "the peer hears that something is missing");
+  EXPECT_EQ(stack_->counts().output_lost.value(), 0U);
+  EXPECT_EQ(user.ended_calls, 1U);
+  said.clear();
+}
+
+TEST_F(closed_with_output, ends_after_two_minutes_when_the_window_stays_shut) {
+  close_behind_shut_window(60000);
+  answer_for(119s, 0);
+  EXPECT_EQ(stack_->connections(), 1U);
+  answer_for(4s, 0);
+  expect_lost_output();
+}
+
+TEST_F(closed_with_output, gives_it_up_behind_a_shut_window_when_memory_runs_short) {
+  close_behind_shut_window(60000);
+  answer_for(10s, 0);
+  {
+    stream::send_queue others(*memory_);
+    while (memory_->used_bytes() <= memory_->limit_bytes() / limits::orphan_fraction)
+      ASSERT_TRUE(others.append_copy(as_bytes(std::string(60000, 'y'))));
+    answer_for(2100ms, 0);
+  }
+  expect_lost_output();
+}
+
+TEST_F(closed_with_output, is_reset_behind_a_shut_window_when_the_server_stops) {
+  close_behind_shut_window(60000);
+  answer_for(10s, 0);
+  stack_->reset_orphans(clock_.now());
+  iterate();
+  expect_lost_output();
 }
 
 // Its probes are a minute apart by then.
-TEST_F(closed_with_output, ends_as_soon_when_the_window_was_shut_for_an_hour_before) {
+TEST_F(closed_with_output,
+       releases_its_handler_as_soon_when_the_window_was_shut_for_an_hour_before) {
   establish({.mss = 1000}, 0);
   write("x");
   answer_for(1h, 0);
@@ -65,7 +117,7 @@ TEST_F(closed_with_output, delivers_it_to_a_peer_that_reads_slowly) {
 
 TEST_F(closed_with_output, keeps_little_of_it_for_a_peer_that_reads_slowly) {
   establish({.mss = 1000}, 1000);
-  write(std::string(limits::closed_output_max + 3000, 'x'));
+  write(std::string(stream::send_buffer_bytes + 3000, 'x'));
   user.below->close(clock_.now());
   skip_for(1s);
   send({.seq = 1, .ack = 1001, .win = 1000});
