@@ -214,7 +214,9 @@ std::size_t translating_filter::buffer_allowance() const noexcept {
 std::size_t translating_filter::room_below() noexcept {
   const bool is_short = memory_.used_bytes() > memory_.limit_bytes() / 2;
   const std::size_t batch = is_short ? ahead_bytes_min : ahead_bytes_max;
-  return below().output().size() < below().sent_bytes() + batch / 2 ? batch : 0;
+  // After close(), only what the transport has taken can outlast close_time_max.
+  const std::size_t kept = phase_ == phase::draining && !is_short ? below().buffer_allowance() : 0;
+  return below().output().size() < std::max(below().sent_bytes() + batch / 2, kept) ? batch : 0;
 }
 
 std::size_t translating_filter::encode_clear(std::uint64_t position, std::size_t count,

@@ -53,6 +53,7 @@ class lower_end final : public stream::connection {
   }
   void end() { user().on_ended(stream::end_reason::closed_by_us, {}); }
 
+  [[nodiscard]] std::size_t buffer_allowance() const noexcept override { return allowance; }
   void flush(instant) override { flushed_to_ = output().end_position(); }
   void pause_reading() noexcept override { is_paused_ = true; }
   void resume_reading() noexcept override {
@@ -74,6 +75,7 @@ class lower_end final : public stream::connection {
 
   slice_queue unread;
   std::size_t in_flight = 0;
+  std::size_t allowance = 0;
   bool has_fin = false;  ///< the peer sends no more
   bool is_closed = false;
   bool is_aborted = false;

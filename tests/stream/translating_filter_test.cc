@@ -123,6 +123,17 @@ TEST_F(stacked_filters, close_sends_everything_and_then_the_last_bytes_of_each) 
   EXPECT_TRUE(wire.is_closed);
 }
 
+TEST_F(stacked_filters, close_hands_over_what_the_transport_keeps_for_a_peer_that_pauses) {
+  wire.allowance = send_buffer_bytes;
+  for (std::size_t at = 0; at < 120'000; at += 1000) session.send(much.substr(at, 1000));
+  EXPECT_LT(wire.output().size(), 120'000U);
+  upper.close({});
+  poll(translating_filter::close_time_max);
+  EXPECT_FALSE(wire.is_aborted);
+  EXPECT_TRUE(wire.is_closed);
+  EXPECT_TRUE(wire.take() == much.substr(0, 120'000) + "..");
+}
+
 TEST_F(stacked_filters, close_gives_up_on_a_peer_that_does_not_read) {
   session.send(much);
   upper.close({});
