@@ -95,4 +95,25 @@ TEST_F(dialogue, the_window_of_a_repetition_counts_when_it_acknowledges_somethin
   expect_silence();
 }
 
+// lwIP does so although its application reads nothing.
+TEST_F(dialogue, a_peer_that_takes_only_the_bytes_of_probes_makes_no_progress) {
+  establish({.mss = 1000}, 0);
+  write("abcde");
+  const instant start = clock_.now();
+  for (std::uint32_t taken = 1; taken <= 5; ++taken) {
+    EXPECT_EQ(user.progress, 0U);
+    while (said.empty()) {
+      clock_.advance_to(std::max(next_deadline(), clock_.now() + 1ms));
+      iterate();
+    }
+    expect({.flags = taken < 5 ? "A" : "AP",
+            .seq = taken,
+            .ack = 1,
+            .text = std::string("abcde").substr(taken - 1, 1)});
+    send({.seq = 1, .ack = taken + 1, .win = 0});
+  }
+  EXPECT_GE(clock_.now() - start, 6s) << "the probes back off";
+  EXPECT_EQ(user.progress, 1U) << "the last byte empties the queue";
+}
+
 }  // namespace wirebird::tcp

@@ -228,7 +228,13 @@ sender::ack_effect sender::on_ack(const segment& arrived, instant now) {
   const std::uint32_t count = bytes_between(snd_.una, arrived.ack);
   const bool duplicates = !effect.is_new && is_duplicate(arrived, snd_);
   if (effect.is_new) {
-    effect.has_progress = acknowledge(arrived, now) > 0;
+    // lwIP takes the byte of each probe although its application reads nothing. As progress, that
+    // would keep a stuck subscriber from its write deadline, and the probes from backing off.
+    const bool takes_only_probe =
+        snd_.wnd == 0 && arrived.window == 0 && count == 1 && output_.size() > 1;
+    const auto probes = probes_;
+    effect.has_progress = acknowledge(arrived, now) > 0 && !takes_only_probe;
+    if (takes_only_probe) probes_ = probes;
     if (const std::uint32_t size = black_hole_.on_ack(snd_.una); size != 0) set_packet_bytes(size);
   }
   // A segment that moves SND.UNA, whatever its number: it may be a repetition, and with the old
