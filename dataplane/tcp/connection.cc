@@ -220,8 +220,8 @@ void connection::close(instant now) {
   owe_output();
 }
 
-// RFC 2525 2.17, RFC 9293 3.6.1. Told no earlier than this, because a peer may throw away with its
-// connection what it has not read yet.
+// RFC 2525 2.17, RFC 9293 3.6.1. A RST may destroy what the peer has not read yet, so after our
+// last output only new input causes one.
 void connection::end_with_loss(instant now) {
   env_.counts.input_lost.add();
   reset(now);

@@ -285,7 +285,6 @@ void connection::note_peer(const segment& arrived, instant now) noexcept {
     set_state(state::fin_wait_2);
     timers_.watch_close(never);
     become_ready();
-    if (receiving_.has_lost_input()) end_with_loss(now);
   } else if (state_ == state::closing) {
     enter_time_wait(now);
   } else if (state_ == state::last_ack) {

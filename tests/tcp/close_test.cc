@@ -13,6 +13,8 @@ TEST_F(dialogue, data_after_close_is_swallowed_until_our_fin_arrived_then_reset)
   expect({.seq = 2, .ack = 8});
   EXPECT_EQ(user.received, "");
   send({.seq = 8, .ack = 2});
+  expect_silence();
+  send({.seq = 8, .ack = 2, .text = "more"});
   expect({.flags = "AR", .seq = 2, .ack = 8}, "the peer hears that its data is lost");
   iterate();
   EXPECT_EQ(user.ended, end_reason::closed_by_us);
@@ -20,7 +22,8 @@ TEST_F(dialogue, data_after_close_is_swallowed_until_our_fin_arrived_then_reset)
   EXPECT_EQ(stack_->counts().input_lost.value(), 1U);
 }
 
-TEST_F(dialogue, close_with_unread_input_resets_after_the_last_words_have_arrived) {
+// The peer's application may not have read them yet when its stack acknowledges them.
+TEST_F(dialogue, close_with_unread_input_does_not_reset_behind_the_last_words) {
   establish();
   open_connection->pause_reading();
   send({.seq = 1, .ack = 1, .text = "unread"});
@@ -32,7 +35,9 @@ TEST_F(dialogue, close_with_unread_input_resets_after_the_last_words_have_arrive
   send({.seq = 7, .ack = 5});
   expect_silence();
   send({.seq = 7, .ack = 6});
-  expect({.flags = "AR", .seq = 6, .ack = 7});
+  expect_silence();
+  send({.flags = "AF", .seq = 7, .ack = 6});
+  expect({.seq = 6, .ack = 8});
   iterate();
   EXPECT_EQ(user.ended, end_reason::closed_by_us);
   EXPECT_EQ(stack_->connections(), 0U);
