@@ -2,6 +2,7 @@
 
 #include "control/server/access_summary.hh"
 #include "control/server/broker_rules.hh"
+#include "control/server/engine/engine_memory.hh"
 #include "control/server/log/server_lines.hh"
 #include "control/server/network/identity.hh"
 #include "control/server/network/mqtt_listener.hh"
@@ -15,8 +16,6 @@
 #include "control/server/workers/prefault.hh"
 #include "dataplane/worker/worker.hh"
 
-#include <cstdint>
-#include <cstdlib>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -40,18 +39,6 @@ void open_send_rings(const worker_pool& workers) {
 
 void warn_of_small_window(const budget& resources, log& sink) {
   if (const auto warning = jetstream_window_warning(resources)) sink.warning(*warning);
-}
-
-/// The engine's garbage collector does not know a container's limit, and lets the heap grow to
-/// about 400 MiB for a few stuck readers. Our own output can take another quarter of the container.
-/// An operator who sets memory_limit or GOMEMLIMIT has divided the memory already.
-/// requires: the process has one thread.
-void limit_engine_heap(const config::options& options) {
-  constexpr std::uint64_t small_container_max = std::uint64_t{1} << 30U;
-  const free_memory found = read_free_memory();
-  if (options.memory_limit == 0 && found.bytes <= small_container_max &&
-      found.bound_by.find("cgroup") != std::string::npos)
-    setenv("GOMEMLIMIT", std::to_string(found.bytes / 2).c_str(), 0);
 }
 
 }  // namespace
@@ -240,9 +227,10 @@ std::function<std::string()> server::ports_file_writer() {
 }
 
 int run_server(config::options options, std::function<config::command()> read_again) {
-  limit_engine_heap(options);
+  const bool limits_engine_heap = limit_engine_heap(options);
   const bool tries_io_uring = !options.no_io_uring && may_try_io_uring();
   server made(std::move(options), std::move(read_again));
+  if (limits_engine_heap) made.set_default_memory_store(machine_memory_store());
   try {
     return made.run(tries_io_uring);
   } catch (const std::system_error& lack) {  // of threads

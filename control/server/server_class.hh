@@ -25,6 +25,7 @@
 #include "control/server/workers/resource_log.hh"
 #include "control/server/workers/tls_service.hh"
 
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -43,6 +44,7 @@ class server {
         snapshots_(first_snapshot(options_, keys_)),
         ports_file_(std::make_shared<ports_file>(options_.ports_file_dir)) {}
 
+  void set_default_memory_store(std::int64_t bytes) { engine_.set_default_memory_store(bytes); }
   int run(bool tries_io_uring);
   int fail(const std::string& why);
 

@@ -108,6 +108,15 @@ std::int64_t add_engine_limits(map& file, const options& run) {
   return std::max(pending, payload);
 }
 
+/// A negative limit also asks for the default.
+void add_default_memory_store(map& jetstream, std::int64_t bytes) {
+  if (bytes <= 0) return;
+  const auto given = std::ranges::find(jetstream, "max_memory_store", &entry::key);
+  if (given == jetstream.end()) return put(jetstream, "max_memory_store", bytes);
+  if (const auto* const limit = given->content.as<std::int64_t>(); limit != nullptr && *limit < 0)
+    given->content = value{bytes};
+}
+
 std::string link_url(std::string_view user, const std::string& secret, std::uint16_t port) {
   return "nats://" + protocol::percent_encoded(user) + ":" + secret +
          "@127.0.0.1:" + std::to_string(port);
@@ -244,6 +253,7 @@ engine_configuration derive_engine_configuration(const options& run, const engin
   put(file, "disable_sublist_cache", true);
   const std::int64_t pending = add_engine_limits(file, run);
   map jetstream = run.jetstream.passed;
+  add_default_memory_store(jetstream, inputs.default_memory_store);
   put(jetstream, "store_dir", inputs.store_dir);
   if (!run.jetstream.domain.empty()) put(jetstream, "domain", run.jetstream.domain);
   put(file, "jetstream", std::move(jetstream));

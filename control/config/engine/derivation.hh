@@ -32,6 +32,8 @@ struct engine_inputs {
   std::string operator_token;
   std::string resolver_url;
   std::string system_key;  ///< of the system account, with `operator_token`
+  /// `max_memory_store` if the options have none; 0: the engine chooses it.
+  std::int64_t default_memory_store = 0;
 };
 
 struct engine_configuration {

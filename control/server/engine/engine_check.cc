@@ -4,9 +4,11 @@
 #include "control/config/rows/jetstream.hh"
 #include "control/keeper/engine_program.hh"
 #include "control/keeper/keeper.hh"
+#include "control/server/engine/engine_memory.hh"
 #include "control/server/engine/reservations.hh"
 #include "protocol/credentials/nkey.hh"
 
+#include <algorithm>
 #include <cstdint>
 #include <filesystem>
 #include <set>
@@ -45,21 +47,37 @@ std::vector<std::string> storage_warnings(const config::options& run) {
   return all;
 }
 
-/// returns: the size of the file system that has the directory, or would get it; 0 if unknown.
-std::uintmax_t disk_size_at(const std::filesystem::path& directory) {
+/// returns: the file system that has the directory, or would get it; zeros if it is unknown.
+std::filesystem::space_info disk_at(const std::filesystem::path& directory) {
   std::error_code error;
   for (auto path = std::filesystem::absolute(directory, error);; path = path.parent_path()) {
-    const std::uintmax_t size = std::filesystem::space(path, error).capacity;
-    if (!error) return size;
-    if (error != std::errc::no_such_file_or_directory || !path.has_relative_path()) return 0;
+    const std::filesystem::space_info disk = std::filesystem::space(path, error);
+    if (!error) return disk;
+    if (error != std::errc::no_such_file_or_directory || !path.has_relative_path()) return {};
   }
+}
+
+/// This is only a warning, because the file may be meant for a larger machine.
+void add_capacity_warning(const config::options& run, const config::engine_version& version,
+                          std::vector<std::string>& all) {
+  const std::string store = store_dir_of(run) + "/jetstream";
+  const std::filesystem::space_info disk = disk_at(store);
+  std::error_code error;
+  // The files of an existing store may count as free space.
+  const std::uintmax_t space = std::filesystem::exists(store, error) ? disk.capacity : disk.available;
+  engine_capacity defaults;
+  defaults.memory.total = version < config::engine_version{2, 10, 14} ? machine_memory_store()
+                                                                      : inherited_memory_store();
+  defaults.file.total = static_cast<std::int64_t>(std::min<std::uintmax_t>(space / 4 * 3, INT64_MAX));
+  if (const result<> fits = check_default_capacity(run, defaults); !fits)
+    all.push_back("on this machine, the start would fail: " + fits.error);
 }
 
 void add_disk_warning(const config::options& run, std::vector<std::string>& all) {
   for (const config::entry& field : run.jetstream.passed) {
     const auto* const limit = field.content.as<std::int64_t>();
     if (field.key != "max_file_store" || limit == nullptr) continue;
-    const std::uintmax_t size = disk_size_at(store_dir_of(run) + "/jetstream");
+    const std::uintmax_t size = disk_at(store_dir_of(run) + "/jetstream").capacity;
     if (size > 0 && std::cmp_greater(*limit, size))
       all.push_back("on this machine, max_file_store of " + std::to_string(*limit) +
                     " bytes exceeds the disk of " + store_dir_of(run) + ", which has " +
@@ -131,6 +149,7 @@ result<std::vector<std::string>> check_engine(const config::options& run) {
   if (checked) {
     warnings all = engine_warnings(run, program.version);
     if (const auto older = downgrade_warning(program, store_dir_of(run))) all.push_back(*older);
+    add_capacity_warning(run, program.version, all);
     add_disk_warning(run, all);
     return {std::move(all)};
   }

@@ -125,6 +125,18 @@ result<> check_reservations(const config::options& run, const configured_account
   return {};
 }
 
+result<> check_default_capacity(const config::options& run, const engine_capacity& defaults) {
+  if (config::has_clustered_engine(run)) return {};
+  for (const storage_kind& kind : storage_kinds) {
+    const std::int64_t limit = store_limit(kind, run);
+    const storage_capacity capacity = limit == 0 ? storage_capacity{0, 0} : defaults.*kind.capacity;
+    if (limit > 0 || (limit < 0 && capacity.total == 0)) continue;
+    if (result<> fits = check_capacity(kind, run.jetstream.accounts, 0, capacity); !fits)
+      return fits;
+  }
+  return {};
+}
+
 result<> check_store_limits(const config::options& now, const config::options& next,
                             const result<engine_usage>* running) {
   for (const storage_kind& kind : storage_kinds) {

@@ -29,6 +29,10 @@ result<engine_usage> parse_usage(const std::string& report);
 result<> check_reservations(const config::options&, const configured_accounts& before,
                             const result<engine_usage>* running);
 
+/// The same for a start, with the limits of the store that the options leave to the engine or set
+/// to 0. `defaults`: what the engine would choose at most; a total of 0 is unknown.
+result<> check_default_capacity(const config::options&, const engine_capacity& defaults);
+
 /// A running engine can only raise `max_file_store` and `max_memory_store`. For any other change of
 /// them, this checks that a restart of the engine loses nothing.
 result<> check_store_limits(const config::options& now, const config::options& next,

@@ -33,6 +33,10 @@ class storage_engine {
   storage_engine(event_loop& loop, const config::options& options, log& sink)
       : loop_(loop), options_(options), log_(sink) {}
 
+  /// The engine would derive its default `max_memory_store` from the limit of its heap.
+  void set_default_memory_store(std::int64_t bytes) noexcept {
+    plan_.inputs.default_memory_store = bytes;
+  }
   /// Takes the store, checks the program and opens the listeners. Call it after the client port is
   /// bound, which shows that no other server runs on this configuration, and while the process may
   /// still change its user. `cpus`: those that no worker uses; empty: all.
