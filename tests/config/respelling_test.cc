@@ -184,7 +184,7 @@ std::vector<spellings> other_spellings() {
        engine,
        {R"(limits {duplicate_window: "1m", batch {max_msgs: 1, timeout: "1s"}})",
         R"(limits {batch {timeout: "1000ms", max_msgs: 1}, Duplicate_Window: "60s"})"},
-       {R"(limits {duplicate_window: "1m"})"}},
+       {}},
       {"jetstream",
        engine,
        {"", "sync: \"120s\"", "limits {}", "cipher: ChaCha"},

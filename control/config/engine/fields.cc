@@ -9,7 +9,7 @@ namespace {
 
 /// The fields of `limits` at any depth, which is the only block that is passed on.
 constexpr std::string_view engine_limit_names =
-    "max_ack_pending max_ha_assets max_request_batch duplicate_window batch "
+    "max_ack_pending max_ha_assets max_request_batch duplicate_window default_max_consumers batch "
     "max_inflight_per_stream max_inflight_total max_msgs timeout";
 
 /// The engine would refuse the definition of a variable as an unknown field. A field that the file

@@ -55,7 +55,8 @@ constexpr auto engine_rows = rows_for<jetstream_options>({
      "Time between flushes to the disk; needs an engine from 2.10 on", defaults_to("2m")},
     {"strict", passed_boolean, "Refuse API requests with unknown fields"},
     {"unique_tag", passed_text, "Prefix of a server tag in which replicas must differ"},
-    {"limits", unprinted<read_passed<passed_type::block>>("block"), "Limits, as in nats-server"},
+    {"limits", unprinted<read_passed<passed_type::block>>("block"),
+     "Limits, as in nats-server; a reload needs an engine from 2.15 on", applied_by_engine},
     {"max_outstanding_catchup", passed_size, "Data in flight to replicas that catch up"},
     {"max_buffered_size", passed_size, "Data that may wait to be stored in one stream"},
     {"max_buffered_msgs", passed_number, "Messages that may wait to be stored in one stream"},
@@ -285,7 +286,9 @@ void check_jetstream_change(reload_plan& plan, const options& now, const options
     const std::string name(field.name());
     const std::string text = meaning_of_field(after.passed, name);
     if (meaning_of_field(before.passed, name) == text) continue;
-    if (field.reload.what() == applied_by_engine.what())
+    if (name == "limits")
+      plan.add_change("Reloaded: jetstream limits");
+    else if (field.reload.what() == applied_by_engine.what())
       plan.add_change(("Reloaded: jetstream " + name).append(" = ").append(text));
     else  // without the values, since some are keys
       plan.refuse("config reload not supported for JetStream: its " + name + " has changed");
@@ -315,9 +318,9 @@ constexpr auto jetstream_rows = rows_for<options, &options::jetstream>({
     {"jetstream",
      custom<defer<&deferred::jetstream>, jetstream_value>("boolean, or block", flag_kind::boolean),
      "Enable JetStream functionality",
-     judged_by(
-         check_jetstream_change,
-         "added or removed; otherwise only the storage limits and meta_compact fields change"),
+     judged_by(check_jetstream_change,
+               "added or removed; otherwise only the storage limits, `limits` and the meta_compact "
+               "fields change"),
      engine_fields, with_flag("js jetstream")},
     {"store_dir storedir", unprinted<defer<&deferred::store_dirs>>("path"),
      "Set the storage directory", with_flag("sd store_dir", "dir")},
@@ -382,6 +385,11 @@ void settle_jetstream(reading& to) {
 
 bool has_clustered_engine(const options& run) noexcept {
   return !run.is_standalone();
+}
+
+bool has_same_limits_block(const options& one, const options& other) {
+  return meaning_of_field(one.jetstream.passed, "limits") ==
+         meaning_of_field(other.jetstream.passed, "limits");
 }
 
 value limits_value(const jetstream_limits& limits) {

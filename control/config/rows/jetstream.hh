@@ -15,6 +15,9 @@ void settle_jetstream(reading&);
 /// otherwise it dials one leaf connection for each, since a route would make it drop its streams.
 [[nodiscard]] bool has_clustered_engine(const options&) noexcept;
 
+/// Whether `jetstream { limits }` means the same in both.
+[[nodiscard]] bool has_same_limits_block(const options&, const options&);
+
 /// The value of `jetstream` in the block of an account.
 [[nodiscard]] value limits_value(const jetstream_limits&);
 extern const block_of<jetstream_limits> account_storage_fields;

@@ -64,11 +64,13 @@ void add_capacity_warning(const config::options& run, const config::engine_versi
   const std::filesystem::space_info disk = disk_at(store);
   std::error_code error;
   // The files of an existing store may count as free space.
-  const std::uintmax_t space = std::filesystem::exists(store, error) ? disk.capacity : disk.available;
+  const std::uintmax_t space =
+      std::filesystem::exists(store, error) ? disk.capacity : disk.available;
   engine_capacity defaults;
   defaults.memory.total = version < config::engine_version{2, 10, 14} ? machine_memory_store()
                                                                       : inherited_memory_store();
-  defaults.file.total = static_cast<std::int64_t>(std::min<std::uintmax_t>(space / 4 * 3, INT64_MAX));
+  defaults.file.total =
+      static_cast<std::int64_t>(std::min<std::uintmax_t>(space / 4 * 3, INT64_MAX));
   if (const result<> fits = check_default_capacity(run, defaults); !fits)
     all.push_back("on this machine, the start would fail: " + fits.error);
 }
@@ -110,6 +112,16 @@ result<> check_advisories(const config::options& run, const config::engine_versi
       "nats-server " + version.text() + " (" + program +
       ") has known security advisories and may not serve several accounts: install " +
       std::string(config::repaired_engines) + ", and set jetstream_engine to its path");
+}
+
+result<> check_limits_change(const config::options& now, const config::options& next,
+                             const config::engine_version& version) {
+  if (version >= config::engine_version{2, 15, 0} || config::has_same_limits_block(now, next))
+    return {};
+  return error_result(
+      "config reload not supported for JetStream: its limits have changed, and the storage engine, "
+      "nats-server " +
+      version.text() + ", is older than 2.15");
 }
 
 std::vector<std::string> engine_warnings(const config::options& run,

@@ -14,6 +14,10 @@ namespace wirebird::agent {
 result<> check_advisories(const config::options&, const config::engine_version&,
                           const std::string& program);
 
+/// Fails if `jetstream { limits }` has changed and this release would need a restart for that.
+result<> check_limits_change(const config::options& now, const config::options& next,
+                             const config::engine_version&);
+
 [[nodiscard]] std::vector<std::string> engine_warnings(const config::options&,
                                                        const config::engine_version&);
 

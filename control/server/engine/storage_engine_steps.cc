@@ -155,6 +155,8 @@ void storage_engine::prepare_reload(step_sequence& steps, const config::options&
   if (!started_id_.empty() && version_of_file(program_) != started_program_)
     log_.warning(program_ + " has changed: restart the server to run it as the storage engine");
   steps.attempt([this, &next] { return check_advisories(next, plan_.inputs.version, program_); });
+  steps.attempt(
+      [this, &next] { return check_limits_change(options_, next, plan_.inputs.version); });
   const configured_accounts before = plan_.inputs.accounts;
   if (const auto command = needed_measurement(options_, next, before)) {
     steps.then([this, command] { send_query(*command); });
