@@ -62,6 +62,7 @@ result<> account_service::open(const config::options& options) {
               " jwt in exclusive directory " + resolver.directory);
   pin(options);
   jetstream_ = options.jetstream;
+  if (config::maps_system_domain(options)) mapped_system_account_ = options.system_account;
   engine_.set_accounts(resolver_->jetstream(), 0);
   engine_.tokens().load_with(std::bind_front(&resolver_thread::load, resolver_.get()));
   return {};
@@ -142,6 +143,8 @@ void account_service::publish(std::vector<accounts::account_change>& changes) {
       continue;
     auto mapped = std::make_shared<accounts::account>(*each.defined);
     config::add_domain_mappings(*mapped, jetstream_, mapped->claims->limits.enables_jetstream());
+    if (each.name == mapped_system_account_)
+      config::add_system_domain_mapping(*mapped, jetstream_.domain);
     each.defined = std::move(mapped);
   }
   auto next_snapshot = snapshots_.copy();

@@ -71,6 +71,7 @@ class account_service final : public account_source {
   control_link& control_;
   storage_engine& engine_;
   config::jetstream_options jetstream_;  ///< for its domains
+  std::string mapped_system_account_;    ///< empty unless config::maps_system_domain()
   std::unique_ptr<resolver_thread> resolver_;
   engine_progress progress_;  ///< as the resolver knows it
   bool is_started_ = false;

@@ -46,6 +46,20 @@ def pull_until(session, stream, wanted):
     engines.repeat(session, message.reply, lambda each: not each.headers, '+ACK')
 
 
+def test_the_operator_of_a_hub_manages_the_cluster_of_an_edge():
+    port = server.free_port()
+    hub = Node(ACCOUNTS % '' + f'leafnodes {{ listen: "127.0.0.1:{port}" }}', inside='domain: hub',
+               name='hub')
+    remote = f'{{url: "nats://sys:sys@127.0.0.1:{port}", account: SYS}}'
+    edge = engines.cluster(2, ACCOUNTS % '' + f'leafnodes {{ remotes: [{remote}] }}', user='a',
+                           inside='domain: edge')
+    for node in hub, edge[0]:
+        answer = engines.repeat(Client(node, 'sys'), '$JS.edge.API.ACCOUNT.PURGE.A',
+                                lambda each: each.body and not each.error_code)
+        assert answer.json['initiated'], answer
+    server.wait_for('the purge', lambda: edge[1].json_of('/jsz')['streams'] == 0)
+
+
 def test_a_hub_and_a_leaf_node_have_a_domain_each():
     port = server.free_port()
     hub = Node(ACCOUNTS % 'jetstream: true,' + f'leafnodes {{ listen: "127.0.0.1:{port}" }}',

@@ -97,7 +97,7 @@ def test_mixed_cluster_replicates_streams_within_the_limits_of_tokens():
             more = (f'server_name: n{port}\n'
                     f'cluster {{name: C, listen: "127.0.0.1:{port}", routes: [{routes}]}}\n')
             store = operators.new_directory()
-            nodes.append(start(op, binary, store, None, more=more, preload=[flat, tiered]))
+            nodes.append(start(op, binary, store, None, 'domain: hub', more, [flat, tiered]))
         wait_for_leader(nodes)
         for account in flat, tiered:
             clients = [account.log_in(each) for each in nodes]
@@ -118,6 +118,9 @@ def test_mixed_cluster_replicates_streams_within_the_limits_of_tokens():
             server.wait_for('JetStream in /accountz', lambda: nodes[0].page(
                 f'/accountz?acc={account.public}')['account_detail']['jetstream_enabled'])
         check_a_pushed_account(op, nodes)
+        # The system account has the domain's API too.
+        answer = call(op.administrator(nodes[0]), 'SERVER.REMOVE', '$JS.hub.API.', peer='nobody')
+        lab.expect(answer['error']['description'], 'server is not a member of the cluster')
 
 
 if __name__ == '__main__':

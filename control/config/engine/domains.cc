@@ -32,6 +32,17 @@ void add_domain_mappings(accounts::account& account, const jetstream_options& je
   account.mappings = protocol::subject_mappings(std::move(all));
 }
 
+bool maps_system_domain(const options& run) noexcept {
+  return run.jetstream.is_on && !run.jetstream.domain.empty() && has_clustered_engine(run);
+}
+
+void add_system_domain_mapping(accounts::account& account, const std::string& domain) {
+  std::vector<protocol::subject_mapping> all;
+  if (!all.emplace_back("$JS." + domain + ".API.>").add("$JS.API.>", 100, "").empty()) return;
+  all.insert(all.end(), account.mappings.all().begin(), account.mappings.all().end());
+  account.mappings = protocol::subject_mappings(std::move(all));
+}
+
 accounts::account_list with_jetstream_rules(const options& run) {
   accounts::account_list all = run.accounts;
   if (std::ranges::none_of(all, [](const auto& one) { return one->name == accounts::global_name; }))
@@ -49,6 +60,13 @@ accounts::account_list with_jetstream_rules(const options& run) {
     add_domain_mappings(changed, run.jetstream, changed.has_jetstream);
     one = std::make_shared<const accounts::account>(std::move(changed));
   }
+  if (!maps_system_domain(run)) return all;
+  const auto defined = std::ranges::find_if(
+      all, [&run](const auto& one) { return one->name == run.system_account; });
+  auto system = std::make_shared<accounts::account>(
+      defined == all.end() ? accounts::account{.name = run.system_account} : **defined);
+  add_system_domain_mapping(*system, run.jetstream.domain);
+  (defined == all.end() ? all.emplace_back() : *defined) = std::move(system);
   return all;
 }
 
