@@ -94,9 +94,7 @@ void service::on_hello(const link::greeting& from) {
       connections_each(1 + from.listeners.size(), http_server::connections_max);
   if (!server.system_account.empty())
     system_.emplace(loop_, server.server_id, orders_, access(),
-                    [this](page_plan plan, http_server::respond user) {
-                      show(std::move(plan), std::move(user));
-                    });
+                    std::bind_front(&service::show, this));
   start_observer(server.server_id);
   start_stream_watch();
   serve(
@@ -220,7 +218,7 @@ void service::start_observer(const std::string& server_id) {
                     tier::observer::surroundings{
                         .cluster = [this] { return cluster_ ? cluster_->view() : cluster_view(); },
                         .publish = system_ ? system_->publisher() : system_publisher(nowhere),
-                        .show = std::bind_front(&service::show, this)});
+                        .show = std::bind_front(&service::show, this, "")});
   if (system_)
     system_->observe(observer_->inbox(), std::bind_front(&tier::observer::on_message, &*observer_));
 }
@@ -316,8 +314,8 @@ void service::on_request(const request& asked, http_server::respond respond) {
   }
   // The query comes before the queue, so that a hung engine delays no other endpoint.
   query_engine(std::move(std::get<page_plan>(routed)), [this, respond](page_plan plan) {
-    if (plan.is_short) return refresh_and_render(std::move(plan), respond);
-    rendering_.submit(std::bind_front(&service::refresh_and_render, this, plan), respond);
+    if (plan.is_short) return refresh_and_render("", std::move(plan), respond);
+    rendering_.submit(std::bind_front(&service::refresh_and_render, this, "", plan), respond);
   });
 }
 
@@ -328,22 +326,24 @@ void service::query_engine(page_plan plan, std::function<void(page_plan)> next) 
     next(std::move(plan));
 }
 
-void service::show(page_plan plan, http_server::respond respond) {
-  query_engine(std::move(plan),
-               [this, respond](page_plan ready) { refresh_and_render(std::move(ready), respond); });
+void service::show(const std::string& series, page_plan plan, http_server::respond respond) {
+  query_engine(std::move(plan), [this, series, respond](page_plan ready) {
+    refresh_and_render(series, std::move(ready), respond);
+  });
 }
 
-void service::refresh_and_render(page_plan plan, http_server::respond respond) {
+void service::refresh_and_render(const std::string& series, page_plan plan,
+                                 http_server::respond respond) {
   // With an older wirebird, the statistics of accounts are summed from the rows of clients.
   if (plan.rows.accounts && !memory_->has_accounts()) plan.rows.open = true;
   const rows_wanted wanted = plan.rows;
   const auto take = [this](const rows_wanted& rows) { return take_snapshot(rows); };
-  refresher_->refresh(
-      wanted, [this, take, plan = std::move(plan), respond = std::move(respond)](batch& together) {
-        make_page(plan, together.get(plan.rows, take), respond);
-        // A stalled worker makes each refresh take seconds, so all requests share the next one.
-        if (!refresher_->is_done()) rendering_.start_all();
-      });
+  refresher_->refresh(wanted, [this, series, take, plan = std::move(plan),
+                               respond = std::move(respond)](batch& together) {
+    make_page(series, plan, together.get(plan.rows, take), respond);
+    // A stalled worker makes each refresh take seconds, so all requests share the next one.
+    if (!refresher_->is_done()) rendering_.start_all();
+  });
 }
 
 std::shared_ptr<const snapshot> service::take_snapshot(const rows_wanted& wanted) {
@@ -380,15 +380,15 @@ std::shared_ptr<const snapshot> service::take_snapshot(const rows_wanted& wanted
   return made;
 }
 
-void service::make_page(page_plan plan, std::shared_ptr<const snapshot> from,
-                        http_server::respond respond) {
+void service::make_page(const std::string& series, page_plan plan,
+                        std::shared_ptr<const snapshot> from, http_server::respond respond) {
   if (plan.is_short) {
     respond(render(plan, *from));
     return;
   }
   // `respond` owns the connection, which only the event loop may destroy.
   const auto owner = std::make_shared<http_server::respond>(std::move(respond));
-  arena_.enqueue([this, plan = std::move(plan), owner, from = std::move(from)] {
+  arena_.enqueue(series, [this, plan = std::move(plan), owner, from = std::move(from)] {
     auto made = std::make_shared<page>(render(plan, *from));
     boost::asio::post(loop_, [owner, made] { std::exchange(*owner, nullptr)(std::move(*made)); });
   });

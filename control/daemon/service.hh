@@ -65,11 +65,12 @@ class service {
   /// Passes the plan on when its query to the storage engine, if it has one, has ended.
   void query_engine(page_plan, std::function<void(page_plan)> next);
   /// Renders the plan when the workers have written new figures.
-  void refresh_and_render(page_plan, http_server::respond);
-  /// Takes both of the steps above.
-  void show(page_plan, http_server::respond);
+  void refresh_and_render(const std::string& series, page_plan, http_server::respond);
+  /// Takes both of the steps above. `series`: as in task_pool.
+  void show(const std::string& series, page_plan, http_server::respond);
   [[nodiscard]] std::shared_ptr<const snapshot> take_snapshot(const rows_wanted&);
-  void make_page(page_plan, std::shared_ptr<const snapshot>, http_server::respond);
+  void make_page(const std::string& series, page_plan, std::shared_ptr<const snapshot>,
+                 http_server::respond);
   void send_heartbeat();
   void end(const std::string& reason, int exit_code);
 

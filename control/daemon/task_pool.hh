@@ -2,7 +2,9 @@
 
 #include <functional>
 #include <list>
+#include <map>
 #include <mutex>
+#include <string>
 #include <utility>
 
 #include <tbb/task_arena.h>
@@ -29,10 +31,41 @@ class task_pool {
       pending_.erase(task);
     });
   }
+  /// The tasks of one series run one after another, and take turns with all other tasks. The empty
+  /// name stands for no series.
+  void enqueue(const std::string& series_name, std::function<void()> work) {
+    if (series_name.empty()) return enqueue(std::move(work));
+    std::unique_lock guard(mutex_);
+    const auto series = series_.try_emplace(series_name).first;
+    series->second.push_back(std::move(work));
+    const bool is_first = series->second.size() == 1;
+    guard.unlock();
+    if (is_first) enqueue_first_of(series);
+  }
 
  private:
-  std::mutex mutex_;  ///< guards the links of the list
-  std::list<std::function<void()>> pending_;
+  using task_list = std::list<std::function<void()>>;
+  using series_map = std::map<std::string, task_list>;
+
+  void enqueue_first_of(series_map::iterator series) {
+    arena_.enqueue([this, series] {
+      std::unique_lock guard(mutex_);
+      std::function<void()>& task = series->second.front();
+      guard.unlock();
+      task();
+      task = nullptr;
+      guard.lock();
+      series->second.pop_front();
+      const bool has_more = !series->second.empty();
+      if (!has_more) series_.erase(series);
+      guard.unlock();
+      if (has_more) enqueue_first_of(series);
+    });
+  }
+
+  std::mutex mutex_;  ///< guards the links of the containers
+  task_list pending_;
+  series_map series_;
   tbb::task_arena arena_;
 };
 

@@ -80,6 +80,7 @@ TEST_F(connected_client, keeps_a_bounded_number_of_bytes_for_a_broker_that_does_
 TEST(system_service, an_account_with_too_many_requests_takes_nothing_from_others) {
   boost::asio::io_context loop;
   std::size_t pages = 0;
+  std::string series;
   link wirebird(loop, ::socket(AF_UNIX, SOCK_SEQPACKET, 0), {});
   order_sender orders(loop, wirebird);
   const auto accounts = std::make_shared<const account_directory>(
@@ -88,9 +89,11 @@ TEST(system_service, an_account_with_too_many_requests_takes_nothing_from_others
   system_service service(
       loop, "N1", orders,
       {[accounts] { return accounts; }, {}, {}, {}, {}, [&]() -> auto& { return recent; }},
-      [&pages](const page_plan& plan, const auto&) {
+      [&pages, &series](const std::string& name, const page_plan& plan, const auto&) {
         // The periodic statistics list no connections, and do not count.
-        if (plan.rows.open) ++pages;
+        if (!plan.rows.open) return;
+        ++pages;
+        series = name;
       });
   boost::asio::local::stream_protocol::socket control(loop);
   boost::asio::local::stream_protocol::socket broker(loop);
@@ -105,9 +108,12 @@ TEST(system_service, an_account_with_too_many_requests_takes_nothing_from_others
     loop.poll();
     return pages;
   };
-  EXPECT_EQ(ask("ACCOUNT.$G.CONNZ", "_R_.ABCDEF.61", 300), 1U);
-  EXPECT_EQ(ask("ACCOUNT.A.CONNZ", "_R_.ABCDEF.62", 300), 1U);
+  EXPECT_EQ(ask("ACCOUNT.$G.CONNZ", "_R_.ABCDEF.61", 300), request_queue::running_per_account_max);
+  EXPECT_EQ(series, "$G");
+  EXPECT_EQ(ask("ACCOUNT.A.CONNZ", "_R_.ABCDEF.62", 300), request_queue::running_per_account_max);
+  EXPECT_EQ(series, "A");
   EXPECT_EQ(ask("SERVER.PING.CONNZ", "inbox", 300), request_queue::running_max);
+  EXPECT_EQ(series, "");
 }
 
 TEST(engine_reports, describe_the_engine_until_it_ends_exits_or_falls_silent) {

@@ -1,6 +1,7 @@
 #include "control/daemon/system/request_queue.hh"
 
 #include <string>
+#include <string_view>
 
 #include <gtest/gtest.h>
 
@@ -25,7 +26,8 @@ class queued_requests : public testing::Test {
   std::string started_;
   std::string sent_;
   bool can_send_ = false;
-  request_queue queue_{[this] { return can_send_; }};
+  request_queue::clock::time_point now_{};
+  request_queue queue_{[this] { return can_send_; }, [this] { return now_; }};
 };
 
 TEST_F(queued_requests, of_one_account_take_half_of_the_free_memory) {
@@ -40,6 +42,30 @@ TEST_F(queued_requests, take_turns_when_all_places_are_in_use) {
   ask("B", 2);
   for (int i = 0; i < 6; ++i) queue_.finish(std::to_string(i), {});
   EXPECT_EQ(started_, "ABABAA");
+}
+
+TEST_F(queued_requests, alternate_between_the_ends_of_a_long_backlog_until_they_are_overdue) {
+  ask("A", request_queue::running_per_account_max);
+  const auto add = [this](std::string_view names) {
+    for (const char name : names) {
+      const auto run = [this, name, arrived = now_] {
+        started_ += queue_.is_overdue(arrived) ? '!' : name;
+      };
+      EXPECT_TRUE(queue_.add("A", {1, run, now_}, budget));
+    }
+  };
+  const auto start = [this](int count) {
+    started_.clear();
+    for (int i = 0; i < count; ++i) queue_.finish("A", {});
+    return started_;
+  };
+  add("abcdefg");
+  EXPECT_EQ(start(2), "ab");
+  now_ += request_queue::long_wait;
+  add("wxyz");
+  EXPECT_EQ(start(4), "zcyd");
+  now_ += request_queue::wait_max - request_queue::long_wait;
+  EXPECT_EQ(start(5), "!!!xw");
 }
 
 TEST_F(queued_requests, wait_for_their_accounts_replies_which_share_a_budget) {

@@ -46,6 +46,17 @@ def test_a_flood_of_requests_gets_errors_and_other_accounts_get_replies():
     expect(other.ask('ACCOUNT.PING.CONNZ', user='u' * 70_000)['error']['code'], 400)
 
 
+def test_the_backlog_of_a_client_that_has_left_does_not_block_its_account():
+    """Behind these 2 GB of reports, a request would become overdue and get an error."""
+    server = Server(config=ACCOUNTS, workers=2)
+    gone, patient = server.client('a'), server.client('a')
+    expect(patient.errors_of(''.join(f'SUB {"x" * 3000} {sid}\r\n' for sid in range(33))), [])
+    ask_at_once(gone, 'ACCOUNT.PING.CONNZ', ['{"subscriptions":true}'] * 20_000)
+    gone.flush().close()
+    answer = patient.ask('ACCOUNT.PING.CONNZ', user='a')
+    assert 'error' not in answer and answer['data']['connections'], answer
+
+
 def test_a_flood_of_large_replies_closes_nobody():
     server = Server(config=ACCOUNTS + 'dataplane {memory_limit: 128MB}', workers=1)
     add_long_report(server)

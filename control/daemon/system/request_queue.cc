@@ -1,5 +1,6 @@
 #include "control/daemon/system/request_queue.hh"
 
+#include <iterator>
 #include <utility>
 
 namespace wirebird::control {
@@ -59,6 +60,14 @@ void request_queue::review(table::iterator account) {
   }
 }
 
+request_queue::task request_queue::take_request(account_state& account) {
+  std::list<task>& waiting = account.requests.tasks;
+  const clock::duration waited = now_() - waiting.front().arrived;
+  account.took_newest = !account.took_newest && waited >= long_wait && waited < wait_max;
+  if (account.took_newest) waiting.splice(waiting.begin(), waiting, std::prev(waiting.end()));
+  return account.requests.pop(request_bytes_);
+}
+
 bool request_queue::send_next() {
   if (sending_.empty() || !can_send_()) return false;
   const auto account = sending_.front();
@@ -80,7 +89,7 @@ bool request_queue::start_next() {
   starting_.pop_front();
   account->second.has_turn = false;
   ++account->second.running;
-  const task request = account->second.requests.pop(request_bytes_);
+  const task request = take_request(account->second);
   review(account);
   request.run();
   return true;

@@ -150,7 +150,7 @@ void system_service::with_snapshot(const rows_wanted& rows,
     user(from);
     return page{};
   };
-  make_page_({.rows = rows, .render = render, .is_short = true}, [](const page&) {});
+  make_page_("", {.rows = rows, .render = render, .is_short = true}, [](const page&) {});
 }
 
 void system_service::on_message(const broker_client::message& one) {
@@ -222,9 +222,14 @@ void system_service::on_request(const broker_client::message& one) {
   if (one.headers.size() + one.body.size() > broker_client::request_bytes_max)
     return refuse({400, "the request exceeds 64 KiB"});
   constexpr std::size_t task_bytes = 256;
+  const auto arrived = request_queue::clock::now();
+  const auto run = [this, from, arrived, subject = std::string(one.subject),
+                    body = std::string(one.body)] {
+    if (from.inbox.empty() || !requests_.is_overdue(arrived)) return answer(from, subject, body);
+    reply(from, error_reply({503, "the request has waited too long"}));
+  };
   request_queue::task start{task_bytes + one.subject.size() + one.reply.size() + one.body.size(),
-                            [this, from, subject = std::string(one.subject),
-                             body = std::string(one.body)] { answer(from, subject, body); }};
+                            run, arrived};
   if (!requests_.add(from.account, std::move(start), arena_bytes_of(server_.recent()) / 8))
     refuse({429, "too many requests are waiting"});
 }
@@ -241,35 +246,19 @@ void system_service::answer(const requester& to, const std::string& subject,
   if (!plan) return respond("");
   const rows_wanted& rows = plan->rows;
   const bool names_id = rows.lookup && *rows.lookup < protocol::plane::name_key_bit;
-  if (!to.account.empty() && (rows.subscriptions || ((rows.open || rows.closed) && !names_id))) {
-    auto& own = listings_[to.account];
-    own.emplace_back(to, std::move(*plan));
-    if (own.size() == 1) render_listing(to.account);
-    return;
-  }
+  // An account renders one list at a time, which leaves the second thread to the others.
+  const bool is_list = rows.subscriptions || ((rows.open || rows.closed) && !names_id);
   const std::shared_ptr<const engine_query> engine = plan->engine;
   const auto on_page = [respond](page made) { respond(std::move(made.body)); };
-  if (!engine || engine->name != "PROFILEZ") return make_page_(std::move(*plan), on_page);
+  if (!engine || engine->name != "PROFILEZ")
+    return make_page_(is_list ? to.account : "", std::move(*plan), on_page);
   // A profile occupies the engine for seconds, so the plan first runs without the engine. Its page
   // is empty if the request selects only other servers.
   page_plan trial = *plan;
   trial.engine = nullptr;
-  make_page_(std::move(trial), [this, whole = std::move(*plan), on_page](const page& tried) {
+  make_page_("", std::move(trial), [this, whole = std::move(*plan), on_page](const page& tried) {
     if (tried.body.empty()) return on_page(tried);
-    make_page_(whole, on_page);
-  });
-}
-
-void system_service::render_listing(const std::string& account) {
-  const auto own = listings_.find(account);
-  make_page_(std::move(own->second.front().second), [this, own](page rendered) {
-    const requester to = std::move(own->second.front().first);
-    own->second.pop_front();
-    if (own->second.empty())
-      listings_.erase(own);
-    else
-      render_listing(to.account);
-    reply(to, std::move(rendered.body));
+    make_page_("", whole, on_page);
   });
 }
 
@@ -302,7 +291,7 @@ void system_service::publish_statsz(std::string_view filter, std::function<void(
     publish_event(render(from).body, from);
     return page{};
   };
-  make_page_(std::move(plan), [then = std::move(then)](const page&) {
+  make_page_("", std::move(plan), [then = std::move(then)](const page&) {
     if (then) then();
   });
 }

@@ -14,8 +14,6 @@
 #include <chrono>
 #include <cstddef>
 #include <functional>
-#include <list>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -30,8 +28,10 @@ namespace wirebird::control {
 /// This server in the system account: answers requests, and publishes its figures. On the loop.
 class system_service {
  public:
-  /// Renders a plan with new figures and passes the page to `user`, on the loop.
-  using page_maker = std::function<void(page_plan, std::function<void(page)> user)>;
+  /// Renders a plan with new figures and passes the page to `user`, on the loop. Plans of one
+  /// `series`, unless it is empty, share refreshes but are rendered one at a time.
+  using page_maker =
+      std::function<void(const std::string& series, page_plan, std::function<void(page)> user)>;
 
   system_service(boost::asio::io_context&, std::string server_id, order_sender&, server_access,
                  page_maker);
@@ -73,8 +73,6 @@ class system_service {
   protocol::plane::engine_settings follow_engine();
   void on_request(const broker_client::message&);
   void answer(const requester&, const std::string& subject, const std::string& body);
-  /// Renders the first of the account's `listings_`, and then the others in turn.
-  void render_listing(const std::string& account);
   /// Ends a request with this reply, or with an error if it is too large. An empty one is not sent.
   void reply(const requester&, std::string text);
   [[nodiscard]] std::string error_reply(const request_error&);
@@ -106,8 +104,6 @@ class system_service {
   std::optional<connection_limits> limits_;  ///< absent without a cluster
   std::optional<engine_requests> engine_;
   request_queue requests_{[this] { return !broker_->is_busy(); }};
-  /// An account renders one list at a time, which leaves the second thread to the others.
-  std::map<std::string, std::list<std::pair<requester, page_plan>>> listings_;
   bool is_ending_ = false;
   boost::asio::steady_timer timer_;
   std::chrono::milliseconds pause_;  ///< until the next figures
