@@ -4,6 +4,7 @@
 #include "control/daemon/monitor/peer_json.hh"
 #include "protocol/statsz_role.hh"
 
+#include <charconv>
 #include <chrono>
 #include <utility>
 
@@ -43,23 +44,53 @@ void engine_requests::send(std::shared_ptr<engine_query> asked, std::function<vo
     for (const char* const name : {"RAFTZ", "IPQUEUESZ", "PROFILEZ", "EXPVARZ"})
       if (asked->name == name) return done();
   const std::string& id = engine.id;
-  const std::string inbox = inbox_ + std::to_string(next_number_++);
-  if (id.empty() || waiting_.size() >= waiting_max ||
-      !publish_("$SYS.REQ.SERVER." + id + "." + asked->name, asked->options, inbox))
-    return done();
+  if (id.empty() || waiting_.size() >= waiting_max) return done();
+  if (std::exchange(engine_id_, id) != id) passed_.clear();
+  const std::uint64_t number = next_number_++;
   boost::asio::steady_timer timeout(loop_, asked->timeout);
   waiting& added =
-      waiting_.emplace(inbox, waiting{std::move(asked), std::move(done), std::move(timeout)})
+      waiting_.emplace(number, waiting{std::move(asked), std::move(done), std::move(timeout)})
           .first->second;
-  added.timeout.async_wait([this, inbox, id, sent = added.asked](boost::system::error_code error) {
+  added.timeout.async_wait([this, number, id, sent = added.asked](boost::system::error_code error) {
     if (error) return;
     if (sent->proves_silence && sent->response.empty()) silent_id_ = id;
-    finish(inbox, "");
+    finish(number, "");
+  });
+  advance();
+}
+
+void engine_requests::advance() {
+  for (auto next = waiting_.lower_bound(next_to_pass_); next != waiting_.end();
+       next = waiting_.lower_bound(next_to_pass_)) {
+    if (passed_.size() >= passed_max) return wait_for_place();
+    const std::uint64_t number = next->first;
+    next_to_pass_ = number + 1;
+    if (pass(number, *next->second.asked))
+      passed_.insert(number);
+    else
+      finish(number, "");
+  }
+}
+
+bool engine_requests::pass(std::uint64_t number, const engine_query& asked) {
+  return publish_("$SYS.REQ.SERVER." + engine_id_ + "." + asked.name, asked.options,
+                  inbox_ + std::to_string(number));
+}
+
+void engine_requests::wait_for_place() {
+  if (std::exchange(is_probe_planned_, true)) return;
+  probe_timer_.expires_after(std::chrono::seconds(1));
+  probe_timer_.async_wait([this](boost::system::error_code error) {
+    if (error) return;
+    is_probe_planned_ = false;
+    if (passed_.size() >= passed_max && !waiting_.contains(*passed_.begin()))
+      static_cast<void>(pass(next_number_++, *engine_varz_query()));
+    advance();
   });
 }
 
-void engine_requests::finish(const std::string& inbox, std::string_view response) {
-  const auto found = waiting_.extract(inbox);
+void engine_requests::finish(std::uint64_t number, std::string_view response) {
+  const auto found = waiting_.extract(number);
   if (found.empty()) return;
   found.mapped().asked->response = response;
   found.mapped().done();
@@ -80,7 +111,14 @@ bool engine_requests::on_message(const broker_client::message& one) {
   if (!one.subject.starts_with(inbox_)) return false;
   silent_id_.clear();
   read_feature_flags(one.body);
-  finish(std::string(one.subject), one.body);
+  std::uint64_t number = 0;
+  std::from_chars(one.subject.data() + inbox_.size(), one.subject.data() + one.subject.size(),
+                  number);
+  std::erase_if(passed_, [this, number](std::uint64_t each) {
+    return each == number || (each < number && !waiting_.contains(each));
+  });
+  finish(number, one.body);
+  advance();
   return true;
 }
 
