@@ -16,9 +16,10 @@ namespace wirebird::engine {
 
 namespace {
 
-/// Beyond these limits a response does not wait for the interest of its account.
+/// Beyond these limits a message does not wait for the interest of its account.
 constexpr std::size_t api_requests_max = 64 * 1024;
 constexpr std::size_t api_held_bytes_max = 16 * 1024 * 1024;
+constexpr std::size_t api_request_bytes_per_account_max = 1024 * 1024;
 constexpr duration api_request_time_max = std::chrono::seconds(30);
 constexpr duration api_hold_time_max = std::chrono::seconds(5);
 constexpr duration api_tick = std::chrono::seconds(1);
@@ -87,8 +88,8 @@ void engine_api::remove(const engine_session& session) {
     disarm();
     requests_.clear();
     for (auto& [id, each] : links_) {
-      release(each.this_round);
-      release(each.next_round);
+      release(each, each.this_round);
+      release(each, each.next_round);
     }
   }
   account_link& link = links_[session.account().id];
@@ -105,7 +106,8 @@ void engine_api::on_pong(engine_session& session, instant now) {
   if (link.at != stage::opening && link.at != stage::pinging) return;
   if (link.at == stage::pinging || !link.needs_list) {
     session.on_interest_known();
-    release(link.this_round);
+    link.confirmed_changes = link.changes_before_ping;
+    release(link, link.this_round);
   }
   link.at = stage::idle;
   begin_round(link, now);
@@ -113,13 +115,19 @@ void engine_api::on_pong(engine_session& session, instant now) {
 
 void engine_api::begin_round(account_link& link, instant now) {
   if (link.at != stage::idle || (link.next_round.empty() && !link.needs_list)) return;
-  for (response& each : std::exchange(link.next_round, {}))
+  for (held_message& each : std::exchange(link.next_round, {}))
     link.this_round.push_back(std::move(each));
   link.at = std::exchange(link.needs_list, false) ? stage::listing : stage::pinging;
-  if (link.at == stage::pinging) return link.session->link().reply(protocol::ping_line, now);
+  if (link.at == stage::pinging) return send_ping(link);
   request_list(link, now);
   link.list_at = now + api_hold_time_max;  // a reload of the engine may lose the request
   keep_ticking(now);
+}
+
+void engine_api::send_ping(account_link& link) noexcept {
+  link.at = stage::pinging;
+  link.changes_before_ping = link.changes;
+  link.session->link().write(protocol::ping_line);
 }
 
 void engine_api::request_list(const account_link& link, instant now) {
@@ -149,8 +157,7 @@ void engine_api::on_list(std::string_view subject, std::string_view payload, ins
   link.list_at = link.unannounced.size() == 0
                      ? never
                      : now + api_tick + list_pause_per_byte * std::ssize(payload);
-  link.at = stage::pinging;
-  link.session->link().reply(protocol::ping_line, now);
+  send_ping(link);
 }
 
 bool engine_api::on_interest(const engine_session& session, std::string_view subject,
@@ -158,8 +165,14 @@ bool engine_api::on_interest(const engine_session& session, std::string_view sub
   return links_[session.account().id].unannounced.on_line(subject, queue, wanted);
 }
 
-bool engine_api::on_request(std::string_view subject, std::string_view reply,
-                            std::string_view headers, instant now) {
+void engine_api::on_announce(const engine_session& session) {
+  ++links_[session.account().id].changes;
+}
+
+bool engine_api::on_request(const broker::api_request& asked, instant now) {
+  const std::string_view subject = asked.subject;
+  const std::string_view reply = asked.reply;
+  const std::string_view headers = asked.headers;
   constexpr std::string_view prefix = "$JS.API.";
   if (!subject.starts_with(prefix)) return true;
   const std::string_view call = subject.substr(prefix.size());
@@ -172,12 +185,35 @@ bool engine_api::on_request(std::string_view subject, std::string_view reply,
     is_refused = !id || links_[*id].session == nullptr;
     had_link = id && !links_[*id].engine_id.empty();
   }
-  if (reply.empty()) return !is_refused;
-  if (is_refused)
-    port_.post(std::string(reply), api_refusal(call, had_link));
-  else
-    track(call, name, reply, now);
-  return !is_refused;
+  if (is_refused) {
+    if (!reply.empty()) port_.post(std::string(reply), api_refusal(call, had_link));
+    return false;
+  }
+  if (!reply.empty()) track(call, name, reply, now);
+  return !hold(asked, name, now);
+}
+
+/// A fan-out is running. An idle link needs no list, so the round begins with a PING.
+bool engine_api::hold(const broker::api_request& asked, std::string_view account, instant now) {
+  const auto id = account.empty() ? std::nullopt : port_.table().id_of(account);
+  const auto found = id ? links_.find(*id) : links_.end();
+  if (found == links_.end()) return false;
+  account_link& link = found->second;
+  if (link.changes == link.confirmed_changes && link.request_bytes == 0) return false;
+  std::string text = asked.text && link.at != stage::opening ? asked.text() : "";
+  if (text.empty() || link.request_bytes + text.size() > api_request_bytes_per_account_max ||
+      held_bytes_ + text.size() > api_held_bytes_max) {
+    release_requests(link);  // the account's requests keep their order
+    return false;
+  }
+  link.request_bytes += text.size();
+  held_bytes_ += text.size();
+  if (link.at == stage::idle) send_ping(link);
+  const bool is_covered = link.at == stage::listing || link.changes == link.changes_before_ping;
+  (is_covered ? link.this_round : link.next_round)
+      .push_back({"", std::move(text), now + api_hold_time_max});
+  keep_ticking(now);
+  return true;
 }
 
 void engine_api::track(std::string_view call, std::string_view account, std::string_view reply,
@@ -226,13 +262,31 @@ bool engine_api::take(const broker::engine_link& from, const broker::engine_mess
   return true;
 }
 
-void engine_api::release(std::vector<response>& held, instant by) {
-  auto next = held.begin();
-  for (; next != held.end() && next->expires <= by; ++next) {
-    held_bytes_ -= next->payload.size();
-    port_.post(std::move(next->subject), std::move(next->payload));
+void engine_api::release(account_link& link, std::vector<held_message>& round, instant by) {
+  auto next = round.begin();
+  for (; next != round.end() && next->expires <= by; ++next) pass_on(link, *next);
+  round.erase(round.begin(), next);
+}
+
+void engine_api::release_requests() {
+  for (auto& [id, link] : links_) release_requests(link);
+}
+
+void engine_api::release_requests(account_link& link) {
+  if (link.request_bytes == 0) return;
+  const auto is_request = [](const held_message& each) { return each.subject.empty(); };
+  for (std::vector<held_message>* const round : {&link.this_round, &link.next_round}) {
+    for (held_message& each : *round)
+      if (is_request(each)) pass_on(link, each);
+    std::erase_if(*round, is_request);
   }
-  held.erase(held.begin(), next);
+}
+
+void engine_api::pass_on(account_link& link, held_message& held) {
+  held_bytes_ -= held.payload.size();
+  if (!held.subject.empty()) return port_.post(std::move(held.subject), std::move(held.payload));
+  link.request_bytes -= held.payload.size();
+  if (system_ != nullptr) system_->link().write(held.payload);
 }
 
 void engine_api::keep_ticking(instant now) {
@@ -242,8 +296,8 @@ void engine_api::keep_ticking(instant now) {
 void engine_api::on_timer(instant now) {
   std::erase_if(requests_, [now](const auto& each) { return each.second.expires <= now; });
   for (auto& [id, link] : links_) {
-    release(link.this_round, now);
-    release(link.next_round, now);
+    release(link, link.this_round, now);
+    release(link, link.next_round, now);
     if (link.list_at != never) keep_ticking(now);
     if (link.list_at > now) continue;
     if (link.at == stage::listing) link.at = stage::idle;

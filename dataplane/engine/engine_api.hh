@@ -19,9 +19,10 @@ struct engine_gate;
 
 /// Keeps the links of a standalone storage engine consistent with each other. API requests travel
 /// over the link of the system account, but the interest of a new stream or consumer arrives on the
-/// link of its own account. So a response waits until that link has answered a PING. The responses
-/// of other accounts pass meanwhile. control/keeper/README.md lists what this assumes of the
-/// engine.
+/// link of its own account. So a response waits until that link has answered a PING. Likewise a
+/// request waits for a PING if this server's interest has changed on that link since the last one.
+/// The calls of other accounts pass meanwhile. control/keeper/README.md lists what this assumes of
+/// the engine.
 ///
 /// requires: one worker has all these links.
 class engine_api final : public broker::api_observer, private timer {
@@ -37,11 +38,14 @@ class engine_api final : public broker::api_observer, private timer {
   /// As unannounced_interest::on_line().
   bool on_interest(const engine_session&, std::string_view subject, std::string_view queue,
                    bool wanted);
+  /// This server's interest changes on the session's link.
+  void on_announce(const engine_session&);
+  /// Writes all requests that wait, because the engine is about to stop.
+  void release_requests();
   /// A message has come over the system link. returns: whether this has taken it.
   [[nodiscard]] bool take(const broker::engine_link&, const broker::engine_message&, instant now);
 
-  [[nodiscard]] bool on_request(std::string_view subject, std::string_view reply,
-                                std::string_view headers, instant now) override;
+  [[nodiscard]] bool on_request(const broker::api_request&, instant now) override;
   [[nodiscard]] std::string shortened(std::string_view headers) const override;
 
  private:
@@ -50,9 +54,9 @@ class engine_api final : public broker::api_observer, private timer {
     bool may_end_interest;
     instant expires;
   };
-  struct response {
-    std::string subject;
-    std::string payload;
+  struct held_message {
+    std::string subject;  ///< of a response; empty for a request
+    std::string payload;  ///< or the whole text of a request
     instant expires;
   };
   /// A round of an account's link is an optional SUBSZ and then a PING.
@@ -64,18 +68,27 @@ class engine_api final : public broker::api_observer, private timer {
     bool needs_list = false;
     instant list_at = never;
     unannounced_interest unannounced;
-    std::vector<response> this_round;
-    std::vector<response> next_round;
+    std::vector<held_message> this_round;
+    std::vector<held_message> next_round;
+    std::size_t request_bytes = 0;  ///< in both rounds
+    std::uint64_t changes = 0;      ///< of this server's interest
+    std::uint64_t changes_before_ping = 0;
+    std::uint64_t confirmed_changes = 0;
   };
 
   void on_timer(instant now) override;
   void track(std::string_view call, std::string_view account, std::string_view reply, instant now);
+  /// returns: whether the request waits for a round of this account's link.
+  [[nodiscard]] bool hold(const broker::api_request&, std::string_view account, instant now);
+  static void send_ping(account_link&) noexcept;
   void keep_ticking(instant now);
   void begin_round(account_link&, instant now);
   void request_list(const account_link&, instant now);
   void on_list(std::string_view subject, std::string_view payload, instant now);
-  /// Publishes the responses that expire by then.
-  void release(std::vector<response>&, instant by = never);
+  /// Passes on the messages of one round that expire by then.
+  void release(account_link&, std::vector<held_message>& round, instant by = never);
+  void release_requests(account_link&);
+  void pass_on(account_link&, held_message&);
 
   broker::engine_port& port_;
   timer_wheel& timers_;

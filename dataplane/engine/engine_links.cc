@@ -48,6 +48,7 @@ void engine_links::destroy(engine_session& gone) {
 }
 
 void engine_links::request_confirmation(instant now) {
+  if (api_ != nullptr) api_->release_requests();
   for (const auto& each : sessions_) each->request_confirmation(now);
 }
 

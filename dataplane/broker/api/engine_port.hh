@@ -5,6 +5,7 @@
 #include "protocol/route/parser.hh"
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,12 +23,22 @@ struct trace_record;
 // A fan-out calls the next three interfaces, so they must not publish, subscribe or close.
 // Neither may engine_handler::on_announce() and on_closed() publish. fanout_guard checks that.
 
+/// A message on its way to the storage engine. Views are good during the call only.
+struct api_request {
+  const account_summary& account;
+  std::string_view subject;
+  std::string_view reply;
+  std::string_view headers;
+  /// returns: the message as engine_link::write() takes it. Not set if the message must not be held
+  /// back, because its publisher has to wait for the link or its reply needs a route.
+  std::function<std::string()> text{};
+};
+
 /// Sees the JetStream requests that go to a standalone storage engine in the system account.
 class api_observer {
  public:
-  /// returns: false if it has answered the request, which then must not reach the engine.
-  [[nodiscard]] virtual bool on_request(std::string_view subject, std::string_view reply,
-                                        std::string_view headers, instant now) = 0;
+  /// returns: false if it has answered or kept the request, which the link then does not write.
+  [[nodiscard]] virtual bool on_request(const api_request&, instant now) = 0;
   /// returns: the headers with nothing but the account in `Nats-Request-Info`.
   [[nodiscard]] virtual std::string shortened(std::string_view headers) const = 0;
 

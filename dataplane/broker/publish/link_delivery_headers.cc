@@ -5,6 +5,8 @@
 #include "dataplane/broker/tenants/remote_accounts.hh"
 #include "dataplane/broker/trace/message_trace.hh"
 #include "protocol/request_info.hh"
+#include "protocol/route/gateway.hh"
+#include "protocol/route/writer.hh"
 
 #include <cstdint>
 #include <string>
@@ -17,6 +19,24 @@ std::string without_requester(std::string_view block) {
   std::string kept;
   protocol::append_without_request_info(kept, block);
   return kept == "NATS/1.0\r\n\r\n" ? "" : kept;
+}
+
+/// returns: all messages of the item in the form that a link carries.
+std::string text_on_link(const protocol::route_message_op& line, const publication& message) {
+  std::string front(protocol::size_of_front(line), ' ');
+  protocol::write_front(front.data(), line);
+  std::string text;
+  for (std::uint32_t i = 0; i < message.item.count; ++i) {
+    const publication one = message.only(i);
+    std::string pieces;
+    text.append(front);
+    if (line.has_headers) text.append(std::to_string(one.item.header_size)).append(" ");
+    text.append(std::to_string(one.item.total_size)).append("\r\n");
+    text.append(headers_of(one, pieces));
+    pieces.clear();
+    text.append(payload_of(one, pieces)).append("\r\n");
+  }
+  return text;
 }
 
 }  // namespace
@@ -47,9 +67,12 @@ bool link_delivery::write_with_requester(const target& at, const publication& me
       !at.link.is_storage_engine || (at.link.api == nullptr && item.subject.starts_with("$JS."));
   std::string pieces;
   const std::string_view block = headers_of(message, pieces);
-  if (at.link.api != nullptr && !with_.batch.guard.call(at.link.api)
-                                     ->on_request(item.subject, item.reply, block, with_.batch.now))
-    return true;
+  if (at.link.api != nullptr) {
+    api_request request{at.account, at.subject, item.reply, block};
+    if (at.connection.is_open() && !at.connection.lags() && !protocol::is_routed_reply(item.reply))
+      request.text = [&] { return text_on_link(line_for(at, message), message); };
+    if (!with_.batch.guard.call(at.link.api)->on_request(request, with_.batch.now)) return true;
+  }
   if (!reads_headers || !protocol::mentions_request_info(block)) return write(at, message);
 
   const std::string_view account =
