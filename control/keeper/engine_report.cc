@@ -1,8 +1,6 @@
 #include "control/keeper/engine_report.hh"
 
 #include "control/keeper/engine_request.hh"
-#include "control/keeper/keeper_messages.hh"
-#include "control/keeper/store_format.hh"
 #include "protocol/json_writer.hh"
 
 #include <algorithm>
@@ -50,23 +48,6 @@ result<bool> has_memory_streams(const engine_access& engine) {
   const auto reply = request_jsz(engine, all_stream_configurations);
   if (!reply) return error_result(reply.error);
   return lists_memory_streams(*reply);
-}
-
-std::string describe_single_replicas(const engine_access& engine,
-                                     const std::filesystem::path& store) {
-  const auto are_replicated = [](json_ref document) -> result<> {
-    for (json_ref account : json_list(document.at("data"), "account_details"))
-      for (json_ref detail : json_list(account, "stream_detail"))
-        if (detail.at("config").at("num_replicas").as_int64() == 1) return {false};
-    return {};
-  };
-  if (!read_reply(request_jsz(engine, all_stream_configurations), "streams", are_replicated))
-    return "1";
-  const auto owners = memory_stream_owners(store);
-  if (!owners) return "1";
-  std::string text = "0";
-  for (const std::string& each : *owners) text += " " + each;
-  return text.size() < keeper_packet_bytes_max ? text : "1";
 }
 
 std::string describe_usage(const engine_access& engine, bool with_streams) {

@@ -3,7 +3,6 @@
 #include "control/keeper/account_requests.hh"
 #include "dataplane/base/result.hh"
 
-#include <filesystem>
 #include <map>
 #include <set>
 #include <string>
@@ -17,9 +16,6 @@ namespace wirebird::agent {
 result<bool> lists_memory_streams(std::string_view reply);
 /// A restart would lose such streams.
 result<bool> has_memory_streams(const engine_access&);
-/// returns: the text of keeper_report::single_replicas.
-[[nodiscard]] std::string describe_single_replicas(const engine_access&,
-                                                   const std::filesystem::path& store);
 /// returns: the reply to keeper_command::measure, or to `measure_streams`.
 [[nodiscard]] std::string describe_usage(const engine_access&, bool with_streams);
 

@@ -9,6 +9,7 @@
 #include "control/keeper/engine_updater.hh"
 #include "control/keeper/engine_watchdog.hh"
 #include "control/keeper/server_channel.hh"
+#include "control/keeper/single_replica_report.hh"
 #include "control/keeper/spare_keeper.hh"
 #include "control/keeper/store_access.hh"
 #include "control/keeper/store_format.hh"

@@ -50,8 +50,10 @@ enum class keeper_report : char {
   api_level = 'J',
   tiers = 'T',  ///< the extra_tiers that an account needs: `KEY PRESENT WITH_STORAGE IS_OPENING`
   reply = 'Q',  ///< the ID of the last query, followed by its result
-  /// `1` if the engine lists a stream with one replica, or in case of doubt. Otherwise `0 ID...`,
-  /// with the result of memory_stream_owners().
+  /// The streams with one replica, as lines: `stream ACCOUNT NAME SUBJECT...`, `push ACCOUNT
+  /// DELIVER_SUBJECT`, `sources` if one of them copies another, `memory ID` for each of
+  /// memory_stream_owners(), `unlisted ACCOUNT` for stored data that the engine has not opened, and
+  /// `incomplete` if any account may have further ones.
   single_replicas = 'G',
   // Lines for the log.
   debug = 'D',

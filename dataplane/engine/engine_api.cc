@@ -37,19 +37,6 @@ std::string api_refusal(std::string_view call, bool is_temporary) {
                        : R"(10039,"description":"JetStream not enabled for account"}})");
 }
 
-/// returns: the account in which the engine carries the request out.
-std::string api_account_in(std::string_view headers) {
-  constexpr std::string_view name = "\r\nNats-Request-Info:";
-  const std::size_t at = headers.find(name);
-  if (at == headers.npos) return {};
-  headers.remove_prefix(at + name.size());
-  std::string account;
-  std::string service;
-  const std::array<protocol::json_member, 2> members{{{"acc", &account}, {"svc", &service}}};
-  if (!protocol::read_json_object(headers.substr(0, headers.find('\r')), members)) return {};
-  return service.empty() ? account : service;
-}
-
 bool api_call_may_end_interest(std::string_view call) noexcept {
   return call.starts_with("STREAM.DELETE.") || call.starts_with("STREAM.UPDATE.") ||
          call.starts_with("CONSUMER.DELETE.") || call.starts_with("ACCOUNT.PURGE.");
@@ -66,6 +53,18 @@ bool is_api_error(std::string_view payload) noexcept {
 }
 
 }  // namespace
+
+std::string api_account_in(std::string_view headers) {
+  constexpr std::string_view name = "\r\nNats-Request-Info:";
+  const std::size_t at = headers.find(name);
+  if (at == headers.npos) return {};
+  headers.remove_prefix(at + name.size());
+  std::string account;
+  std::string service;
+  const std::array<protocol::json_member, 2> members{{{"acc", &account}, {"svc", &service}}};
+  if (!protocol::read_json_object(headers.substr(0, headers.find('\r')), members)) return {};
+  return service.empty() ? account : service;
+}
 
 bool engine_api::add(engine_session& session, const std::string& engine_id, instant now) {
   account_link& link = links_[session.account().id];
@@ -228,14 +227,6 @@ void engine_api::track(std::string_view call, std::string_view account, std::str
     return;
   requests_.insert_or_assign(std::string(reply), request{*id, may_end, now + api_request_time_max});
   keep_ticking(now);
-}
-
-std::string engine_api::shortened(std::string_view headers) const {
-  protocol::json_object_writer requester;
-  requester.add("acc", api_account_in(headers));
-  std::string block;
-  protocol::append_request_headers(block, headers, std::move(requester).finish());
-  return block;
 }
 
 bool engine_api::take(const broker::engine_link& from, const broker::engine_message& message,

@@ -17,6 +17,9 @@ namespace wirebird::engine {
 class engine_session;
 struct engine_gate;
 
+/// returns: the account in which the engine carries out an API request with these headers.
+[[nodiscard]] std::string api_account_in(std::string_view headers);
+
 /// Keeps the links of a standalone storage engine consistent with each other. API requests travel
 /// over the link of the system account, but the interest of a new stream or consumer arrives on the
 /// link of its own account. So a response waits until that link has answered a PING. Likewise a
@@ -46,7 +49,6 @@ class engine_api final : public broker::api_observer, private timer {
   [[nodiscard]] bool take(const broker::engine_link&, const broker::engine_message&, instant now);
 
   [[nodiscard]] bool on_request(const broker::api_request&, instant now) override;
-  [[nodiscard]] std::string shortened(std::string_view headers) const override;
 
  private:
   struct request {

@@ -3,9 +3,27 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
 #include <string>
 
 namespace wirebird::engine {
+
+/// The streams of a clustered engine that have one replica, which no other node can serve.
+struct single_replica_list {
+  using names = std::set<std::string, std::less<>>;
+  struct of_account {
+    names streams;
+    names subjects;
+    names deliver_subjects;      ///< of their push consumers
+    bool is_incomplete = false;  ///< the account may have further such streams
+  };
+
+  std::map<std::string, of_account, std::less<>> accounts;
+  bool may_have_sources = false;  ///< a mirror or a source may wait for a leaf connection
+};
 
 /// What the main thread and all workers share about the storage engine's links. The texts are set
 /// before a worker has the listener.
@@ -27,11 +45,14 @@ struct engine_gate {
   /// The engine has recovered its streams, but its links are not up yet. New clients wait for the
   /// first snapshot after the main thread has cleared this.
   std::atomic<bool> is_starting{false};
-  /// A client has connected. The workers write it.
-  std::atomic<bool> has_had_client{false};
   /// A clustered engine must wait for its node's first route or gateway. The main thread writes it,
   /// and then publishes a snapshot.
   std::atomic<bool> is_isolated{false};
+  /// Null until the running engine has listed them. The main thread writes it while the workers
+  /// have all snapshots, and they read it only with a new one.
+  std::shared_ptr<const single_replica_list> single_replicas;
+  /// A worker has applied such a list (single_replica_watch.hh).
+  std::atomic<bool> is_watching{false};
   /// The first link of each account takes messages of any size. The main thread writes it.
   std::atomic<bool> has_unlimited_links{false};
   /// The engine has known security advisories, so accounts without a link must not reach its API.

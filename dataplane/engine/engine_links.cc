@@ -16,7 +16,7 @@ engine_links::~engine_links() = default;
 
 stream::acceptor& engine_links::admit_by(engine_gate& gate) noexcept {
   gate_ = &gate;
-  port.hold_clients_while(gate.is_starting, gate.has_had_client);
+  port.hold_clients_while(gate.is_starting);
   return *this;
 }
 
@@ -30,6 +30,7 @@ stream::handler* engine_links::on_accepted(stream::connection& connection, insta
 }
 
 void engine_links::on_snapshot(instant now) {
+  if (gate_ != nullptr) single_replicas_ = gate_->single_replicas;
   for (const auto& each : sessions_) each->complete_route(now);
   const std::uint32_t reloads = gate_ == nullptr ? 0 : gate_->reloads.load();
   if (std::exchange(reloads_, reloads) != reloads)

@@ -16,6 +16,7 @@ class engine_api;
 class engine_session;
 class server_table;
 struct engine_gate;
+struct single_replica_list;
 
 /// Accepts and keeps one worker's connections from the storage engine. They do not depend on
 /// wirebird-control. On the worker's thread.
@@ -41,6 +42,10 @@ class engine_links final : public stream::acceptor {
   [[nodiscard]] engine_gate& gate() noexcept { return *gate_; }
   [[nodiscard]] engine_api& api() noexcept { return *api_; }
   [[nodiscard]] server_table& servers() noexcept { return *servers_; }
+  /// That of the gate at the last snapshot.
+  [[nodiscard]] const std::shared_ptr<const single_replica_list>& single_replicas() const noexcept {
+    return single_replicas_;
+  }
   void destroy(engine_session&);
   broker::engine_port& port;
   timer_wheel& timers;
@@ -52,6 +57,7 @@ class engine_links final : public stream::acceptor {
   engine_gate* gate_ = nullptr;
   std::unique_ptr<engine_api> api_;
   std::unique_ptr<server_table> servers_;
+  std::shared_ptr<const single_replica_list> single_replicas_;
   std::uint32_t reloads_ = 0;  ///< that the sessions have followed
   std::vector<std::unique_ptr<engine_session>> sessions_;
 };

@@ -51,6 +51,7 @@ engine_session::engine_session(engine_links& owner, stream::connection& connecti
       traces_(*this, port_, owner.timers),
       provisional_(port_.replies(), owner.timers,
                    [this](std::string_view lines) { link_->write(lines); }),
+      watch_(*this, port_, owner.timers),
       link_(port_.open_link(connection, is_route(), *this, traces_, now)) {}
 
 stream::handler* engine_session::greet(const endpoint& local, instant now) {
@@ -76,9 +77,20 @@ stream::handler* engine_session::greet(const endpoint& local, instant now) {
 }
 
 void engine_session::complete_route(instant now) {
-  if (withheld_info_.empty() || engine_id_.empty() || !link_->is_open()) return;
+  if (engine_id_.empty() || !link_->is_open()) return;
+  const auto& single_replicas = owner_.single_replicas();
   // An engine that reconnects is running Raft already.
-  if (gate_.is_isolated && !owner_.servers().has_had_route(engine_id_)) return;
+  if (!gate_.is_isolated || owner_.servers().has_had_route(engine_id_)) {
+    start_raft(now);
+    watch_.on_peer();
+  } else if (single_replicas != nullptr) {
+    watch_.watch(single_replicas);
+  }
+  if (single_replicas != nullptr) gate_.is_watching = true;
+}
+
+void engine_session::start_raft(instant now) {
+  if (withheld_info_.empty() || !link_->is_open()) return;
   owner_.servers().on_route(engine_id_);
   link_->reply(std::exchange(withheld_info_, {}), now);
 }
@@ -160,6 +172,7 @@ bool engine_session::on_subscribe(const protocol::route_subscribe_op& op) {
     if (!has_answered_) requests.on_reachable();  // the request may be older than this link
   }
   if (is_later_) owner_.api().on_interest(*this, op.subject, op.queue, true);
+  watch_.on_subscribe(op);
   return accepts_interest(op.subject);
 }
 
@@ -295,6 +308,7 @@ bool engine_session::accepts_interest(std::string_view subject) const {
 
 bool engine_session::on_announce(std::string& lines, std::string_view account,
                                  std::string_view subject, bool is_wanted) {
+  if (is_wanted) watch_.on_announce(account, subject);
   // A leaf connection has come up, on any worker.
   const bool is_new_leaf = subject.starts_with(loop_detection_prefix) && is_wanted;
   if (is_new_leaf) lines.append(begin_source_retry(account));

@@ -5,6 +5,7 @@
 #include "dataplane/engine/engine_gate.hh"
 #include "dataplane/engine/engine_traces.hh"
 #include "dataplane/engine/provisional_interest.hh"
+#include "dataplane/engine/single_replica_watch.hh"
 #include "dataplane/engine/source_requests.hh"
 
 #include <cstdint>
@@ -26,8 +27,8 @@ class engine_links;
 ///
 /// nats-server starts Raft when it has the INFO of its first route. In an isolated node it would
 /// campaign alone, and its higher terms would depose the cluster's leaders later. So the INFO waits
-/// for the node's first route or gateway. Until then the link carries messages, such as health
-/// checks, but the engine announces no interest.
+/// for the node's first route or gateway, or for single_replica_watch. Until then the link carries
+/// messages, such as health checks, but the engine announces no interest.
 class engine_session final : private broker::engine_handler, private broker::system_editor {
  public:
   engine_session(engine_links&, stream::connection&, instant now);
@@ -70,6 +71,11 @@ class engine_session final : private broker::engine_handler, private broker::sys
   /// Sets interest that the engine does not announce.
   void assume_interest(std::string_view subject, std::string_view queue, bool wanted);
 
+  // For single_replica_watch.
+  /// Sends the withheld INFO, if any.
+  void start_raft(instant now);
+  [[nodiscard]] bool accepts_interest(std::string_view subject) const;
+
   // For source_requests. They do nothing on a closed link.
   void send_message(std::string_view account, std::string_view subject, std::string_view payload,
                     instant now);
@@ -93,7 +99,6 @@ class engine_session final : private broker::engine_handler, private broker::sys
   [[nodiscard]] std::optional<std::string> edited(std::string_view event, instant now) override;
   void on_routed_request(std::string_view account, std::string_view reply, instant now) override;
 
-  [[nodiscard]] bool accepts_interest(std::string_view subject) const;
   /// Sets the interest that the node needs before the engine has its INFO.
   void assume_system_interest();
   void admit_leaf(const std::string& account_name, const std::string& engine_id, instant now);
@@ -117,6 +122,7 @@ class engine_session final : private broker::engine_handler, private broker::sys
   engine_gate& gate_;
   engine_traces traces_;
   provisional_interest provisional_;
+  single_replica_watch watch_;
   std::unique_ptr<broker::engine_link> link_;
   const broker::account_summary* account_ = nullptr;             ///< null on a route
   std::string system_account_;                                   ///< its name at the login

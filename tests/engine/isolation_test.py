@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """The engine of a node that has not reached its peers answers monitoring, but does not campaign."""
 
+import socket
+
 from tests.engine import engines
 from tests.engine.engines import NEWEST, Node, insist, store_when_heard
 from tests.engine.quorum import Deployment
@@ -107,6 +109,44 @@ def test_the_first_client_of_a_lone_member_finds_its_stream_with_one_replica():
     expect(store_when_heard(client, 'S'), 3)
 
 
+def test_only_the_use_of_a_stream_with_one_replica_ends_the_wait():
+    """The first use, of whatever kind, succeeds without a retry."""
+    owner, other = pair_with_streams_on_the_first({'S': 'orders.*'}, allow_direct=True)
+    client = owner.client()
+    for name, more in ('PULL', {}), ('PUSH', {'deliver_subject': 'pushed'}):
+        insist(client, f'CONSUMER.CREATE.S.{name}', stream_name='S',
+               config={'durable_name': name, 'ack_policy': 'explicit'} | more)
+    store_when_heard(client, 'orders.1', 'first')
+    insist(client, 'STREAM.CREATE.LAST', name='LAST', storage='memory', num_replicas=2)
+    other.close()
+    owner.close()
+
+    def publish_without_reply(client):
+        client.publish('orders.2', 'second')
+        return engines.store_message(client, 'orders.3')
+
+    def pull(client):
+        client.send_request('$JS.API.CONSUMER.MSG.NEXT.S.PULL')
+        return client.take().body
+
+    for number, (use, wanted) in enumerate((
+            (publish_without_reply, 3),
+            (lambda client: client.request('$JS.API.DIRECT.GET.S.orders.2').body, 'second'),
+            (pull, 'first'),
+            (lambda client: client.subscribe('pushed').take().body, 'first'),
+            (lambda client: engines.call(client, 'STREAM.INFO.S')['state']['messages'], 3))):
+        lone = start_alone(owner.store, 'n1')
+        client = lone.client()
+        if number == 0:
+            socket.create_connection((lone.host, lone.port)).close()
+            client.subscribe('core.>').publish('core.news')
+            assert client.take('core.news') and client.request('LATER').is_no_responders
+            client.publish('$JS.API.STREAM.INFO.LATER')
+            stay_isolated(lone, 2)
+        expect(use(client), wanted)
+        lone.close()
+
+
 def test_a_lone_member_serves_its_memory_stream():
     """A clean stop leaves the assignment in a snapshot, and a crash leaves it in the log."""
     for end in Node.close, Node.kill:
@@ -119,14 +159,15 @@ def test_a_lone_member_serves_its_memory_stream():
 
 
 def test_a_lone_member_serves_the_memory_stream_of_an_encrypted_store():
-    """The keeper cannot read who owns the stream, so any first client ends the wait."""
+    """The keeper cannot read who owns the stream, so any first message ends the wait."""
     encrypted = 'key: "a key", cipher: aes'
     owner, other = pair_with_streams_on_the_first({'S': 'S'}, encrypted, storage='memory')
     owner.close()
     other.close()
     lone = start_alone(owner.store, 'n1', inside=encrypted)
+    client = lone.client()
     stay_isolated(lone, 1)
-    expect(store_when_heard(lone.client(), 'S'), 1)
+    expect(store_when_heard(client, 'S'), 1)
 
 
 def test_the_memory_stream_of_another_member_does_not_end_the_wait():

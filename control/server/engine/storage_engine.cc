@@ -3,7 +3,7 @@
 #include "control/config/version.hh"
 #include "control/keeper/account_requests.hh"
 #include "control/keeper/keeper.hh"
-#include "control/server/cluster/gateway_policy.hh"
+#include "control/server/engine/single_replicas.hh"
 #include "control/server/process/files.hh"
 #include "protocol/statsz_role.hh"
 
@@ -25,11 +25,6 @@ constexpr duration link_check_interval = std::chrono::milliseconds(1);
 constexpr duration engine_check_interval = std::chrono::milliseconds(250);
 constexpr duration first_client_check_interval = std::chrono::milliseconds(25);
 constexpr duration client_hold_max = std::chrono::seconds(5);
-
-/// Reads keeper_report::single_replicas. A Raft ID is a longer form of the hash in routed replies.
-bool may_have_single_replicas(const std::string& report, std::string_view engine_name) {
-  return report == "1" || report.find(" " + routed_reply_hash(engine_name)) != std::string::npos;
-}
 
 }  // namespace
 
@@ -202,15 +197,18 @@ bool storage_engine::update_gate(const link_test& has_link) {
   const bool is_alone = arguments_.is_clustered && !has_link(protocol::link_kind::route) &&
                         !has_link(protocol::link_kind::gateway);
   const bool can_ask = is_alone && keeper_ && !started_id_.empty();
-  if (can_ask && (gate_.has_had_client || has_link(protocol::link_kind::leaf)) &&
-      peer_wait_.on_user())
+  if (can_ask && !std::exchange(has_asked_for_single_replicas_, true))
     keeper_->command(keeper_command::find_single_replicas);
-  const bool is_isolated = is_alone && !peer_wait_.serves_alone();
-  bool has_changed = gate_.is_isolated.exchange(is_isolated) != is_isolated;
+  bool has_changed = gate_.is_isolated.exchange(is_alone) != is_alone;
+  if (gate_.single_replicas != single_replicas_) {
+    gate_.single_replicas = single_replicas_;
+    gate_.is_watching = false;
+    has_changed = true;
+  }
 
-  const bool awaits_streams = can_ask && has_stored_data_ && peer_wait_.delays_clients(now);
-  if (admit_clients_at_ == never || (awaits_streams && peer_wait_.is_unused()))
-    admit_clients_at_ = now + client_hold_max;
+  // Until a worker watches those streams, their first client would get `no responders`.
+  const bool awaits_streams = can_ask && has_stored_data_ && !gate_.is_watching;
+  if (admit_clients_at_ == never) admit_clients_at_ = now + client_hold_max;
   if ((changes_.is_linked() && !awaits_streams) || now >= admit_clients_at_)
     has_changed = gate_.is_starting.exchange(false) || has_changed;
   if (awaits_streams && gate_.is_starting) loop_.wake_in(first_client_check_interval);
@@ -253,8 +251,8 @@ void storage_engine::on_report(const keeper_link::packet& report) {
     }
     case keeper_report::tiers: plan_.on_tiers(text); break;
     case keeper_report::single_replicas:
-      peer_wait_.on_streams(may_have_single_replicas(text, options_.server_name),
-                            event_loop::now());
+      single_replicas_ = std::make_shared<const engine::single_replica_list>(
+          read_single_replicas(text, options_.server_name, plan_.setup()));
       break;
     case keeper_report::linking:
     case keeper_report::refused:
@@ -309,7 +307,8 @@ void storage_engine::on_engine_gone() {
   if (!started_id_.empty() && !has_left_) ++status_.restarts;
   started_id_.clear();
   status_.id.clear();
-  peer_wait_ = {};
+  single_replicas_.reset();
+  has_asked_for_single_replicas_ = false;
   changes_.on_engine_gone();
   plan_.on_engine_gone();
 }

@@ -6,7 +6,6 @@
 #include "control/server/engine/engine_plan.hh"
 #include "control/server/engine/engine_status.hh"
 #include "control/server/engine/keeper_link.hh"
-#include "control/server/engine/peer_wait.hh"
 #include "control/server/engine/remote_outages.hh"
 #include "control/server/log/log.hh"
 #include "control/server/network/transport.hh"
@@ -14,6 +13,7 @@
 #include "protocol/route/link_kind.hh"
 #include "protocol/server_info.hh"
 
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -129,7 +129,9 @@ class storage_engine {
   owned_descriptor link_listener_;
   engine_plan plan_;
   remote_outages outages_;
-  peer_wait peer_wait_;  ///< of the running engine
+  /// Of the running engine, which is asked for them once it is without a peer.
+  std::shared_ptr<const engine::single_replica_list> single_replicas_;
+  bool has_asked_for_single_replicas_ = false;
   change_tracker changes_{gate_, log_};
   engine_progress progress_;
   std::uint64_t accounts_version_ = 0;

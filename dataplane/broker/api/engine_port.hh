@@ -34,13 +34,12 @@ struct api_request {
   std::function<std::string()> text{};
 };
 
-/// Sees the JetStream requests that go to a standalone storage engine in the system account.
+/// Sees the JetStream requests that go to a standalone storage engine in the system account, or
+/// with engine_link::observe() all messages that go to a clustered one.
 class api_observer {
  public:
   /// returns: false if it has answered or kept the request, which the link then does not write.
   [[nodiscard]] virtual bool on_request(const api_request&, instant now) = 0;
-  /// returns: the headers with nothing but the account in `Nats-Request-Info`.
-  [[nodiscard]] virtual std::string shortened(std::string_view headers) const = 0;
 
  protected:
   ~api_observer() = default;
@@ -146,6 +145,11 @@ class engine_link {
   [[nodiscard]] virtual bool send_ping(instant now) = 0;
   /// Sets interest that the engine does not announce; on a route, in the system account.
   virtual void assume_interest(std::string_view subject, std::string_view queue, bool wanted) = 0;
+  /// The same in any account. requires: a route, like the next one.
+  virtual void assume_interest_in(const account_summary&, std::string_view subject,
+                                  std::string_view queue, bool wanted) = 0;
+  /// Shows each message to the observer, until a call with null.
+  virtual void observe(api_observer*) noexcept = 0;
   /// Sends all of this server's interest again.
   virtual void announce_all() = 0;
 
@@ -168,9 +172,8 @@ class engine_port {
                                                                engine_handler&, trace_collector&,
                                                                instant now) = 0;
   /// While the flag is set, new clients are not read. They go on at the first broker::apply() that
-  /// finds it cleared. The first client sets `has_had_client`. Both flags outlive the broker.
-  virtual void hold_clients_while(const std::atomic<bool>&,
-                                  std::atomic<bool>& has_had_client) noexcept = 0;
+  /// finds it cleared. The flag outlives the broker.
+  virtual void hold_clients_while(const std::atomic<bool>&) noexcept = 0;
   /// Makes the interest of the links visible to the other workers at once.
   virtual void share_interest() = 0;
 

@@ -33,9 +33,7 @@ class engine_host final : public engine_port {
 
   /// These two apply hold_clients_while().
   void on_new_client(publisher& client) {
-    if (hold_ == nullptr) return;
-    if (!has_had_client_->load()) *has_had_client_ = true;
-    if (!hold_->load()) return;
+    if (hold_ == nullptr || !hold_->load()) return;
     client.wait_for_engine();
     held_.push_back(client.id());
   }
@@ -51,11 +49,7 @@ class engine_host final : public engine_port {
                                          instant now) override {
     return with_.make_link(peer, is_route, handler, traces, now);
   }
-  void hold_clients_while(const std::atomic<bool>& flag,
-                          std::atomic<bool>& has_had_client) noexcept override {
-    hold_ = &flag;
-    has_had_client_ = &has_had_client;
-  }
+  void hold_clients_while(const std::atomic<bool>& flag) noexcept override { hold_ = &flag; }
   void share_interest() override { with_.peers.publish(); }
   const accounts::account_table& table() const noexcept override { return with_.tenants.table(); }
   const account_summary* find_account(std::string_view name) override {
@@ -79,7 +73,6 @@ class engine_host final : public engine_port {
 
   collaborators with_;
   const std::atomic<bool>* hold_ = nullptr;
-  std::atomic<bool>* has_had_client_ = nullptr;
   std::vector<std::uint64_t> held_;  ///< client ids
 };
 

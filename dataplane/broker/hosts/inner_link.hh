@@ -35,6 +35,14 @@ class inner_link final : public link_session,
     set_interest(only_account() != nullptr ? *only_account() : flow_.tenants.system(), {},
                  {subject, queue, wanted ? 1U : 0U});
   }
+  void assume_interest_in(const account_summary& account, std::string_view subject,
+                          std::string_view queue, bool wanted) override {
+    set_interest(flow_.tenants[account.id], {}, {subject, queue, wanted ? 1U : 0U});
+  }
+  void observe(api_observer* observer) noexcept override {
+    output_form_.api = observer;
+    output_form_.replaces_requester = output_form_.is_storage_engine = observer != nullptr;
+  }
   void announce_all() override { walk_alone({}); }
   std::string_view payload(const engine_message& message, std::string& buffer) const override {
     return payload_of(*message.content, buffer);

@@ -84,8 +84,7 @@ bool link_delivery::write_with_requester(const target& at, const publication& me
   else if (!at.link.is_storage_engine)
     headers = protocol::with_requester_account(block, account);
   else
-    headers = at.link.api != nullptr ? with_.batch.guard.call(at.link.api)->shortened(block)
-                                     : without_requester(block);
+    headers = without_requester(block);
   message_builder builder(with_.messages);
   bool is_taken = false;
   for (std::uint32_t i = 0; i < item.count; ++i) {
