@@ -8,7 +8,8 @@ import re
 
 from tests.engine import engines
 from tests.engine.engines import Node, add_stream, call, store_message
-from tests.harness import Server, Skipped, cleanup, expect, folder, wait_for
+from tests.harness import WIREBIRD, Server, Skipped, cleanup, expect, folder, newest, wait_for
+from tests.released.limits import in_container
 
 CHUNK = 'x' * 128_000
 CHUNKS = 250  # as much as the engine's flow control allows in flight
@@ -71,6 +72,22 @@ def test_the_engines_heap_follows_a_small_container_unless_the_operator_decides(
     assert 256 << 20 < int(limits()[0]) <= 512 << 20
     expect(limits(GOMEMLIMIT='900MiB'), ['900MiB'])
     expect(limits('dataplane { memory_limit: 200MB }'), [])
+
+
+def test_a_small_container_does_not_lower_the_default_of_memory_streams():
+    binary = in_container(WIREBIRD, 512)
+
+    def limit(server):
+        return server.json_of('/jsz')['config']['max_memory']
+
+    wanted = limit(Server(newest(), config=f'jetstream {{ store_dir: "{folder()}" }}'))
+    server = Server(binary, workers=1, config=engines.settings(folder(), inside='max_mem: -1'))
+    expect(limit(server), wanted)
+    for old, new, size in ('max_mem: -1', 'max_mem: 9MB', 9 << 20), ('max_mem: 9MB', '', wanted):
+        assert server.reload_with(old, new)
+        wait_for('the new limit', lambda: limit(server) == size)
+    expect(limit(Server(binary, workers=1, config=engines.settings(folder()),
+                        env=os.environ | {'GOMEMLIMIT': '400MiB'})), 300 << 20)
 
 
 if __name__ == '__main__':

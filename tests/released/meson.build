@@ -4,6 +4,9 @@ test('released_names', find_program('python3'), args: files('names_test.py'),
 test('released_stores', find_program('python3'), args: files('stores_test.py'),
   env: pages_environment, depends: [wirebird_exe, control_exe], suite: ['system', 'engine'],
   timeout: 300)
+test('released_limits', find_program('python3'), args: files('limits_test.py'),
+  env: pages_environment, depends: [wirebird_exe, control_exe], suite: ['system', 'engine'],
+  timeout: 60)
 
 # The test compiles its programs without sanitizers, so they could not load a library that has them.
 if get_option('b_sanitize') == 'none'
