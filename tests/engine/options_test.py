@@ -17,9 +17,9 @@ def start(binary, inside='', more=''):
                   config=f'jetstream {{ store_dir: "{folder()}"\n{inside} }}\n{engine}{more}')
 
 
-def check(text, code, part, *flags):
+def check(text, code, part, *flags, **how):
     done = subprocess.run([WIREBIRD, '-t', '-c', nodes.configuration(text), *flags], text=True,
-                          capture_output=True, timeout=PATIENCE, check=False)
+                          capture_output=True, timeout=PATIENCE, check=False, **how)
     assert done.returncode == code and part in done.stderr, done
     expect(done.stderr.endswith(' is valid\n'), code == 0)
     return done.stderr
@@ -50,6 +50,28 @@ def test_a_reload_changes_the_compaction_of_metadata(binary):
         'meta_compact: 5', 'meta_compact: 6, meta_compact_size: 1MB, meta_compact_sync: true')
     assert not server.has_logged('needs a restart')
     assert not server.reload_with('meta_compact: 6', 'unique_tag: zone')
+
+
+@on_both
+def test_a_reload_changes_the_limits_beside_a_memory_stream(binary):
+    server = start(binary, 'limits { default_max_consumers: 1 }')
+    add_stream(client := server.client(), 'S', storage='memory')
+
+    def add_consumer(name):
+        return api(client, f'CONSUMER.CREATE.S.{name}', stream_name='S',
+                   config={'durable_name': name, 'ack_policy': 'explicit'})
+
+    assert 'error' not in add_consumer('A') and 'error' in add_consumer('B')
+    assert server.reload_with('consumers: 1', 'consumers: 2, max_ack_pending: 7')
+    expect(add_consumer('B')['config']['max_ack_pending'], 7)
+    assert 'error' in add_consumer('C') and not server.has_logged('needs a restart')
+
+
+def test_an_older_engine_is_not_restarted_for_other_limits():
+    node = Node('', OLDEST, inside='limits { max_ack_pending: 5 }')
+    node.own_settings = node.own_settings.replace(': 5', ': 6')
+    node.reload('', 'is older than 2.15')
+    expect(node.state()['restarts'], 0)
 
 
 @on_both
@@ -101,6 +123,21 @@ def test_the_check_warns_of_an_absent_engine_and_of_options_without_effect():
     check(settings(folder(), folder() / 'absent'), 0, 'warning: on this machine, JetStream needs')
     check(settings(folder(), OLDEST) + FLAGS, 0, 'warning: feature_flags has no effect')
     check('store_dir: here', 0, 'warning: store_dir has no effect')
+
+
+def test_the_check_says_that_the_limits_of_accounts_do_not_fit():
+    def config(limits, inside=''):
+        return settings(folder(), inside=inside) + 'accounts { A { jetstream { %s } } }' % limits
+
+    failure = 'warning: on this machine, the start would fail: insufficient '
+    check(config('max_mem: 2MB', 'max_mem: 1MB'), 1, 'insufficient memory')
+    check(config('max_mem: 2MB', 'max_mem: 0'), 0, failure + 'memory')
+    check(config('max_mem: 9000TB'), 0, failure + 'memory')
+    check(config('max_file: 9000TB'), 0, failure + 'storage')
+    small_heap = os.environ | {'GOMEMLIMIT': '400MiB'}
+    check(config('max_mem: 301MB'), 0, failure + 'memory', env=small_heap)
+    assert 'would fail' not in check(config('max_mem: 300MB'), 0, '', env=small_heap)
+    assert 'would fail' not in check(config('max_mem: 9000TB', 'max_mem: 9000TB'), 0, '')
 
 
 def test_the_engine_is_asked_for_its_api_level():
