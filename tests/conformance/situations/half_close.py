@@ -30,6 +30,17 @@ def output_behind_a_closed_window_arrives(net, size):  # RFC 9293 3.6.1
 
 
 @situation()
+def closed_window_is_probed_for_seconds(net):  # RFC 9293 3.8.6.1
+    peer = net.half_closed()
+    end = time.monotonic() + 3
+    while time.monotonic() < end:
+        probe = peer.next(8)
+        assert probe.flags in ('A', 'PA') and len(probe.data) <= 1, probe
+        peer.send('A')
+    expect_output_and_fin(peer, peer.ack + 3000)
+
+
+@situation()
 def output_beyond_the_congestion_window_arrives(net):
     peer, first, flight = net.sending(25000)
     peer.ack = flight[-1].end
