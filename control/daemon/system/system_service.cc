@@ -225,7 +225,9 @@ void system_service::on_request(const broker_client::message& one) {
   const auto arrived = request_queue::clock::now();
   const auto run = [this, from, arrived, subject = std::string(one.subject),
                     body = std::string(one.body)] {
-    if (from.inbox.empty() || !requests_.is_overdue(arrived)) return answer(from, subject, body);
+    // A command such as KICK has an effect that counts even if its sender has stopped waiting.
+    if (from.inbox.empty() || commands_.serves(subject) || !requests_.is_overdue(arrived))
+      return answer(from, subject, body);
     reply(from, error_reply({503, "the request has waited too long"}));
   };
   request_queue::task start{task_bytes + one.subject.size() + one.reply.size() + one.body.size(),
