@@ -179,7 +179,10 @@ class connection final : public stream::connection,
   [[nodiscard]] bool emit_any(instant now);
   [[nodiscard]] bool emit_single(instant now);
   [[nodiscard]] bool emit_syn(instant now);
+  /// Without SACK blocks, the compiler knows the layout of the header.
+  template <bool HasSackBlocks>
   [[nodiscard]] bool emit_text(instant now);
+  [[nodiscard]] bool emit_text_beside_gap(instant now);
   [[nodiscard]] bool emit_acks(instant now);
   [[nodiscard]] bool emit_ack(instant now);
   [[nodiscard]] bool emit_keepalive(instant now);

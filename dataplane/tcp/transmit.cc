@@ -51,7 +51,11 @@ bool connection::emit_single(instant now) {
 
 [[gnu::noinline, gnu::flatten]] bool connection::emit_any(instant now) {
   sending_.leave_short_path();
-  const bool all = sending_.is_open() ? emit_text(now) && emit_acks(now) : emit_syn(now);
+  const auto emit_all = [&] {
+    return (receiving_.has_gap() ? emit_text_beside_gap(now) : emit_text<false>(now)) &&
+           emit_acks(now);
+  };
+  const bool all = sending_.is_open() ? emit_all() : emit_syn(now);
   settle_timers(now);
   return all;
 }
@@ -70,6 +74,12 @@ bool connection::emit_single(instant now) {
   return true;
 }
 
+// Not inlined, because gaps are rare.
+[[gnu::noinline]] bool connection::emit_text_beside_gap(instant now) {
+  return emit_text<true>(now);
+}
+
+template <bool HasSackBlocks>
 bool connection::emit_text(instant now) {
   auto from = sender::stage::repair;
   while (const auto next = sending_.next(from, now)) {
@@ -78,12 +88,12 @@ bool connection::emit_text(instant now) {
     if (next->fin) flags |= flag::fin;
     segment out = header(next->at, flags, now);
     if (agreed_.ecn) sending_.mark_for_ecn(*next, out);
-    if (receiving_.has_gap()) add_sack_blocks(out, next->size);
+    if constexpr (HasSackBlocks) add_sack_blocks(out, next->size);
     const emitter::text text{output(), next->position, next->size, sending_.numbers().mss};
     if (!env_.out.send(tuple, cache_, out, text, now)) return false;
     if (out.has(flag::cwr)) sending_.on_cwr_sent();
     // A peer may discard a probe of its closed window together with the ACK in that probe.
-    if (sending_.numbers().wnd > 0 || next->what != sender::stage::probe) {
+    if (next->what != sender::stage::probe || sending_.numbers().wnd > 0) {
       timers_.cancel_delayed_ack();
       receiving_.on_ack_sent(false);
     }
@@ -98,8 +108,8 @@ bool connection::emit_text(instant now) {
 }
 
 // RFC 2018 4. A full segment has no room for them, but each segment behind the gap also gets a bare
-// ACK. Not inlined, because gaps are rare.
-[[gnu::noinline]] void connection::add_sack_blocks(segment& out, std::uint32_t size) noexcept {
+// ACK.
+void connection::add_sack_blocks(segment& out, std::uint32_t size) noexcept {
   const std::uint32_t mss = sending_.numbers().mss;
   if (!agreed_.sack_permitted || size + sack_option_bytes(1) > mss) return;
   std::uint32_t count = segment::sack_blocks_max;

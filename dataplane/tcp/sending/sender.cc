@@ -89,7 +89,9 @@ std::uint32_t sender::sendable() const noexcept {
   if (unsent == 0) return 0;
   const std::uint32_t by_congestion = losses_.window_left();
   const std::uint32_t by_window = snd_.window_left();
-  const std::uint32_t full = snd_.full_segment();
+  std::uint32_t full = snd_.mss;
+  if (snd_.wnd_max / 2 < full) [[unlikely]]
+    full = snd_.full_segment();
   const std::uint32_t size = std::min({unsent, full, by_window, by_congestion});
   if (size == full || size == unsent) return size;
   if (by_window <= by_congestion && size >= snd_.wnd_max / 2) return size;
@@ -203,9 +205,11 @@ bool sender::on_sent(const piece& sent, instant now) noexcept {
       repaired_bytes_ += sent.size;
   }
   if (is_window_probe) probe_owed_ = false;
-  const sequence within = later(snd_.nxt - snd_.beyond, earlier(end, snd_.una + snd_.wnd));
+  if (const sequence edge = snd_.una + snd_.wnd; end > edge || snd_.beyond != 0) [[unlikely]] {
+    const sequence within = later(snd_.nxt - snd_.beyond, earlier(end, edge));
+    snd_.beyond = static_cast<std::uint16_t>(bytes_between(within, later(snd_.nxt, end)));
+  }
   note_sent(sent.at, end, now);
-  snd_.beyond = static_cast<std::uint16_t>(bytes_between(within, snd_.nxt));
   return repeats_first || sent.what == stage::probe;
 }
 
