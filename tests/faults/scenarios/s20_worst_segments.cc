@@ -77,8 +77,8 @@ void run_s20(stage& on) {
   on.judge().expect(peers.exchange(longer + "first") && peers.exchange(longer + "second"),
                     "both messages come back whole");
   on.judge().expect(
-      std::ranges::all_of(peers.all(), [](const auto& one) { return one.segment_max == 216; }),
-      "a tiny MSS counts as 216 bytes");
+      std::ranges::all_of(peers.all(), [](const auto& one) { return one.segment_max == 48; }),
+      "segments fit a tiny MSS");
   peers.leave();
   expect_metric(on, "tcp_reassembly_dropped", connections, rounds * connections);
 }
