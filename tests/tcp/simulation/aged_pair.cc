@@ -118,7 +118,7 @@ void aged_pair::end::on_ended(stream::end_reason reason, instant) {
 
 void aged_pair::step() {
   const instant now = clock.now();
-  instant next = never;
+  instant next = now + 15s;  // an idle connection has no timer
   for (auto& each : ends) {
     while (!each->arriving_.empty() && each->arriving_.front().first <= now) {
       datagram packet = std::move(each->arriving_.front().second);
