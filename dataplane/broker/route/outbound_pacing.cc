@@ -137,10 +137,14 @@ void outbound_pacing::on_full_window(const publisher_ref& from, std::uint64_t by
     full.rate = 1;
     full.wait_max = std::min(stopped_after() - window_.silence(now), shared_wait_max);
   } else if (is_leaf() || now - congested_since_ >= pace_period_min) {
-    if (is_leaf() || under_way() < buffer_bytes(now))
+    if (is_leaf() || under_way() < buffer_bytes(now)) {
       full.cause = wait_cause::slow_window;
-    else
+    } else {
       is_buffer_full_ = true;
+      // Several ACKs pass before a full buffer has room. Each wait that expired meanwhile would let
+      // a publisher on another worker add a whole lane, which is more than a slow line has taken.
+      full.wait_max = std::max(full.wait_max, shared_wait_max);
+    }
   }
   if (full.cause != wait_cause::window && !from.is_watched())
     full.wait_max = std::min(full.wait_max, first_wait_max);
