@@ -31,6 +31,12 @@ def pretending(program, version):
                   f'*) exec {program} "$@";; esac')
 
 
+def for_raft(program):
+    """On a busy machine, a race at the start of nats-server 2.10 can leave its Raft groups unable to
+    send. The race needs a second Go thread."""
+    return script(f'GOMAXPROCS=1 exec {program} "$@"') if '-2.10.' in program else program
+
+
 def settings(store, engine=NEWEST, inside=''):
     return f'jetstream {{ store_dir: "{store}"\n{inside} }}\njetstream_engine: "{engine}"\n'
 
@@ -41,7 +47,7 @@ class Node(nodes.Node):
     def __init__(self, more='', engine=NEWEST, store=None, inside='', name='n1', cluster=None,
                  binary=nodes.BINARY, **how):
         self.store = store or folder()
-        self.own_settings = settings(self.store, engine, inside)
+        self.own_settings = settings(self.store, for_raft(engine) if cluster else engine, inside)
         super().__init__(binary, name, self.own_settings + more, cluster=cluster, **how)
 
     def keeper(self):
