@@ -113,5 +113,24 @@ def test_a_hub_keeps_a_second_copy_from_the_nats_servers_behind_it():
         expect_each_job_once(publishers, audit)
 
 
+def test_a_refused_job_returns_to_its_hub_and_ends_beside_a_nats_server():
+    here, there = (f'{USERS}\n' + each.replace('nats://', 'nats://app:app@')
+                   for each in linked('leaf'))
+    hub, refusing, stock = Server(config=here), Server(config=there), Server(newest(), config=there)
+    member = stock.client('app').subscribe('jobs.* q', 'job')
+    publisher = hub.client('app')
+    settle([publisher, refusing.client('app')], [member, *members(refusing)])
+    for _ in range(JOBS):
+        publisher.publish('jobs.secret', 'x')
+    expect([member.take('jobs.secret').body for _ in range(JOBS)], ['x'] * JOBS)
+
+    # nats-server returns the jobs too, but forgets how often they have been passed on.
+    member.send('UNSUB job\r\n')
+    settle([publisher, refusing.client('app')], [member.flush(), *members(stock)])
+    for _ in range(JOBS):
+        publisher.publish('jobs.secret', 'x')
+    wait_for('the end of the jobs', lambda: lost(hub) + lost(refusing) == JOBS)
+
+
 if __name__ == '__main__':
     main(globals())

@@ -130,6 +130,7 @@ void receiver_choice::add_plain(destinations& to, const publication& message,
   const auto pass_on = [&](std::size_t index) {
     const bool may_pass = scope == member_scope::server && queues;
     if (may_pass && add(to, member_in_cluster(message, plan, index, passes))) return;
+    if (queues && add(to, member_at_excluded_link(message, plan, index, passes))) return;
     if (may_pass || passes > 0) with_.counts.queue_messages_lost.add();
     if (queues)  // a message that was passed on repeats the name
       with_.links.on_unserved(message, passes > 0 ? queues->substr(0, queues->find(' ')) : *queues);

@@ -248,6 +248,13 @@ class receiver_choice {
                                                              const match_result&,
                                                              std::size_t group_index,
                                                              std::uint8_t passes);
+  /// The last choice for a message of another server: a link that link_class.hh rules out for it,
+  /// such as the leaf connection that has brought it. Those rules prevent duplicates, and there can
+  /// be none while no member has the message.
+  [[nodiscard]] std::optional<destination> member_at_excluded_link(const publication&,
+                                                                   const match_result&,
+                                                                   std::size_t group_index,
+                                                                   std::uint8_t passes);
   /// Whether the entry is that of a route whose peer would give a second copy of the message to its
   /// plain subscriptions too.
   [[nodiscard]] bool takes_one_copy(const subscription& entry,

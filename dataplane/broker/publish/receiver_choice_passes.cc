@@ -1,11 +1,16 @@
 // The next choice for a queue message whose member has left or has refused it.
+#include "dataplane/broker/publish/copy_rules.hh"
 #include "dataplane/broker/publish/member_draws.hh"
+#include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/publish/receiver_choice.hh"
 #include "dataplane/broker/publish/refusal_marks.hh"
 #include "dataplane/broker/trace/message_trace.hh"
+#include "protocol/mqtt/subgroups.hh"
+#include "protocol/request_info.hh"
 
 #include <algorithm>
 #include <functional>
+#include <string>
 
 namespace wirebird::broker {
 namespace {
@@ -39,6 +44,13 @@ bool may_count_refusal(const publication& message) noexcept {
   const message_trace* const trace = message.from.trace;
   return refusal_marks(message.item).has_room() &&
          (trace == nullptr || std::ranges::count(trace->record().hop, '.') < traced_hops_max);
+}
+
+/// Leaf connections rewrite the header that names a requester, and the message gets new sizes.
+bool keeps_marks(const publication& message) {
+  std::string pieces;
+  return !message.item.has_headers() ||
+         !protocol::mentions_request_info(headers_of(message, pieces));
 }
 
 }  // namespace
@@ -85,7 +97,45 @@ std::optional<destination> receiver_choice::next_member(const publication& messa
     return in_cluster;
   if (const auto at_link = at_link_of(~tried | self)) return at_link;
   // A worker that was tried has skipped its links if a nearer member was left at that time.
-  return at_link_of(tried);
+  if (const auto at_link = at_link_of(tried)) return at_link;
+  return member_at_excluded_link(message, plan, index, gone.passes);
+}
+
+[[gnu::noinline]] std::optional<destination> receiver_choice::member_at_excluded_link(
+    const publication& message, const match_result& plan, std::size_t group_index,
+    std::uint8_t passes) {
+  const link_source* const source = message.from.link;
+  // MQTT answers for itself when its groups have no member.
+  if (source == nullptr || group_index == plan.groups() || may_be_guarded(message.item.subject))
+    return std::nullopt;
+  const link_class from = source->of();
+  // A nats-server on the way forgets the passes, so only the marks can end a circle of refusals.
+  const bool may_circle = may_count_refusal(message) && keeps_marks(message);
+  const auto is_eligible = [&](const subscription& one) {
+    const link_peer& peer = peer_of(one);
+    const std::string_view group = one.group->text();
+    const destination candidate{peer.number, group};
+    if (may_reach(peer, message) || (peer.is_import && message.from.is_imported) ||
+        protocol::mqtt::is_subgroup(group) || repeats_for_plain(one, plan) ||
+        (candidate.worker() == worker_ && !with_.links.accepts(candidate, message)))
+      return false;
+    if (from == link_class::route && peer.of == link_class::hub)
+      return peer.origin != source->origin;
+    if (!may_circle || !peer.takes_second_copies) return false;
+    if (peer.of == link_class::gateway)
+      return from == link_class::route || from == link_class::gateway;
+    // A hub returns a message only once. Otherwise both ends of a full link could wait for the
+    // other.
+    if (peer.of == link_class::leaf)
+      return from == link_class::leaf && refusal_marks(message.item).count() == 0;
+    return peer.of == link_class::hub;
+  };
+  std::optional<destination> next =
+      member_at(choose_weighted(plan.link_members(group_index), with_.choices, is_eligible));
+  if (!next) return std::nullopt;
+  next->passes = passes == UINT8_MAX ? passes : static_cast<std::uint8_t>(passes + 1);
+  next->is_refused = may_circle;
+  return next;
 }
 
 std::optional<route_table::own_connection> receiver_choice::arrival_of(

@@ -20,21 +20,23 @@ constexpr unsigned near_workers = 3;
 struct topology {
   const char* name;
   std::vector<node_options> nodes;
+  std::size_t failing = 0;  ///< the node whose members leave or refuse
 };
 
 std::ostream& operator<<(std::ostream& out, const topology& one) {
   return out << one.name;
 }
 
+node_options in(unsigned cluster, bool has_gateways, std::optional<unsigned> hub = {}) {
+  node_options made{.workers = near_workers, .lane_bytes = 8192, .preemption = 100};
+  made.cluster = cluster;
+  made.has_gateways = has_gateways;
+  made.hub = hub;
+  return made;
+}
+
 std::vector<topology> topologies() {
-  const node_options plain{.workers = near_workers, .lane_bytes = 8192, .preemption = 100};
-  const auto in = [plain](unsigned cluster, bool has_gateways, std::optional<unsigned> hub = {}) {
-    node_options made = plain;
-    made.cluster = cluster;
-    made.has_gateways = has_gateways;
-    made.hub = hub;
-    return made;
-  };
+  const node_options plain = in(0, false);
   return {{"route", {plain, plain}},
           {"leaf", {plain, in(1, false, 0)}},
           {"hub", {in(1, false, 0), plain}},
@@ -42,7 +44,12 @@ std::vector<topology> topologies() {
           {"leaf_of_a_cluster", {plain, plain, in(1, false, 0)}},
           {"cluster_of_hubs", {in(1, false, 0), plain, plain}},
           {"other_leaf_of_the_hub", {in(1, false, 0), plain, in(2, false, 0)}},
-          {"leaf_behind_a_gateway", {in(0, true), in(1, true), in(2, false, 1)}}};
+          {"leaf_behind_a_gateway", {in(0, true), in(1, true), in(2, false, 1)}},
+          {"back_to_the_hub", {plain, in(1, false, 0), in(2, false, 0)}, 1},
+          {"back_to_the_spoke", {in(1, false, 0), plain, in(2, false, 1)}, 1},
+          {"route_then_hub", {in(1, false, 0), in(1, false, 0), plain}, 1},
+          {"route_then_gateway", {in(0, true), in(0, true), in(1, true)}, 1},
+          {"gateway_then_gateway", {in(0, true), in(1, true), in(2, true)}, 1}};
 }
 
 void deny_secrets(auth::user& one) {
@@ -72,7 +79,8 @@ class queue_passes : public testing::TestWithParam<std::tuple<topology, bool>> {
       EXPECT_EQ(received, jobs) << "seed " << seed;
       EXPECT_EQ(audit.received, has_plain ? jobs : 0) << "seed " << seed;
       EXPECT_EQ(sim.count("queue_messages_lost"), 0U) << "seed " << seed;
-      EXPECT_GT(sim.count("queue_members_vanished"), 0U) << "seed " << seed;
+      // A member on the worker of the link that brings the jobs leaves without this count.
+      EXPECT_TRUE(shape.failing > 0 || sim.count("queue_members_vanished") > 0) << "seed " << seed;
     }
   }
   std::size_t publish(std::size_t each) {
@@ -87,18 +95,19 @@ class queue_passes : public testing::TestWithParam<std::tuple<topology, bool>> {
 
 TEST_P(queue_passes, from_a_member_that_leaves) {
   run([this](simulation& sim) {
-    nats_client& member = *members_.emplace_back(&sim.connect(0, {.worker = 1}));
+    const std::size_t failing = std::get<0>(GetParam()).failing;
+    nats_client& member = *members_.emplace_back(&sim.connect(failing, {.worker = 1}));
     std::size_t jobs = 0;
     for (int turn = 0; turn < 3; ++turn) {
       subscription& joined = member.subscribe("jobs.*", "q");
       sim.settle();
       // The member leaves while jobs for it wait in front of full lanes.
-      sim[0].freeze_worker(1, 5ms);
+      sim[failing].freeze_worker(1, 5ms);
       jobs += publish(100);
       sim.run(3ms);
       member.unsubscribe(joined);
-      sim[0].freeze_worker(0, 5ms);
-      sim[0].freeze_worker(2, 5ms);
+      sim[failing].freeze_worker(0, 5ms);
+      sim[failing].freeze_worker(2, 5ms);
       sim.settle();
     }
     return jobs;
@@ -107,14 +116,30 @@ TEST_P(queue_passes, from_a_member_that_leaves) {
 
 TEST_P(queue_passes, from_members_that_refuse) {
   run([this](simulation& sim) {
-    // Every worker of the publishers' cluster has one, so the link is on a worker that refuses.
+    const std::size_t failing = std::get<0>(GetParam()).failing;
+    // Every worker of the failing node's cluster has one, so the link is on a worker that refuses.
     for (std::size_t number = 0; number < sim.nodes.size(); ++number)
-      if (sim[number].options.cluster == sim[0].options.cluster)
+      if (sim[number].options.cluster == sim[failing].options.cluster)
         for (unsigned worker = 0; worker < near_workers; ++worker)
           sim.connect(number, {.user = "denied", .worker = worker}).subscribe("jobs.*", "q");
     sim.settle();
     return publish(20);
   });
+}
+
+TEST_P(queue_passes, end_when_all_members_refuse) {
+  const topology& shape = std::get<0>(GetParam());
+  simulation sim(1, shape.nodes, {.names = {"A"}, .users = {{"denied", "A", deny_secrets}}});
+  for (std::size_t number = 0; number < shape.nodes.size(); ++number)
+    sim.connect(number, {.user = "denied"}).subscribe("jobs.*", "q");
+  nats_client& audit = sim.connect(shape.nodes.size() - 1);
+  audit.subscribe(std::get<1>(GetParam()) ? "jobs.>" : "other");
+  publishers_ = {&sim.connect(0)};
+  sim.settle();
+  const std::size_t jobs = publish(20);
+  sim.settle();
+  EXPECT_EQ(sim.count("queue_messages_lost"), jobs);
+  EXPECT_EQ(audit.received, std::get<1>(GetParam()) ? jobs : 0);
 }
 
 INSTANTIATE_TEST_SUITE_P(, queue_passes,
