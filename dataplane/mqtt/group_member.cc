@@ -135,9 +135,10 @@ std::size_t group_member::share() {
 /// the smallest window only after it has shown that it needs more.
 std::size_t group_member::window() {
   if (may_await_batch_) return share();
-  const std::size_t needed =
-      has_recent_acknowledgement() ? window_growth * std::ranges::max(acknowledgements_) : 0;
   const std::size_t smallest = smallest_window(store_.rules());
+  if (!has_recent_acknowledgement()) return smallest;
+  const std::size_t needed =
+      std::max(window_growth * std::ranges::max(acknowledgements_), 2 * concurrency_.jobs());
   return needed <= smallest ? smallest : std::min(needed, share());
 }
 
@@ -154,6 +155,8 @@ void group_member::on_acknowledged() {
   ++acknowledgements_[0];
   may_await_batch_ = false;
   serve();
+  concurrency_.on_acknowledged(session_.deliveries.ledger.count_of(consumer_),
+                               smallest_window(store_.rules()), worker_.now);
 }
 
 void group_member::set_idle(bool is_idle) {

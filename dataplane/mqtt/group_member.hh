@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/mqtt/concurrency_estimate.hh"
 #include "dataplane/mqtt/shared_group.hh"
 
 namespace wirebird::mqtt {
@@ -65,6 +66,7 @@ class group_member : session_part, public std::enable_shared_from_this<group_mem
   /// The acknowledgements of the last two periods that had any, the latest first.
   std::array<std::size_t, 2> acknowledgements_{};
   instant period_began_at_{};
+  concurrency_estimate concurrency_;
   std::size_t turn_ = 0;
   bool will_pass_on_ = false;
   bool may_await_batch_ = false;  ///< the client has held its messages for a whole `ack_wait`

@@ -36,7 +36,23 @@ struct busy_group : sessions {
 
 TEST_F(busy_group, a_member_that_works_steadily_leaves_the_backlog_to_later_ones) {
   EXPECT_EQ(held_after(0, 5s), 64U);
-  for (int i = 0; i < 200; ++i) ASSERT_EQ(held_after(1, 50ms), 64U);
+  for (int i = 0; i < 64; ++i) ASSERT_EQ(held_after(1, 50ms), 64U);
+  // A larger window shows that the member does not run its jobs in parallel.
+  for (int i = 0; i < 500; ++i) ASSERT_LE(held_after(1, 50ms), 128U);
+}
+
+TEST_F(busy_group, a_member_that_runs_long_jobs_in_parallel_gets_as_many_as_it_can_run) {
+  constexpr std::size_t threads = 200;
+  std::vector<int> ends_at;  // of the running jobs, in steps of 100 ms
+  std::size_t held = held_after(0);
+  unsigned started = 0;
+  for (int step = 0; step < 420; ++step) {
+    while (ends_at.size() < std::min(held, threads))
+      ends_at.push_back(step + 10 + static_cast<int>(++started * 61 % 80));
+    held = held_after(std::erase(ends_at, step));
+  }
+  EXPECT_GE(held, threads);
+  EXPECT_LE(held, 2 * threads);
 }
 
 TEST_F(busy_group, the_window_follows_the_batches_of_a_member) {
@@ -44,7 +60,7 @@ TEST_F(busy_group, the_window_follows_the_batches_of_a_member) {
   EXPECT_EQ(held_after(64, 2s), 256U);
   EXPECT_EQ(held_after(256, 2s), 512U);
   for (int i = 0; i < 50; ++i) held_after(10, 500ms);
-  EXPECT_EQ(held_after(10), 64U) << "the member has become slow";
+  EXPECT_LE(held_after(10), 128U) << "the member has become slow";
 }
 
 TEST_F(busy_group, a_member_that_awaits_a_larger_batch_gets_it_when_a_job_is_repeated) {
