@@ -32,8 +32,8 @@ def pretending(program, version):
 
 
 def for_raft(program):
-    """On a busy machine, a race at the start of nats-server 2.10 can leave its Raft groups unable to
-    send. The race needs a second Go thread."""
+    """On a busy machine, a race at the start of nats-server 2.10 can leave its Raft groups unable
+    to send. The race needs a second Go thread."""
     return script(f'GOMAXPROCS=1 exec {program} "$@"') if '-2.10.' in program else program
 
 
