@@ -253,7 +253,7 @@ constexpr auto dataplane_rows = rows_for<options>({
     {"memory_limit",
      read_by<read_number<number_rule{}, std::uint64_t>, &options::memory_limit>(
          "size; 0: what is free", flag_kind::size),
-     "Memory for the whole server, e.g. 1G (default: what the machine has free)",
+     "Memory for the server without its engine, e.g. 1GB (default: 7/8 of what is free)",
      with_flag("memory_limit", "size")},
     {"prefault",
      read_by<read_number<number_rule{}, std::uint64_t>, &options::prefault>("size",
