@@ -132,5 +132,21 @@ def test_a_refused_job_returns_to_its_hub_and_ends_beside_a_nats_server():
     wait_for('the end of the jobs', lambda: lost(hub) + lost(refusing) == JOBS)
 
 
+def test_a_refused_job_of_one_hub_does_not_reach_another_hub():
+    ports = [free_port() for _ in range(2)]
+    first, second = (Server(config=f'{USERS}\nleafnodes {{ listen: "127.0.0.1:{port}" }}')
+                     for port in ports)
+    remotes = ', '.join(f'{{url: "nats://app:app@127.0.0.1:{port}"}}' for port in ports)
+    spokes = cluster([WIREBIRD] * 2, f'{USERS}\nleafnodes {{ remotes: [{remotes}] }}')
+    publisher, member = first.client('app'), second.client('app').subscribe('jobs.* q')
+    refusing = [one for each in spokes for one in members(each)]
+    settle([each.client('app') for each in spokes], [member, *refusing])
+    settle([publisher], refusing)
+    for _ in range(JOBS):
+        publisher.publish('jobs.secret', 'x')
+    wait_for('the end of the jobs', lambda: sum(map(lost, spokes)) == JOBS)
+    expect(member.flush().messages, [])
+
+
 if __name__ == '__main__':
     main(globals())

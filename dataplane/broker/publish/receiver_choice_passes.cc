@@ -46,11 +46,38 @@ bool may_count_refusal(const publication& message) noexcept {
          (trace == nullptr || std::ranges::count(trace->record().hop, '.') < traced_hops_max);
 }
 
-/// Leaf connections rewrite the header that names a requester, and the message gets new sizes.
-bool keeps_marks(const publication& message) {
+/// Whether the message may take a link that could lead it in a circle. A nats-server on the way
+/// forgets the passes, so only the marks can end such a circle. Leaf connections rewrite the header
+/// that names a requester, and a message with new sizes has lost its marks.
+bool may_circle(const publication& message) {
   std::string pieces;
-  return !message.item.has_headers() ||
-         !protocol::mentions_request_info(headers_of(message, pieces));
+  return may_count_refusal(message) &&
+         (!message.item.has_headers() ||
+          !protocol::mentions_request_info(headers_of(message, pieces)));
+}
+
+/// MQTT has its own answer for a group without members.
+bool is_for_mqtt(const publication& message, std::string_view group) noexcept {
+  return may_be_guarded(message.item.subject) || protocol::mqtt::is_subgroup(group);
+}
+
+/// returns: whether a message that no member has taken may go to this peer, which may_reach() has
+/// ruled out.
+bool may_detour(const publication& message, const link_peer& peer) {
+  const link_source& source = *message.from.link;
+  const bool is_marked = refusal_marks(message.item).count() > 0;
+  // A message of a hub never reaches another hub or a gateway. On a route it has an origin, and a
+  // mark unless it is traced.
+  const bool may_leave_cluster =
+      source.of() == link_class::route &&
+      (source.origin_name().empty() || (!is_marked && message.from.trace == nullptr));
+  const bool is_origin = peer.origin == source.origin;
+  if (peer.of == link_class::hub && may_leave_cluster && !is_origin) return true;
+  if (!peer.takes_second_copies || !may_circle(message)) return false;
+  if (peer.of == link_class::gateway)
+    return may_leave_cluster || source.of() == link_class::gateway;
+  // A hub returns a message only once. Otherwise both ends of a full link could wait for the other.
+  return is_origin && (peer.of == link_class::hub || (peer.of == link_class::leaf && !is_marked));
 }
 
 }  // namespace
@@ -104,37 +131,26 @@ std::optional<destination> receiver_choice::next_member(const publication& messa
 [[gnu::noinline]] std::optional<destination> receiver_choice::member_at_excluded_link(
     const publication& message, const match_result& plan, std::size_t group_index,
     std::uint8_t passes) {
-  const link_source* const source = message.from.link;
-  // MQTT answers for itself when its groups have no member.
-  if (source == nullptr || group_index == plan.groups() || may_be_guarded(message.item.subject))
-    return std::nullopt;
-  const link_class from = source->of();
-  // A nats-server on the way forgets the passes, so only the marks can end a circle of refusals.
-  const bool may_circle = may_count_refusal(message) && keeps_marks(message);
+  if (message.from.link == nullptr || group_index == plan.groups()) return std::nullopt;
   const auto is_eligible = [&](const subscription& one) {
+    if (one.retired) return false;
     const link_peer& peer = peer_of(one);
-    const std::string_view group = one.group->text();
-    const destination candidate{peer.number, group};
-    if (may_reach(peer, message) || (peer.is_import && message.from.is_imported) ||
-        protocol::mqtt::is_subgroup(group) || repeats_for_plain(one, plan) ||
-        (candidate.worker() == worker_ && !with_.links.accepts(candidate, message)))
-      return false;
-    if (from == link_class::route && peer.of == link_class::hub)
-      return peer.origin != source->origin;
-    if (!may_circle || !peer.takes_second_copies) return false;
-    if (peer.of == link_class::gateway)
-      return from == link_class::route || from == link_class::gateway;
-    // A hub returns a message only once. Otherwise both ends of a full link could wait for the
-    // other.
-    if (peer.of == link_class::leaf)
-      return from == link_class::leaf && refusal_marks(message.item).count() == 0;
-    return peer.of == link_class::hub;
+    const destination candidate{peer.number, one.group->text()};
+    return !may_reach(peer, message) && !(peer.is_import && message.from.is_imported) &&
+           !is_for_mqtt(message, candidate.group) && may_detour(message, peer) &&
+           !repeats_for_plain(one, plan) &&
+           (candidate.worker() != worker_ || with_.links.accepts(candidate, message));
   };
-  std::optional<destination> next =
-      member_at(choose_weighted(plan.link_members(group_index), with_.choices, is_eligible));
+  const std::span<subscription* const> members = plan.link_members(group_index);
+  const subscription* chosen = choose_weighted(members, with_.choices, [&](const auto& one) {
+    return !one.is_standby() && is_eligible(one);
+  });
+  for (const subscription* const one : members)
+    if (chosen == nullptr && is_eligible(*one)) chosen = one;
+  std::optional<destination> next = member_at(chosen);
   if (!next) return std::nullopt;
   next->passes = passes == UINT8_MAX ? passes : static_cast<std::uint8_t>(passes + 1);
-  next->is_refused = may_circle;
+  next->is_refused = may_circle(message);
   return next;
 }
 
@@ -155,11 +171,12 @@ bool receiver_choice::takes_requests_back(unsigned route) const noexcept {
     const publication& message, const match_result& plan, std::size_t group_index,
     std::uint8_t passes) {
   const publisher_ref& from = message.from;
-  if (group_index == plan.groups() || (from.link != nullptr && from.link->of() == link_class::hub))
-    return std::nullopt;
+  if (group_index == plan.groups()) return std::nullopt;
+  const bool is_from_hub = from.link != nullptr && from.link->of() == link_class::hub;
+  if (is_from_hub && !may_circle(message)) return std::nullopt;
   // Servers whose own members refuse the message would pass it back and forth.
   const bool refuses = has_own_members(plan, group_index);
-  const bool needs_mark = refuses && has_unknown_passes(from, passes);
+  const bool needs_mark = is_from_hub || (refuses && has_unknown_passes(from, passes));
   if (needs_mark && !may_count_refusal(message)) return std::nullopt;
   // The sender has been offered a marked message, so its members have refused it too.
   const bool may_return = (from.here == nullptr || from.here->terms().echo) &&
@@ -199,7 +216,9 @@ bool receiver_choice::takes_requests_back(unsigned route) const noexcept {
   if (is_turn_of_leaves) serve_any(plan.link_members(group_index), with_.choices, choose);
   if (!next && chosen != nullptr) choose(*chosen);
   if (!next && !refuses) serve_any(plan.standby(group_index), with_.choices, choose);
-  if (!next || (refuses && passes >= passes_max_of(next->group))) return std::nullopt;
+  if (!next || (refuses && passes >= passes_max_of(next->group)) ||
+      (is_from_hub && is_for_mqtt(message, next->group)))
+    return std::nullopt;
   // A third server may not know the inbox yet. The sender's route to it carries the SUB first.
   const bool is_new_request =
       passes == 0 && !refuses && !message.item.reply.empty() && passes_max_of(next->group) > 0;

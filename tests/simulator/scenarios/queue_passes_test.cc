@@ -37,19 +37,21 @@ node_options in(unsigned cluster, bool has_gateways, std::optional<unsigned> hub
 
 std::vector<topology> topologies() {
   const node_options plain = in(0, false);
-  return {{"route", {plain, plain}},
-          {"leaf", {plain, in(1, false, 0)}},
-          {"hub", {in(1, false, 0), plain}},
-          {"gateway", {in(0, true), in(1, true)}},
-          {"leaf_of_a_cluster", {plain, plain, in(1, false, 0)}},
-          {"cluster_of_hubs", {in(1, false, 0), plain, plain}},
-          {"other_leaf_of_the_hub", {in(1, false, 0), plain, in(2, false, 0)}},
-          {"leaf_behind_a_gateway", {in(0, true), in(1, true), in(2, false, 1)}},
-          {"back_to_the_hub", {plain, in(1, false, 0), in(2, false, 0)}, 1},
-          {"back_to_the_spoke", {in(1, false, 0), plain, in(2, false, 1)}, 1},
-          {"route_then_hub", {in(1, false, 0), in(1, false, 0), plain}, 1},
-          {"route_then_gateway", {in(0, true), in(0, true), in(1, true)}, 1},
-          {"gateway_then_gateway", {in(0, true), in(1, true), in(2, true)}, 1}};
+  return {
+      {"route", {plain, plain}},
+      {"leaf", {plain, in(1, false, 0)}},
+      {"hub", {in(1, false, 0), plain}},
+      {"gateway", {in(0, true), in(1, true)}},
+      {"leaf_of_a_cluster", {plain, plain, in(1, false, 0)}},
+      {"cluster_of_hubs", {in(1, false, 0), plain, plain}},
+      {"other_leaf_of_the_hub", {in(1, false, 0), plain, in(2, false, 0)}},
+      {"leaf_behind_a_gateway", {in(0, true), in(1, true), in(2, false, 1)}},
+      {"back_to_the_hub", {plain, in(1, false, 0), in(2, false, 0)}, 1},
+      {"back_to_the_spoke", {in(1, false, 0), plain, in(2, false, 1)}, 1},
+      {"back_from_a_spoke_cluster", {plain, in(1, false, 0), in(1, false, 0), in(2, false, 0)}, 1},
+      {"route_then_hub", {in(1, false, 0), in(1, false, 0), plain}, 1},
+      {"route_then_gateway", {in(0, true), in(0, true), in(1, true)}, 1},
+      {"gateway_then_gateway", {in(0, true), in(1, true), in(2, true)}, 1}};
 }
 
 void deny_secrets(auth::user& one) {
@@ -125,6 +127,24 @@ TEST_P(queue_passes, from_members_that_refuse) {
     sim.settle();
     return publish(20);
   });
+}
+
+TEST(queue_passes_from_a_hub, reach_another_server_of_the_spoke_cluster) {
+  for (auto [seed, last] = support::seeds_up_to(2); seed <= last; ++seed) {
+    simulation sim(seed, {in(0, false), in(1, false, 0), in(1, false, 0)},
+                   {.names = {"A"}, .users = {{"denied", "A", deny_secrets}}});
+    sim.connect(1, {.user = "denied"}).subscribe("jobs.*", "q");
+    nats_client& member = sim.connect(2);
+    member.subscribe("jobs.*", "q");
+    nats_client& audit = sim.connect(2);
+    audit.subscribe("jobs.>");
+    nats_client& publisher = sim.connect(0);
+    sim.settle();
+    for (int i = 0; i < 60; ++i) publisher.publish("jobs.secret", 300, i % 5 == 0);
+    sim.settle();
+    EXPECT_EQ(member.received, 60U) << "seed " << seed;
+    EXPECT_EQ(audit.received, 60U) << "seed " << seed;
+  }
 }
 
 TEST_P(queue_passes, end_when_all_members_refuse) {
