@@ -17,5 +17,5 @@ own_stack_lib = static_library('own_stack',
   dependencies: [port_dep, net_dep, tcp_dep], override_options: in_groups)
 
 install_headers('include/wirebird.h', 'include/wirebird.hh')
-install_data('examples/subscribe.c', 'examples/request.cc',
+install_data('examples/subscribe.c', 'examples/request.cc', 'examples/CMakeLists.txt',
   install_dir: get_option('datadir') / 'doc/libwirebird-dev/examples')

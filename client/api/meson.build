@@ -1,6 +1,8 @@
-# The shared libraries. They consist of the objects that the programs also use.
+# The libraries. They consist of the objects that the programs also use.
 library_version = '1.0.0'
 exports = meson.current_source_dir() / 'exports.map'
+# What a program must link beside the static library.
+static_needs = ['ssl', 'crypto', 'sodium', 'stdc++', 'm', 'pthread']
 libraries = {
   'wirebird': {
     'about': 'NATS client for shared memory, Unix sockets, TCP and TLS',
@@ -9,6 +11,7 @@ libraries = {
       protocol_lib, base_lib],
     'needs': [openssl_dep, sodium_dep, boost_json_dep],
     'requires': [],
+    'private': '-l' + ' -l'.join(static_needs),
   },
 }
 if have_port
@@ -19,6 +22,7 @@ if have_port
       'archives': [own_stack_lib, port_lib, tcp_lib, net_lib, stream_lib, base_lib, netlink_lib],
       'needs': [dpdk_dep.partial_dependency(link_args: true, links: true), bond_dep, mnl_dep],
       'requires': ['wirebird'],
+      'private': '',
     },
   }
 endif
@@ -38,9 +42,30 @@ foreach name, library : libraries
   configure_file(input: 'library.pc.in', output: name + '.pc',
     configuration: {'name': name, 'about': library['about'], 'version': meson.project_version(),
       'requires': ' '.join(library['requires']), 'prefix': get_option('prefix'),
-      'libdir': '${prefix}' / get_option('libdir'),
+      'private': library['private'], 'libdir': '${prefix}' / get_option('libdir'),
       'includedir': '${prefix}' / get_option('includedir')},
     install_dir: get_option('libdir') / 'pkgconfig')
 endforeach
 libwirebird_dep = declare_dependency(link_with: client_libraries,
   include_directories: client_include, compile_args: have_port ? '-DWIREBIRD_HAVE_PORT=1' : [])
+
+# An application could not link a static library that needs the runtime of a sanitizer.
+static_client_libraries = []
+if get_option('b_sanitize') == 'none'
+  private_json_lib = static_library('private_json', 'boost_json.cc', cpp_args: march_args,
+    gnu_symbol_visibility: 'hidden', build_by_default: false)
+  static_client_libraries += custom_target('static_library', output: 'libwirebird.a',
+    input: [client_libraries[0].extract_all_objects(recursive: false),
+      libraries['wirebird']['archives'], private_json_lib],
+    command: [find_program('make_archive'), '@OUTPUT@', cpp.cmd_array(), '--', '@INPUT@'],
+    install: true, install_dir: get_option('libdir'))
+endif
+
+foreach name : ['wirebird-config.cmake', 'wirebird-config-version.cmake']
+  configure_file(input: name + '.in', output: name,
+    configuration: {'version': meson.project_version(), 'abi': library_version.split('.')[0],
+      'static_needs': ';'.join(static_needs),
+      'libdir': get_option('prefix') / get_option('libdir'),
+      'includedir': get_option('prefix') / get_option('includedir')},
+    install_dir: get_option('libdir') / 'cmake/wirebird')
+endforeach

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""What `meson install` installs: the programs, on old CPUs too, man pages and completion."""
+"""What `meson install` installs: the programs, on old CPUs too, libraries and documentation."""
 
 import functools
 import os
@@ -8,7 +8,7 @@ import subprocess
 import sys
 
 from tests import harness as server
-from tests.packaging import shipped
+from tests.packaging import cmake_projects, shipped
 from tests.packaging.shipped import ROOT, attempt, output, require
 
 PROGRAMS = ('wirebird', 'wirebird-control', 'wirebird-client', 'wirebird-bench')
@@ -65,6 +65,10 @@ def test_programs_work_without_the_checkout():
         output(*hidden, 'bench', 'throughput', '--server', f'127.0.0.1:{port}', '--count', '100')
         for command in shipped.commands_of(*hidden):
             assert command in output(*hidden, command, '--help')
+
+
+def test_cmake_projects_link_the_shared_and_the_static_library():
+    cmake_projects.check_installation(prefix(), wirebird())
 
 
 def test_version_names_the_commit():

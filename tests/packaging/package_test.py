@@ -10,7 +10,7 @@ import subprocess
 import sys
 
 from tests import harness as server
-from tests.packaging import shipped
+from tests.packaging import cmake_projects, shipped
 from tests.packaging.shipped import output, require
 
 STOCK_PUBLISHER = '''#include <nats/nats.h>
@@ -91,6 +91,20 @@ def test_examples_exchange_messages_with_a_stock_client_on_another_node():
         question = responder.take()
         responder.publish(question.reply, question.body.upper())
         server.expect(requester.communicate(timeout=server.PATIENCE)[0], 'HELLO\n')
+
+
+def test_cmake_projects_link_the_shared_and_the_static_library():
+    cmake_projects.check_installation(library_files() / 'usr', files() / 'usr/bin/wirebird')
+
+
+def test_pkg_config_names_what_the_static_library_needs():
+    flags = output('pkg-config', '--cflags', '--static', '--libs', 'wirebird', env=os.environ | {
+        'PKG_CONFIG_LIBDIR': str(library_directory() / 'pkgconfig'),
+        'PKG_CONFIG_SYSROOT_DIR': str(library_files())})
+    program = server.folder() / 'subscribe'
+    output('cc', library_files() / 'usr/share/doc/libwirebird-dev/examples/subscribe.c', '-o',
+           program, *flags.replace('-lwirebird', '-l:libwirebird.a').split())
+    assert 'usage: subscribe' in shipped.attempt(program).stdout
 
 
 def test_libraries_export_the_header_and_only_the_optional_one_needs_dpdk():

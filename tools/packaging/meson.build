@@ -22,5 +22,5 @@ install_data('wirebird.conf', 'nic.conf', install_dir: datadir / 'wirebird')
 install_data('../monitoring/alerts.yml', '../monitoring/grafana-dashboard.json',
   install_dir: datadir / 'wirebird/monitoring')
 
-installed_targets = programs + client_libraries + [manual]
+installed_targets = programs + client_libraries + static_client_libraries + [manual]
 alias_target('installed', installed_targets)

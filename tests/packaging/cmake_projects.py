@@ -1,0 +1,62 @@
+"""Builds outside CMake projects against an installation of libwirebird, and runs their programs."""
+
+import re
+import select
+import shutil
+import subprocess
+
+from tests import harness
+from tests.packaging import shipped
+from tests.packaging.shipped import ROOT, output, require
+
+
+def build(source, prefix, *definitions):
+    """Builds a copy of the project, so that nothing of the checkout is within its reach."""
+    require('cmake')
+    folder = harness.folder()
+    shutil.copytree(source, folder / 'source')
+    output('cmake', '-G', 'Ninja', '-S', 'source', '-B', 'build', f'-DCMAKE_PREFIX_PATH={prefix}',
+           *definitions, cwd=folder)
+    assert f'wirebird_DIR:PATH={prefix}/' in (folder / 'build/CMakeCache.txt').read_text()
+    output('cmake', '--build', 'build', cwd=folder)
+    return folder / 'build'
+
+
+def check_examples(programs, wirebird, is_shared):
+    for name in 'subscribe', 'request':
+        needed = output('readelf', '--dynamic', programs / name)
+        assert ('libwirebird' in needed) == is_shared and 'boost' not in needed, needed
+    socket = harness.folder() / 'nats.sock'
+    server = harness.Server(str(wirebird), config=f'unix_socket {{ path: "{socket}" }}')
+    client = server.client().subscribe('echo')
+    with shipped.running(programs / 'subscribe', f'shm://{socket}', 'prices.>',
+                         stdout=subprocess.PIPE) as subscriber:
+        harness.wait_for('the subscription', lambda: 'prices.>' in str(
+            server.json_of('/connz?subs=1')))
+        client.publish('prices.tea', '42')
+        assert select.select([subscriber.stdout], [], [], harness.PATIENCE)[0]
+        harness.expect(subscriber.stdout.readline(), 'prices.tea 42\n')
+    with shipped.running(programs / 'request', f'127.0.0.1:{server.port}', 'echo', 'hello',
+                         stdout=subprocess.PIPE) as requester:
+        question = client.take()
+        client.publish(question.reply, question.body.upper())
+        harness.expect(requester.communicate(timeout=harness.PATIENCE)[0], 'HELLO\n')
+    # The library throws and catches an exception for this error.
+    refused = shipped.attempt(programs / 'request', f'unix://{socket}.missing', 'echo', 'hello')
+    assert refused.returncode == 1 and 'nats.sock.missing' in refused.stdout, refused
+
+
+def check_installation(prefix, wirebird):
+    """`prefix` is not the directory that the installation was configured for."""
+    examples = prefix / 'share/doc/libwirebird-dev/examples'
+    check_examples(build(examples, prefix), wirebird, is_shared=True)
+    static = build(ROOT / 'tests/packaging/cmake_project', prefix, f'-DEXAMPLES={examples}')
+    check_examples(static, wirebird, is_shared=False)
+    output(static / 'nic')
+
+    archive, = prefix.glob('lib*/**/libwirebird.a')
+    symbols = output('nm', '--extern-only', '--demangle', archive)
+    assert 'U operator new(unsigned long)' in symbols, "it must be the application's"
+    declared = set(re.findall(r'(wirebird_\w+)\(', (prefix / 'include/wirebird.h').read_text()))
+    harness.expect(set(re.findall(r'^\w+ \w (.*)', symbols, re.MULTILINE)),
+                   declared - {'wirebird_use_nic'})
