@@ -29,11 +29,16 @@ std::uint32_t key_slot(const publication& message, group_policy policy) noexcept
                                           : link_member(message, plan.link_members(group_index))};
   if (members.all.size() == 1) return {members.all.front()};
   const group_policy policy = plan.policy(group_index);
-  if (!policy.is_sticky()) {
-    const std::size_t position = members.clients().all.empty()
-                                     ? draw_position(members)
-                                     : members.routes + draw_position(members.clients());
-    return {members.all[position], position};
+  const auto member_at = [&members](std::size_t position) {
+    return drawn_member{members.all[position], position};
+  };
+  switch (policy.kind) {
+    case group_policy::choice::random: return member_at(draw_position(members));
+    case group_policy::choice::local:
+      return member_at(members.clients().all.empty()
+                           ? draw_position(members)
+                           : members.routes + draw_position(members.clients()));
+    case group_policy::choice::sticky: break;
   }
   const std::uint32_t slot = key_slot(message, policy);
   // Two scopes have the same members if they have equally many.
@@ -46,7 +51,7 @@ std::uint32_t key_slot(const publication& message, group_policy policy) noexcept
     if (first) position = static_cast<std::uint32_t>(first->position);
     if (!first || is_clock_due) return {};  // Only the sliced fan-out reads the clock.
   }
-  return {members.all[position], position};
+  return member_at(position);
 }
 
 void receiver_choice::rank(const group_members& members, std::uint32_t slot,
@@ -74,10 +79,12 @@ void receiver_choice::rank(const group_members& members, std::uint32_t slot,
                                   ? std::exchange(at.drawn, {}).entry
                                   : draw_by_policy(message, plan, group_index, scope).entry;
   if (offer(first)) return true;
-  if (const group_policy policy = plan.policy(group_index); policy.is_sticky())
-    rank(members, key_slot(message, policy));
-  else
-    rank(members, static_cast<std::uint32_t>(with_.choices.next()), true);
+  const auto random_slot = [this] { return static_cast<std::uint32_t>(with_.choices.next()); };
+  switch (const group_policy policy = plan.policy(group_index); policy.kind) {
+    case group_policy::choice::random: rank(members, random_slot()); break;
+    case group_policy::choice::local: rank(members, random_slot(), true); break;
+    case group_policy::choice::sticky: rank(members, key_slot(message, policy)); break;
+  }
   while (const auto next = ranking_.take())
     if (next->entry != first && offer(next->entry)) return true;
   return (scope != member_scope::worker &&
