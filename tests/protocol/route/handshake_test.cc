@@ -1,4 +1,5 @@
 #include "protocol/route/connect.hh"
+#include "protocol/route/group_offer.hh"
 #include "protocol/route/info.hh"
 
 #include <gtest/gtest.h>
@@ -131,6 +132,17 @@ TEST(route_connect, what_is_written_can_be_read) {
   EXPECT_EQ(read.user, "");
   EXPECT_TRUE(read.echo);
   EXPECT_FALSE(read_connect(R"({"echo":1})", read));
+}
+
+TEST(group_offer, a_peer_counts_passes_if_it_says_so_or_is_a_release_that_did_not_say_so) {
+  for (const char* const greeting :
+       {R"({"wirebird_counts_passes":true})", R"({"wirebird":"0.3.0"})",
+        R"({"wirebird_checks_envelopes":true})", R"({"wirebird_subgroups":true})"})
+    EXPECT_TRUE(read_group_offer(greeting).counts_passes) << greeting;
+  for (const char* const greeting : {R"({"version":"2.15.1"})", R"({"wirebird":"0.2.0"})", "{"})
+    EXPECT_FALSE(read_group_offer(greeting).counts_passes) << greeting;
+  EXPECT_NE(with_group_offer(R"({"a":1})").find(R"("wirebird_counts_passes":true)"),
+            std::string::npos);
 }
 
 }  // namespace
