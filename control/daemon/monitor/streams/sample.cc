@@ -69,12 +69,13 @@ condition condition_of_group(const value& group, const std::string& own_name) {
 bool is_behind(const std::vector<point>& history) {
   const point& now = history.back();
   const point* first = &now;
-  for (auto each = history.rbegin(); each != history.rend() && each->values[0] >= backlog_min;
-       ++each) {
+  for (auto each = history.rbegin();
+       each != history.rend() && (*each)[consumer_value::pending] >= backlog_min; ++each) {
     first = &*each;
     if (now.time_ms - first->time_ms >= minute_ms) break;
   }
-  return now.time_ms - first->time_ms >= backlog_ms_min && now.values[0] >= first->values[0];
+  return now.time_ms - first->time_ms >= backlog_ms_min &&
+         now[consumer_value::pending] >= (*first)[consumer_value::pending];
 }
 
 double share_of(const value& used, const value& limit) {

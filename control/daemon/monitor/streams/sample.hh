@@ -29,8 +29,18 @@ inline constexpr std::array<std::string_view, 6> condition_names{"no_quorum", "f
 using value_names = std::array<std::string_view, 4>;
 inline constexpr value_names stream_values{"messages", "bytes", "last_seq", "replica_lag"};
 inline constexpr value_names consumer_values{"pending", "ack_pending", "redelivered", "delivered"};
+/// The positions in those lists.
+enum class stream_value : std::uint8_t { messages, bytes, last_seq, replica_lag };
+enum class consumer_value : std::uint8_t { pending, ack_pending, redelivered, delivered };
 
 struct point {
+  [[nodiscard]] std::uint64_t operator[](stream_value which) const noexcept {
+    return values[static_cast<std::size_t>(which)];
+  }
+  [[nodiscard]] std::uint64_t operator[](consumer_value which) const noexcept {
+    return values[static_cast<std::size_t>(which)];
+  }
+
   std::int64_t time_ms = 0;
   std::array<std::uint64_t, 4> values{};  ///< as stream_values or consumer_values names them
 };

@@ -22,10 +22,11 @@ class asset_series {
         named_.push_back(&each);
   }
 
-  void add_value(std::string_view name, std::size_t index, std::string_view help) {
-    add(name, help, true, [index](const asset& one) {
-      return static_cast<double>(one.history.back().values[index]);
-    });
+  /// `Value` is stream_value or consumer_value.
+  template <typename Value>
+  void add_value(std::string_view name, Value which, std::string_view help) {
+    add(name, help, true,
+        [which](const asset& one) { return static_cast<double>(one.history.back()[which]); });
   }
 
   void add_condition(std::string_view name, condition which, std::string_view help) {
@@ -74,10 +75,13 @@ void add_metrics(metrics_text& out, const sample& of, std::size_t named_max) {
   add_counts(out, of.consumers, {no_quorum, behind, degraded, paused, ok});
 
   asset_series stream(out, of.streams, named_max);
-  stream.add_value("stream_msgs", 0, "messages in a stream that this server leads");
-  stream.add_value("stream_bytes", 1, "size of a stream");
-  stream.add_value("stream_last_sequence", 2, "sequence number of the last message of a stream");
-  stream.add_value("stream_replica_lag", 3, "Raft entries that the slowest replica lacks");
+  stream.add_value("stream_msgs", stream_value::messages,
+                   "messages in a stream that this server leads");
+  stream.add_value("stream_bytes", stream_value::bytes, "size of a stream");
+  stream.add_value("stream_last_sequence", stream_value::last_seq,
+                   "sequence number of the last message of a stream");
+  stream.add_value("stream_replica_lag", stream_value::replica_lag,
+                   "Raft entries that the slowest replica lacks");
   stream.add("stream_limit_ratio", "used share of max_msgs or max_bytes, whichever is larger", true,
              &asset::limit_ratio);
   stream.add_condition("stream_no_quorum", no_quorum, "1 while a stream has no quorum");
@@ -85,9 +89,11 @@ void add_metrics(metrics_text& out, const sample& of, std::size_t named_max) {
   stream.add_condition("stream_degraded", degraded, "1 while a stream works without a replica");
 
   asset_series consumer(out, of.consumers, named_max);
-  consumer.add_value("consumer_pending_msgs", 0, "messages that a consumer has yet to deliver");
-  consumer.add_value("consumer_ack_pending_msgs", 1, "messages that await an acknowledgement");
-  consumer.add_value("consumer_redelivered_msgs", 2,
+  consumer.add_value("consumer_pending_msgs", consumer_value::pending,
+                     "messages that a consumer has yet to deliver");
+  consumer.add_value("consumer_ack_pending_msgs", consumer_value::ack_pending,
+                     "messages that await an acknowledgement");
+  consumer.add_value("consumer_redelivered_msgs", consumer_value::redelivered,
                      "unacknowledged messages that were delivered more than once");
   consumer.add_condition("consumer_no_quorum", no_quorum, "1 while a consumer has no quorum");
   consumer.add_condition("consumer_behind", behind,
