@@ -206,11 +206,11 @@ bool link_delivery::write_for(const link_peer& peer, const target& at, const pub
       return false;
     if (system_editor::is_event(at.subject)) return write_edited_statsz(at, message);
   }
-  if (message.from.trace == nullptr) return write_with_requester(at, message);
+  if (message.from.trace == nullptr) return write_with_requester(at, message) != outcome::refused;
   return write_traced(at, message, peer.is_import && !peer.rule->allows_trace);
 }
 
-bool link_delivery::write(const target& at, const publication& message) {
+link_delivery::outcome link_delivery::write(const target& at, const publication& message) {
   subscriber& link = at.connection;
   const protocol::batch_item& item = message.item;
   const instant now = with_.batch.now;
@@ -223,8 +223,8 @@ bool link_delivery::write(const target& at, const publication& message) {
   if (link.lags() &&
       link.overflow().drops({at.subject, item.reply, item.count, item.content_bytes()},
                             message.from, now))
-    return true;
-  if (!make_room(link)) return false;
+    return outcome::dropped;
+  if (!make_room(link)) return outcome::refused;
   if (paced_link* const pacing = link.pacing()) pacing->before_messages(with_.batch.from);
   const protocol::route_message_op line = line_for(at, message);
   if (at.link.system != nullptr && protocol::is_routed_reply(item.reply))
@@ -252,7 +252,7 @@ bool link_delivery::write(const target& at, const publication& message) {
     writer_.on_written(link, at.account, done, done * item.total_size);
   }
   if (done < item.count) link.on_delivery_failed(now);
-  return done > 0;
+  return done > 0 ? outcome::taken : outcome::refused;
 }
 
 bool link_delivery::make_room(subscriber& link) {

@@ -7,6 +7,7 @@
 #include "dataplane/broker/subjects/link_interest.hh"
 #include "protocol/route/ops.hh"
 
+#include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
@@ -49,6 +50,13 @@ class link_delivery {
   void on_unserved(const publication&, std::string_view queue) const;
 
  private:
+  /// What has become of the messages of an item, from the worst case to the best.
+  enum class outcome : std::uint8_t {
+    refused,  ///< the link is closed, or lacks the memory
+    dropped,  ///< the link has taken them, and its overflow_policy has dropped and counted them
+    taken,
+  };
+
   /// A link, and what the messages are called there.
   struct target {
     const link_output& link;
@@ -78,7 +86,7 @@ class link_delivery {
   /// Writes the messages with the changes that the link needs.
   [[nodiscard]] bool write_for(const link_peer&, const target&, const publication&);
   /// Writes the messages with their headers as they are.
-  [[nodiscard]] bool write(const target&, const publication&);
+  [[nodiscard]] outcome write(const target&, const publication&);
   [[nodiscard]] bool make_room(subscriber& link);
   [[nodiscard]] protocol::route_message_op line_for(const target&,
                                                     const publication&) const noexcept;
@@ -86,10 +94,11 @@ class link_delivery {
   // link_delivery_headers.cc
   [[nodiscard]] bool write_edited_statsz(const target&, const publication&);
   /// Applies link_output::replaces_requester.
-  [[nodiscard]] bool write_with_requester(const target&, const publication&);
+  [[nodiscard]] outcome write_with_requester(const target&, const publication&);
   /// `ends_trace`: the message crosses a stream import without `allow_trace`.
   [[nodiscard]] bool write_traced(const target&, const publication&, bool ends_trace);
-  [[nodiscard]] bool write_with_headers(const target&, const publication&, std::string_view block);
+  [[nodiscard]] outcome write_with_headers(const target&, const publication&,
+                                           std::string_view block);
 
   delivery_collaborators with_;
   const link_interest& linked_;

@@ -8,6 +8,7 @@
 #include "protocol/route/gateway.hh"
 #include "protocol/route/writer.hh"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 
@@ -55,12 +56,13 @@ bool link_delivery::write_edited_statsz(const target& at, const publication& mes
       continue;
     }
     event->from = message.from;
-    if (write(at, *event)) is_taken = true;
+    if (write(at, *event) != outcome::refused) is_taken = true;
   }
   return is_taken;
 }
 
-bool link_delivery::write_with_requester(const target& at, const publication& message) {
+link_delivery::outcome link_delivery::write_with_requester(const target& at,
+                                                           const publication& message) {
   if (!at.link.replaces_requester) return write(at, message);
   const protocol::batch_item& item = message.item;
   const bool reads_headers =
@@ -71,7 +73,8 @@ bool link_delivery::write_with_requester(const target& at, const publication& me
     api_request request{at.account, at.subject, item.reply, block};
     if (at.connection.is_open() && !at.connection.lags() && !protocol::is_routed_reply(item.reply))
       request.text = [&] { return text_on_link(line_for(at, message), message); };
-    if (!with_.batch.guard.call(at.link.api)->on_request(request, with_.batch.now)) return true;
+    if (!with_.batch.guard.call(at.link.api)->on_request(request, with_.batch.now))
+      return outcome::taken;
   }
   if (!reads_headers || !protocol::mentions_request_info(block)) return write(at, message);
 
@@ -86,21 +89,22 @@ bool link_delivery::write_with_requester(const target& at, const publication& me
   else
     headers = without_requester(block);
   message_builder builder(with_.messages);
-  bool is_taken = false;
+  outcome best = outcome::refused;
   for (std::uint32_t i = 0; i < item.count; ++i) {
     const std::optional<publication> copy = builder.with_headers(message.only(i), headers);
     if (!copy) with_.counts.deliveries_no_memory.add();
-    if (copy && write(at, *copy)) is_taken = true;
+    if (copy) best = std::max(best, write(at, *copy));
   }
-  return is_taken;
+  return best;
 }
 
-bool link_delivery::write_with_headers(const target& at, const publication& message,
-                                       std::string_view headers) {
+link_delivery::outcome link_delivery::write_with_headers(const target& at,
+                                                         const publication& message,
+                                                         std::string_view headers) {
   message_builder builder(with_.messages);
   const std::optional<publication> copy = builder.with_headers(message, headers);
   if (!copy) at.connection.on_delivery_failed(with_.batch.now);
-  return copy && write_with_requester(at, *copy);
+  return copy ? write_with_requester(at, *copy) : outcome::refused;
 }
 
 bool link_delivery::write_traced(const target& at, const publication& message, bool ends_trace) {
@@ -109,17 +113,17 @@ bool link_delivery::write_traced(const target& at, const publication& message, b
   std::string pieces;
   const std::string_view block = headers_of(message, pieces);
   if (ends_trace)
-    return trace.is_trace_only() || write_with_headers(at, message, without_trace(block));
+    return trace.is_trace_only() ||
+           write_with_headers(at, message, without_trace(block)) != outcome::refused;
   if (trace_collector* const engine = at.link.engine_trace) {
     const auto headers =
         with_.batch.guard.call(engine)->begin(trace, at.account, block, with_.batch.now);
     if (!headers) return false;
-    const std::uint64_t drops = with_.counts.engine_dropped_msgs.value();
-    const bool is_written = write_with_headers(at, message, *headers);
-    if (!is_written || with_.counts.engine_dropped_msgs.value() != drops)
+    const outcome written = write_with_headers(at, message, *headers);
+    if (written != outcome::taken)
       with_.batch.guard.call(engine)->cancel(
           trace, "Not delivered because the storage engine is down or too slow");
-    return is_written;
+    return written != outcome::refused;
   }
   const std::string hop = trace.next_hop();
   const bool can_trace = at.connection.terms().traces && at.connection.terms().headers;
@@ -130,18 +134,17 @@ bool link_delivery::write_traced(const target& at, const publication& message, b
     note("Not delivered because remote does not support message tracing");
     return false;
   }
-  const std::uint64_t dropped_before = with_.counts.policy_dropped_msgs.value();
-  const bool is_taken = write_with_headers(
+  const outcome written = write_with_headers(
       at, message, protocol::with_header(block, protocol::trace_hop_header, hop));
-  if (!is_taken)
+  if (written == outcome::refused)
     note(egress_closed);
-  else if (with_.counts.policy_dropped_msgs.value() != dropped_before)
+  else if (written == outcome::dropped)
     note("Not delivered because fast producer not stalled and consumer is slow");
   else
     note(can_trace ? ""
                    : "Message delivered but remote does not support message tracing so no trace "
                      "event generated from there");
-  return is_taken;
+  return written != outcome::refused;
 }
 
 }  // namespace wirebird::broker
