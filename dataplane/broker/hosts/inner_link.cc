@@ -115,7 +115,7 @@ void inner_link::refuse(std::string_view error, instant now) {
 
 void inner_link::on_peer_error(std::string_view text, instant now) {
   flow_.events.on_client_error(identity(), "Error '" + std::string(text) + "'");
-  close_for({}, "Client Closed", now);
+  close_after_peer_error(now);
 }
 
 void inner_link::on_protocol_error(protocol::protocol_error error, instant now) {

@@ -233,8 +233,14 @@ void link_session::upkeep(instant now) {
 void link_session::close_for(std::string_view error_text, std::string_view reason, instant now) {
   if (!is_open()) return;
   reason_ = reason;
-  is_rejected_ = reason != to_string(close_reason::client_closed);
+  is_rejected_ = true;
   if (!error_text.empty()) reply(protocol::err_line(error_text), now);
+  close(close_reason::client_closed, now);
+}
+
+void link_session::close_after_peer_error(instant now) {
+  if (!is_open()) return;
+  reason_.clear();
   close(close_reason::client_closed, now);
 }
 

@@ -78,6 +78,8 @@ class link_session : public publisher,
   void write(std::string_view lines) noexcept;
   /// Sends `-ERR 'error_text'` unless that is empty, then closes. `reason`: for on_closed().
   void close_for(std::string_view error_text, std::string_view reason, instant now);
+  /// Closes a link whose peer has sent -ERR. Unlike close_for(), this does not reject the peer.
+  void close_after_peer_error(instant now);
   /// Closes a link that has failed. Its remaining messages are delivered first, but it gets no more
   /// messages and changes no interest.
   void close_after_messages(close_reason, instant now);

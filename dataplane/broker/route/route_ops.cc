@@ -145,7 +145,7 @@ void route_session::append_interest_line(std::string& lines, std::string_view ac
 void route_session::on_peer_error(std::string_view text, instant now) {
   const std::string kind = terms_.link == link_class::gateway ? "Gateway" : "Route";
   flow_.events.on_client_error(identity(), kind + " Error '" + std::string(text) + "'");
-  close_for({}, "Client Closed", now);
+  close_after_peer_error(now);
 }
 
 void route_session::on_protocol_error(protocol::protocol_error error, instant now) {
