@@ -2,6 +2,8 @@
 #include "tests/simulator/simulation.hh"
 
 #include <algorithm>
+#include <iterator>
+#include <set>
 
 namespace wirebird::simulator {
 
@@ -182,14 +184,7 @@ class no_responders_rule final : public counted_loss_rule {
                       losses& lost) const override {
     if (sent.inbox == nullptr) return "";
     if (sent.no_responders > 1) return "got more than one 503";
-    if (sent.no_responders == 1) {
-      // Guarantee 4: a PONG confirms the request, so no worker can still be working on it.
-      // Only a report that has waited for a full lane may come later.
-      if (world.nodes.size() == 1 && sent.confirmed < sent.refused &&
-          world.count("no_responders_delayed") == 0)
-        return "got its 503 after the PONG";
-      return sent.first_delivered ? "was delivered and got a 503" : "";
-    }
+    if (sent.no_responders == 1) return sent.first_delivered ? "was delivered and got a 503" : "";
     if (!sent.first_delivered && !sent.inbox->ended &&
         std::ranges::none_of(audiences.of(sent), [&](const subscription* each) {
           return may_have_taken(world.record, sent, *each);
@@ -197,6 +192,55 @@ class no_responders_rule final : public counted_loss_rule {
       lost.add(sent, *sent.inbox);
     return "";
   }
+};
+
+/// Guarantee 4 on a single node: a PONG confirms a request, so no worker can still be working on
+/// it. Only a report that has waited for a full lane may come later. The server counts such delays,
+/// and each excuses one request that was sent before the delay and confirmed after it.
+class prompt_503_rule final : public rule {
+  /// The number of delays so far, at the time of a PONG.
+  struct reading {
+    std::uint64_t events = 0;  ///< see history::events()
+    std::uint64_t delays = 0;
+  };
+
+  std::string on_pong(const simulation& world, const client&, instant) override {
+    if (world.nodes.size() == 1)
+      readings_.push_back({world.record.events(), world.count("no_responders_delayed")});
+    return "";
+  }
+
+  void on_new_period(const simulation& world) override {
+    readings_.assign(1, {0, world.count("no_responders_delayed")});
+  }
+
+  std::string at_rest(const simulation& world) const override {
+    if (world.nodes.size() != 1) return "";
+    const history& record = world.record;
+    std::vector<const message*> late;
+    for (std::size_t i = record.first_message; i < record.messages.size(); ++i)
+      if (const message& one = record.messages[i]; one.refused && one.confirmed < one.refused)
+        late.push_back(&one);
+    // In this order, the oldest unused delay is the one that other requests can best do without.
+    std::ranges::sort(late, {}, [](const message* one) { return one->confirmed.sequence; });
+    std::set<std::uint64_t> used;
+    for (const message* const one : late) {
+      std::uint64_t delay = delays_before(one->sent);
+      while (used.contains(delay)) ++delay;
+      if (delay >= delays_before(one->confirmed))
+        return describe(*one) + " got its 503 after the PONG";
+      used.insert(delay);
+    }
+    return "";
+  }
+
+  /// returns: the count at the last PONG up to this moment.
+  [[nodiscard]] std::uint64_t delays_before(const moment& when) const {
+    return std::prev(std::ranges::lower_bound(readings_, when.sequence, {}, &reading::events))
+        ->delays;
+  }
+
+  std::vector<reading> readings_{reading{}};
 };
 
 /// Guarantee 6: whatever one connection does, the worker soon returns to the others.
@@ -216,6 +260,7 @@ void add_progress_rules(checker& all) {
   all.add("no loss", std::make_unique<no_loss_rule>());
   all.add("queue groups", std::make_unique<queue_group_rule>());
   all.add("no responders", std::make_unique<no_responders_rule>());
+  all.add("no responders", std::make_unique<prompt_503_rule>());
   all.add("short iterations", std::make_unique<iteration_rule>());
 }
 
