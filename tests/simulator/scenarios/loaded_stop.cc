@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cmath>
 #include <map>
+#include <set>
 
 namespace wirebird::simulator {
 
@@ -84,6 +85,8 @@ class loaded_stop {
     member.on_message = [this, &member](const delivery& job) {
       instant& free_at = free_at_[&member];
       free_at = std::max(free_at, sim_.now()) + shape_.service_time;
+      if (&member.home == &sim_[0] && free_at - sim_.now() > shape_.grace_period)
+        slower_than_grace_.insert(&job.what);
       const unsigned answers = answers_.at(&job.what);
       if (answers == 0) return add_outcome(job.what, free_at);
       const auto answer = [&member, &request = job.what, reply = std::string(job.reply)] {
@@ -98,6 +101,7 @@ class loaded_stop {
   void add_outcome(const message& job, instant end) {
     if (job.inbox != nullptr) requester_.unsubscribe(*job.inbox);
     ++finished_;
+    slower_than_grace_.erase(&job);
     if (end - job.sent.time <= shape_.timeout) ++in_time_;
   }
 
@@ -142,7 +146,7 @@ class loaded_stop {
     for (const auto& [member, free_at] : free_at_) last_answer = std::max(last_answer, free_at);
     sim_.run(last_answer - sim_.now() + shape_.timeout);
     const std::size_t sent = answers_.size();
-    return {sent, sent - in_time_, sent - finished_, length, length};
+    return {sent, sent - in_time_, sent - finished_, length, length, slower_than_grace_.size()};
   }
 
   group_shape shape_;
@@ -153,6 +157,7 @@ class loaded_stop {
   std::vector<nats_client*> leaving_;
   std::map<const message*, unsigned> answers_;  ///< how many each job gets
   std::map<const client*, instant> free_at_;
+  std::set<const message*> slower_than_grace_;  ///< and not finished
   std::size_t finished_ = 0, in_time_ = 0;
   bool is_sending_ = true;
 };
@@ -166,8 +171,12 @@ stop_result sum_of_stops(const group_shape& shape, unsigned runs, stop_schedule 
     loaded_stop run(seed, shape);
     const stop_result one =
         schedule == stop_schedule::wirebird ? run.with_lame_duck_mode() : run.as_nats_server();
-    sum = {sum.requests + one.requests, sum.missed + one.missed, sum.lost + one.lost,
-           sum.length + one.length, std::max(sum.longest, one.longest)};
+    sum = {sum.requests + one.requests,
+           sum.missed + one.missed,
+           sum.lost + one.lost,
+           sum.length + one.length,
+           std::max(sum.longest, one.longest),
+           sum.lost_after_grace + one.lost_after_grace};
   }
   return sum;
 }

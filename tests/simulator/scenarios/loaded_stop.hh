@@ -43,6 +43,9 @@ struct stop_result {
   std::size_t lost = 0;
   duration length{};
   duration longest{};  ///< of several runs
+  /// The lost jobs that a member of the stopping node would have finished only after more than the
+  /// grace period. Guarantee 9 does not cover them.
+  std::size_t lost_after_grace = 0;
 };
 
 /// The runs have consecutive seeds, from the first one in WIREBIRD_SEEDS.

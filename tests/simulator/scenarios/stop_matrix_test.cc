@@ -1,5 +1,6 @@
-// For each kind of service, load and duration, a stop misses at most 1 % more of the jobs than the
-// better of nats-server's schedule and version 0.3.0. WIREBIRD_SOAK runs all cells.
+// For each kind of service, load and duration, a stop loses no job that its member finishes within
+// the grace period. It misses at most 1 % more of the jobs than the better of nats-server's
+// schedule and version 0.3.0. WIREBIRD_SOAK runs all cells.
 #include "tests/simulator/scenarios/loaded_stop.hh"
 
 #include <array>
@@ -16,7 +17,6 @@ using enum answer_style;
 
 constexpr duration fast = 100ms, slow = 1s;
 constexpr std::array<unsigned, 4> load_percents{10, 30, 50, 80};
-constexpr unsigned light_load_percent_max = 30;
 
 struct matrix_row {
   unsigned members, on_stopping_node;
@@ -127,9 +127,7 @@ TEST_P(stop_matrix, misses_hardly_more_than_the_better_reference) {
   const stop_result ours = sum_of_stops(shape, runs, stop_schedule::wirebird);
   std::cout << GetParam() << ": " << ours.missed << " of " << ours.requests << " missed, "
             << ours.lost << " lost, " << ours.length / runs / 1s << " s\n";
-  if (shape.load_percent <= light_load_percent_max || overloads_partner(shape)) {
-    EXPECT_EQ(ours.lost, 0U);
-  }
+  EXPECT_EQ(ours.lost, ours.lost_after_grace);
   if (overloads_partner(shape)) return;
   const double excess = missed_percent(ours) - 1;
   if (excess <= 0) return;  // no reference can be better than 0
