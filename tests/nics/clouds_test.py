@@ -43,6 +43,7 @@ def test_the_workers_spread_connections_if_ena_hides_its_key():
 
 
 def test_the_server_finds_the_ring_that_virtio_really_has():
+    """tests/simulator/scenarios/link_test.cc shows in virtual time that windows fit this ring."""
     with running('virtio', ',rx_ring=1024') as bench:
         assert 'runs with rx_ring=256, because its host offers no longer ring' in bench.log
         deliver(IPV4, [500_000])

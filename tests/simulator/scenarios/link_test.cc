@@ -79,6 +79,21 @@ TEST(receive_ring, holds_simultaneous_bursts) {
                 {150us, 7});
 }
 
+// The host of a virtio device may offer only 256 frames (tests/nics/clouds_test.py).
+TEST(receive_ring, of_virtio_holds_the_windows_of_its_publishers) {
+  for (const std::size_t publishers : {1U, 8U}) {
+    link_load load{.publishers = publishers,
+                   .gigabits = 100,
+                   .server = {.wire = {.receive_ring = 256}},
+                   .quiet_clients = 1,
+                   .warm_up = 5ms,
+                   .length = 10ms};
+    EXPECT_EQ(measure(load).ring_drops, 0U) << publishers;
+    load.server.limits_rings = false;
+    EXPECT_GT(measure(load).ring_drops, 0U) << "the load must be able to overflow the ring";
+  }
+}
+
 TEST(receive_ring, does_not_limit_a_distant_publisher) {
   expect_within({.publishers = 1, .gigabits = 25, .publisher_delay = 500us}, {250us, 10});
 }
