@@ -64,7 +64,7 @@ control_lib = static_library('control',
   'cluster/leaf_nodes.cc', 'cluster/link_table.cc', 'cluster/remote_dialer.cc',
   'cluster/route_decider.cc', 'discovery/finder.cc', 'discovery/name_watch.cc',
   'discovery/search.cc', 'system/stream_watch.cc',
-  'system/engine_reports.cc', 'system/neighbour_entries.cc',
+  'system/engine_reports.cc', 'system/neighbour_entries.cc', 'plane/latency_history.cc',
   include_directories: root_include, cpp_args: control_args,
   dependencies: daemon_deps, override_options: control_groups)
 control_dep = declare_dependency(dependencies: daemon_deps,

@@ -375,6 +375,8 @@ std::shared_ptr<const snapshot> service::take_snapshot(const rows_wanted& wanted
   }
   made->cpu_percent = usage_->cpu_percent();
   made->busy = usage_->busy();
+  made->latency_periods =
+      usage_->latencies().of_last(wanted.history_seconds, made->monotonic_now_ns);
   made->memory_bytes = usage_->memory_bytes();
   made->cpu_seconds = usage_->cpu_seconds();
   return made;

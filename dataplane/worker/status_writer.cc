@@ -246,6 +246,8 @@ void status_writer::beat(worker& self, instant now) noexcept {
     store(offsetof(worker_record, send_ring_bytes), recent.send_bytes);
     store(offsetof(worker_record, recent_ring_drops), recent.dropped_frames);
   }
+  // wirebird-control reads this histogram every second, without asking for a refresh.
+  write_histogram(share_.latency, self.load.latency());
   store(offsetof(worker_record, arena_limit), self.memory.limit_bytes());
   store(offsetof(worker_record, heartbeat_ns), static_cast<std::uint64_t>(nanoseconds(now)));
 }
@@ -299,7 +301,6 @@ void status_writer::finish(worker& self, instant now) noexcept {
   if (self.port) network_.write_device(*self.port);
   if (paths_) store(offsetof(worker_record, facts_refresh), at_work_on_);
   beat(self, now);
-  write_histogram(share_.latency, self.load.latency());
   write_histogram(share_.loops, self.load.loop());
   write_histogram(share_.listing_steps, self.load.listing_steps());
   store(offsetof(worker_record, clients_plus_one), self.broker.open_sessions() + 1);

@@ -1,5 +1,6 @@
 #include "control/daemon/plane/latency.hh"
 
+#include "control/daemon/plane/latency_history.hh"
 #include "protocol/plane/histogram.hh"
 
 #include <cstdint>
@@ -68,6 +69,30 @@ TEST(times, times_of_workers_add_up) {
 TEST(times, shorter_and_longer_arrays_are_read) {
   EXPECT_EQ(times({1, 2}).total(), 3U);
   EXPECT_EQ(times(std::vector<std::uint64_t>(1000, 1)).total(), plane::histogram_buckets);
+}
+
+constexpr std::int64_t one_second_ns = 1'000'000'000;
+
+TEST(latency_history, each_period_has_the_percentiles_of_its_own_messages) {
+  latency_history history;
+  history.add_reading(of({{9, 5}}), one_second_ns);  // as after a restart of wirebird-control
+  history.add_reading(of({{9, 5}, {2, 97}, {5, 2}, {15, 1}}), 2 * one_second_ns);
+  history.add_reading(of({{9, 5}, {2, 97}, {5, 2}, {15, 1}}), 3 * one_second_ns);
+  history.add_reading(of({{9, 5}, {2, 98}, {5, 2}, {15, 1}}), 4 * one_second_ns);
+  std::vector<std::vector<std::uint64_t>> seen;
+  for (const latency_period& each : history.of_last(60, 4 * one_second_ns))
+    seen.push_back({static_cast<std::uint64_t>(each.end_ns / one_second_ns), each.p50_ns,
+                    each.p99_ns, each.max_ns});
+  EXPECT_EQ(seen, (decltype(seen){{2, 2, 5, 15}, {4, 2, 2, 2}}));
+  EXPECT_EQ(history.of_last(1, 4 * one_second_ns).size(), 1U);
+  EXPECT_TRUE(history.of_last(0, 4 * one_second_ns).empty());
+}
+
+TEST(latency_history, keeps_an_hour) {
+  latency_history history;
+  for (std::int64_t second = 1; second <= 4000; ++second)
+    history.add_reading(of({{9, static_cast<std::uint64_t>(second)}}), second * one_second_ns);
+  EXPECT_EQ(history.of_last(4000, 4000 * one_second_ns).size(), 3600U);
 }
 
 }  // namespace

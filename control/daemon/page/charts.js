@@ -2,8 +2,9 @@
 /* global Chart */
 
 import {card, choice, h} from './dom.js';
-import {byte_rate, clock, count, rate} from './format.js';
+import {byte_rate, clock, count, duration, rate} from './format.js';
 import {internal} from './internal.js';
+import {percentile} from './latency.js';
 import {ask_each} from './tier.js';
 
 const ranges = [['60', 'Last minute'], ['300', 'Last 5 minutes'], ['900', 'Last 15 minutes'],
@@ -14,6 +15,7 @@ const point_span_max_ms = 35_000;
 const newest_point_lasts_ms = 3000;
 
 let range_s = 300;
+const step_ms = () => 1000 * Math.ceil(range_s / steps_max);
 
 export const message_series = {format: rate, lines: [['in_msgs', 'Published', '--blue'],
   ['out_msgs', 'Delivered', '--green'], ['no_subscriber_msgs', 'No subscriber', '--amber']]};
@@ -21,6 +23,11 @@ export const byte_series = {format: byte_rate,
   lines: [['in_bytes', 'Published', '--blue'], ['out_bytes', 'Delivered', '--green']]};
 export const client_series = {format: count,
   lines: [['connections', 'Connections', '--blue'], ['subscriptions', 'Subscriptions', '--green']]};
+// Each point has the percentiles of its own period, and only a period with messages has a point.
+export const latency_series = {format: duration, is_latency: true,
+  lines: [['latency_p50_ns', 'Median', '--green'], ['latency_p99_ns', 'p99', '--blue'],
+    ['latency_max_ns', 'Longest', '--amber']]};
+const latency_names = latency_series.lines.map(([name]) => name);
 
 const colour = name => getComputedStyle(document.body).getPropertyValue(name).trim();
 
@@ -34,25 +41,43 @@ function place_ticks(axis) {
     axis.ticks.push({value});
 }
 
+// Latencies differ by orders of magnitude, so their axis runs from one power of ten to another.
+const latency_axis = {
+  type: 'logarithmic',
+  afterDataLimits: axis => {
+    const {chart} = axis;
+    const has_data = chart.data.datasets.some(({data}, i) =>
+      data.length > 0 && chart.isDatasetVisible(i));
+    axis.min = has_data ? 10 ** Math.floor(Math.log10(Math.max(1, axis.min))) : 1e3;
+    axis.max = Math.max(has_data ? 10 ** Math.ceil(Math.log10(axis.max)) : 0, 100 * axis.min);
+  },
+  afterBuildTicks: axis => {
+    axis.ticks = [];
+    for (let value = axis.min; value <= axis.max; value *= 10) axis.ticks.push({value});
+  },
+};
+
 export class TimeChart {
-  constructor(title, {format, lines}, tools) {
+  constructor(title, {format, lines, is_latency = false}, tools) {
     const canvas = h('canvas', {role: 'img', 'aria-label': `${title} over time`});
     this.element = card(title, tools, h('div', {class: 'chart'}, canvas));
     this.lines = lines;
+    this.is_latency = is_latency;
     const grid = {color: () => colour('--line'), borderColor: () => colour('--line')};
     const color = () => colour('--soft');
     this.chart = new Chart(canvas, {
       type: 'line',
-      data: {datasets: lines.map(([, label, name]) => ({label, data: [], fill: true,
+      data: {datasets: lines.map(([, label, name]) => ({label, data: [], fill: !is_latency,
         borderColor: colour(name), backgroundColor: `${colour(name)}14`}))},
       options: {
         animation: false, parsing: false, maintainAspectRatio: false,
-        elements: {point: {radius: 0}, line: {borderWidth: 2, borderJoinStyle: 'round'}},
+        elements: {point: {radius: is_latency ? 1 : 0},
+          line: {borderWidth: is_latency ? 1.5 : 2, borderJoinStyle: 'round'}},
         interaction: {mode: 'index', intersect: false},
         scales: {
           x: {type: 'linear', grid, afterBuildTicks: place_ticks,
             ticks: {color, maxRotation: 0, callback: clock}},
-          y: {beginAtZero: true, suggestedMax: 4, grid,
+          y: {...is_latency ? latency_axis : {beginAtZero: true, suggestedMax: 4}, grid,
             ticks: {color, maxTicksLimit: 6, precision: 0, callback: format}},
         },
         plugins: {
@@ -68,7 +93,10 @@ export class TimeChart {
   // `points`: objects with `time` and a member for each line, oldest first.
   draw(points, seconds) {
     this.lines.forEach(([key], i) => {
-      this.chart.data.datasets[i].data = points.map(one => ({x: one.time, y: one[key] ?? null}));
+      const data = points.map(one => ({x: one.time, y: one[key] ?? null}));
+      // Readings and steps drift against each other, so a single step may have no latency.
+      Object.assign(this.chart.data.datasets[i], this.is_latency
+        ? {data: data.filter(({y}) => y > 0), spanGaps: 3 * step_ms()} : {data});
     });
     Object.assign(this.chart.options.scales.x, {min: Date.now() - 1000 * seconds, max: Date.now()});
     this.chart.update();
@@ -97,11 +125,25 @@ function add_points(sums, points) {
     const ahead = time - total.time;
     const reach = next === 0 ? 1000 : point_span_max_ms;
     if (!(ahead <= reach && ahead >= -newest_point_lasts_ms)) continue;
-    for (const [name, value] of Object.entries(values)) total[name] = (total[name] || 0) + value;
+    for (const [name, value] of Object.entries(values))
+      if (!latency_names.includes(name)) total[name] = (total[name] || 0) + value;
   }
 }
 
-// The history of some nodes, drawn as their sum.
+// Each step gets the highest latencies of all points within it, so that no spike is skipped.
+function add_latencies(sums, points) {
+  for (const point of points) {
+    const index = Math.ceil((point.time - sums[0].time) / step_ms());
+    const total = sums[Math.min(index, sums.length - 1)];
+    for (const name of latency_names)
+      if (total && point[name] > (total[name] || 0)) total[name] = point[name];
+  }
+}
+
+const latencies_of = pairs => ({latency_p50_ns: percentile(pairs, 0.5),
+  latency_p99_ns: percentile(pairs, 0.99), latency_max_ns: percentile(pairs, 1)});
+
+// The history of some nodes, drawn as their sum, and with the latencies of the slowest.
 export class History {
   constructor() {
     this.by_node = new Map();
@@ -136,9 +178,10 @@ export class History {
     if (now - this.updated_at > 2 * newest_point_lasts_ms) this.loaded.clear();
     this.updated_at = now;
     this.nodes = nodes;
-    for (const {id, rates, connections, subscriptions} of nodes) {
+    for (const {id, rates, connections, subscriptions, latest_latency} of nodes) {
       const points = (this.by_node.get(id) || []).filter(one => now - one.time < 1000 * range_s);
-      this.by_node.set(id, [...points, {time: now, ...rates, connections, subscriptions}]);
+      this.by_node.set(id, [...points,
+        {time: now, ...rates, connections, subscriptions, ...latencies_of(latest_latency)}]);
     }
     const unloaded = nodes.filter(node => !this.loaded.has(node.id));
     if (unloaded.length > 0) this.load(unloaded);
@@ -146,11 +189,14 @@ export class History {
   }
 
   draw() {
-    const step = 1000 * Math.ceil(range_s / steps_max);
+    const step = step_ms();
     const last = Math.floor(Date.now() / step) * step;
     const sums = [];
     for (let time = last - 1000 * range_s; time <= last; time += step) sums.push({time});
-    for (const points of this.by_node.values()) add_points(sums, points);
+    for (const points of this.by_node.values()) {
+      add_points(sums, points);
+      add_latencies(sums, points);
+    }
     // The history of a nats-server counts its internal subscriptions too.
     if (!internal.is_shown && this.nodes.some(node => !node.status))
       for (const each of sums) delete each.subscriptions;

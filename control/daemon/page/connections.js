@@ -43,7 +43,9 @@ const flags = ({kind, node, cid, wirebird: one = {}}) => [
   loss_of(node, cid) && [' ', badge('packet loss', 'warn')],
   kind === 'Leafnode' && [' ', badge('leaf node')],
   one.throttled && [' ', badge('throttled', 'warn')],
-  one.dropped_msgs > 0 && [' ', badge(`${count(one.dropped_msgs)} dropped`, 'warn')],
+  one.dropped_msgs > 0 && [' ', badge(`${count(one.dropped_msgs)} dropped` +
+    (one.replaced_msgs > 0 ? `, ${count(one.replaced_msgs)} of them replaced` : ''), 'warn')],
+  one.conflated_msgs > 0 && [' ', badge(`${count(one.conflated_msgs)} conflated`)],
 ];
 
 // `server_sort`: the order in which each node chooses its rows when it has too many.
@@ -114,8 +116,8 @@ const identity = one => facts([
 ]);
 
 function traffic(one) {
-  const {tcp, rate_limit = {}, throttled_ms, slow_consumer_policy, dropped_msgs, dropped_bytes} =
-    one.wirebird || {};
+  const {tcp, rate_limit = {}, throttled_ms, slow_consumer_policy, dropped_msgs, dropped_bytes,
+    replaced_msgs, conflated_msgs, unreported_msgs} = one.wirebird || {};
   const {msgs_per_sec, bytes_per_sec} = rate_limit;
   const loss = loss_of(one.node, one.cid);
   return facts([
@@ -128,6 +130,9 @@ function traffic(one) {
     ['Throttled for', throttled_ms && duration(1e6 * throttled_ms)],
     ['Slow-consumer policy', slow_consumer_policy],
     ['Dropped', dropped_msgs && `${exact(dropped_msgs)} (${bytes(dropped_bytes)})`],
+    ['Of these, replaced', replaced_msgs && exact(replaced_msgs)],
+    ['Of these, not yet reported', unreported_msgs && exact(unreported_msgs)],
+    ['Conflated by an interval', conflated_msgs && exact(conflated_msgs)],
     ['TCP round trip', tcp && duration(1000 * tcp.rtt_us)], ['Retransmissions', tcp?.retransmits],
     ['Segments behind a gap', tcp?.behind_gap], ['Packet loss', loss && loss_text(loss)],
     ['Congestion window', tcp && bytes(tcp.cwnd_bytes)],

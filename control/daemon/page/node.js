@@ -1,6 +1,6 @@
 // One node: its state, its history, and for Wirebird its latency and workers.
 
-import {History, byte_series, client_series, message_series} from './charts.js';
+import {History, byte_series, client_series, latency_series, message_series} from './charts.js';
 import {card, columns, facts, h, link, note, patch, with_bar} from './dom.js';
 import {bytes, count, date_time, duration, exact, percent, plural, rate, sum} from './format.js';
 import {internal} from './internal.js';
@@ -38,6 +38,8 @@ function facts_of(node, subscriptions) {
     ['Memory', known(node.mem, bytes)],
     ['Slow consumers', known(node.slow_consumers, exact)],
     ['Messages dropped', known(node.status?.dropped_msgs, exact)],
+    ['Of these, replaced', known(node.status?.replaced_msgs, exact)],
+    ['Conflated by an interval', known(node.status?.conflated_msgs, exact)],
     ['Id', node.id !== node.name && !node.id.includes(':') && node.id],
   ]);
 }
@@ -106,11 +108,12 @@ export function node(root, {id}) {
   const history = new History();
   const charts = columns(history.chart('Message rate', message_series),
     history.chart('Data rate', byte_series), history.chart('Clients', client_series));
+  const latency_chart = history.chart('Latency', latency_series);
   const [details, network] = [worker_details(), network_details()];
   const jetstream = card('JetStream', link('All streams', 'streams'), streams);
   jetstream.hidden = true;
-  root.append(card('Summary', link('All nodes', 'nodes'), summary), charts, details.element,
-    network.element, jetstream);
+  root.append(card('Summary', link('All nodes', 'nodes'), summary), charts, latency_chart,
+    details.element, network.element, jetstream);
   return async tier => {
     const one = tier.by_id.get(id);
     const is_readable = tier.readable.includes(one);
@@ -118,6 +121,7 @@ export function node(root, {id}) {
     patch(summary, one ? [facts_of(one, subscriptions), !is_readable && note(why_unreadable(one))]
       : note('This server knows no such node. A node gets a new id when it restarts.'));
     charts.hidden = !is_readable;
+    latency_chart.hidden = !is_readable || !one.status;
     details.element.hidden = !is_readable || !one.traffic;
     jetstream.hidden = !is_readable || !one.jetstream || Boolean(engine_fault(one));
     await network.update(is_readable ? one : undefined);

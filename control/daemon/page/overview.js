@@ -1,6 +1,6 @@
 // The first view: what needs attention, the totals of the tier, and where its traffic comes from.
 
-import {History, byte_series, message_series} from './charts.js';
+import {History, byte_series, latency_series, message_series} from './charts.js';
 import {columns, h, link, note, patch, tile} from './dom.js';
 import {coverage, findings} from './findings.js';
 import {byte_rate, count, duration, exact, plural, rate, sum} from './format.js';
@@ -21,6 +21,7 @@ function tiles_of(tier) {
   const unmatched = without_hidden(tier.rate('no_subscriber_msgs'), 'msgs_per_sec');
   const unmatched_total = without_hidden(total(node => node.traffic?.no_subscriber_total), 'msgs');
   const latency = share => duration(percentile(tier.nodes.flatMap(node => node.latency), share));
+  const replaced = total(node => node.status?.replaced_msgs);
   const faulty = tier.nodes.filter(engine_fault).length;
   const of_others = faulty ? `JetStream fails on ${faulty}` : 'all up';
   return [
@@ -34,7 +35,8 @@ function tiles_of(tier) {
     tile('No subscriber', rate(unmatched), `${count(unmatched_total)} in all`,
       unmatched ? 'warn' : ''),
     tile('Slow consumers', count(total(node => node.slow_consumers)),
-      `${count(total(node => node.status?.dropped_msgs))} msgs dropped`),
+      `${count(total(node => node.status?.dropped_msgs))} msgs dropped` +
+      (replaced ? `, ${count(replaced)} of them replaced` : '')),
   ];
 }
 
@@ -51,6 +53,7 @@ export function overview(root) {
   const lacking = note();
   root.append(attention, tiles,
     columns(history.chart('Message rate', message_series), history.chart('Data rate', byte_series)),
+    history.chart('Latency of the slowest node', latency_series),
     columns(publishers.element, subjects.element, subscribers.element, unmatched.element),
     lacking, nodes.element);
   return tier => {

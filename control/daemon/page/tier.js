@@ -41,12 +41,15 @@ export function recent_rates(node_id, cid) {
   });
 }
 
-// The latencies of a node's messages in the last seconds. A hidden tab reads less often.
-function recent_latency(node) {
+// The latencies of a node's messages in the last seconds, and since the previous answer. A hidden
+// tab reads less often.
+function recent_latencies(node) {
   const buckets = one => one?.status?.latency_buckets;
-  const before = recent.filter(({time}) => Date.now() - time <= 1.1 * latency_window_ms)
-    .map(({tier}) => tier.by_id.get(node.id)).find(buckets);
-  return before && buckets(node) ? difference(buckets(node), histogram_of([buckets(before)])) : [];
+  const earlier = recent.filter(({time}) => Date.now() - time <= 1.1 * latency_window_ms)
+    .map(({tier}) => buckets(tier.by_id.get(node.id))).filter(Boolean);
+  const since = before =>
+    before && buckets(node) ? difference(buckets(node), histogram_of([before])) : [];
+  return {latency: since(earlier[0]), latest_latency: since(earlier.at(-1))};
 }
 
 // A node with a clustered engine has this suffix on routes, and in earlier releases always.
@@ -63,7 +66,7 @@ export class Tier {
   constructor({now, nodes, links, events}) {
     this.now = Date.parse(now);
     this.nodes = nodes.map(node => ({...node, label: label_of(node),
-      latency: recent_latency(node), all_subscriptions: node.subscriptions,
+      ...recent_latencies(node), all_subscriptions: node.subscriptions,
       subscriptions: node.status?.client_subscriptions ?? node.subscriptions}))
       .sort((left, right) => left.name.localeCompare(right.name, undefined, {numeric: true}));
     this.by_id = new Map(this.nodes.map(node => [node.id, node]));

@@ -22,6 +22,13 @@ times& times::operator+=(const times& other) {
   return *this;
 }
 
+times times::without(const times& earlier) const {
+  std::vector<std::uint64_t> added = counts_;
+  for (std::size_t i = 0; i < std::min(added.size(), earlier.counts_.size()); ++i)
+    added[i] -= std::min(added[i], earlier.counts_[i]);
+  return times(std::move(added));
+}
+
 std::uint64_t times::at(double share) const noexcept {
   if (total_ == 0) return 0;
   const double wanted = std::ceil(share * static_cast<double>(total_));

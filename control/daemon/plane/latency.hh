@@ -13,6 +13,8 @@ class times {
   /// `counts`: per bucket of protocol/plane/histogram.hh; superfluous ones are ignored.
   explicit times(std::vector<std::uint64_t> counts);
   times& operator+=(const times&);
+  /// returns: the times that were added after the reading `earlier` of the same histogram.
+  [[nodiscard]] times without(const times& earlier) const;
 
   [[nodiscard]] std::uint64_t total() const noexcept { return total_; }
   /// returns: the percentile in ns, at most 6 % too high; 0 without any times. `share`: 0 to 1.

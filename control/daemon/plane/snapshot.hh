@@ -5,6 +5,7 @@
 #include "control/daemon/plane/discovery_view.hh"
 #include "control/daemon/plane/events.hh"
 #include "control/daemon/plane/latency.hh"
+#include "control/daemon/plane/latency_history.hh"
 #include "control/daemon/plane/memory_view.hh"
 #include "control/daemon/plane/network_view.hh"
 #include "control/daemon/plane/rows_wanted.hh"
@@ -123,6 +124,7 @@ struct snapshot {
   std::vector<protocol::plane::busy_client_row> busy_clients;
   std::vector<protocol::plane::history_row> last_windows;  ///< one of each worker that is running
   std::vector<protocol::plane::history_row> history;       ///< as rows_wanted says
+  std::vector<latency_period> latency_periods;             ///< likewise
   std::shared_ptr<const std::string> services;  ///< a services_report; null without a catalogue
   std::vector<protocol::plane::connection_row> routes;  ///< figures of its routes, by id
   /// The connections with FLOW one by one, by route and worker. `routes` has their sums.

@@ -36,6 +36,7 @@ void usage::start() {
   sampled_at_ = std::chrono::steady_clock::now();
   used_ = processor_time();
   sample_workers();
+  sample_latencies();
   timer_.expires_after(sample_every);
   timer_.async_wait([this](boost::system::error_code error) {
     if (!error) sample();
@@ -60,6 +61,14 @@ void usage::sample_workers() {
     const auto worked = static_cast<double>(workers_[i].busy_ns - before[i].busy_ns);
     busy_[i] = std::clamp(worked / passed, 0.0, 1.0);
   }
+}
+
+void usage::sample_latencies() {
+  times all;
+  for (std::size_t i = 0; i < memory_.workers(); ++i)
+    all += times(memory_.histogram(protocol::plane::section_id::latency, i));
+  latencies_.add_reading(std::move(all),
+                         std::chrono::nanoseconds(sampled_at_.time_since_epoch()).count());
 }
 
 std::uint64_t usage::memory_bytes() const {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/daemon/plane/latency_history.hh"
 #include "control/daemon/plane/memory_view.hh"
 #include "dataplane/base/owned_descriptor.hh"
 
@@ -26,6 +27,7 @@ class usage {
   [[nodiscard]] double cpu_percent() const noexcept { return cpu_percent_; }
   /// Per worker: the share of the last second spent in iterations with work, 0 to 1.
   [[nodiscard]] const std::vector<double>& busy() const noexcept { return busy_; }
+  [[nodiscard]] const latency_history& latencies() const noexcept { return latencies_; }
   /// Resident memory now; 0 if /proc does not tell.
   [[nodiscard]] std::uint64_t memory_bytes() const;
   /// Processor time since the start of wirebird; 0 if /proc does not tell.
@@ -35,6 +37,7 @@ class usage {
   void sample();
   [[nodiscard]] std::chrono::duration<double> processor_time() const;
   void sample_workers();
+  void sample_latencies();
 
   owned_descriptor times_;  ///< /proc/PID/stat; empty if it cannot be opened, like the next
   owned_descriptor sizes_;  ///< /proc/PID/statm
@@ -45,6 +48,7 @@ class usage {
   double cpu_percent_ = 0;
   std::vector<protocol::plane::worker_record> workers_;  ///< as of the last sample
   std::vector<double> busy_;
+  latency_history latencies_;
 };
 
 }  // namespace wirebird::control

@@ -206,6 +206,78 @@ def test_latency_is_shown_and_internal_subjects_are_left_out_unless_asked():
     assert page.value('errors') == []
 
 
+LATENCY_POINTS = '''Object.values(Chart.instances)
+    .find(chart => chart.canvas.ariaLabel.startsWith('Latency')).data.datasets[1].data'''
+
+
+def test_the_latency_chart_dates_a_spike_from_before_the_dashboard_was_opened():
+    first, second, _ = start_tier()
+    Steady(second, 'echo', ['a'], subscribe=['a'])
+    history = wait_for_page(second, '/historyz', lambda page: sum(
+        map(bool, page['latency_p99_ns'])) >= 3)
+    page = visit(first)
+    opened = page.value('performance.timeOrigin')
+    page.wait(f'{LATENCY_POINTS}.some(({{x}}) => x < {opened})')
+    page.wait(f'{LATENCY_POINTS}.some(({{x}}) => x > {opened} + 3000)')
+    # No machine pauses for this long. The other node's history now has one such second.
+    spike_ms, spike_ns = history['times'][1], 3_000_000_000_000
+    page.value(f'''void (window.fetch = (real => async (target, options) => {{
+        const response = await real(target, options);
+        if (!response.ok || !String(target).includes('endpoint=historyz')) return response;
+        const history = await response.json();
+        history.times.forEach((time, i) => {{
+          if (time === {spike_ms}) history.latency_p99_ns[i] = {spike_ns};
+        }});
+        return Response.json(history);
+      }})(window.fetch))''')
+    node = 'node?id=' + second.get('/varz').json['server_id']
+    for view, title, seconds in (node, 'Node', 3600), ('overview', 'Overview', 300):
+        page.open(view, title)
+        page.wait(f'''(choice => choice.options.length && (choice.value = {seconds},
+            choice.dispatchEvent(new Event('change'))))(all('[aria-label="Time range"]')[0])''')
+        spike, = page.wait(f'{LATENCY_POINTS}.filter(({{y}}) => y === {spike_ns})')
+        # The page's clock is late by the time that the answer took.
+        assert -1000 * seconds / 300 <= spike['x'] - spike_ms <= 20_000, (spike, spike_ms)
+        assert spike['x'] <= page.value('Date.now()')
+    assert page.value('errors') == []
+
+
+def test_replaced_messages_are_shown_by_nodes_that_count_them():
+    """tests/control/flow_test.py shows the counters of a server. An older node lacks them."""
+    first, second, _ = start_tier()
+    screens = [node.client(name='screen') for node in (first, second)]
+    page = visit(first)
+    page.wait_for_text('#state', '3 nodes up')
+    page.value('''void (window.fetch = (real => async (target, options) => {
+        const response = await real(target, options);
+        if (!response.ok) return response;
+        const answer = await response.json();
+        const counts = is_self => is_self
+          ? {dropped_msgs: 50, replaced_msgs: 40, conflated_msgs: 7000, unreported_msgs: 3}
+          : {dropped_msgs: 9, replaced_msgs: undefined, conflated_msgs: undefined};
+        for (const {status = {}, is_self} of answer.nodes ?? [])
+          Object.assign(status, counts(is_self));
+        for (const one of Array.isArray(answer.connections) ? answer.connections : [])
+          one.wirebird = {dropped_bytes: 800, ...counts(!String(target).includes('node='))};
+        return Response.json(answer);
+      })(window.fetch))''')
+    page.wait_for_text('.tile', '59 msgs dropped, 40 of them replaced')
+    page.open('connections', 'Connections')
+    page.wait_for_rows('Connections', lambda rows: sorted(row[0] for row in rows) == [
+        'screen 50 dropped, 40 of them replaced 7k conflated', 'screen 9 dropped'])
+    for node, screen in zip((first, second), screens):
+        node_id = node.get('/varz').json['server_id']
+        for view, title in ((f'connection?node={node_id}&cid={screen.cid}',
+                             'Connection'), (f'node?id={node_id}', 'Node')):
+            page.open(view, title)
+            if node is first:
+                page.wait_for_text('dl', 'ropped50', 'Of these, replaced40',
+                                   'Conflated by an interval7,000')
+            else:
+                assert 'replaced' not in page.wait_for_text('dl', 'ropped9')
+    assert page.value('errors') == []
+
+
 def test_an_overflowing_receive_ring_is_a_finding():
     """tests/nics/tails_test.py shows that a server reports the overflow in this form."""
     page = visit(nodes.Node(nodes.BINARY, 'n1', workers=1))

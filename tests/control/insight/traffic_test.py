@@ -139,5 +139,19 @@ def test_the_history_needs_no_reader_and_survives_the_control_process():
         assert after[column][:len(before[column])] == before[column], (before, after)
 
 
+def test_the_history_has_the_latency_of_each_second_alone():
+    node = single()
+    wait_for_page(node, '/historyz', lambda page: page['times'])
+    client = node.client().subscribe('a')
+    for _ in range(100):
+        client.publish('a', 'x')
+        client.take()
+    page = wait_for_page(node, '/historyz', lambda page: any(page['latency_p50_ns'])
+                         and page['latency_max_ns'][-1] == 0)
+    columns = [page[f'latency_{name}_ns'] for name in ('p50', 'p99', 'max')]
+    for median, p99, longest in zip(*columns):
+        assert median <= p99 <= longest and bool(median) == bool(longest), page
+
+
 if __name__ == '__main__':
     nodes.main(globals())

@@ -27,6 +27,15 @@ void add_window(history_point& to, const protocol::plane::history_row& row) noex
   busy = std::max(busy, std::min<std::uint64_t>(row.busy_ns_per_second / 10'000'000, 100));
 }
 
+void add_latencies(history_point& to, const latency_period& period) noexcept {
+  const auto raise = [&to](history_point::column which, std::uint64_t ns) {
+    to.values[which] = std::max(to.values[which], ns);
+  };
+  raise(history_point::latency_p50_ns, period.p50_ns);
+  raise(history_point::latency_p99_ns, period.p99_ns);
+  raise(history_point::latency_max_ns, period.max_ns);
+}
+
 /// A second is left out unless every worker has a window for it.
 std::vector<history_point> points_of(const snapshot& from, std::size_t seconds) {
   const std::int64_t last = from.monotonic_now_ns / history_second_ns;
@@ -41,6 +50,10 @@ std::vector<history_point> points_of(const snapshot& from, std::size_t seconds) 
       ++workers;
     }
   }
+  // A point stands for the second before it.
+  for (const latency_period& period : from.latency_periods)
+    if (const std::int64_t at = period.end_ns / history_second_ns + 1; at >= first && at <= last)
+      add_latencies(sums[static_cast<std::size_t>(at - first)].first, period);
   std::vector<history_point> points;
   for (const auto& [point, workers] : sums)
     if (workers > 0 && workers == from.workers.size()) points.push_back(point);
@@ -72,8 +85,13 @@ void add_history(json_text& out, std::span<const history_point> points) {
   for (std::size_t column = 0; column < history_point::names.size(); ++column)
     add_column(history_point::names[column], [column](std::span<const history_point> some) {
       std::uint64_t sum = 0;
-      for (const history_point& each : some) sum += each.values[column];
-      return (sum + some.size() / 2) / some.size();
+      std::uint64_t highest = 0;
+      for (const history_point& each : some) {
+        sum += each.values[column];
+        highest = std::max(highest, each.values[column]);
+      }
+      return column >= history_point::latency_p50_ns ? highest
+                                                     : (sum + some.size() / 2) / some.size();
     });
 }
 
