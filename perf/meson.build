@@ -42,6 +42,8 @@ jetstream_client_dep = dependency('libnats', required: false)
 if jetstream_client_dep.found()
   executable('jetstream_load', 'features/jetstream_load.cc', implicit_include_directories: false,
     cpp_args: off_path_args, dependencies: [jetstream_client_dep, threads_dep])
+  executable('market_load', 'features/market_load.cc', implicit_include_directories: false,
+    cpp_args: off_path_args, dependencies: [libwirebird_dep, jetstream_client_dep, threads_dep])
 endif
 
 subdir('client')

@@ -77,6 +77,7 @@ perf() {
   local name programs
   mapfile -t programs < <(perf/run --programs)
   tools/setup perf && step 'download peers' tools/setup peers && release "${programs[@]}" || exit 1
+  step 'download node packages' npm ci --prefix tests/system/node --no-audit --no-fund || exit 1
   [[ ${#names[@]} -gt 0 ]] || mapfile -t names < <(perf/run --list)
   for name in "${names[@]}"; do
     count "perf/run $name" perf/run "$name" --brief --build build/release

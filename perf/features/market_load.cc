@@ -1,0 +1,192 @@
+// The clients of `perf/run market_data`, for a server on 127.0.0.1: market_load PORT MODE NUMBER
+//
+//   feed          publishes 20,000 ticks a second on px.0 to px.99 for NUMBER ms, and then `done`
+//   nats.c        reads for NUMBER ms from the first tick on, and needs 0.5 ms for each message
+//   libwirebird   does the same
+//   crowd         has NUMBER connections that read as fast as they can, up to `done`
+//
+// A tick has the nanoseconds of the monotonic clock as text. Each reader prints "ready" when it has
+// subscribed, and later one JSON object.
+#include "client/include/wirebird.hh"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <cstdio>
+#include <cstdlib>
+#include <exception>
+#include <optional>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <thread>
+#include <vector>
+
+#include <nats/nats.h>
+#include <netinet/in.h>
+#include <sys/epoll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+namespace {
+
+using namespace std::chrono_literals;
+using steady = std::chrono::steady_clock;
+
+constexpr unsigned subjects = 100;
+constexpr unsigned ticks_per_ms = 20;
+constexpr auto work_per_message = 500us;
+constexpr std::chrono::milliseconds patience = 30s;
+
+void require(bool holds, const char* what) {
+  if (!holds) throw std::runtime_error(std::string(what) + " has failed");
+}
+
+void say(const std::string& line) {
+  std::puts(line.c_str());
+  std::fflush(stdout);
+}
+
+void feed(const std::string& url, std::chrono::milliseconds length) {
+  wirebird::connection nats(url.c_str());
+  const steady::time_point start = steady::now();
+  unsigned sent = 0;
+  for (auto passed = 0ms; passed < length; ++passed) {
+    std::this_thread::sleep_until(start + passed);
+    for (unsigned left = ticks_per_ms; left > 0; --left, ++sent) {
+      const std::string subject = "px." + std::to_string(sent % subjects);
+      const std::string tick = std::to_string(steady::now().time_since_epoch() / 1ns);
+      const unsigned flags = left > 1 ? WIREBIRD_MORE : 0;
+      while (nats.publish({subject, tick}, flags) != WIREBIRD_OK) nats.check(nats.flush(patience));
+    }
+  }
+  nats.check(nats.flush(patience));
+  nats.check(nats.publish({"done", "!"}));
+  nats.check(nats.flush(patience));
+  say(R"({"ticks": )" + std::to_string(sent) + "}");
+}
+
+/// Notes the age of each tick when the work on it begins.
+class screen {
+ public:
+  explicit screen(std::chrono::milliseconds length) : length_(length) {}
+
+  [[nodiscard]] bool wants_more() const { return !end_ || steady::now() < *end_; }
+
+  void show(std::string_view tick) {
+    const steady::time_point now = steady::now();
+    if (!end_) end_ = now + length_;
+    const auto age = now.time_since_epoch() - std::stoll(std::string(tick)) * 1ns;
+    ages_.append(ages_.empty() ? "" : ",").append(std::to_string(age / 1us));
+    while (steady::now() < now + work_per_message) continue;
+  }
+
+  void report() const { say(R"({"ages_us": [)" + ages_ + "]}"); }
+
+ private:
+  std::chrono::milliseconds length_;
+  std::optional<steady::time_point> end_;
+  std::string ages_;
+};
+
+void read_with_nats_c(const std::string& url, screen& to) {
+  natsConnection* connection = nullptr;
+  natsSubscription* prices = nullptr;
+  require(natsConnection_ConnectTo(&connection, url.c_str()) == NATS_OK &&
+              natsConnection_SubscribeSync(&prices, connection, "px.>") == NATS_OK &&
+              natsConnection_Flush(connection) == NATS_OK,
+          "subscribing");
+  say("ready");
+  while (to.wants_more()) {
+    natsMsg* tick = nullptr;
+    const natsStatus status = natsSubscription_NextMsg(&tick, prices, patience.count());
+    if (status == NATS_SLOW_CONSUMER) continue;  // the library has dropped messages itself
+    require(status == NATS_OK, "reading");
+    to.show({natsMsg_GetData(tick), static_cast<std::size_t>(natsMsg_GetDataLength(tick))});
+    natsMsg_Destroy(tick);
+  }
+  natsSubscription_Destroy(prices);
+  natsConnection_Destroy(connection);
+}
+
+void read_with_libwirebird(const std::string& url, screen& to) {
+  wirebird::connection nats(url.c_str());
+  nats.subscribe("px.>");
+  nats.check(nats.flush(patience));
+  say("ready");
+  for (wirebird::message tick; to.wants_more(); to.show(tick.payload()))
+    nats.check(nats.next(tick, patience));
+}
+
+int subscribed_socket(std::uint16_t port) {
+  const int descriptor = socket(AF_INET, SOCK_STREAM, 0);
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  address.sin_port = htons(port);
+  address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  require(connect(descriptor, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0,
+          "connecting");
+  constexpr std::string_view login =
+      "CONNECT {\"verbose\":false}\r\nSUB px.> 1\r\nSUB done 2\r\nPING\r\n";
+  require(write(descriptor, login.data(), login.size()) == std::ssize(login), "subscribing");
+  std::string received;
+  for (std::string piece(4096, ' '); received.find("PONG\r\n") == std::string::npos;) {
+    const ssize_t size = read(descriptor, piece.data(), piece.size());
+    require(size > 0, "subscribing");
+    received.append(piece, 0, static_cast<std::size_t>(size));
+  }
+  return descriptor;
+}
+
+/// Only the subject of a tick has an `x`, and only the payload of `done` has a `!`.
+void read_as_crowd(std::uint16_t port, long readers) {
+  const int watched = epoll_create1(0);
+  for (long i = 0; i < readers; ++i) {
+    epoll_event event{.events = EPOLLIN, .data = {.fd = subscribed_socket(port)}};
+    require(epoll_ctl(watched, EPOLL_CTL_ADD, event.data.fd, &event) == 0, "epoll_ctl");
+  }
+  say("ready");
+  std::vector<epoll_event> events(256);
+  std::vector<char> input(std::size_t{1} << 18U);
+  long deliveries = 0;
+  for (long done = 0; done < readers;) {
+    const int count = epoll_wait(watched, events.data(), static_cast<int>(events.size()),
+                                 static_cast<int>(patience.count()));
+    require(count > 0, "waiting for ticks");
+    for (std::size_t i = 0; i < static_cast<std::size_t>(count); ++i) {
+      const ssize_t size = read(events[i].data.fd, input.data(), input.size());
+      require(size > 0, "reading");
+      const std::string_view text(input.data(), static_cast<std::size_t>(size));
+      deliveries += std::ranges::count(text, 'x');
+      if (text.find('!') != std::string_view::npos) ++done;
+    }
+  }
+  say(R"({"deliveries": )" + std::to_string(deliveries) + "}");
+  pause();  // The connections stay, so that their memory can be measured.
+}
+
+void run(const std::string& port, std::string_view mode, long number) {
+  const std::string url = "nats://127.0.0.1:" + port;
+  if (mode == "feed") return feed(url, number * 1ms);
+  if (mode == "crowd") return read_as_crowd(static_cast<std::uint16_t>(std::stoi(port)), number);
+  screen slow(number * 1ms);
+  if (mode == "nats.c")
+    read_with_nats_c(url, slow);
+  else if (mode == "libwirebird")
+    read_with_libwirebird(url, slow);
+  else
+    throw std::invalid_argument("there is no mode " + std::string(mode));
+  slow.report();
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+  try {
+    if (argc != 4) throw std::invalid_argument("usage: market_load PORT MODE NUMBER");
+    run(argv[1], argv[2], std::stol(argv[3]));
+  } catch (const std::exception& error) {
+    std::fprintf(stderr, "%s\n", error.what());
+    return EXIT_FAILURE;
+  }
+}
