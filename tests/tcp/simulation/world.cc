@@ -1,5 +1,7 @@
 #include "tests/tcp/simulation/world.hh"
 
+#include "dataplane/tcp/limits.hh"
+
 #include <algorithm>
 #include <iostream>
 
@@ -310,9 +312,27 @@ bool world::gate(unsigned from, const datagram& packet, instant now) {
       what ? (from == 0 ? what->source_port : what->destination_port) : std::uint16_t{0};
   if (const auto rules = rules_.find(key); rules != rules_.end())
     note(rules->second.see(from, packet));
+  if (what && from == 1 && settings_.half_open_max == 0) follow_cookies(*what, now);
   const bool is_dropped = routers_.drops(from, packet, now);
   if (is_dropped) ++totals_.too_big;
   return !is_dropped;
+}
+
+// A cookie leaves no state behind. If the peer's first segment does not arrive during the silence
+// that follows the last cookie, any later segment gets a reset, like that of a stale client.
+void world::follow_cookies(const segment& answer, instant now) {
+  const std::uint16_t peer = answer.destination_port;
+  if (answer.has(flag::syn)) {
+    last_cookie_at_ = now;
+    with_only_a_cookie_.insert(peer);
+  } else if (!answer.has(flag::rst)) {
+    with_only_a_cookie_.erase(peer);
+  } else if (with_only_a_cookie_.contains(peer) &&
+             now - last_cookie_at_ >= limits::cookie_silence_max) {
+    broken_.insert(peer);
+    for (const auto& each : hosts_[0]->talkers)
+      if (each->below() != nullptr && each->below()->local().port == peer) each->may_break();
+  }
 }
 
 void world::note(const std::string& wrong) {

@@ -53,6 +53,7 @@ class world {
   [[nodiscard]] std::unique_ptr<talker> answer(const endpoint& remote);
   /// Every datagram on its way to the cable. returns: false when it is lost.
   [[nodiscard]] bool gate(unsigned from, const datagram&, instant now);
+  void follow_cookies(const segment& answer, instant now);
   void note(const std::string& wrong);
   [[nodiscard]] duration pause_of_talkers();
   [[nodiscard]] bool is_over(bool for_this_round) const;
@@ -64,6 +65,8 @@ class world {
   sim::clock clock_;
   instant began_ = sim::clock::start;
   instant last_segment_at_{};
+  std::set<std::uint16_t> with_only_a_cookie_;  ///< the ports of such peers
+  instant last_cookie_at_{};
   bool is_traced_ = std::getenv("WIREBIRD_TRACE") != nullptr;  ///< prints each segment
   bool is_v6_;
   bool is_wan_;
