@@ -6,7 +6,10 @@
 #include "protocol/credentials/secret_file.hh"
 
 #include <algorithm>
+#include <cstdlib>
 #include <memory>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include <openssl/ssl.h>
@@ -15,8 +18,27 @@ namespace wirebird::load {
 
 namespace {
 
+/// The URL parser would take the scheme of `shm:/path` for a host, and ask a name server for it.
+void refuse_single_slash(std::string_view urls) {
+  const std::string list = "," + std::string(urls);
+  for (const std::string scheme : {"shm", "unix", "nats", "tls"}) {
+    const std::string start = "," + scheme + ":/";
+    for (std::size_t at = 0; (at = list.find(start, at)) != list.npos;) {
+      at += start.size();
+      if (list.compare(at, 1, "/") == 0) continue;
+      const bool is_local = scheme == "shm" || scheme == "unix";
+      throw start_error("the URL of a server has too few slashes; write " + scheme +
+                        (is_local ? ":///PATH" : "://HOST:PORT"));
+    }
+  }
+}
+
 /// A selected context may name a production server, so only `--context` sends a load there.
 commands::connect_settings resolve(std::vector<std::string> words) {
+  if (const auto flag = std::ranges::find(words, "--server"); words.end() - flag > 1)
+    refuse_single_slash(flag[1]);
+  else if (const char* const urls = std::getenv("NATS_URL"))
+    refuse_single_slash(urls);
   if (std::ranges::count(words, "--context") + std::ranges::count(words, "--no-context") == 0)
     words.emplace_back("--no-context");
   commands::command_line line("bench MODE", "");
@@ -37,16 +59,14 @@ tls::credentials read_tls_files(const tls_files& files) {
   return texts;
 }
 
-void use_server_tls_engine(commands::connect_settings& settings, bool verifies) {
-  // The wire ends after main(), and needs OpenSSL until then.
-  OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);
-  settings.start_tls = [files = read_tls_files(settings.tls), verifies,
-                        shared = std::make_shared<tls_client::shared>()](
+void use_server_tls_engine(commands::connect_settings& settings,
+                           const std::shared_ptr<const tls::credentials>& files, bool verifies) {
+  settings.start_tls = [files, verifies, shared = std::make_shared<tls_client::shared>()](
                            std::unique_ptr<client::channel> below, const client::server_url& to) {
     if (!shared->terms) {
       tls::settings rules;
       rules.verifies_servers = verifies;
-      const auto made = tls::context::make(rules, files);
+      const auto made = tls::context::make(rules, *files);
       if (!made) throw start_error("TLS: " + made.error);
       shared->terms = made.value;
     }
@@ -57,19 +77,32 @@ void use_server_tls_engine(commands::connect_settings& settings, bool verifies) 
 
 }  // namespace
 
-void open_access(options& settings) {
+wire::settings_source prepare_access(options& settings) {
   commands::connect_settings resolved = resolve(settings.connect_words);
   bool verifies = !settings.tls || !resolved.tls.ca_file.empty();
   for (commands::server_url& each : resolved.servers) {
     if (!each.defect.empty()) throw start_error(each.defect);
+    if (each.over == client::transport::shared_memory && settings.threads > 1)
+      throw start_error("--threads is for sockets, not for shm://");
     settings.servers.push_back(address_of(each));
     verifies = verifies || each.demands_tls;
     each.demands_tls = each.demands_tls || settings.tls;
   }
   settings.inbox_prefix = resolved.inbox_prefix;
-  use_server_tls_engine(resolved, verifies);
+  // The wire ends after main(), and needs OpenSSL until then.
+  OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);
+  const auto files = std::make_shared<const tls::credentials>(read_tls_files(resolved.tls));
+  return [resolved, files, verifies] {
+    commands::connect_settings own = resolved;
+    use_server_tls_engine(own, files, verifies);
+    return own;
+  };
+}
+
+void open_access(options& settings) {
+  wire::settings_source source = prepare_access(settings);
   the_wire().configure(
-      std::move(resolved),
+      std::move(source),
       settings.nic.empty() ? nullptr : client::open_own_stack({settings.nic, settings.ip}));
 }
 

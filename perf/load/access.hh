@@ -2,11 +2,15 @@
 #pragma once
 
 #include "perf/load/options.hh"
+#include "perf/load/wire/wire.hh"
 
 namespace wirebird::load {
 
 /// Resolves `connect_words` with the environment and the context, and stores the servers and the
-/// inbox prefix. Opens the wire and sets how its connections log in. throws: std::runtime_error.
+/// inbox prefix. returns: how connections log in. throws: std::runtime_error.
+[[nodiscard]] wire::settings_source prepare_access(options& settings);
+
+/// The same, and opens the wire with the result.
 void open_access(options& settings);
 
 }  // namespace wirebird::load

@@ -1,13 +1,10 @@
 #include "perf/load/options.hh"
 
-#include "client/failure.hh"
-#include "client/server_url.hh"
-#include "perf/load/mixed/traffic.hh"
+#include "perf/load/option_rules.hh"
 #include "perf/load/usage.hh"
+#include "protocol/hex.hh"
 #include "protocol/spelling.hh"
 
-#include <algorithm>
-#include <array>
 #include <cstring>
 #include <functional>
 #include <limits>
@@ -23,66 +20,8 @@ namespace {
 
 namespace po = boost::program_options;
 
-constexpr std::array<std::pair<std::string_view, run_mode>, 11> modes{{
-    {"throughput", run_mode::throughput},
-    {"fanout", run_mode::fanout},
-    {"request", run_mode::request},
-    {"latency", run_mode::latency},
-    {"idle", run_mode::idle},
-    {"jitter", run_mode::jitter},
-    {"ticks", run_mode::ticks},
-    {"jobs", run_mode::jobs},
-    {"replies", run_mode::replies},
-    {"quiet", run_mode::quiet},
-    {"verify", run_mode::verify},
-}};
-
-// In which modes an option means something, a bit each.
-using mode_set = unsigned;
-constexpr mode_set bit(run_mode mode) {
-  return 1U << static_cast<unsigned>(mode);
-}
-constexpr mode_set closed_loop = bit(run_mode::throughput) | bit(run_mode::fanout);
-constexpr mode_set publishing = closed_loop | bit(run_mode::latency);
-constexpr mode_set requesting = bit(run_mode::request);
-constexpr mode_set sending = publishing | requesting;
-constexpr mode_set subscribing = publishing | bit(run_mode::idle);
-constexpr mode_set mixing = bit(run_mode::ticks) | bit(run_mode::jobs) | bit(run_mode::replies);
-constexpr mode_set probing = bit(run_mode::quiet);
-constexpr mode_set verifying = bit(run_mode::verify);
-constexpr mode_set with_messages = sending | mixing | probing | verifying;
-constexpr mode_set with_server = with_messages | subscribing;
-constexpr mode_set everywhere = with_server | bit(run_mode::jitter);
-
 constexpr auto connections_max = std::uint32_t{1'000'000};
 constexpr auto endless = std::numeric_limits<std::int64_t>::max();
-
-server_address read_server(std::string_view address, std::string_view option) {
-  // The error must not repeat a password.
-  if (address.find('@') != address.npos) refuse(option, "", "credentials are not supported");
-  try {
-    const auto url = client::server_url::parse(address);
-    if (url.is_local() || url.demands_tls) refuse(option, address, "the only scheme is nats://");
-    return {url.host, url.port};
-  } catch (const client::failure& why) {
-    refuse(option, "", why.what());
-  }
-}
-
-std::string_view checked_subject(std::string_view subject, std::string_view option) {
-  if (subject.empty() || subject.find_first_of(" \t\r\n*>") != std::string_view::npos) {
-    refuse(option, subject, "a subject without blanks and wildcards is wanted");
-  }
-  return subject;
-}
-
-// The login goes into CONNECT without escapes.
-std::string_view checked_login(std::string_view login, std::string_view option) {
-  if (login.find(':') == login.npos || login.find_first_of("\"\\\t\r\n") != login.npos) {
-    refuse(option, "", "USER:PASSWORD without quotes and backslashes is wanted");
-  }
-  return login;
-}
 
 // The options, one entry each: name, modes, what it sets, and its line in --help.
 class command_line {
@@ -93,6 +32,7 @@ class command_line {
     add_what();
     add_how_long();
     add_how();
+    add_comparison();
   }
 
   // throws: start_error.
@@ -100,23 +40,20 @@ class command_line {
     using style = po::command_line_style::style_t;
     po::variables_map found;
     try {
-      po::store(po::command_line_parser(words)
-                    .options(all_)
-                    .positional({})
-                    .style(style::unix_style & ~style::allow_guessing)
-                    .run(),
-                found);
+      po::command_line_parser parser(words);
+      parser.options(all_).style(style::unix_style & ~style::allow_guessing);
+      const po::positional_options_description none;
+      if (result_.mode != run_mode::compare) parser.positional(none);
+      const po::parsed_options parsed = parser.run();
+      po::store(parsed, found);
+      for (const po::option& each : parsed.options) note_word(each);
       if (found.count("help") > 0) return false;
       refuse_what_means_nothing(found);
       po::notify(found);
       if (found.count("publisher-subject") == 0) result_.publisher_subject = result_.subject;
       if (found.count("publisher-login") == 0) result_.publisher_login = result_.login;
     } catch (const po::unknown_option& error) {
-      const std::string token = error.get_option_name();
-      protocol::nearest_name nearest(protocol::option_name_in(token));
-      for (const auto& each : all_.options()) nearest.consider(each->long_name());
-      throw start_error(error.what() + (nearest.best().empty() ? "; see wirebird-bench --help"
-                                                               : nearest.hint("--")));
+      refuse_unknown(error.get_option_name());
     } catch (const po::error& error) {
       throw start_error(std::string(error.what()) + "; see wirebird-bench --help");
     }
@@ -127,6 +64,25 @@ class command_line {
  private:
   static constexpr unsigned line_length = 100;
   using setter = std::function<void(std::string_view text, std::string_view option)>;
+
+  void note_word(const po::option& given) {
+    if (given.string_key.empty()) return result_.compared_urls.push_back(given.value.at(0));
+    result_.shown_options += " --" + given.string_key;
+    for (const std::string& value : given.value)
+      result_.shown_options += is_secret_option(given.string_key) ? " REDACTED" : " " + value;
+  }
+  [[noreturn]] void refuse_unknown(const std::string& word) const {
+    const std::string token = word.substr(0, word.find('='));  // the value may be a password
+    const std::string name(protocol::option_name_in(token));
+    const std::string text = "unrecognised option '" + token + "'";
+    if (const std::string_view own = own_name_for(name); !own.empty())
+      throw start_error(text + "; it is one of the NATS tools, and this tool's name for it is --" +
+                        std::string(own));
+    protocol::nearest_name nearest(name);
+    for (const auto& each : all_.options()) nearest.consider(each->long_name());
+    throw start_error(
+        text + (nearest.best().empty() ? "; see wirebird-bench --help" : nearest.hint("--")));
+  }
 
   void add(const char* name, const char* value, mode_set meaning, const char* help, setter set) {
     const std::string option = "--" + std::string(name, std::strcspn(name, ","));
@@ -174,7 +130,8 @@ class command_line {
     open_group("where");
     add_shared("server,s", "URL",
                "[tls://][USER:PASSWORD@]HOST[:PORT]; of several, separated by commas, the first "
-               "gets the load (default: $NATS_URL, --context, or 127.0.0.1:4222)");
+               "gets the load (default: $NATS_URL, --context, or 127.0.0.1:4222)",
+               with_one_server);
     add_switch("spread", mixing, "clients connect to all of these servers in turn", result_.spread);
     add("publish-to", "HOST:PORT", publishing | mixing,
         "publishers connect to this server instead, which has a route to the other",
@@ -186,7 +143,7 @@ class command_line {
         [this](auto text, auto option) {
           result_.publisher_subject = checked_subject(text, option);
         });
-    add("login", "USER:PASSWORD", with_messages, "outranks the credentials below",
+    add("login", "USER:PASSWORD", with_messages & ~comparing, "outranks the credentials below",
         [this](auto text, auto option) { result_.login = checked_login(text, option); });
     add("publisher-login", "USER:PASSWORD", sending | mixing | probing,
         "publishers and requesters log in as this user instead, for example in another account",
@@ -195,11 +152,11 @@ class command_line {
                "speak TLS behind INFO, and trust any certificate unless an authority or tls:// is "
                "given; not with --nic",
                result_.tls);
-    add("nic", "SPEC", with_server,
+    add("nic", "SPEC", with_one_server,
         "connect over a port of DPDK with our own TCP/IP stack, as wirebird --nic does, instead of "
         "the kernel's sockets",
         [this](auto text, auto) { result_.nic = text; });
-    add("ip", "ADDRESS/LENGTH", with_server, "our address on that port",
+    add("ip", "ADDRESS/LENGTH", with_one_server, "our address on that port",
         [this](auto text, auto) { result_.ip = text; });
     close_group();
   }
@@ -217,7 +174,7 @@ class command_line {
     add_shared_switch("tlsfirst", "begin with the TLS handshake, before the server's INFO");
     add_shared("context", "NAME", "context of the nats CLI; default: none");
     add_shared_switch("no-context", "use no context");
-    add_shared("inbox-prefix", "SUBJECT", "of requesters; default _INBOX", requesting);
+    add_shared("inbox-prefix", "SUBJECT", "of requesters; default _INBOX", requesting | comparing);
     close_group();
   }
 
@@ -272,10 +229,15 @@ class command_line {
 
   void add_how_long() {
     open_group("how long");
-    add_duration("seconds", everywhere & ~verifying,
-                 "measured time; default 5 (250ms, 1.5s and 1m are known)", result_.duration);
-    add_duration("warm-up", with_server & ~verifying, "sent before and not measured; default 1",
-                 result_.warm_up);
+    add("seconds", "TIME", everywhere & ~verifying,
+        "measured time; default 5 (250ms, 1.5s and 1m are known). In compare: of each run; by "
+        "default all runs take about three minutes",
+        [this](auto text, auto option) {
+          result_.duration = parse_duration(text, option);
+          if (result_.duration == 0 && result_.count == 0) refuse(option, "", "more than 0");
+        });
+    add_duration("warm-up", with_server & ~verifying,
+                 "sent before and not measured; default 1 (compare: at most 0.3)", result_.warm_up);
     add("count", "N", sending | mixing, "instead of the two above: N messages or requests in all",
         [this](auto text, auto option) {
           result_.count =
@@ -288,13 +250,17 @@ class command_line {
 
   void add_how() {
     open_group("how");
-    add("pin", "CPU", everywhere, "run on this CPU only; give the server another one",
+    add_number("threads", loading | comparing,
+               "divide the clients among so many threads; default 1. Only on sockets",
+               result_.threads, 1U, 256U);
+    add("pin", "CPU", everywhere,
+        "run on this CPU only, and further --threads on the next ones; give the server others",
         [this](auto text, auto option) { result_.pin_cpu = parse_bounded(text, option, 0, 1023); });
     add_switch("spin", sending | mixing | probing,
                "poll without ever sleeping: takes wake-up time out of the figures, and a whole "
                "CPU. Always on in the modes latency and quiet. Use it with --pin",
                result_.spin);
-    add("server-pid", "PID", with_server & ~verifying,
+    add("server-pid", "PID", with_one_server & ~verifying,
         "also report the server's CPU time and, where the kernel permits perf events, its cycles "
         "and instructions per delivered message",
         [this](auto text, auto option) {
@@ -302,6 +268,17 @@ class command_line {
         });
     add_switch("json", everywhere, "one JSON object instead of a table", result_.json);
     group_->add_options()("help,h", "this text");
+    close_group();
+  }
+
+  void add_comparison() {
+    open_group("compare");
+    add_number("rounds", comparing, "default 5; fewer than 3 rank no server", result_.rounds, 1U,
+               1000U);
+    add("loads", "NAMES", comparing, "some of mixed,request,payload,latency; default all",
+        [this](auto text, auto option) { result_.loads = read_load_groups(text, option); });
+    add("output", "DIRECTORY", comparing, "for the page and the data; default bench-DATE-TIME",
+        [this](auto text, auto) { result_.output = text; });
     close_group();
   }
 
@@ -320,41 +297,12 @@ class command_line {
   std::vector<std::pair<std::string, mode_set>> meaning_;
 };
 
-run_mode mode_named(std::string_view name) {
-  const auto* const known = std::ranges::find(modes, name, &decltype(modes)::value_type::first);
-  if (known != modes.end()) return known->second;
-  protocol::nearest_name nearest(name);
-  for (const auto& each : modes) nearest.consider(each.first);
-  refuse("mode", name,
-         "ticks, jobs, replies, quiet, verify, throughput, fanout, request, latency, idle or "
-         "jitter; see --help" +
-             nearest.hint());
-}
-
-void check_together(const options& result) {
-  if (result.mode == run_mode::latency && result.size_bytes < 16) {
-    throw start_error("--size: at least 16 in latency mode, which sends the time along");
-  }
-  if (result.count == 0 && result.duration == 0) throw start_error("--seconds: more than 0");
-  if (result.nic.empty() != result.ip.empty()) throw start_error("--nic and --ip go together");
-  if (result.tls && !result.nic.empty()) throw start_error("--tls is not for --nic");
-  if ((bit(result.mode) & mixing) != 0) {
-    if (result.subject.size() > mixed_traffic::prefix_bytes_max)
-      refuse("--subject", result.subject, "at most 31 bytes in this mode");
-    if (result.ahead > 100'000'000 / result.publishers)
-      refuse("--ahead", "", "at most 100M over all publishers in this mode");
-  }
-  if (!result.in_turn &&
-      result.subjects > std::min(std::max(result.publishers, 1U), result.subscribers)) {
-    throw start_error(
-        "--subjects: each needs a publisher and a subscriber; add them, or --in-turn");
-  }
-}
-
 }  // namespace
 
-std::string_view name_of(run_mode mode) {
-  return std::ranges::find(modes, mode, &decltype(modes)::value_type::second)->first;
+std::string options::run_tag() const {
+  std::string tag = "-";
+  for (unsigned shift = 0; shift < 24; shift += 4) tag += protocol::hex_digit_of(run_key >> shift);
+  return tag;
 }
 
 std::string help_text() {
@@ -376,6 +324,10 @@ std::optional<options> parse_options(int argument_count, char** arguments) {
   if (result.mode == run_mode::verify) result.subscribers = 16;
   if ((bit(result.mode) & mixing) != 0) result.publishers = 8;
   if (result.mode == run_mode::latency) result.spin = true;
+  if (result.mode == run_mode::compare) {
+    result.duration = 0;
+    result.warm_up = -1;
+  }
   if (!command_line(result).read({words.begin() + 1, words.end()})) return std::nullopt;
   check_together(result);
   return result;

@@ -23,7 +23,8 @@ enum class run_mode : std::uint8_t {
   jobs,
   replies,
   quiet,
-  verify
+  verify,
+  compare
 };
 
 struct server_address {
@@ -79,11 +80,29 @@ struct options {
   std::string nic;  // a port of our own instead of the kernel's sockets; empty: none
   std::string ip;   // our address on it, ADDRESS/LENGTH
 
-  std::optional<int> pin_cpu;
+  // Of compare, which chooses `duration` if that is 0, and `warm_up` if that is negative.
+  std::vector<std::string> compared_urls;
+  std::vector<std::string> loads;  // names of groups; empty: all
+  std::uint32_t rounds = 5;
+  std::string output;         // a directory; empty: a new one below the current directory
+  std::string shown_options;  // those of the command line, without secrets
+  // A run of latency keeps a window, so that too high a rate loses nothing, and ends on time.
+  bool may_saturate = false;
+
+  // Random for each run. It tells the run's messages and queue groups from those of other runs.
+  std::uint64_t run_key = 0;
+  bool has_plain_queues = false;  // whose names are the same in each run
+
+  std::uint32_t threads = 1;
+  std::optional<int> pin_cpu;  // of the first thread
   std::optional<int> server_pid;
   bool spin = false;
   bool json = false;
 
+  // Seven characters from `run_key`, for names and payloads.
+  [[nodiscard]] std::string run_tag() const;
+  // In a queue group that another copy of the tool shares, that copy would get our messages.
+  [[nodiscard]] std::string queue_suffix() const { return has_plain_queues ? "" : run_tag(); }
   [[nodiscard]] const server_address& server() const { return servers.front(); }
   [[nodiscard]] const server_address& publishers_server() const {
     return publish_to ? *publish_to : server();

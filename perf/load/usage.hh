@@ -11,6 +11,8 @@ inline constexpr std::string_view introduction =
 usage: wirebird-bench MODE [options]
 
 modes
+  compare      compare URL URL... measures running servers in alternating rounds for about three
+               minutes, prints a table, and writes a page with charts
   ticks        8 publishers -> 32 subscribers with wildcards and literals; subject, size and headers
                change with every message (5,000 subjects, 32 to 224 bytes, 2.3 deliveries each)
   jobs         the same subjects for eight queue groups, with a new reply subject each time
@@ -33,12 +35,15 @@ modes
 inline constexpr std::string_view conclusion = R"(
 Every subscriber checks every message: header, framing, and a sequence number per publisher. A
 message lost, duplicated, reordered or garbled, an -ERR or a closed connection is a FAULT.
-exit code: 0 all well, 1 a fault, 2 wrong usage or no server.
+A WARNING says that the figures are invalid: the generator was the limit or lacked CPU time, or
+another copy used the same --subject. Percentiles of too few samples appear only with --json.
+exit code: 0 all well, 1 a fault (compare: or a row not measured), 2 wrong usage or no server.
 
 units: rates are messages per second; bytes are payload bytes unless the key says wire; latencies
 are microseconds, upper edges of buckets at most 0.8 % wide; cpu_percent 100 is one whole CPU.
 
 examples
+  wirebird-bench compare old:4222 new:4222 --threads 4
   wirebird-bench ticks --churn 10k --server one,two,three --spread
   wirebird-bench quiet --publishers 32 --subscribers 32 --subjects 32 --size 16 --pin 1
   wirebird-bench verify --context staging --json

@@ -93,10 +93,30 @@ TEST(load_options, an_option_that_would_be_ignored_is_refused) {
             "--subscribers: has no meaning in mode request");
 }
 
+TEST(load_options, the_options_of_the_nats_tools_lead_to_ours) {
+  EXPECT_TRUE(refusal_of({"throughput", "--msgs", "5"}).ends_with("--count"));
+  EXPECT_TRUE(refusal_of({"ticks", "--duration=5s"}).ends_with("--seconds"));
+}
+
+TEST(load_options, a_comparison_shows_its_options_without_secrets) {
+  const auto given = parse({"compare", "a", "--password=sesame", "b", "--rounds", "3"});
+  EXPECT_EQ(given->compared_urls, (std::vector<std::string>{"a", "b"}));
+  EXPECT_EQ(given->shown_options, " --password REDACTED --rounds 3");
+  EXPECT_EQ(refusal_of({"compare", "a", "b", "--pasword=sesame"}).find("sesame"),
+            std::string::npos);
+  EXPECT_NE(refusal_of({"compare", "a", "b", "--loads", "mixed,"}), "accepted");
+  EXPECT_NE(refusal_of({"compare", "a", "b", "--server", "c"}), "accepted");
+}
+
+TEST(load_options, threads_are_for_sockets) {
+  EXPECT_EQ(refusal_of({"ticks", "--threads", "2", "--nic", "tap:a", "--ip", "10.0.0.1/8"}),
+            "--threads is for sockets, not for --nic");
+}
+
 TEST(load_options, nonsense_is_refused_with_its_name) {
   EXPECT_EQ(refusal_of({"through"}),
-            "mode through: ticks, jobs, replies, quiet, verify, throughput, fanout, request, "
-            "latency, idle or jitter; see --help");
+            "mode through: compare, ticks, jobs, replies, quiet, verify, throughput, fanout, "
+            "request, latency, idle or jitter; see --help");
   EXPECT_EQ(refusal_of({"throughput", "--size", "7"}), "--size 7: between 8 and 67108864");
   EXPECT_EQ(refusal_of({"throughput", "--subject", "a.*"}),
             "--subject a.*: a subject without blanks and wildcards is wanted");

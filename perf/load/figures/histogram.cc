@@ -28,6 +28,28 @@ void histogram::record(std::int64_t value_ns) {
   max_ns_ = std::max(max_ns_, value);
 }
 
+void histogram::merge(const histogram& other) {
+  for (std::size_t bucket = 0; bucket < bucket_count; ++bucket)
+    buckets_[bucket] += other.buckets_[bucket];
+  count_ += other.count_;
+  sum_ns_ += other.sum_ns_;
+  max_ns_ = std::max(max_ns_, other.max_ns_);
+}
+
+double histogram::mean_ns() const {
+  return count_ == 0 ? 0 : static_cast<double>(sum_ns_) / static_cast<double>(count_);
+}
+
+double histogram::deviation_ns() const {
+  double squares = 0;
+  for (std::size_t bucket = 0; bucket < bucket_count; ++bucket) {
+    if (buckets_[bucket] == 0) continue;
+    const double distance = static_cast<double>(std::min(upper_edge(bucket), max_ns_)) - mean_ns();
+    squares += distance * distance * static_cast<double>(buckets_[bucket]);
+  }
+  return count_ == 0 ? 0 : std::sqrt(squares / static_cast<double>(count_));
+}
+
 std::int64_t histogram::percentile_ns(double percent) const {
   if (count_ == 0) return 0;
   const auto wanted = static_cast<std::uint64_t>(

@@ -15,11 +15,16 @@ class histogram {
   // Negative durations (a clock that runs backwards) are recorded as 0.
   void record(std::int64_t value_ns);
   void clear() { *this = histogram(); }
+  // Afterwards, it is as if the other's values had been recorded here too.
+  void merge(const histogram& other);
 
   [[nodiscard]] std::uint64_t count() const { return count_; }
   [[nodiscard]] std::int64_t max_ns() const { return max_ns_; }
   // Sum of all recorded values, exact.
   [[nodiscard]] std::int64_t sum_ns() const { return sum_ns_; }
+  [[nodiscard]] double mean_ns() const;
+  // The standard deviation, from the edges of the buckets.
+  [[nodiscard]] double deviation_ns() const;
   // The smallest bucket edge that at least `percent` (0 to 100) of the values do not exceed, never
   // more than the maximum; 0 when nothing was recorded.
   [[nodiscard]] std::int64_t percentile_ns(double percent) const;

@@ -67,16 +67,32 @@ void report::add(std::string_view key, double number) {
   figures_.push_back({std::string(key), number});
 }
 
+void report::prepend_figures(const report& other) {
+  figures_.insert(figures_.begin(), other.figures_.begin(), other.figures_.end());
+}
+
+double report::number(std::string_view key) const {
+  const auto found = std::ranges::find(figures_, key, &figure::key);
+  if (found == figures_.end()) return 0;
+  if (const auto* whole = std::get_if<std::uint64_t>(&found->value))
+    return static_cast<double>(*whole);
+  const auto* real = std::get_if<double>(&found->value);
+  return real != nullptr ? *real : 0;
+}
+
 void report::print_text(std::ostream& out) const {
   std::size_t width = 0;
   for (const figure& entry : figures_) width = std::max(width, entry.key.size());
   for (const figure& entry : figures_) {
+    if (!entry.is_in_text) continue;
     const bool is_text = std::holds_alternative<std::string>(entry.value);
     const std::string value = for_people(entry.value);
     const std::size_t indent = is_text || value.size() >= 16 ? 0 : 16 - value.size();
     out << "  " << entry.key << std::string(width - entry.key.size() + 2 + indent, ' ') << value
         << '\n';
   }
+  for (const warning& each : warnings_)
+    out << "WARNING: this result is invalid: " << each.text << '\n';
   for (const std::string& text : faults_) out << "FAULT: " << text << '\n';
 }
 
@@ -85,7 +101,10 @@ void report::print_json(std::ostream& out) const {
   for (const figure& entry : figures_) {
     out << json_string(entry.key) << ": " << for_json(entry.value) << ", ";
   }
-  out << "\"faults\": [";
+  out << "\"warnings\": [";
+  for (std::size_t i = 0; i < warnings_.size(); ++i)
+    out << (i > 0 ? ", " : "") << json_string(warnings_[i].text);
+  out << "], \"faults\": [";
   for (std::size_t i = 0; i < faults_.size(); ++i)
     out << (i > 0 ? ", " : "") << json_string(faults_[i]);
   out << "]}\n";

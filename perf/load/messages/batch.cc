@@ -8,8 +8,8 @@
 namespace wirebird::load {
 
 batch::batch(std::string_view subject, std::string_view reply, std::size_t size,
-             std::uint64_t publisher, std::size_t frames)
-    : frames_(frames), publisher_(publisher) {
+             std::uint64_t publisher, std::size_t frames, std::uint64_t run_key)
+    : frames_(frames), publisher_(publisher), run_key_(run_key) {
   std::string frame = "PUB " + std::string(subject) + " ";
   digits_offset_ = frame.size() - 1;
   if (!reply.empty()) frame += std::string(reply) + " ";
@@ -37,7 +37,7 @@ void batch::stamp_next(std::size_t count) {
                     digits_);
   }
   for (std::size_t i = 0; i < count; ++i) {
-    const std::uint64_t word = stamp::encode(publisher_, sequence_ + i);
+    const std::uint64_t word = stamp::encode(publisher_, sequence_ + i) ^ run_key_;
     std::memcpy(payload(i), &word, sizeof word);
   }
   sequence_ += count;

@@ -16,6 +16,8 @@ static_assert(std::endian::native == std::endian::little, "payload numbers trave
 
 // The first payload bytes, little endian: bits 48-63 the publisher, bits 0-47 its sequence; in
 // latency mode then the time the message was due, in nanoseconds of the load tool's clock.
+// The first word travels XORed with the run's key, so that of another run decodes to a message that
+// was never sent.
 struct stamp {
   static constexpr unsigned sequence_bits = 48;
   static constexpr std::uint64_t sequence_mask = (std::uint64_t{1} << sequence_bits) - 1;
@@ -38,7 +40,7 @@ class batch {
  public:
   // `frames`: the most that one system call carries, at least 1.
   batch(std::string_view subject, std::string_view reply, std::size_t size, std::uint64_t publisher,
-        std::size_t frames);
+        std::size_t frames, std::uint64_t run_key);
 
   // The subject's last `digits` characters become the sequence number modulo `count`.
   // requires: nothing is stamped yet.
@@ -81,6 +83,7 @@ class batch {
   std::size_t begin_ = 0;
   std::size_t end_ = 0;
   std::uint64_t publisher_;
+  std::uint64_t run_key_;
   std::uint64_t sequence_ = 0;
 };
 

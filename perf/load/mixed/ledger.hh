@@ -17,17 +17,30 @@ namespace wirebird::load {
 class mixed_ledger {
  public:
   /// `window`: how many messages a publisher may be ahead of its oldest incomplete one.
-  mixed_ledger(mixed_traffic, std::size_t publishers, std::uint64_t window);
+  mixed_ledger(mixed_traffic, std::size_t publishers, std::uint64_t window,
+               std::uint64_t run_key = 0);
 
   [[nodiscard]] const mixed_traffic& traffic() const { return traffic_; }
 
   /// returns: the publisher's next write, until it has published `limit` messages; empty while its
-  /// window is closed. lifetime: until the next call.
-  [[nodiscard]] std::string_view publish(std::size_t publisher, std::uint64_t limit);
+  /// window is closed. `oldest_elsewhere`: the least oldest() of the other threads' ledgers.
+  /// lifetime: until the next call.
+  [[nodiscard]] std::string_view publish(std::size_t publisher, std::uint64_t limit,
+                                         std::uint64_t oldest_elsewhere = UINT64_MAX);
+  /// Another thread's ledger has published so many messages of this publisher.
+  void expect(std::size_t publisher, std::uint64_t count);
+  /// returns: the number of the publisher's first message that still lacks a delivery.
+  [[nodiscard]] std::uint64_t oldest(std::size_t publisher);
+  /// returns: whether a payload with these first eight bytes was published or expected.
+  [[nodiscard]] bool knows(std::uint64_t first_word) const;
   /// Checks the messages at the front of `bytes` and removes them. Stops at an incomplete message
   /// and at any other line. returns: false if the front is a message that was not sent like that.
   [[nodiscard]] bool check(std::size_t subscriber, std::string_view& bytes);
 
+  [[nodiscard]] std::uint64_t published_by(std::size_t publisher) const {
+    return sources_[publisher].next;
+  }
+  /// Without those of expect().
   [[nodiscard]] std::uint64_t published() const { return published_; }
   [[nodiscard]] std::uint64_t delivered() const { return delivered_; }
   [[nodiscard]] bool all_delivered() const { return delivered_ == due_; }
@@ -56,6 +69,7 @@ class mixed_ledger {
 
   mixed_traffic traffic_;
   std::uint64_t window_;
+  std::uint64_t run_key_;
   std::uint64_t ring_mask_;
   std::vector<source> sources_;
   std::vector<char> output_;

@@ -55,7 +55,8 @@ void add_token(Text& text, std::uint64_t stamp_word) {
 
 }  // namespace
 
-mixed_traffic::mixed_traffic(traffic_kind kind, std::string_view prefix)
+mixed_traffic::mixed_traffic(traffic_kind kind, std::string_view prefix,
+                             std::string_view queue_suffix)
     : kind_(kind),
       prefix_(kind == traffic_kind::replies ? "_INBOX." : prefix),
       letters_(random_letters(1, body_offsets + payload_bytes_max)) {
@@ -65,7 +66,16 @@ mixed_traffic::mixed_traffic(traffic_kind kind, std::string_view prefix)
   for (std::uint16_t sid = 0; subscriber_entry & each : subscribers_) each.last_sid = sid++;
   add_inboxes(prefix);
   if (kind == traffic_kind::ticks) add_ticks(std::string(prefix));
-  if (kind == traffic_kind::jobs) add_jobs(std::string(prefix));
+  if (kind == traffic_kind::jobs)
+    add_jobs(std::string(prefix), std::string("workers").append(queue_suffix));
+}
+
+void mixed_traffic::restrict_to(std::uint32_t mask) {
+  for (subject_entry& entry : subjects_) {
+    entry.deliveries = 0;
+    for (std::uint32_t rest = entry.receivers & mask; rest != 0; rest &= rest - 1)
+      entry.deliveries |= delivery_to(static_cast<std::size_t>(std::countr_zero(rest)));
+  }
 }
 
 void mixed_traffic::subscribe(std::size_t subscriber, const std::string& subject_and_queue,
@@ -96,11 +106,12 @@ void mixed_traffic::add_ticks(const std::string& prefix) {
   }
 }
 
-void mixed_traffic::add_jobs(const std::string& prefix) {
-  constexpr std::size_t members = subscribers / venue_count;
+void mixed_traffic::add_jobs(const std::string& prefix, const std::string& queue) {
+  constexpr std::size_t members = group_members;
+  static_assert(members * venue_count == subscribers);
   constexpr std::uint32_t first_group = (1U << members) - 1;
   for (std::size_t i = 0; i < subscribers; ++i)
-    subscribe(i, prefix + ".v" + std::to_string(i / members) + ".> workers", by_venue);
+    subscribe(i, (prefix + ".v" + std::to_string(i / members) + ".> ").append(queue), by_venue);
   for (std::size_t symbol = 0; symbol < symbol_count; ++symbol)
     subjects_.push_back({padded_text<24>(suffix_of(symbol)),
                          first_group << (venue_of(symbol) * members), 0, by_venue});

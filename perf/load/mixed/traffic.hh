@@ -22,6 +22,8 @@ enum class traffic_kind : std::uint8_t {
 class mixed_traffic {
  public:
   static constexpr std::size_t subscribers = 32;
+  /// So many consecutive subscribers of `jobs` form a queue group.
+  static constexpr std::size_t group_members = 4;
   static constexpr std::size_t prefix_bytes_max = 31;
   /// What a publisher writes at a time.
   static constexpr std::size_t write_bytes = 32'000;
@@ -47,7 +49,12 @@ class mixed_traffic {
   };
 
   /// `prefix`: the first token of the subjects. Runs with different prefixes share no subject.
-  mixed_traffic(traffic_kind, std::string_view prefix);
+  /// `queue_suffix` ends the name of each queue group.
+  mixed_traffic(traffic_kind, std::string_view prefix, std::string_view queue_suffix = {});
+
+  /// Leaves only the deliveries to these subscribers in each subject's set. `mask` has a bit for
+  /// each subscriber, and includes all members of a queue group or none.
+  void restrict_to(std::uint32_t mask);
 
   /// returns: the SUB lines of a subscriber.
   [[nodiscard]] const std::string& subscriptions(std::size_t subscriber) const {
@@ -80,7 +87,7 @@ class mixed_traffic {
 
   void subscribe(std::size_t subscriber, const std::string& subject_and_queue, delivery_set);
   void add_ticks(const std::string& prefix);
-  void add_jobs(const std::string& prefix);
+  void add_jobs(const std::string& prefix, const std::string& queue);
   void add_inboxes(std::string_view prefix);
   template <typename Text>
   void add_subject(Text&, const description&) const;

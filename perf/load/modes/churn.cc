@@ -45,9 +45,9 @@ bool churn::step(nanoseconds now) {
   return flush() && read();
 }
 
-void churn::add_to(report& out) const {
-  out.add("churned_subscriptions", next_);
-  if (!fault_.empty()) out.fault("the churning client: " + fault_);
+void churn::add_to(tally& result) const {
+  result.churned = next_;
+  if (!fault_.empty()) result.broken.push_back("the churning client: " + fault_);
 }
 
 bool churn::flush() {

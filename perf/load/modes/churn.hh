@@ -2,9 +2,9 @@
 // get no messages. One thread.
 #pragma once
 
-#include "perf/load/figures/report.hh"
 #include "perf/load/messages/message_reader.hh"
 #include "perf/load/options.hh"
+#include "perf/load/run/tally.hh"
 #include "perf/load/wire/connection.hh"
 
 #include <cstdint>
@@ -20,7 +20,7 @@ class churn {
 
   // Sends the pairs of SUB and UNSUB that are due. returns: false when the connection is lost.
   [[nodiscard]] bool step(nanoseconds now);
-  void add_to(report& out) const;
+  void add_to(tally& result) const;
 
  private:
   // Subscriptions that exist at once: each ends when so many later ones have begun.

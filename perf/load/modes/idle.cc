@@ -7,25 +7,26 @@ namespace wirebird::load {
 // Sends nothing, but answers: a server may ask whether its clients are alive.
 void run_idle(const options& settings, report& out) {
   usage_meter usage(settings.server_pid);
-  pubsub world(settings);
-  const auto rest_until = [&](nanoseconds end) {
-    for (nanoseconds now = now_ns(); now < end && !world.is_broken(); now = now_ns()) {
-      world.receive(end - now);
-    }
-  };
-  nanoseconds begin = now_ns();
-  rest_until(begin + settings.warm_up);
-  begin = now_ns();
-  usage.begin();
-  rest_until(begin + settings.duration);
-  usage.end();
-  const double seconds = seconds_of(now_ns() - begin);
+  const auto sum = run_on_threads(settings, 1, usage, [&](load_thread& thread) {
+    pubsub world(settings, thread);
+    const auto rest_for = [&](nanoseconds span) {
+      const nanoseconds end = now_ns() + span;
+      for (nanoseconds now = now_ns(); now < end && !world.is_broken(); now = now_ns()) {
+        world.receive(end - now);
+      }
+    };
+    rest_for(settings.warm_up);
+    thread.begin_measuring({});
+    rest_for(settings.duration);
+    thread.end_measuring({});
+    world.finish();
+  });
   out.add("publishers", std::uint64_t{settings.publishers});
   out.add("subscribers", std::uint64_t{settings.subscribers});
-  out.add("measured_seconds", seconds);
-  usage.add_to(out, seconds, 0);
-  out.add("delivered", world.delivered());
-  world.add_faults_to(out);
+  out.add("measured_seconds", sum->seconds);
+  usage.add_to(out, sum->seconds, 0);
+  out.add("delivered", sum->total.delivered);
+  add_message_faults(settings, *sum, out);
 }
 
 }  // namespace wirebird::load

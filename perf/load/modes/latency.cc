@@ -4,7 +4,7 @@
 #include "perf/load/modes/pubsub.hh"
 
 #include <algorithm>
-#include <memory>
+#include <optional>
 
 namespace wirebird::load {
 
@@ -21,62 +21,68 @@ schedule plan_of(const options& settings) {
   return plan;
 }
 
+void follow_schedule(const options& settings, load_thread& thread) {
+  pubsub world(settings, thread);
+  schedule plan = plan_of(settings);
+  plan.start = thread.meet();
+  const nanoseconds measured_from = plan.start + (settings.count != 0 ? 0 : settings.warm_up);
+  world.measure_latency(measured_from);
+  const auto ahead = settings.may_saturate ? std::optional(window_of(settings)) : std::nullopt;
+  const nanoseconds give_up =
+      plan.due(plan.messages) + (settings.may_saturate ? 0 : settings.drain);
+  const auto send_until = [&](nanoseconds end) {
+    for (nanoseconds now = 0;
+         now < end && !world.is_broken() && thread.board().published() < plan.messages;) {
+      now = now_ns();
+      world.publish_due(plan, now, ahead);
+      world.receive(0);
+    }
+  };
+  if (measured_from > plan.start) send_until(measured_from);
+  thread.result().lateness.clear();
+  thread.result().was_held_back = false;
+  thread.begin_measuring(world.counts());
+  send_until(give_up);
+  // The rate of a saturated server is what it has delivered while the load lasted.
+  if (settings.may_saturate) thread.end_measuring(world.counts());
+  // What still comes is late, not lost.
+  world.drain(settings.drain, 0);
+  if (!settings.may_saturate) thread.end_measuring(world.counts());
+  world.finish();
+}
+
 }  // namespace
 
 void run_latency(const options& settings, report& out) {
   usage_meter usage(settings.server_pid);
-  pubsub world(settings);
-  const auto latency = std::make_unique<histogram>();
-  const auto lateness = std::make_unique<histogram>();
-  schedule plan = plan_of(settings);
-  plan.start = now_ns();
-  const nanoseconds measured_from = plan.start + (settings.count != 0 ? 0 : settings.warm_up);
-  world.measure_latency(*latency, measured_from);
-
-  bool measuring = false;
-  std::uint64_t delivered_before = 0;
-  nanoseconds now = plan.start;
-  std::uint64_t delivered_so_far = 0;
-  nanoseconds give_up = plan.due(plan.messages) + settings.drain;
-  while (!world.is_broken() && now < give_up &&
-         (world.published() < plan.messages || !world.all_delivered())) {
-    if (!measuring && now >= measured_from) {
-      measuring = true;
-      usage.begin();
-      lateness->clear();
-      delivered_before = world.delivered();
-    }
-    world.publish_due(plan, now, *lateness);
-    world.receive(0);
-    now = now_ns();
-    // What still comes is late, not lost.
-    if (world.published() == plan.messages && world.delivered() != delivered_so_far) {
-      delivered_so_far = world.delivered();
-      give_up = std::max(give_up, now + settings.drain);
-    }
-  }
-  usage.end();
-
-  const double seconds = seconds_of(now - measured_from);
-  const std::uint64_t delivered = world.delivered() - delivered_before;
+  const auto sum = run_on_threads(settings, settings.publishers + settings.subscribers, usage,
+                                  [&](load_thread& thread) { follow_schedule(settings, thread); });
+  out.add("threads", std::uint64_t{sum->threads});
   out.add("publishers", std::uint64_t{settings.publishers});
   out.add("subscribers", std::uint64_t{settings.subscribers});
   out.add("size_bytes", std::uint64_t{settings.size_bytes});
   out.add("wanted_per_second", settings.rate);
-  out.add("measured_seconds", seconds);
-  if (seconds > 0) out.add("delivered_per_second", static_cast<double>(delivered) / seconds);
-  out.add("measured_messages", latency->count());
-  add_percentiles(out, "latency", *latency);
+  out.add("measured_seconds", sum->seconds);
+  if (sum->seconds > 0)
+    out.add("delivered_per_second", static_cast<double>(sum->measured.delivered) / sum->seconds);
+  out.add("measured_messages", sum->latency.count());
+  add_percentiles(out, "latency", sum->latency);
+  out.keep_latency(sum->latency);
   // What of it the load tool caused itself, because it got to send (or could send) too late.
-  add_percentiles(out, "sent_late", *lateness);
-  usage.add_to(out, seconds, delivered);
-  out.add("published", world.published());
-  out.add("delivered", world.delivered());
-  if (world.published() < plan.messages) {
-    out.fault(std::to_string(plan.messages - world.published()) +
-              " messages could not be sent: the server does not take this rate");
+  add_percentiles(out, "sent_late", sum->lateness);
+  usage.add_to(out, sum->seconds, sum->measured.delivered);
+  judge_open_loop(
+      sum->generator,
+      {sum->lateness.percentile_ns(50), sum->latency.percentile_ns(50), sum->was_held_back}, out);
+  out.add("published", sum->total.published);
+  out.add("delivered", sum->total.delivered);
+  const std::uint64_t unsent = plan_of(settings).messages - sum->total.published;
+  if (unsent > 0 && !settings.may_saturate && sum->broken.empty()) {
+    out.fault(std::to_string(unsent) + " messages could not be sent: " +
+              (sum->was_held_back ? "the server does not take" : "the generator cannot make") +
+              " this rate");
   }
-  world.add_faults_to(out);
+  add_message_faults(settings, *sum, out);
 }
 
 }  // namespace wirebird::load

@@ -1,5 +1,6 @@
 // The modes ticks, jobs and replies.
 #include "perf/load/figures/server_usage.hh"
+#include "perf/load/messages/frame.hh"
 #include "perf/load/mixed/ledger.hh"
 #include "perf/load/modes/churn.hh"
 #include "perf/load/modes/modes.hh"
@@ -9,6 +10,7 @@
 #include <algorithm>
 #include <limits>
 #include <optional>
+#include <vector>
 
 namespace wirebird::load {
 
@@ -24,19 +26,77 @@ traffic_kind kind_of(run_mode mode) {
   return mode == run_mode::replies ? traffic_kind::replies : traffic_kind::ticks;
 }
 
+/// So many consecutive subscribers stay on one thread, whose ledger accounts for their queue group.
+std::size_t subscribers_together(const options& settings) {
+  return settings.mode == run_mode::jobs ? mixed_traffic::group_members : 1;
+}
+
+std::vector<std::size_t> own_clients(const load_thread& thread, std::size_t count,
+                                     std::size_t together) {
+  std::vector<std::size_t> numbers;
+  for (std::size_t i = 0; i < count; ++i)
+    if (thread.owns(i / together)) numbers.push_back(i);
+  return numbers;
+}
+
+mixed_traffic traffic_for(const options& settings, const std::vector<std::size_t>& subscribers) {
+  mixed_traffic traffic(kind_of(settings.mode), settings.subject, settings.queue_suffix());
+  std::uint32_t mask = 0;
+  for (const std::size_t each : subscribers) mask |= 1U << each;
+  traffic.restrict_to(mask);
+  return traffic;
+}
+
+/// The clients of one thread. Its ledger covers all publishers, but only its own subscribers.
 class mixed_run {
  public:
-  explicit mixed_run(const options& settings)
+  mixed_run(const options& settings, load_thread& thread)
       : settings_(settings),
-        ledger_(mixed_traffic(kind_of(settings.mode), settings.subject), settings.publishers,
-                mixed_window(settings)),
+        thread_(thread),
+        board_(thread.board()),
+        subscribers_(
+            own_clients(thread, mixed_traffic::subscribers, subscribers_together(settings))),
+        publishers_(own_clients(thread, settings.publishers, 1)),
+        ledger_(traffic_for(settings, subscribers_), settings.publishers, mixed_window(settings),
+                settings.run_key),
         clients_([this](std::size_t client, std::string_view& input) { check(client, input); }) {
     connect();
-    if (settings.churn > 0) churn_.emplace(settings);
-    moved_at_ = now_ns();
+    if (settings.churn > 0 && thread.index() == 0) churn_.emplace(settings);
   }
 
-  [[nodiscard]] const mixed_ledger& ledger() const { return ledger_; }
+  void run() {
+    thread_.meet();
+    watch_.emplace(settings_.drain);
+    if (settings_.count == 0) publish_for(settings_.warm_up);
+    thread_.begin_measuring(counts());
+    if (settings_.count == 0)
+      publish_for(settings_.duration);
+    else
+      complete((settings_.count + settings_.publishers - 1) / settings_.publishers);
+    thread_.end_measuring(counts());
+    finish();
+  }
+
+ private:
+  [[nodiscard]] message_counts counts() const { return {ledger_.published(), ledger_.delivered()}; }
+
+  void connect() {
+    allow_connections(mixed_traffic::subscribers + settings_.publishers);
+    std::vector<server_address> readers = settings_.servers;
+    if (!settings_.spread) readers.resize(1);
+    std::vector<server_address> writers = readers;
+    if (settings_.publish_to) writers.assign(1, *settings_.publish_to);
+    for (const std::size_t i : subscribers_)
+      clients_.add(readers[i % readers.size()], ledger_.traffic().subscriptions(i),
+                   settings_.login);
+    thread_.meet();
+    for (const server_address& from : writers)
+      for (const server_address& to : readers)
+        if (from != to && thread_.index() == 0) wait_for_route(settings_, from, to);
+    for (const std::size_t i : publishers_)
+      clients_.add(writers[i % writers.size()], "", settings_.publisher_login);
+    clients_.watch();
+  }
 
   void publish_for(nanoseconds span) {
     const nanoseconds end = now_ns() + span;
@@ -45,103 +105,105 @@ class mixed_run {
   }
   /// Until each publisher has sent at least `each` messages, and all are delivered.
   void complete(std::uint64_t each) {
-    while ((ledger_.published() < each * settings_.publishers || !ledger_.all_delivered()) &&
-           step(each)) {
+    const auto is_complete = [&] {
+      if (board_.published() < each * settings_.publishers) return false;
+      expect_from_other_threads();
+      return ledger_.all_delivered();
+    };
+    while (!is_complete() && step(each)) {
     }
   }
-  void finish(report& out) {
+  void finish() {
+    const auto serve = [this] { static_cast<void>(step(0)); };
+    thread_.meet(serve);
     complete(0);
-    if (ledger_.all_delivered()) clients_.finish(settings_.drain);
-    out.add("published", ledger_.published());
-    out.add("delivered", ledger_.delivered());
-    if (churn_) churn_->add_to(out);
-    if (clients_.has_failed()) out.fault(clients_.fault());
-    add_message_faults(out, ledger_.faults(), garbled_);
+    thread_.meet(serve);
+    if (ledger_.all_delivered() && !thread_.is_stopped()) clients_.finish(settings_.drain);
+    tally& result = thread_.result();
+    result.total = counts();
+    result.sequence = ledger_.faults();
+    if (churn_) churn_->add_to(result);
+    if (clients_.has_failed()) result.broken.push_back(clients_.fault());
   }
 
- private:
-  static constexpr std::size_t first_publisher = mixed_traffic::subscribers;
-
-  void connect() {
-    allow_connections(first_publisher + settings_.publishers);
-    std::vector<server_address> readers = settings_.servers;
-    if (!settings_.spread) readers.resize(1);
-    std::vector<server_address> writers = readers;
-    if (settings_.publish_to) writers.assign(1, *settings_.publish_to);
-    for (std::size_t i = 0; i < first_publisher; ++i)
-      clients_.add(readers[i % readers.size()], ledger_.traffic().subscriptions(i),
-                   settings_.login);
-    for (const server_address& from : writers)
-      for (const server_address& to : readers)
-        if (from != to) wait_for_route(settings_, from, to);
-    for (std::size_t i = 0; i < settings_.publishers; ++i)
-      clients_.add(writers[i % writers.size()], "", settings_.publisher_login);
-    clients_.watch();
+  void expect_from_other_threads() {
+    for (std::size_t i = 0; thread_.count() > 1 && i < settings_.publishers; ++i)
+      if (!thread_.owns(i)) ledger_.expect(i, board_.published_by(i));
   }
 
   void check(std::size_t client, std::string_view& input) {
-    if (client < first_publisher ? ledger_.check(client, input)
-                                 : !input.starts_with('M') && !input.starts_with('H'))
-      return;
-    ++garbled_;
-    clients_.fail(client, "a wrong message: " + excerpt_of(input));
+    expect_from_other_threads();
+    while (client < subscribers_.size() ? !ledger_.check(subscribers_[client], input)
+                                        : input.starts_with('M') || input.starts_with('H')) {
+      const std::optional<message_frame> frame = frame_at(input);
+      if (frame && frame->size == 0) return;
+      if (!frame || frame->payload.size() < sizeof(std::uint64_t) ||
+          ledger_.knows(stamp::read<std::uint64_t>(frame->payload.data()))) {
+        ++thread_.result().garbled;
+        return clients_.fail(client, "a wrong message: " + excerpt_of(input));
+      }
+      input.remove_prefix(frame->size);
+      ++thread_.result().foreign;
+    }
   }
 
   /// returns: whether it makes sense to go on.
   bool step(std::uint64_t limit) {
     const std::uint64_t published = ledger_.published();
-    const std::uint64_t delivered = ledger_.delivered();
     // Several writes for each read make the reads larger, and so the generator cheaper.
     constexpr std::size_t writes = 4;
-    for (std::size_t turn = 0; turn < writes * settings_.publishers; ++turn) {
-      const std::size_t i = turn % settings_.publishers;
-      if (clients_.is_sending(first_publisher + i)) continue;
-      const std::string_view text = ledger_.publish(i, limit);
-      if (!text.empty()) clients_.send(first_publisher + i, text);
+    for (std::size_t turn = 0; turn < writes * publishers_.size(); ++turn) {
+      const std::size_t client = subscribers_.size() + turn % publishers_.size();
+      const std::size_t i = publishers_[turn % publishers_.size()];
+      if (clients_.is_sending(client)) continue;
+      const std::string_view text =
+          ledger_.publish(i, limit, board_.received_by_others(thread_.index(), i));
+      if (text.empty()) continue;
+      board_.set_published(i, ledger_.published_by(i));
+      clients_.send(client, text);
     }
-    const bool has_published = ledger_.published() != published;
-    clients_.poll(!has_published && !settings_.spin);
+    const bool may_wait = ledger_.published() == published && !settings_.spin;
+    clients_.poll(may_wait ? thread_.patience(client_set::usual_patience) : 0);
+    expect_from_other_threads();
+    board_.set_delivered(thread_.index(), ledger_.delivered());
+    for (std::size_t i = 0; thread_.count() > 1 && i < settings_.publishers; ++i)
+      board_.set_received(thread_.index(), i, ledger_.oldest(i));
     const nanoseconds now = now_ns();
-    if (has_published || ledger_.delivered() != delivered) moved_at_ = now;
-    if (churn_ && !churn_->step(now)) return false;
-    return !clients_.has_failed() && now - moved_at_ < settings_.drain;
+    if (clients_.has_failed() || (churn_ && !churn_->step(now))) thread_.stop_all();
+    return !thread_.is_stopped() && watch_->is_moving(board_.movement(), now);
   }
 
   const options& settings_;
+  load_thread& thread_;
+  progress_board& board_;
+  std::vector<std::size_t> subscribers_;  ///< the numbers of the first clients
+  std::vector<std::size_t> publishers_;   ///< and of the rest
   mixed_ledger ledger_;
   client_set clients_;
   std::optional<churn> churn_;
-  std::uint64_t garbled_ = 0;
-  nanoseconds moved_at_ = 0;
+  std::optional<stall_watch> watch_;
 };
 
 }  // namespace
 
 void run_mixed(const options& settings, report& out) {
   usage_meter usage(settings.server_pid);
-  mixed_run run(settings);
-  if (settings.count == 0) run.publish_for(settings.warm_up);
-  usage.begin();
-  const nanoseconds begin = now_ns();
-  const std::uint64_t published_before = run.ledger().published();
-  const std::uint64_t delivered_before = run.ledger().delivered();
-  if (settings.count == 0)
-    run.publish_for(settings.duration);
-  else
-    run.complete((settings.count + settings.publishers - 1) / settings.publishers);
-  usage.end();
-  const double seconds = seconds_of(now_ns() - begin);
-  const std::uint64_t published = run.ledger().published() - published_before;
-  const std::uint64_t delivered = run.ledger().delivered() - delivered_before;
-
+  const std::size_t clients = std::max<std::size_t>(
+      settings.publishers, mixed_traffic::subscribers / subscribers_together(settings));
+  const auto sum = run_on_threads(settings, clients, usage,
+                                  [&](load_thread& thread) { mixed_run(settings, thread).run(); });
+  out.add("threads", std::uint64_t{sum->threads});
   out.add("publishers", std::uint64_t{settings.publishers});
   out.add("subscribers", std::uint64_t{mixed_traffic::subscribers});
   out.add("ahead_messages", mixed_window(settings));
-  out.add("measured_seconds", seconds);
-  out.add("published_per_second", static_cast<double>(published) / seconds);
-  out.add("delivered_per_second", static_cast<double>(delivered) / seconds);
-  usage.add_to(out, seconds, delivered);
-  run.finish(out);
+  out.add("measured_seconds", sum->seconds);
+  out.add("published_per_second", static_cast<double>(sum->measured.published) / sum->seconds);
+  out.add("delivered_per_second", static_cast<double>(sum->measured.delivered) / sum->seconds);
+  usage.add_to(out, sum->seconds, sum->measured.delivered);
+  judge_closed_loop(sum->generator, out);
+  out.add("published", sum->total.published);
+  out.add("delivered", sum->total.delivered);
+  add_message_faults(settings, *sum, out);
 }
 
 }  // namespace wirebird::load

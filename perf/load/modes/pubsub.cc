@@ -49,7 +49,10 @@ void wait_for_route(const options& settings, const server_address& from, const s
   reader.set_up("SUB " + subject + " 1\r\n", settings.login);
   connection writer(from.host, from.port);
   writer.set_up("", settings.login);
-  const std::string message = "PUB " + subject + " 0\r\n\r\n";
+  // The message of another copy of the tool would prove nothing.
+  const std::string tag = settings.run_tag();
+  const std::string message =
+      "PUB " + subject + " " + std::to_string(tag.size()) + "\r\n" + tag + "\r\n";
   constexpr nanoseconds patience = 10 * nanoseconds_per_second;
   constexpr timespec pause{.tv_sec = 0, .tv_nsec = 1'000'000};
   std::array<char, 1024> answer{};
@@ -57,7 +60,8 @@ void wait_for_route(const options& settings, const server_address& from, const s
     static_cast<void>(the_wire().send(writer.number(), message));
     the_wire().advance();
     const ssize_t count = the_wire().receive(reader.number(), answer);
-    if (count > 0 && answer[0] == 'M') return;
+    const std::string_view text(answer.data(), count > 0 ? static_cast<std::size_t>(count) : 0);
+    if (text.find(tag) != text.npos) return;
   }
   throw start_error("no message comes over a route from the server that publishers connect to");
 }
@@ -76,7 +80,8 @@ struct pubsub::listener {
 
   // The header is the expected one, but for the digits of a subject that varies.
   void on_expected(const char* head) {
-    const auto word = stamp::read<std::uint64_t>(head);
+    const auto word = stamp::read<std::uint64_t>(head) ^ owner.run_key_;
+    if (is_foreign(word)) return;
     const subjects& names = owner.subjects_;
     if (names.in_turn() && subjects::read(head - owner.digits_before_payload_, names.digits()) !=
                                stamp::sequence_of(word) % names.count()) {
@@ -87,11 +92,15 @@ struct pubsub::listener {
   }
   // What the reader did not recognise: a payload that came in pieces, or nonsense.
   void on_message(const message& arrived) {
+    std::uint64_t word = 0;
+    if (arrived.size >= sizeof word) {
+      word = stamp::read<std::uint64_t>(arrived.head) ^ owner.run_key_;
+      if (is_foreign(word)) return;
+    }
     if (arrived.size != owner.size_ || !arrived.reply.empty()) {
       ++owner.garbled_;
       return;
     }
-    const auto word = stamp::read<std::uint64_t>(arrived.head);
     const subjects& names = owner.subjects_;
     const std::uint64_t number =
         names.in_turn() ? stamp::sequence_of(word) : stamp::publisher_of(word);
@@ -104,9 +113,19 @@ struct pubsub::listener {
   void on_ping() { ping = true; }
 
  private:
+  // Counts a message that this run has not sent. The usual one needs no look at the board.
+  bool is_foreign(std::uint64_t word) {
+    const std::uint64_t from = stamp::publisher_of(word);
+    const std::uint64_t sequence = stamp::sequence_of(word);
+    if (from < owner.publisher_count_ && ((checks != nullptr && sequence == checks[from].next()) ||
+                                          sequence < owner.board_.published_by(from)))
+      return false;
+    ++owner.foreign_;
+    return true;
+  }
   void accept(std::uint64_t word, const char* head) {
     const std::uint64_t from = stamp::publisher_of(word);
-    if (from >= owner.publishers_.size() || checks == nullptr) {
+    if (checks == nullptr) {
       ++owner.garbled_;
       return;
     }
@@ -119,11 +138,12 @@ struct pubsub::listener {
   }
 };
 
-pubsub::publisher::publisher(const options& settings, const subjects& names, std::uint64_t number)
-    : link(settings.publishers_server().host, settings.publishers_server().port),
+pubsub::publisher::publisher(const options& settings, const subjects& names, std::size_t index)
+    : number(index),
+      link(settings.publishers_server().host, settings.publishers_server().port),
       frames(
           settings.publisher_subject + names.of_publisher(number).substr(settings.subject.size()),
-          "", settings.size_bytes, number, frames_per_batch(settings)) {
+          "", settings.size_bytes, number, frames_per_batch(settings), settings.run_key) {
   if (names.in_turn()) frames.vary_subject(names.digits(), names.count());
   link.set_up("", settings.publisher_login);
 }
@@ -132,55 +152,73 @@ pubsub::subscriber::subscriber(const options& settings, const subjects& names, s
     : link(settings.server().host, settings.server().port), checks(settings.publishers) {
   reader.expect(names.of_publisher(number), "1", settings.size_bytes,
                 names.in_turn() ? names.digits() : 0);
-  const std::string queue = settings.in_groups ? " q" + std::to_string(number) : "";
+  const std::string queue =
+      settings.in_groups ? " q" + std::to_string(number) + settings.queue_suffix() : "";
   link.set_up("SUB " + names.of_subscriber(number) + queue + " 1\r\n", settings.login);
 }
 
-pubsub::pubsub(const options& settings)
-    : subjects_(settings),
+pubsub::pubsub(const options& settings, load_thread& thread)
+    : thread_(thread),
+      board_(thread.board()),
+      publisher_count_(settings.publishers),
+      run_key_(settings.run_key),
+      subjects_(settings),
       size_(settings.size_bytes),
       digits_before_payload_(subjects_.digits() +
                              (" 1 " + std::to_string(settings.size_bytes) + "\r\n").size()),
-      scratch_(scratch_bytes) {
+      scratch_(scratch_bytes),
+      by_subject_(subjects_.in_turn() ? 1 : subjects_.count()) {
   allow_connections(std::uint64_t{settings.publishers} + settings.subscribers);
-  for (std::uint32_t i = 0; i < settings.subscribers; ++i) {
+  for (std::size_t i = 0; i < settings.subscribers; ++i) {
+    if (!thread.owns(i)) continue;
     subscriber& added = subscribers_.emplace_back(settings, subjects_, i);
-    the_wire().add(added.link.number(), EPOLLIN, settings.publishers + i);
+    by_subject_[i % by_subject_.size()].push_back(&added);
+    the_wire().add(added.link.number(), EPOLLIN, subscribers_.size() - 1);
   }
-  if (settings.publish_to) wait_for_route(settings, *settings.publish_to, settings.server());
-  for (std::uint32_t i = 0; i < settings.publishers; ++i) {
+  thread.meet();
+  if (settings.publish_to && thread.index() == 0)
+    wait_for_route(settings, *settings.publish_to, settings.server());
+  for (std::size_t i = 0; i < settings.publishers; ++i) {
+    if (!thread.owns(settings.subscribers + i)) continue;
     publisher& added = publishers_.emplace_back(settings, subjects_, i);
-    the_wire().add(added.link.number(), EPOLLIN | EPOLLOUT | EPOLLET, i);
+    the_wire().add(added.link.number(), EPOLLIN | EPOLLOUT | EPOLLET,
+                   subscribers_.size() + publishers_.size() - 1);
   }
+  share_progress();
 }
 
-template <typename Visitor>
-void pubsub::for_each_check(std::size_t from, Visitor&& visit) const {
-  const std::size_t step = subjects_.in_turn() ? 1 : subjects_.count();
-  for (std::size_t i = from % step; i < subscribers_.size(); i += step) {
-    visit(subscribers_[i].checks[from]);
-  }
+std::uint64_t pubsub::received_here(std::size_t from) const {
+  std::uint64_t least = std::numeric_limits<std::uint64_t>::max();
+  for (const subscriber* each : receivers_of(from))
+    least = std::min(least, each->checks[from].next());
+  return least;
 }
 
-std::uint64_t pubsub::window_left(publisher& from, std::size_t number, std::uint64_t ahead) const {
+void pubsub::share_progress() {
+  board_.set_delivered(thread_.index(), delivered_);
+  for (std::size_t from = 0; thread_.count() > 1 && from < publisher_count_; ++from)
+    board_.set_received(thread_.index(), from, received_here(from));
+}
+
+std::uint64_t pubsub::window_left(publisher& from, std::uint64_t ahead) const {
   const auto left = [&] {
     const std::uint64_t stamped = from.frames.stamped();
     return ahead - std::min(ahead, stamped - std::min(from.slowest, stamped));
   };
   // Asking a thousand subscribers is worth it only when the last answer is used up.
   if (left() < from.frames.frames_max()) {
-    from.slowest = std::numeric_limits<std::uint64_t>::max();
-    for_each_check(number, [&](const sequence_check& check) {
-      from.slowest = std::min(from.slowest, check.next());
-    });
+    from.slowest = std::min(received_here(from.number),
+                            board_.received_by_others(thread_.index(), from.number));
   }
   return left();
 }
 
 void pubsub::send(publisher& from) {
+  board_.set_published(from.number, from.frames.stamped());
   const batch::send_outcome outcome = from.frames.send(from.link.number());
   if (outcome == batch::send_outcome::some) {
     from.writable = false;
+    thread_.result().was_held_back = true;
   } else if (outcome == batch::send_outcome::failed) {
     // What the server said before it closed is the better explanation.
     read_publisher(from);
@@ -193,15 +231,14 @@ void pubsub::send(publisher& from) {
 
 bool pubsub::publish(std::uint64_t ahead, std::uint64_t limit) {
   bool can_go_on = false;
-  for (std::size_t i = 0; i < publishers_.size(); ++i) {
-    publisher& each = publishers_[i];
+  for (publisher& each : publishers_) {
     if (!each.writable) continue;
     if (each.frames.is_empty()) {
       const std::uint64_t wanted = limit - std::min(limit, each.frames.stamped());
       if (wanted == 0) continue;
       // Near the end of the window, wait for half a batch: tiny batches would cost the server
       // more than the window is meant to.
-      const std::uint64_t left = window_left(each, i, ahead);
+      const std::uint64_t left = window_left(each, ahead);
       const std::uint64_t worthwhile = std::min(
           wanted,
           std::max<std::uint64_t>(std::min<std::uint64_t>(each.frames.frames_max(), ahead) / 2, 1));
@@ -216,20 +253,25 @@ bool pubsub::publish(std::uint64_t ahead, std::uint64_t limit) {
   return can_go_on;
 }
 
-void pubsub::publish_due(const schedule& plan, nanoseconds now, histogram& lateness) {
+void pubsub::publish_due(const schedule& plan, nanoseconds now,
+                         std::optional<std::uint64_t> ahead) {
   const std::uint64_t due = plan.due_by(now);
-  const std::uint64_t stride = publishers_.size();
-  for (std::uint64_t i = 0; i < stride; ++i) {
-    publisher& each = publishers_[i];
+  const std::uint64_t stride = publisher_count_;
+  for (publisher& each : publishers_) {
+    const std::uint64_t i = each.number;
     if (!each.writable) continue;
     if (each.frames.is_empty()) {
       const std::uint64_t own_due = due > i ? (due - i + stride - 1) / stride : 0;
       const std::uint64_t late = own_due - std::min(own_due, each.frames.stamped());
       if (late == 0) continue;
       const auto count = std::min<std::uint64_t>(late, each.frames.frames_max());
+      if (ahead && window_left(each, *ahead) < count) {
+        thread_.result().was_held_back = true;
+        continue;
+      }
       each.frames.stamp_next(static_cast<std::size_t>(count), [&](std::uint64_t sequence) {
         const nanoseconds time = plan.due(sequence * stride + i);
-        lateness.record(now - time);
+        thread_.result().lateness.record(now - time);
         return time;
       });
     }
@@ -238,17 +280,19 @@ void pubsub::publish_due(const schedule& plan, nanoseconds now, histogram& laten
 }
 
 void pubsub::receive(nanoseconds patience) {
-  for (const epoll_event& event : the_wire().wait(patience)) {
+  const std::uint64_t before = delivered_;
+  for (const epoll_event& event : the_wire().wait(thread_.patience(patience))) {
     const std::size_t index = event.data.u64;
-    if (index >= publishers_.size()) {
-      read_subscriber(subscribers_[index - publishers_.size()]);
+    if (index < subscribers_.size()) {
+      read_subscriber(subscribers_[index]);
       if (interleaved_) interleaved_();
       continue;
     }
-    publisher& from = publishers_[index];
+    publisher& from = publishers_[index - subscribers_.size()];
     if ((event.events & EPOLLOUT) != 0) from.writable = true;
     if ((event.events & (EPOLLIN | EPOLLHUP | EPOLLERR)) != 0) read_publisher(from);
   }
+  if (delivered_ != before) share_progress();
 }
 
 void pubsub::read_publisher(publisher& from) {
@@ -274,76 +318,59 @@ void pubsub::read_subscriber(subscriber& from) {
 }
 
 void pubsub::note_broken(const std::string& which, const std::string& why) {
-  if (broken_.empty()) broken_ = which + ": " + why;
+  if (thread_.result().broken.empty()) thread_.result().broken.push_back(which + ": " + why);
+  thread_.stop_all();
 }
 
-void pubsub::measure_latency(histogram& latency, nanoseconds from) {
-  latency_ = &latency;
+void pubsub::measure_latency(nanoseconds from) {
+  latency_ = &thread_.result().latency;
   latency_from_ = from;
 }
 
-std::uint64_t pubsub::published() const {
-  std::uint64_t sum = 0;
-  for (const publisher& each : publishers_) sum += each.frames.stamped();
+message_counts pubsub::counts() const {
+  message_counts sum{0, delivered_};
+  for (const publisher& each : publishers_) sum.published += each.frames.stamped();
   return sum;
 }
 
-std::uint64_t pubsub::published_by_slowest() const {
-  std::uint64_t least = published();
-  for (const publisher& each : publishers_) least = std::min(least, each.frames.stamped());
-  return least;
-}
-
-bool pubsub::all_sent() const {
-  return std::all_of(publishers_.begin(), publishers_.end(),
-                     [](const publisher& each) { return each.frames.is_empty(); });
-}
-
 bool pubsub::all_delivered() const {
-  if (!all_sent()) return false;
-  const std::size_t step = subjects_.in_turn() ? 1 : subjects_.count();
+  for (const publisher& each : publishers_)
+    if (!each.frames.is_empty()) return false;
   std::uint64_t due = 0;
-  for (std::size_t i = 0; i < publishers_.size(); ++i) {
-    const std::size_t receivers = (subscribers_.size() - i % step + step - 1) / step;
-    due += publishers_[i].frames.stamped() * receivers;
-  }
+  for (std::size_t from = 0; from < publisher_count_; ++from)
+    due += board_.published_by(from) * receivers_of(from).size();
   return delivered_ >= due;
 }
 
 std::uint64_t pubsub::spread() const {
   std::uint64_t widest = 0;
-  for (std::size_t i = 0; i < publishers_.size(); ++i) {
-    std::uint64_t least = std::numeric_limits<std::uint64_t>::max();
-    std::uint64_t most = 0;
-    for_each_check(i, [&](const sequence_check& check) {
-      least = std::min(least, check.next());
-      most = std::max(most, check.next());
-    });
-    widest = std::max(widest, most - least);
+  for (std::size_t from = 0; from < publisher_count_; ++from) {
+    const std::uint64_t least =
+        std::min(received_here(from), board_.received_by_others(thread_.index(), from));
+    for (const subscriber* each : receivers_of(from))
+      widest = std::max(widest, each->checks[from].next() - least);
   }
   return widest;
 }
 
-void pubsub::add_faults_to(report& out) const {
-  sequence_faults sum;
-  for (std::size_t i = 0; i < publishers_.size(); ++i) {
-    for_each_check(i, [&](const sequence_check& check) {
-      sum += check.faults(publishers_[i].frames.stamped());
-    });
-  }
-  if (!broken_.empty()) out.fault(broken_);
-  add_message_faults(out, sum, garbled_);
+void pubsub::drain(nanoseconds timeout, nanoseconds patience) {
+  const auto step = [&] { receive(publish(0, 0) ? 0 : patience); };
+  thread_.meet(step);
+  stall_watch watch(timeout);
+  while (!all_delivered() && !is_broken() && watch.is_moving(board_.movement(), now_ns())) step();
 }
 
-void add_message_faults(report& out, const sequence_faults& sum, std::uint64_t garbled) {
-  out.add("lost", sum.lost);
-  out.add("duplicated", sum.duplicated);
-  out.add("reordered", sum.reordered);
-  out.add("garbled", garbled);
-  if (sum.lost > 0) out.fault(std::to_string(sum.lost) + " messages lost");
-  if (sum.duplicated > 0) out.fault(std::to_string(sum.duplicated) + " messages duplicated");
-  if (sum.reordered > 0) out.fault(std::to_string(sum.reordered) + " messages out of order");
-  if (garbled > 0) out.fault(std::to_string(garbled) + " messages that were not sent like that");
+void pubsub::finish() {
+  thread_.meet([this] { receive(nanoseconds_per_second); });
+  tally& result = thread_.result();
+  result.total = counts();
+  result.garbled = garbled_;
+  result.foreign += foreign_;
+  for (const publisher& each : publishers_)
+    result.published_by_slowest = std::min(result.published_by_slowest, each.frames.stamped());
+  for (std::size_t from = 0; from < publisher_count_; ++from)
+    for (const subscriber* each : receivers_of(from))
+      result.sequence += each->checks[from].faults(board_.published_by(from));
 }
 
 }  // namespace wirebird::load

@@ -2,13 +2,15 @@
 #include "dataplane/base/random.hh"
 #include "perf/load/figures/percentiles.hh"
 #include "perf/load/figures/server_usage.hh"
+#include "perf/load/messages/frame.hh"
 #include "perf/load/modes/modes.hh"
 #include "perf/load/modes/pubsub.hh"
 #include "perf/load/wire/client_set.hh"
 #include "perf/load/wire/wire.hh"
 
+#include <algorithm>
 #include <limits>
-#include <memory>
+#include <optional>
 
 namespace wirebird::load {
 
@@ -18,8 +20,10 @@ namespace {
 /// workers, the message therefore crosses a lane.
 class quiet_client {
  public:
-  explicit quiet_client(const options& settings)
-      : subject_(settings.subject + ".quiet.client"),
+  quiet_client(const options& settings, tally& result)
+      : result_(result),
+        subject_(settings.subject + ".quiet.client"),
+        tag_(settings.run_tag()),
         timeout_(settings.drain),
         ends_([this](std::size_t end, std::string_view& input) { check(end, input); }) {
     ends_.add(settings.server(), "SUB " + subject_ + " 1\r\n", settings.login);
@@ -31,7 +35,7 @@ class quiet_client {
     if (is_waiting()) return receive();
     if (now_ns() < due_) return;
     ends_.read(sender);
-    const std::string payload = std::to_string(++sent_);
+    const std::string payload = tag_ + std::to_string(++sent_);
     const std::string rest = std::to_string(payload.size()) + "\r\n" + payload + "\r\n";
     expected_ = "MSG " + subject_ + " 1 " + rest;
     sent_at_ = now_ns();
@@ -40,7 +44,6 @@ class quiet_client {
   }
 
   [[nodiscard]] bool is_waiting() const { return !expected_.empty() && !ends_.has_failed(); }
-  [[nodiscard]] histogram& round_trips() { return *round_trips_; }
   [[nodiscard]] const client_set& ends() const { return ends_; }
 
  private:
@@ -60,22 +63,29 @@ class quiet_client {
   }
   void check(std::size_t end, std::string_view& input) {
     while (input.starts_with('M') || input.starts_with('H')) {
-      if (input.size() < expected_.size()) return;
-      if (end != receiver || expected_.empty() || !input.starts_with(expected_))
-        return ends_.fail(end, "a wrong message: " + excerpt_of(input));
+      if (end != receiver || expected_.empty() || !input.starts_with(expected_)) {
+        const std::optional<message_frame> frame = frame_at(input);
+        if (frame && frame->size == 0) return;
+        if (!frame || frame->payload.starts_with(tag_))
+          return ends_.fail(end, "a wrong message: " + excerpt_of(input));
+        input.remove_prefix(frame->size);
+        ++result_.foreign;
+        continue;
+      }
       input.remove_prefix(expected_.size());
       expected_.clear();
       const nanoseconds now = now_ns();
-      round_trips_->record(now - sent_at_);
+      result_.latency.record(now - sent_at_);
       // A fixed pause could fall into step with the server's iterations.
       due_ = now + pause_min + static_cast<nanoseconds>(dice_.below(pause_min));
     }
   }
 
+  tally& result_;
   std::string subject_;
+  std::string tag_;
   nanoseconds timeout_;
   client_set ends_;
-  std::unique_ptr<histogram> round_trips_ = std::make_unique<histogram>();
   random dice_{1};
   std::string expected_;  ///< empty: no message is under way
   std::uint64_t sent_ = 0;
@@ -83,63 +93,68 @@ class quiet_client {
   nanoseconds due_ = 0;
 };
 
-void drain_busy_clients(pubsub& busy, nanoseconds timeout) {
-  nanoseconds moved_at = now_ns();
-  while (!busy.all_delivered() && !busy.is_broken() && now_ns() - moved_at < timeout) {
-    const std::uint64_t before = busy.delivered();
-    busy.receive(busy.publish(0, 0) ? 0 : nanoseconds_per_second / 1000);
-    if (busy.delivered() != before) moved_at = now_ns();
-  }
+/// The quiet client comes last, so it has a thread to itself if there are enough.
+void probe_beside_load(const options& settings, load_thread& thread) {
+  pubsub busy(settings, thread);
+  std::optional<quiet_client> quiet;
+  if (thread.owns(settings.publishers + settings.subscribers))
+    quiet.emplace(settings, thread.result());
+  const std::uint64_t ahead = window_of(settings);
+  const auto load = [&] {
+    busy.publish(ahead, std::numeric_limits<std::uint64_t>::max());
+    busy.receive(0);
+  };
+  const auto run_for = [&](nanoseconds span) {
+    const nanoseconds end = now_ns() + span;
+    histogram& round_trips = thread.result().latency;
+    round_trips.clear();
+    // The last round trip counts too, because it may be the longest.
+    const auto goes_on = [&] {
+      return quiet && (quiet->is_waiting() || now_ns() < end || round_trips.count() == 0);
+    };
+    busy.interleave([&] {
+      if (goes_on()) quiet->step();
+    });
+    while (goes_on() && !busy.is_broken() && !quiet->ends().has_failed()) {
+      quiet->step();
+      load();
+    }
+    busy.interleave(nullptr);
+    thread.meet(load);
+  };
+  thread.meet();
+  run_for(settings.warm_up);
+  thread.begin_measuring(busy.counts());
+  run_for(settings.duration);
+  thread.end_measuring(busy.counts());
+  if (quiet && quiet->ends().has_failed())
+    thread.result().broken.push_back("the quiet client, " + quiet->ends().fault());
+  busy.drain(settings.drain, nanoseconds_per_second / 1000);
+  busy.finish();
 }
 
 }  // namespace
 
 void run_quiet(const options& settings, report& out) {
   usage_meter usage(settings.server_pid);
-  pubsub busy(settings);
-  quiet_client quiet(settings);
-  const std::uint64_t ahead = window_of(settings);
-  const auto run_for = [&](nanoseconds span) {
-    const nanoseconds end = now_ns() + span;
-    quiet.round_trips().clear();
-    // The last round trip counts too, because it may be the longest.
-    const auto goes_on = [&] {
-      return quiet.is_waiting() || now_ns() < end || quiet.round_trips().count() == 0;
-    };
-    busy.interleave([&] {
-      if (goes_on()) quiet.step();
-    });
-    while (goes_on() && !busy.is_broken() && !quiet.ends().has_failed()) {
-      quiet.step();
-      busy.publish(ahead, std::numeric_limits<std::uint64_t>::max());
-      busy.receive(0);
-    }
-    busy.interleave(nullptr);
-  };
-  run_for(settings.warm_up);
-  usage.begin();
-  const nanoseconds begin = now_ns();
-  const std::uint64_t delivered_before = busy.delivered();
-  run_for(settings.duration);
-  usage.end();
-  const double seconds = seconds_of(now_ns() - begin);
-  const std::uint64_t delivered = busy.delivered() - delivered_before;
-  drain_busy_clients(busy, settings.drain);
-
+  const auto sum =
+      run_on_threads(settings, settings.publishers + settings.subscribers + 1, usage,
+                     [&](load_thread& thread) { probe_beside_load(settings, thread); });
+  out.add("threads", std::uint64_t{sum->threads});
   out.add("publishers", std::uint64_t{settings.publishers});
   out.add("subscribers", std::uint64_t{settings.subscribers});
   out.add("subjects", std::uint64_t{settings.subjects});
   out.add("size_bytes", std::uint64_t{settings.size_bytes});
-  out.add("measured_seconds", seconds);
-  out.add("round_trips", quiet.round_trips().count());
-  add_percentiles(out, "round_trip", quiet.round_trips());
-  out.add("delivered_per_second", static_cast<double>(delivered) / seconds);
-  usage.add_to(out, seconds, delivered);
-  out.add("published", busy.published());
-  out.add("published_by_slowest", busy.published_by_slowest());
-  out.add("delivered", busy.delivered());
-  if (quiet.ends().has_failed()) out.fault("the quiet client, " + quiet.ends().fault());
-  busy.add_faults_to(out);
+  out.add("measured_seconds", sum->seconds);
+  out.add("round_trips", sum->latency.count());
+  add_percentiles(out, "round_trip", sum->latency);
+  out.add("delivered_per_second", static_cast<double>(sum->measured.delivered) / sum->seconds);
+  usage.add_to(out, sum->seconds, sum->measured.delivered);
+  judge_closed_loop(sum->generator, out);
+  out.add("published", sum->total.published);
+  out.add("published_by_slowest", std::min(sum->published_by_slowest, sum->total.published));
+  out.add("delivered", sum->total.delivered);
+  add_message_faults(settings, *sum, out);
 }
 
 }  // namespace wirebird::load

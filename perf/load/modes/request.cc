@@ -3,6 +3,7 @@
 #include "perf/load/messages/batch.hh"
 #include "perf/load/messages/message_reader.hh"
 #include "perf/load/modes/modes.hh"
+#include "perf/load/run/load_thread.hh"
 #include "perf/load/wire/connection.hh"
 #include "perf/load/wire/wire.hh"
 
@@ -11,7 +12,6 @@
 #include <cstring>
 #include <deque>
 #include <limits>
-#include <memory>
 #include <string>
 #include <vector>
 
@@ -48,10 +48,26 @@ struct peer {
 };
 
 struct responder : peer {
-  using peer::peer;
+  explicit responder(const options& settings)
+      : peer(settings,
+             "SUB " + settings.subject + " responders" + settings.queue_suffix() + " 1\r\n",
+             settings.login),
+        size_line(std::to_string(settings.size_bytes) + "\r\n"),
+        run_key(settings.run_key),
+        requesters(settings.requesters) {}
 
+  [[nodiscard]] bool is_of_this_run(const message& request) const {
+    constexpr std::uint64_t requests_in_a_day = std::uint64_t{1} << 34U;  // of one requester
+    if (request.size < sizeof run_key) return false;
+    const std::uint64_t word = stamp::read<std::uint64_t>(request.head) ^ run_key;
+    return stamp::publisher_of(word) < requesters && stamp::sequence_of(word) < requests_in_a_day;
+  }
   void on_expected(const char*) {}
   void on_message(const message& request) {
+    if (!is_of_this_run(request)) {
+      ++foreign;
+      return;
+    }
     output += "PUB ";
     output += request.reply;
     output += ' ';
@@ -65,15 +81,19 @@ struct responder : peer {
   void on_ping() { output += "PONG\r\n"; }
 
   std::string size_line;  // with CR LF
+  std::uint64_t run_key;
+  std::uint64_t requesters;
+  std::uint64_t foreign = 0;
 };
 
 struct requester : peer {
   requester(const options& settings, std::uint64_t index, const std::string& own_inbox)
       : peer(settings, "SUB " + own_inbox + " 1\r\n", settings.publisher_login),
         number(index),
+        run_key(settings.run_key),
         inbox(own_inbox),
         size(settings.size_bytes),
-        request(settings.publisher_subject, inbox, settings.size_bytes, index, 1) {
+        request(settings.publisher_subject, inbox, settings.size_bytes, index, 1, run_key) {
     reader.expect(inbox, "1", settings.size_bytes);
   }
 
@@ -83,7 +103,7 @@ struct requester : peer {
     waiting = true;
   }
   void on_expected(const char* head) {
-    const std::uint64_t wanted = stamp::encode(number, request.stamped() - 1);
+    const std::uint64_t wanted = stamp::encode(number, request.stamped() - 1) ^ run_key;
     if (waiting && stamp::read<std::uint64_t>(head) == wanted) {
       waiting = false;
     } else {
@@ -100,6 +120,7 @@ struct requester : peer {
   void on_ping() { output += "PONG\r\n"; }
 
   std::uint64_t number;
+  std::uint64_t run_key;
   std::string inbox;
   std::size_t size;
   batch request;
@@ -108,10 +129,13 @@ struct requester : peer {
   bool waiting = false;
 };
 
-// Requesters and responders on one thread.
+// The requesters and responders of one thread.
 class conversation {
  public:
-  explicit conversation(const options& settings);
+  conversation(const options& settings, load_thread& thread);
+
+  // This thread's part of `total` requests.
+  [[nodiscard]] std::uint64_t share_of(std::uint64_t total, std::uint64_t all_requesters) const;
 
   // Every requester asks its first question, at most `limit` of them.
   void begin(std::uint64_t limit);
@@ -120,43 +144,53 @@ class conversation {
 
   [[nodiscard]] std::uint64_t answered() const { return answered_; }
   [[nodiscard]] std::uint64_t outstanding() const { return asked_ - answered_; }
-  [[nodiscard]] bool is_broken() const { return !broken_.empty(); }
+  [[nodiscard]] bool is_broken() const { return thread_.is_stopped(); }
   // Where round-trip times go; null: nowhere.
   void measure(histogram* round_trips) { round_trips_ = round_trips; }
-  void add_faults_to(report& out) const;
+  void add_faults_to(tally& result) const;
 
  private:
   void ask(requester& from, nanoseconds now);
   void on_requester(requester& from, std::uint64_t limit);
   void on_responder(responder& from);
   void note_broken(const char* which, const std::string& why) {
-    if (broken_.empty()) broken_ = std::string(which) + ": " + why;
+    std::vector<std::string>& broken = thread_.result().broken;
+    if (broken.empty()) broken.push_back(std::string(which) + ": " + why);
+    thread_.stop_all();
   }
 
+  load_thread& thread_;
   std::vector<char> scratch_;
   std::deque<responder> responders_;
   std::deque<requester> requesters_;
   histogram* round_trips_ = nullptr;
   std::uint64_t asked_ = 0;
   std::uint64_t answered_ = 0;
-  std::string broken_;
 };
 
-conversation::conversation(const options& settings) : scratch_(262'144) {
+conversation::conversation(const options& settings, load_thread& thread)
+    : thread_(thread), scratch_(262'144) {
   allow_connections(std::uint64_t{settings.requesters} + settings.responders);
   constexpr std::uint32_t events = EPOLLIN | EPOLLOUT | EPOLLET;
-  for (std::uint32_t i = 0; i < settings.responders; ++i) {
-    responder& added = responders_.emplace_back(
-        settings, "SUB " + settings.subject + " responders 1\r\n", settings.login);
-    added.size_line = std::to_string(settings.size_bytes) + "\r\n";
-    the_wire().add(added.link.number(), events, i);
+  for (std::size_t i = 0; i < settings.responders; ++i) {
+    if (!thread.owns(i)) continue;
+    responder& added = responders_.emplace_back(settings);
+    the_wire().add(added.link.number(), events, responders_.size() - 1);
   }
   // Inboxes of two load tools at one server must not meet.
   const std::string inbox = settings.inbox_prefix + ".bench" + std::to_string(now_ns()) + ".";
-  for (std::uint32_t i = 0; i < settings.requesters; ++i) {
+  for (std::size_t i = 0; i < settings.requesters; ++i) {
+    if (!thread.owns(settings.responders + i)) continue;
     requester& added = requesters_.emplace_back(settings, i, inbox + std::to_string(i));
-    the_wire().add(added.link.number(), events, settings.responders + i);
+    the_wire().add(added.link.number(), events, responders_.size() + requesters_.size() - 1);
   }
+}
+
+std::uint64_t conversation::share_of(std::uint64_t total, std::uint64_t all_requesters) const {
+  std::uint64_t share = 0;
+  for (const requester& each : requesters_)
+    share += total / all_requesters + (each.number < total % all_requesters ? 1 : 0);
+  return share;
 }
 
 void conversation::begin(std::uint64_t limit) {
@@ -215,65 +249,77 @@ void conversation::step(nanoseconds wait_at_most, std::uint64_t limit) {
   }
 }
 
-void conversation::add_faults_to(report& out) const {
-  std::uint64_t wrong = 0;
-  for (const requester& each : requesters_) wrong += each.wrong_answers;
-  out.add("unanswered", outstanding());
-  out.add("wrong_answers", wrong);
-  if (!broken_.empty()) out.fault(broken_);
-  if (outstanding() > 0) out.fault(std::to_string(outstanding()) + " requests without an answer");
-  if (wrong > 0) out.fault(std::to_string(wrong) + " answers that no request waited for");
+void conversation::add_faults_to(tally& result) const {
+  result.sequence.lost = outstanding();
+  for (const requester& each : requesters_) result.garbled += each.wrong_answers;
+  for (const responder& each : responders_) result.foreign += each.foreign;
+}
+
+void converse(const options& settings, load_thread& thread) {
+  conversation talk(settings, thread);
+  const nanoseconds idle = settings.spin ? 0 : idle_wait;
+  constexpr std::uint64_t no_limit = ~std::uint64_t{0};
+  const std::uint64_t limit =
+      settings.count != 0 ? talk.share_of(settings.count, settings.requesters) : no_limit;
+
+  // Ends at `end`, when `wanted` are answered, or when nothing was for as long as --drain says.
+  const auto run_until = [&](nanoseconds end, std::uint64_t wanted, std::uint64_t ask_up_to) {
+    stall_watch watch(settings.drain);
+    for (nanoseconds now = now_ns(); !talk.is_broken() && now < end && talk.answered() < wanted &&
+                                     watch.is_moving(thread.board().movement(), now);
+         now = now_ns()) {
+      talk.step(std::min(idle, end - now), ask_up_to);
+      thread.board().set_delivered(thread.index(), talk.answered());
+    }
+  };
+  // Responders serve the requesters of all threads.
+  const auto respond = [&] { talk.step(thread.patience(idle), 0); };
+  constexpr auto no_end = std::numeric_limits<nanoseconds>::max();
+  const nanoseconds start = thread.meet();
+  if (settings.count != 0) thread.begin_measuring({});
+  talk.begin(limit);
+  if (settings.count == 0) {
+    run_until(start + settings.warm_up, no_limit, no_limit);
+    thread.begin_measuring({0, talk.answered()});
+  }
+  talk.measure(&thread.result().latency);
+  run_until(settings.count != 0 ? no_end : now_ns() + settings.duration, limit, limit);
+  if (settings.count != 0) thread.meet(respond);
+  thread.end_measuring({0, talk.answered()});
+  talk.measure(nullptr);
+  run_until(no_end, talk.answered() + talk.outstanding(), 0);
+  thread.meet(respond);
+  talk.add_faults_to(thread.result());
 }
 
 }  // namespace
 
 void run_request(const options& settings, report& out) {
   usage_meter usage(settings.server_pid);
-  conversation talk(settings);
-  const auto round_trips = std::make_unique<histogram>();
-  const nanoseconds idle = settings.spin ? 0 : idle_wait;
-  constexpr std::uint64_t endless = ~std::uint64_t{0};
-  const std::uint64_t limit = settings.count != 0 ? settings.count : endless;
-
-  // Ends at `end`, when `wanted` are answered, or when nothing was for as long as --drain says.
-  const auto run_until = [&](nanoseconds end, std::uint64_t wanted, std::uint64_t ask_up_to) {
-    nanoseconds now = now_ns();
-    nanoseconds moved_at = now;
-    std::uint64_t answered = talk.answered();
-    while (!talk.is_broken() && now < end && talk.answered() < wanted &&
-           now - moved_at < settings.drain) {
-      talk.step(idle, ask_up_to);
-      now = now_ns();
-      if (talk.answered() != answered) moved_at = now;
-      answered = talk.answered();
-    }
-    return now;
-  };
-  constexpr auto no_end = std::numeric_limits<nanoseconds>::max();
-  nanoseconds start = now_ns();
-  talk.begin(limit);
-  if (settings.count == 0) start = run_until(start + settings.warm_up, endless, endless);
-  talk.measure(round_trips.get());
-  usage.begin();
-  const std::uint64_t before = talk.answered();
-  const nanoseconds stop =
-      run_until(settings.count != 0 ? no_end : start + settings.duration, limit, limit);
-  usage.end();
-  talk.measure(nullptr);
-  const std::uint64_t answered = talk.answered() - before;
-  run_until(no_end, talk.answered() + talk.outstanding(), 0);
-
-  const double seconds = seconds_of(stop - start);
+  const auto sum = run_on_threads(settings, settings.requesters + settings.responders, usage,
+                                  [&](load_thread& thread) { converse(settings, thread); });
+  const std::uint64_t answered = sum->measured.delivered;
+  out.add("threads", std::uint64_t{sum->threads});
   out.add("requesters", std::uint64_t{settings.requesters});
   out.add("responders", std::uint64_t{settings.responders});
   out.add("size_bytes", std::uint64_t{settings.size_bytes});
-  out.add("measured_seconds", seconds);
-  if (seconds > 0) out.add("requests_per_second", static_cast<double>(answered) / seconds);
-  out.add("measured_requests", round_trips->count());
-  add_percentiles(out, "round_trip", *round_trips);
+  out.add("measured_seconds", sum->seconds);
+  if (sum->seconds > 0)
+    out.add("requests_per_second", static_cast<double>(answered) / sum->seconds);
+  out.add("measured_requests", sum->latency.count());
+  add_percentiles(out, "round_trip", sum->latency);
+  out.keep_latency(sum->latency);
   // A request is two messages for the server.
-  usage.add_to(out, seconds, 2 * answered);
-  talk.add_faults_to(out);
+  usage.add_to(out, sum->seconds, 2 * answered);
+  judge_closed_loop(sum->generator, out);
+  const std::uint64_t unanswered = sum->sequence.lost;
+  // The responders of an earlier release answer the requests of any copy.
+  const std::uint64_t wrong = sum->foreign > 0 ? 0 : sum->garbled;
+  add_connection_faults(settings, *sum, out);
+  out.add("unanswered", unanswered);
+  out.add("wrong_answers", wrong);
+  if (unanswered > 0) out.fault(std::to_string(unanswered) + " requests without an answer");
+  if (wrong > 0) out.fault(std::to_string(wrong) + " answers that no request waited for");
 }
 
 }  // namespace wirebird::load

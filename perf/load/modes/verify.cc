@@ -19,9 +19,7 @@ namespace {
 std::size_t describe_ends(const options& settings, report& out) {
   connection first(settings.server().host, settings.server().port);
   first.set_up("", settings.login);
-  const protocol::server_info& info = the_wire().latest_info();
-  out.add("server_name", excerpt_of(info.server_name));
-  out.add("server_version", excerpt_of(info.version));
+  const protocol::server_info& info = the_wire().first_info();
   out.add("server_commit", excerpt_of(info.git_commit));
   if (utsname system{}; uname(&system) == 0)
     out.add("client_system", std::string(system.sysname) + " " + system.release);

@@ -138,7 +138,7 @@ bool sweep::run() {
   while (delivered_ < sizes_.size() * shape_.fan_out && !clients_.has_failed()) {
     const std::uint64_t before = checked_bytes_;
     publish();
-    clients_.poll(true);
+    clients_.poll();
     if (shape_.window_bytes == 0 && bytes_under_way_ == 0) {
       judge_round_trip(now_ns() - sent_at);
       pause_after(published_ - 1, sizes_[published_ - 1]);

@@ -74,15 +74,14 @@ bool client_set::take_line(std::size_t client, std::string_view& input) {
   return true;
 }
 
-void client_set::poll(bool may_wait) {
+void client_set::poll(nanoseconds patience) {
   for (std::size_t i = 0; i < clients_.size(); ++i) {
     if (!is_sending(i)) continue;
     const std::size_t sent = write(i, clients_[i].output);
     clients_[i].output.erase(0, sent);
-    may_wait = may_wait && sent == 0;
+    if (sent > 0) patience = 0;
   }
-  for (const epoll_event& event : the_wire().wait(may_wait ? nanoseconds_per_second / 1000 : 0))
-    read(event.data.u64);
+  for (const epoll_event& event : the_wire().wait(patience)) read(event.data.u64);
 }
 
 void client_set::finish(nanoseconds timeout) {
@@ -93,7 +92,7 @@ void client_set::finish(nanoseconds timeout) {
     }
     const nanoseconds end = now_ns() + timeout;
     for (std::size_t i = 0; i < clients_.size(); ++i) {
-      while (clients_[i].awaits_pong && !has_failed() && now_ns() < end) poll(true);
+      while (clients_[i].awaits_pong && !has_failed() && now_ns() < end) poll();
       if (clients_[i].awaits_pong) fail(i, "the server does not answer PING");
     }
   }

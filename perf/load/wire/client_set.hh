@@ -17,6 +17,8 @@ class client_set {
   /// Removes what belongs to messages from the front of a client's input, or calls fail().
   using message_check = std::function<void(std::size_t client, std::string_view& input)>;
 
+  static constexpr nanoseconds usual_patience = 1'000'000;
+
   explicit client_set(message_check check);
 
   /// Connects, logs in and subscribes. Clients are numbered from 0. throws: start_error.
@@ -31,8 +33,8 @@ class client_set {
   }
   /// Reads once, without waiting.
   void read(std::size_t client);
-  /// Continues output and reads what has arrived. `may_wait`: for a millisecond.
-  void poll(bool may_wait);
+  /// Continues output and reads what has arrived. Waits at most `patience`.
+  void poll(nanoseconds patience = usual_patience);
   /// Makes two round trips on each connection, so that a surplus message is seen too.
   void finish(nanoseconds timeout);
 

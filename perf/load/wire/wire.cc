@@ -7,7 +7,10 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <mutex>
 #include <utility>
+
+#include <poll.h>
 
 namespace wirebird::load {
 
@@ -17,6 +20,10 @@ std::string start_error_text(const client::failure& why, const server_address& s
   using client::cause;
   if (why.kind == cause::timeout)
     return std::string("waiting for the server: ") + std::strerror(EAGAIN);
+  if (why.kind == cause::protocol && why.detail.starts_with("HTTP/"))
+    return server.text() +
+           " speaks HTTP, so it is probably the monitoring port; name the client port, which is "
+           "usually 4222";
   if (why.detail.empty())
     return why.kind == cause::ended ? "the server closed a connection while it was set up"
                                     : why.what();
@@ -36,8 +43,11 @@ server_address address_of(client::server_url url) {
   return {url.is_local() ? url.text() : url.host, url.port};
 }
 
-void wire::configure(client::connect_settings settings, std::shared_ptr<client::own_stack> stack) {
-  settings_ = std::move(settings);
+void wire::configure(settings_source source, std::shared_ptr<client::own_stack> stack) {
+  entries_.clear();
+  info_.reset();
+  source_ = std::move(source);
+  settings_ = source_();
   settings_.name = "wirebird-bench";
   settings_.profile = {.language = "c++",
                        .version = "0.5.0",
@@ -46,9 +56,12 @@ void wire::configure(client::connect_settings settings, std::shared_ptr<client::
   stack_ = std::move(stack);
   if (stack_)
     settings_.open_tcp = [this](const client::server_url& to) { return stack_->connect(to); };
-  message_reader::source = [](int number, std::span<char> into) {
-    return the_wire().receive(number, into);
-  };
+  static std::once_flag once;
+  std::call_once(once, [] {
+    message_reader::source = [](int number, std::span<char> into) {
+      return the_wire().receive(number, into);
+    };
+  });
 }
 
 client::server_url wire::url_of(const server_address& server) const {
@@ -64,6 +77,8 @@ int wire::connect(const server_address& server, std::string_view subscriptions,
   client::connect_settings own = settings_;
   client::server_url url = url_of(server);
   own.profile.takes_headers = takes_headers;
+  // This lets the dialer ask a silent port what it speaks. Later, silence only means load.
+  if (!info_ && !stack_) own.on_doubtful_port = [](const std::string&) {};
   if (login.find(':') != login.npos) {
     own.login = {};
     url.user_info.clear();
@@ -76,10 +91,10 @@ int wire::connect(const server_address& server, std::string_view subscriptions,
     client::server_pool pool(own);
     const auto link = client::dialer::connect(pool, own);
     link->io().send();
-    info_ = link->info();
+    if (!info_) info_ = link->info();
     made.channel = link->io().detach(made.unread);
   } catch (const client::failure& why) {
-    throw start_error(url.may_be_secret ? why.what() : start_error_text(why, server));
+    throw connect_error(why.kind, url.may_be_secret ? why.what() : start_error_text(why, server));
   }
   made.is_polled = made.channel->descriptor() < 0;
   const auto number = static_cast<int>(entries_.size());
@@ -94,6 +109,7 @@ void wire::close(int number) noexcept {
 }
 
 ssize_t wire::send(int number, std::string_view bytes) {
+  empty_poll_at_ = 0;
   entry& to = at(number);
   const ssize_t count = to.channel->write(bytes);
   if (std::cmp_less(count, bytes.size())) to.is_refused = true;
@@ -137,8 +153,14 @@ std::span<const epoll_event> wire::wait(nanoseconds timeout) {
     advance();
     collect_polled_events();
     if (epoll_) collect_socket_events(may_sleep && buffered_.empty() ? timeout : 0);
+    count_spinning(events_.empty() && (!may_sleep || timeout == 0));
   } while (events_.empty() && end != 0 && now_ns() < end);
   return events_;
+}
+
+void wire::count_spinning(bool has_spun) {
+  const nanoseconds before = std::exchange(empty_poll_at_, has_spun ? now_ns() : 0);
+  if (has_spun && before != 0) spun_ += empty_poll_at_ - before;
 }
 
 void wire::collect_polled_events() {
@@ -154,12 +176,28 @@ void wire::collect_polled_events() {
   }
 }
 
-void wire::collect_socket_events(nanoseconds timeout) {
+int wire::wait_for_sockets(std::span<epoll_event> ready, nanoseconds timeout) {
   constexpr nanoseconds per_millisecond = 1'000'000;
-  const auto timeout_ms = static_cast<int>((timeout + per_millisecond - 1) / per_millisecond);
+  const auto collect = [&](nanoseconds timeout_ms) {
+    return epoll_wait(epoll_.get(), ready.data(), static_cast<int>(ready.size()),
+                      static_cast<int>(timeout_ms));
+  };
+  if (timeout == 0) return collect(0);
+  const nanoseconds begin = now_ns();
+  const bool is_short = timeout < per_millisecond;  // which epoll_wait() cannot express
+  int count = collect(is_short ? 0 : (timeout + per_millisecond - 1) / per_millisecond);
+  if (is_short && count == 0) {
+    pollfd all{epoll_.get(), POLLIN, 0};
+    const timespec span{0, timeout};
+    if (ppoll(&all, 1, &span, nullptr) > 0) count = collect(0);
+  }
+  slept_ += now_ns() - begin;
+  return count;
+}
+
+void wire::collect_socket_events(nanoseconds timeout) {
   std::array<epoll_event, 512> ready;
-  const int count =
-      epoll_wait(epoll_.get(), ready.data(), static_cast<int>(ready.size()), timeout_ms);
+  const int count = wait_for_sockets(ready, timeout);
   events_.insert(events_.end(), ready.begin(), ready.begin() + std::max(count, 0));
   for (const int number : buffered_) {
     const std::uint64_t index = at(number).index;
@@ -172,7 +210,7 @@ void wire::collect_socket_events(nanoseconds timeout) {
 }
 
 wire& the_wire() {
-  static wire one;
+  thread_local wire one;
   return one;
 }
 

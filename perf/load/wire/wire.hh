@@ -2,13 +2,16 @@
 // its channels themselves, because they send prepared batches and check the server's exact bytes.
 #pragma once
 
+#include "client/failure.hh"
 #include "client/nic/own_stack.hh"
 #include "dataplane/base/owned_descriptor.hh"
 #include "perf/load/options.hh"
 #include "protocol/server_info.hh"
 
 #include <cstdint>
+#include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -21,17 +24,28 @@ namespace wirebird::load {
 
 [[nodiscard]] server_address address_of(client::server_url);
 
+struct connect_error : start_error {
+  connect_error(client::cause why, const std::string& text) : start_error(text), kind(why) {}
+
+  client::cause kind;
+};
+
 // Connections have numbers. One thread.
 class wire {
  public:
-  // `stack`: null for the kernel's TCP. requires: there are no connections yet.
-  void configure(client::connect_settings, std::shared_ptr<client::own_stack> stack);
+  // Each call returns settings that share no state with earlier ones, so each thread has its own.
+  using settings_source = std::function<client::connect_settings()>;
+
+  // `stack`: null for the kernel's TCP. requires: no connection is open.
+  void configure(settings_source, std::shared_ptr<client::own_stack> stack);
+  [[nodiscard]] const settings_source& source() const { return source_; }
 
   // Waits until the server has accepted the login and the SUB lines. `login`: USER:PASSWORD, or
   // empty for that of the settings. throws: std::runtime_error.
   [[nodiscard]] int connect(const server_address&, std::string_view subscriptions,
                             std::string_view login, bool takes_headers);
-  [[nodiscard]] const protocol::server_info& latest_info() const { return info_; }
+  // Of the first connection since configure(). requires: there was one.
+  [[nodiscard]] const protocol::server_info& first_info() const { return *info_; }
   void close(int number) noexcept;
 
   // As send(2) and recv(2) without waiting: -1 and errno.
@@ -44,6 +58,10 @@ class wire {
   [[nodiscard]] std::span<const epoll_event> wait(nanoseconds timeout);
   // Moves bytes where no kernel does. Events are left for wait().
   void advance();
+
+  // Totals of the time that wait() has polled without result, and that it has blocked.
+  [[nodiscard]] nanoseconds time_spun() const { return spun_; }
+  [[nodiscard]] nanoseconds time_slept() const { return slept_; }
 
  private:
   struct entry {
@@ -59,19 +77,25 @@ class wire {
   [[nodiscard]] client::server_url url_of(const server_address&) const;
   void collect_polled_events();
   void collect_socket_events(nanoseconds timeout);
+  [[nodiscard]] int wait_for_sockets(std::span<epoll_event> ready, nanoseconds timeout);
+  void count_spinning(bool has_spun);
 
+  settings_source source_;
   client::connect_settings settings_;
   std::shared_ptr<client::own_stack> stack_;
-  protocol::server_info info_;
+  std::optional<protocol::server_info> info_;
   std::vector<entry> entries_;
   std::vector<int> polled_;    // added connections without a descriptor
   std::vector<int> rings_;     // all connections over shared memory
   std::vector<int> buffered_;  // these may have input which epoll cannot see
   owned_descriptor epoll_;     // none until a socket is added
   std::vector<epoll_event> events_;
+  nanoseconds spun_ = 0;
+  nanoseconds slept_ = 0;
+  nanoseconds empty_poll_at_ = 0;  // 0: there has been work since
 };
 
-// The one that this process uses.
+// The one that this thread uses.
 [[nodiscard]] wire& the_wire();
 
 }  // namespace wirebird::load

@@ -2,6 +2,7 @@
 """`wirebird bench`: mixed traffic, the quiet client, verify, and how it connects."""
 
 import json
+import os
 
 from tests.control.commands.invoking import DONE, FAILED, USAGE, file_with, finish, run, start
 from tests.harness import Server, certificates, expect, free_port, main, minting, on_both, wait_for
@@ -47,6 +48,87 @@ def test_mixed_traffic_spreads_over_a_cluster():
     wait_for('the route', lambda: first.routes() and second.routes())
     run_mixed_modes('-s', url_of(first, second), '--spread')
     wait_for('the messages', lambda: second.json_of('/varz')['in_msgs'] >= 6000)
+
+
+def test_threads_divide_the_clients_and_check_every_message():
+    ca = '--tlsca', certificates.pair('ca')[0]
+    url = url_of(Server(workers=2))
+    run_mixed_modes('-s', url, '--threads', 3)
+    for words, key, count in (
+            (('fanout', '--publishers', 2, '--subscribers', 5, '--ahead', 64), 'delivered', 3000),
+            (('throughput', '--publishers', 4, '--subscribers', 6, '--subjects', 2), 'delivered',
+             1800),
+            (('latency', '--publishers', 2, '--subscribers', 2), 'measured_messages', 1200),
+            (('request', '--requesters', 7, '--responders', 1), 'measured_requests', 600)):
+        report = bench(*words, '--count', 600, '--threads', 3, '-s', url)
+        expect((report['threads'], report[key]), (3, count))
+    assert bench('quiet', '--threads', 3, '--seconds', '20ms', '--warm-up', 0, '--ahead', 500,
+                 '-s', url)['round_trips'] > 0
+    secure = url_of(Server(config=certificates.block()))
+    expect(bench('fanout', '--subscribers', 4, '--count', 50, '--threads', 3, '-s', secure,
+                 *ca)['delivered'], 200)
+    lossy = url_of(Server(config='mappings { "bench.>": "elsewhere.>" }'))
+    for words in ('jobs',), ('throughput', '--publishers', 2, '--subscribers', 2, '--subjects', 2):
+        expect(bench(*words, '--count', 80, '--threads', 3, '--drain', '100ms', '-s', lossy,
+                     code=FAILED)['lost'], 80)
+
+
+def start_endless(server, subject, *words):
+    """Returns when the load runs."""
+    witness = server.client().subscribe(subject)
+    child = start('bench', *words, '-s', url_of(server), '--seconds', 600, '--json')
+    witness.take()
+    witness.close()
+    return child
+
+
+def test_the_messages_of_another_copy_are_no_fault():
+    server, brief = Server(), ('--seconds', '50ms', '--warm-up', 0)
+
+    def is_noticed(words):
+        report = bench(*words, *brief, '-s', url_of(server))
+        return report['foreign'] > 0 and any('--subject' in each for each in report['warnings'])
+
+    for subject, other, *copies in (
+            ('bench', ('latency', '--rate', 500), ('latency', '--rate', 500), ('idle',),
+             ('throughput', '--size', 8, '--ahead', 16), ('request', '--requesters', 2)),
+            ('bench.>', ('jobs', '--ahead', 1), ('jobs', '--ahead', 4), ('ticks', '--ahead', 4)),
+            ('bench', ('request', '--requesters', 1), ('request', '--requesters', 1)),
+            ('bench.>', ('quiet', '--publishers', 0), ('quiet', '--publishers', 0))):
+        child = start_endless(server, subject, *other)
+        for words in copies:
+            wait_for('a message of the other copy', lambda: is_noticed(words))
+        expect(child.poll(), None)
+        child.close()
+
+
+@on_both
+def test_permissions_may_name_the_queue_groups(binary):
+    server = Server(binary, config='''authorization { timeout: 30, users: [{user: a, password: a,
+        permissions: {subscribe: ["bench responders", "bench.> workers", "_INBOX.>"]}}] }''')
+    for words in ('jobs',), ('request', '--requesters', 2, '--threads', 2):
+        bench(*words, '--count', 16, '-s', 'a:a@' + url_of(server))
+
+
+def test_a_generator_that_shares_its_core_warns_and_names_the_server():
+    server = Server(config='server_name: east')
+    words = 'latency', '--rate', 500, '--pin', min(os.sched_getaffinity(0))
+    start_endless(server, 'other', *words, '--subject', 'other')
+    text = wait_for('the warning', lambda: 'lacked CPU time' in (
+        text := run('bench', *words, '--count', 100, '-s', url_of(server))) and text)
+    assert all(part in text for part in ('east', 'Wirebird', 'latency_p90_us')), text
+    assert 'latency_p99_us' not in text, text
+    assert 'latency_p9999_us' in bench(*words, '--count', 10, '-s', url_of(server))
+
+
+def test_errors_name_their_cause():
+    server = Server()
+    assert 'monitoring port' in refusal('-s', f'127.0.0.1:{server.http_port}')
+    assert 'shm:///PATH' in refusal('-s', 'shm:/run/nats.sock')
+    assert 'CPU 1023 does not exist' in refusal('-s', url_of(server), '--pin', 1023)
+    child = start_endless(server, 'bench', 'throughput', '--ahead', 16, '--threads', 2)
+    server.kill()
+    assert 'has died' in json.loads(finish(child, FAILED)[0])['faults'][0]
 
 
 def test_changed_and_lost_messages_are_faults():

@@ -1,0 +1,16 @@
+// The mode compare: measures running servers in alternating rounds.
+#pragma once
+
+#include "perf/load/options.hh"
+#include "perf/load/wire/wire.hh"
+
+#include <functional>
+
+namespace wirebird::load {
+
+/// `prepare`: prepare_access(). returns: whether all rows were measured without a fault. After
+/// Ctrl-C, it presents what it has, and ends the process with 1. throws: std::runtime_error.
+[[nodiscard]] bool compare_servers(const options&,
+                                   const std::function<wire::settings_source(options&)>& prepare);
+
+}  // namespace wirebird::load

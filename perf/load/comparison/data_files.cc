@@ -1,0 +1,114 @@
+#include "perf/load/comparison/data_files.hh"
+
+#include "perf/load/figures/percentiles.hh"
+#include "protocol/json_writer.hh"
+
+#include <array>
+#include <cmath>
+#include <cstdio>
+#include <utility>
+
+namespace wirebird::load {
+
+namespace {
+
+void add_cell(protocol::json_text& json, const table_cell& cell, const compared_server& server,
+              const load_series& series) {
+  json.begin_object();
+  json.add("server", std::string(1, server.letter));
+  json.add("state", name_of(cell.state));
+  json.add_unless_empty("failure", cell.failure);
+  if (cell.defect) json.add("invalid", name_of(*cell.defect));
+  if (!cell.rounds.empty()) {
+    json.add(cell.state == cell_state::saturated ? "delivered_per_second" : "median", cell.value);
+    json.add("min", cell.least);
+    json.add("max", cell.most);
+    std::string rounds;
+    for (const double each : cell.rounds)
+      rounds.append(rounds.empty() ? "" : ", ").append(protocol::json_number(each));
+    json.add_json("rounds", "[" + rounds + "]");
+  }
+  json.add_unless_zero("latency_samples", series.latency.count());
+  if (cell.ratio) json.add("ratio", *cell.ratio);
+  if (cell.rank != verdict::none) {
+    json.add("verdict", name_of(cell.rank));
+    json.add("within_noise", cell.is_within_noise);
+  }
+  json.end_object();
+}
+
+void add_row(protocol::json_text& json, const comparison& all, const table_row& row) {
+  constexpr std::array figures{"per_second", "latency_p50_us", "latency_p99_us"};
+  json.begin_object();
+  json.add("load", all.loads[row.load].id);
+  json.add("title", row.title);
+  json.add("figure", figures.at(static_cast<std::size_t>(row.figure)));
+  json.add("reference", std::string(1, all.servers[row.reference].letter));
+  json.begin_array("results");
+  for (std::size_t i = 0; i < row.cells.size(); ++i)
+    add_cell(json, row.cells[i], all.servers[i], all.servers[i].series[row.load]);
+  json.end_array();
+  json.end_object();
+}
+
+}  // namespace
+
+std::string json_of(const comparison& all, const std::vector<table_row>& rows) {
+  protocol::json_text json;
+  json.begin_object();
+  json.add("mode", "compare");
+  json.add("command", all.command);
+  json.add("date", all.date);
+  json.add("complete", all.is_complete());
+  json.add("interrupted", all.was_interrupted);
+  json.add("rounds", all.rounds);
+  json.add("seconds", seconds_of(all.times.duration));
+  json.begin_object("generator");
+  json.add("machine", all.machine);
+  json.add("threads", all.threads);
+  json.add("jitter_max_us", all.jitter_max_us);
+  json.add("jitter_taken_percent", all.jitter_percent);
+  json.end_object();
+  json.begin_array("servers");
+  for (const compared_server& each : all.servers) {
+    json.begin_object();
+    json.add("server", std::string(1, each.letter));
+    json.add("url", each.url);
+    json.add("program", each.program);
+    json.add("name", each.name);
+    json.add_unless_empty("failure", each.outage);
+    json.end_object();
+  }
+  json.end_array();
+  json.begin_array("rows");
+  for (const table_row& row : rows) add_row(json, all, row);
+  json.end_array();
+  json.end_object();
+  return std::move(json).take() + "\n";
+}
+
+std::string percentile_file_of(const histogram& spans) {
+  std::string text = "       Value     Percentile TotalCount 1/(1-Percentile)\n\n";
+  std::array<char, 256> line{};
+  const auto count = static_cast<unsigned long long>(spans.count());
+  const double max_us = microseconds_of(spans.max_ns());
+  // As in HdrHistogram, each half of the distance to 100 % has five steps.
+  double share = 0;
+  for (int step = 0; share < 1; share += std::ldexp(0.1, -(step++ / 5))) {
+    const std::int64_t value = spans.percentile_ns(100 * share);
+    const unsigned long long below = count - spans.count_above(value);
+    std::snprintf(line.data(), line.size(), "%12.3f %2.12f %10llu %14.2f\n", microseconds_of(value),
+                  share, below, 1 / (1 - share));
+    text += line.data();
+    if (below == count) break;
+  }
+  std::snprintf(line.data(), line.size(),
+                "%12.3f %2.12f %10llu\n#[Mean    = %12.3f, StdDeviation   = %12.3f]\n"
+                "#[Max     = %12.3f, Total count    = %12llu]\n"
+                "#[Buckets = %12d, SubBuckets     = %12d]\n",
+                max_us, 1.0, count, spans.mean_ns() / 1e3, spans.deviation_ns() / 1e3, max_us,
+                count, 56, 256);
+  return text + line.data();
+}
+
+}  // namespace wirebird::load

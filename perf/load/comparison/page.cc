@@ -1,0 +1,181 @@
+#include "perf/load/comparison/page.hh"
+
+#include "perf/load/comparison/charts.hh"
+#include "perf/load/figures/percentiles.hh"
+
+#include <algorithm>
+#include <cmath>
+#include <string_view>
+#include <utility>
+
+namespace wirebird::load {
+
+namespace {
+
+constexpr std::string_view page_head = R"(<!doctype html>
+<html lang="en">
+<head>
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
+<title>Comparison of NATS servers</title>
+<style>
+body { font: 15px/1.45 sans-serif; color: #222; background: #fff; max-width: 920px;
+       margin: 2em auto; padding: 0 1em; overflow-wrap: anywhere }
+h2 { margin-top: 1.6em; font-size: 1.2em }
+dl { display: grid; grid-template-columns: max-content 1fr; gap: .15em 1.2em }
+dt { color: #555 } dd { margin: 0 }
+svg { max-width: 100%; vertical-align: top }
+.wide { overflow-x: auto }
+table { border-collapse: collapse; width: 100%; white-space: nowrap; font-size: 14px }
+th, td { text-align: left; padding: .2em .6em; border-bottom: 1px solid #ddd }
+tbody th { font-weight: normal }
+.ranked { font-weight: 600 } .invalid { color: #666; background: #fff6dd }
+.failed { color: #b00020 }
+</style>
+</head>
+<body>
+<h1>Comparison of NATS servers</h1>
+)";
+
+constexpr std::string_view page_method = R"(<h2>Method</h2>
+<p>The servers took turns, and each message was checked for loss, duplication and order. A rate is
+the median of the rounds. A latency is a percentile of all rounds' messages, which have 128 bytes.
+It counts from the moment at which a message was due, so a stalled server cannot hide the wait. A
+range spans the rounds. A difference is within the noise unless the two ranges are at least 5 %
+apart.</p>
+</body>
+</html>
+)";
+
+std::string element(const std::string& tag, std::string_view text, std::string_view style = {}) {
+  std::string start = tag;
+  if (!style.empty()) start.append(" class=\"").append(style).append("\"");
+  return "<" + start + ">" + html_text(text) + "</" + tag + ">";
+}
+
+std::string table_html(const std::vector<table_row>& rows, const table_texts& texts) {
+  std::string html = R"(<div class="wide"><table><thead><tr>)";
+  for (const std::string& title : texts.header) html += element("th", title);
+  html += "</tr></thead><tbody>\n";
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    auto text = texts.lines[i].begin();
+    html.append("<tr>").append(element("th", *text++));
+    for (const table_cell& cell : rows[i].cells) {
+      const char* const style = cell.state == cell_state::failed ? "failed" : "";
+      html += element("td", *text++, cell.defect ? "invalid" : style);
+    }
+    for (auto cell = rows[i].cells.begin() + 1; cell != rows[i].cells.end(); ++cell) {
+      const bool is_ranked = cell->rank == verdict::better || cell->rank == verdict::worse;
+      const char* const style = is_ranked ? "ranked" : "";
+      html += element("td", *text++, cell->rank == verdict::invalid ? "invalid" : style);
+    }
+    html += "</tr>\n";
+  }
+  html += "</tbody></table></div>\n";
+  for (const std::string& note : texts.notes) html += element("p", note) + "\n";
+  return html;
+}
+
+std::string throughput_chart(const std::vector<table_row>& rows, std::vector<std::string> labels) {
+  std::vector<bar_group> groups;
+  for (const table_row& row : rows) {
+    if (row.figure != row_figure::per_second) continue;
+    bar_group& group = groups.emplace_back(bar_group{row.title, {}});
+    for (const table_cell& cell : row.cells) {
+      std::string text = cell.state == cell_state::measured ? rounded_text(cell.value, row.kind())
+                                                            : std::string(name_of(cell.state));
+      if (cell.defect)
+        text += cell.defect == flaw::generator_limit ? ", generator's limit" : ", invalid";
+      group.bars.push_back({cell.value, cell.least, cell.most, cell.defect.has_value(), text});
+    }
+  }
+  if (groups.empty()) return {};
+  return bar_chart({"throughput", "Deliveries or requests per second", std::move(labels),
+                    "Longer is better. Each load has its own scale, and a line spans the rounds."},
+                   groups);
+}
+
+std::string rate_chart(const comparison& all, const std::vector<table_row>& rows,
+                       std::vector<std::string> labels) {
+  if (!all.loads.back().is_ladder_step()) return {};
+  std::vector<chart_curve> curves;
+  std::vector<chart_limit> limits;
+  for (std::size_t server = 0; server < all.servers.size(); ++server) {
+    chart_curve median{server, false, true};
+    chart_curve p99{server, true, true};
+    for (const table_row& row : rows) {
+      const table_cell& cell = row.cells[server];
+      if (cell.state == cell_state::saturated) {
+        if (!cell.defect) limits.push_back({server, cell.value});
+        break;
+      }
+      if (row.figure == row_figure::per_second || cell.state != cell_state::measured) continue;
+      (row.figure == row_figure::median ? median : p99)
+          .points.push_back({all.loads[row.load].rate, cell.value, cell.defect.has_value()});
+    }
+    curves.insert(curves.end(), {median, p99});
+  }
+  const auto tick_text = [](double rate) { return rounded_text(rate, quantity_kind::rate); };
+  return latency_chart({"latency-by-rate", "Latency against rate", std::move(labels),
+                        "Lower is better. Solid: median. Dashed: 99th percentile. Vertical band: "
+                        "the server is saturated. Hollow point: invalid."},
+                       900, {"messages per second", tick_text}, curves, limits);
+}
+
+/// x is 1 / (1 - the percentile), so each further nine takes the same width.
+chart_curve percentile_curve(std::size_t server, const histogram& spans, bool is_invalid) {
+  chart_curve curve{server, is_invalid};
+  for (int step = 0; step <= 120; ++step) {
+    const double x = std::pow(10.0, step / 20.0);
+    const double percent = 100 - 100 / x;
+    if (!has_enough_samples(spans, percent)) break;
+    curve.points.push_back({x, microseconds_of(spans.percentile_ns(percent))});
+  }
+  return curve;
+}
+
+std::string percentile_charts(const comparison& all, const std::vector<table_row>& rows,
+                              const std::vector<std::string>& labels) {
+  const auto tick_text = [](double x) {
+    const auto nines = static_cast<std::size_t>(std::lround(std::log10(x)));
+    if (nines < 2) return std::string(nines == 0 ? "0" : "90");
+    return nines == 2 ? std::string("99") : std::string("99.").append(nines - 2, '9');
+  };
+  std::string html;
+  for (const table_row& row : rows) {
+    const planned_load& load = all.loads[row.load];
+    if (row.figure == row_figure::p99) continue;
+    chart_frame frame{"percentiles-" + load.id, load.title, labels};
+    std::vector<chart_curve> curves;
+    for (std::size_t server = 0; server < row.cells.size(); ++server) {
+      const table_cell& cell = row.cells[server];
+      const histogram& spans = all.servers[server].series[row.load].latency;
+      if (cell.state != cell_state::measured || spans.count() == 0) continue;
+      curves.push_back(percentile_curve(server, spans, cell.defect.has_value()));
+      if (cell.defect) frame.footnote = "A dashed curve is invalid.";
+    }
+    if (!curves.empty()) html += latency_chart(frame, 450, {"percentile", tick_text}, curves);
+  }
+  return html.empty() ? html : "<h2>Latency by percentile</h2>\n" + html;
+}
+
+}  // namespace
+
+std::string page_of(const comparison& all, const std::vector<table_row>& rows,
+                    const table_texts& texts) {
+  std::vector<std::string> labels(all.servers.size());
+  std::ranges::transform(all.servers, labels.begin(), &compared_server::label);
+  std::string html(page_head);
+  html += "<dl>\n";
+  for (const auto& [name, value] : texts.facts)
+    html += element("dt", name) + element("dd", value) + "\n";
+  html += "</dl>\n";
+  html += throughput_chart(rows, labels);
+  html += rate_chart(all, rows, labels);
+  html += "<h2>Figures</h2>\n" + table_html(rows, texts);
+  html += percentile_charts(all, rows, labels);
+  return html.append(page_method);
+}
+
+}  // namespace wirebird::load

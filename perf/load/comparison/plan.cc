@@ -1,0 +1,76 @@
+#include "perf/load/comparison/plan.hh"
+
+#include "perf/load/comparison/texts.hh"
+
+#include <algorithm>
+
+namespace wirebird::load {
+
+std::vector<planned_load> plan_loads(const options& settings) {
+  const auto includes = [&settings](const char* group) {
+    return settings.loads.empty() || std::ranges::count(settings.loads, group) > 0;
+  };
+  std::vector<planned_load> loads;
+  if (includes("mixed")) {
+    loads.push_back({"ticks", "ticks: 5,000 subjects", run_mode::ticks});
+    loads.push_back({"jobs", "jobs: queue groups", run_mode::jobs});
+    loads.push_back({"replies", "replies: new subjects", run_mode::replies});
+  }
+  if (includes("request"))
+    loads.push_back({"request", "requests of 100 clients", run_mode::request});
+  for (const std::size_t size : {16U, 128U, 1024U, 8192U, 65'536U}) {
+    if (!includes("payload")) break;
+    const std::string text =
+        size < 1024 ? std::to_string(size) + " B" : std::to_string(size / 1024) + " KiB";
+    loads.push_back(
+        {"payload-" + std::to_string(size), "payload of " + text, run_mode::throughput, size});
+  }
+  for (const int thousands : {1, 10, 30, 100, 300, 1000, 3000, 10'000, 30'000, 100'000}) {
+    if (!includes("latency")) break;
+    const double rate = 1000.0 * thousands;
+    loads.push_back({"latency-" + std::to_string(1000 * thousands),
+                     "latency at " + rounded_text(rate, quantity_kind::rate) + "/s",
+                     run_mode::latency, 128, rate});
+  }
+  return loads;
+}
+
+run_times plan_times(const options& settings, const std::vector<planned_load>& loads) {
+  constexpr double wanted_seconds = 180;
+  constexpr double set_up_seconds = 0.1;
+  constexpr double usual_top_rate = 3e6;  // where the ladder ends is not known yet
+  // For 250 ms after its login, Wirebird serves a connection as a quiet one.
+  constexpr double warm_up_seconds = 0.3;
+  const auto steps = std::ranges::count_if(
+      loads, [](const planned_load& each) { return each.rate <= usual_top_rate; });
+  const double runs = static_cast<double>(steps) * settings.rounds *
+                      static_cast<double>(settings.compared_urls.size());
+  double duration = seconds_of(settings.duration);
+  if (settings.duration == 0)
+    duration = std::clamp(wanted_seconds / runs - set_up_seconds - warm_up_seconds, 0.35, 2.0);
+  const double warm_up =
+      settings.warm_up < 0 ? std::min(warm_up_seconds, duration) : seconds_of(settings.warm_up);
+  return {static_cast<nanoseconds>(warm_up * 1e9), static_cast<nanoseconds>(duration * 1e9),
+          runs * (set_up_seconds + warm_up + duration)};
+}
+
+options options_for(const planned_load& load, const run_times& times, options server) {
+  server.mode = load.mode;
+  server.size_bytes = load.size_bytes;
+  server.warm_up = times.warm_up;
+  server.duration = times.duration;
+  if (load.mode == run_mode::request) {
+    server.requesters = 100;
+  } else if (load.mode == run_mode::throughput || load.is_ladder_step()) {
+    server.publishers = server.subscribers = server.subjects = server.threads;
+  } else {
+    server.publishers = std::max(8U, server.threads);
+  }
+  if (load.is_ladder_step()) {
+    server.rate = load.rate;
+    server.may_saturate = true;
+  }
+  return server;
+}
+
+}  // namespace wirebird::load

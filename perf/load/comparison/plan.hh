@@ -1,0 +1,35 @@
+// The loads of a comparison, and the time that each run gets.
+#pragma once
+
+#include "perf/load/options.hh"
+
+#include <cstddef>
+#include <string>
+#include <vector>
+
+namespace wirebird::load {
+
+struct planned_load {
+  std::string id;  ///< in JSON and in file names
+  std::string title;
+  run_mode mode = run_mode::throughput;
+  std::size_t size_bytes = 128;
+  double rate = 0;  ///< of a step of the latency ladder
+
+  [[nodiscard]] bool is_ladder_step() const { return mode == run_mode::latency; }
+};
+
+struct run_times {
+  nanoseconds warm_up = 0;
+  nanoseconds duration = 0;
+  double total_seconds = 0;  ///< of the whole comparison, as an estimate
+};
+
+/// returns: the loads that --loads selects. The ladder's steps come last, with rising rates.
+[[nodiscard]] std::vector<planned_load> plan_loads(const options&);
+/// Divides three minutes among the runs, unless the options give the times.
+[[nodiscard]] run_times plan_times(const options&, const std::vector<planned_load>&);
+/// `server`: the options of the comparison, after prepare_access() for one server.
+[[nodiscard]] options options_for(const planned_load&, const run_times&, options server);
+
+}  // namespace wirebird::load

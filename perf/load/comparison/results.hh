@@ -1,0 +1,64 @@
+// What a comparison has measured so far. All texts in it have passed safe_text().
+#pragma once
+
+#include "perf/load/comparison/plan.hh"
+#include "perf/load/figures/histogram.hh"
+#include "perf/load/figures/report.hh"
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace wirebird::load {
+
+struct round_result {
+  double per_second = 0;
+  std::optional<double> median_us{};  ///< nothing: too few samples
+  std::optional<double> p99_us{};
+  bool is_saturated = false;
+  std::optional<flaw> defect{};
+};
+
+/// The rounds of one server under one load.
+struct load_series {
+  std::vector<round_result> rounds;
+  /// Rounds that have left this step of the ladder out, because a lower rate was too much.
+  std::size_t rounds_left_out = 0;
+  histogram latency;    ///< of all rounds
+  std::string failure;  ///< a fault, or why the load could not run
+
+  /// Takes the faults, or else the figures, of a run.
+  void add(const planned_load&, const report& run);
+};
+
+struct compared_server {
+  char letter = 'A';
+  std::string url{};  ///< without the login
+  std::string program{};
+  std::string name{};
+  std::string outage{};               ///< why it gets no further load
+  std::vector<load_series> series{};  ///< one for each load
+
+  /// returns: such as "A: nats-server 2.15.1 (east)".
+  [[nodiscard]] std::string label() const;
+};
+
+struct comparison {
+  std::string command;
+  std::string date;
+  std::string machine;  ///< of the generator
+  std::size_t threads = 1;
+  double jitter_max_us = 0;
+  double jitter_percent = 0;  ///< of the time, other work had the generator's CPU
+  std::size_t rounds = 0;
+  run_times times;
+  bool was_interrupted = false;
+  std::vector<planned_load> loads;
+  std::vector<compared_server> servers;
+
+  /// Whether all rows were measured without a fault.
+  [[nodiscard]] bool is_complete() const;
+};
+
+}  // namespace wirebird::load

@@ -1,0 +1,132 @@
+#include "perf/load/comparison/rows.hh"
+
+#include "perf/load/figures/percentiles.hh"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+namespace wirebird::load {
+
+namespace {
+
+/// Equal servers have separate ranges by chance in 10 % of the rows with three rounds, and in 0.8 %
+/// with five. The gap lowers that, and covers what two processes of one program differ by.
+constexpr double gap_ratio_min = 1.05;
+constexpr std::size_t ranked_rounds_min = 3;
+
+double median_of(std::vector<double> values) {
+  std::ranges::sort(values);
+  return (values[values.size() / 2] + values[(values.size() - 1) / 2]) / 2;
+}
+
+std::optional<flaw> usual_defect(const std::vector<round_result>& rounds) {
+  std::vector<flaw> found;
+  for (const round_result& each : rounds)
+    if (each.defect) found.push_back(*each.defect);
+  if (found.empty() || 2 * found.size() < rounds.size()) return std::nullopt;
+  return std::ranges::max(found, {}, [&](flaw kind) { return std::ranges::count(found, kind); });
+}
+
+table_cell cell_of(const load_series& series, row_figure figure) {
+  if (!series.failure.empty()) return {.state = cell_state::failed, .failure = series.failure};
+  if (series.rounds.empty())
+    return {.state = series.rounds_left_out > 0 ? cell_state::left_out : cell_state::not_measured};
+  table_cell cell{.state = cell_state::measured, .defect = usual_defect(series.rounds)};
+  const auto saturated = static_cast<std::size_t>(
+      std::ranges::count(series.rounds, true, &round_result::is_saturated));
+  if (2 * (saturated + series.rounds_left_out) > series.rounds.size() + series.rounds_left_out) {
+    if (saturated == 0) return {.state = cell_state::left_out};
+    cell.state = cell_state::saturated;
+    figure = row_figure::per_second;
+  }
+  for (const round_result& each : series.rounds) {
+    if (cell.state == cell_state::saturated && !each.is_saturated) continue;
+    std::optional<double> value = figure == row_figure::median ? each.median_us : each.p99_us;
+    if (figure == row_figure::per_second) value = each.per_second;
+    if (!value) return {.state = cell_state::too_few_samples, .defect = cell.defect};
+    cell.rounds.push_back(*value);
+  }
+  cell.least = std::ranges::min(cell.rounds);
+  cell.most = std::ranges::max(cell.rounds);
+  cell.value =
+      figure == row_figure::per_second
+          ? median_of(cell.rounds)
+          : microseconds_of(series.latency.percentile_ns(figure == row_figure::median ? 50 : 99));
+  return cell;
+}
+
+void rank_cells(table_row& row) {
+  const auto first = std::ranges::find(row.cells, cell_state::measured, &table_cell::state);
+  if (first == row.cells.end()) return;
+  row.reference = static_cast<std::size_t>(first - row.cells.begin());
+  const bool is_invalid = std::ranges::any_of(row.cells, [](const table_cell& each) {
+    return each.state == cell_state::measured && each.defect;
+  });
+  for (auto cell = first + 1; cell != row.cells.end(); ++cell) {
+    if (cell->state != cell_state::measured) continue;
+    const bool is_higher = cell->least > gap_ratio_min * first->most;
+    const bool is_lower = first->least > gap_ratio_min * cell->most;
+    const bool has_rounds =
+        std::min(cell->rounds.size(), first->rounds.size()) >= ranked_rounds_min;
+    cell->is_within_noise = has_rounds && !is_higher && !is_lower;
+    if (!is_invalid && first->value > 0) cell->ratio = cell->value / first->value;
+    if (is_invalid)
+      cell->rank = verdict::invalid;
+    else if (!has_rounds)
+      cell->rank = verdict::too_few_rounds;
+    else if (cell->is_within_noise)
+      cell->rank = verdict::within_noise;
+    else if (is_higher == (row.figure == row_figure::per_second))
+      cell->rank = verdict::better;
+    else
+      cell->rank = verdict::worse;
+  }
+}
+
+}  // namespace
+
+std::vector<table_row> rows_of(const comparison& all) {
+  std::vector<table_row> rows;
+  for (std::size_t load = 0; load < all.loads.size(); ++load) {
+    const bool is_step = all.loads[load].is_ladder_step();
+    const auto add = [&](row_figure figure, const char* suffix) {
+      table_row row{load, figure, all.loads[load].title + suffix};
+      for (const compared_server& server : all.servers)
+        row.cells.push_back(cell_of(server.series[load], figure));
+      rank_cells(row);
+      // The first step stays, so that it can say why there is no ladder.
+      const bool is_later_step = is_step && load > 0 && all.loads[load - 1].is_ladder_step();
+      const auto has_something = [load](const compared_server& server) {
+        const load_series& series = server.series[load];
+        return !series.rounds.empty() ||
+               (!series.failure.empty() && server.series[load - 1].failure.empty());
+      };
+      if (!is_later_step || std::ranges::any_of(all.servers, has_something))
+        rows.push_back(std::move(row));
+    };
+    add(is_step ? row_figure::median : row_figure::per_second, is_step ? ", median" : "");
+    if (is_step) add(row_figure::p99, ", p99");
+  }
+  return rows;
+}
+
+std::string_view name_of(cell_state state) {
+  constexpr std::array names{"measured",        "saturated", "beyond saturation",
+                             "too few samples", "failed",    "not measured"};
+  return names.at(static_cast<std::size_t>(state));
+}
+
+std::string_view name_of(verdict rank) {
+  constexpr std::array names{"",       "better", "worse", "within the noise", "too few rounds",
+                             "invalid"};
+  return names.at(static_cast<std::size_t>(rank));
+}
+
+std::string_view name_of(flaw kind) {
+  constexpr std::array names{"another sender used the subject", "the generator lacked CPU time",
+                             "the generator was the limit"};
+  return names.at(static_cast<std::size_t>(kind));
+}
+
+}  // namespace wirebird::load

@@ -1,0 +1,113 @@
+#include "perf/load/comparison/table.hh"
+
+#include <algorithm>
+
+namespace wirebird::load {
+
+namespace {
+
+std::string advice_for(flaw kind) {
+  switch (kind) {
+    case flaw::foreign_messages: return "Give each copy of this tool its own --subject.";
+    case flaw::generator_starved: return "Give it cores of its own, with --pin or another machine.";
+    case flaw::generator_limit: return "The server can do more: add --threads, and cores for them.";
+  }
+  return {};
+}
+
+/// returns: the note's mark. Equal notes share one.
+std::string mark_for(const std::string& note, std::vector<std::string>& notes) {
+  const auto index = static_cast<std::size_t>(std::ranges::find(notes, note) - notes.begin());
+  if (index == notes.size()) notes.push_back(note);
+  return " [" + std::to_string(index + 1) + "]";
+}
+
+std::string figure_text(const table_row& row, const table_cell& cell, char letter,
+                        std::vector<std::string>& notes) {
+  std::string text(name_of(cell.state));
+  if (cell.state == cell_state::measured) {
+    text = rounded_text(cell.value, row.kind()) + " (" +
+           range_text(cell.least, cell.most, cell.value, row.kind()) + ")";
+  } else if (cell.state == cell_state::saturated) {
+    text += " at " + rounded_text(cell.value, quantity_kind::rate) + "/s";
+  } else if (cell.state == cell_state::failed) {
+    text += mark_for(std::string(1, letter) + " has failed: " + cell.failure, notes);
+  }
+  if (!cell.defect) return text;
+  return text + mark_for("Invalid, and not ranked: " + std::string(name_of(*cell.defect)) + ". " +
+                             advice_for(*cell.defect),
+                         notes);
+}
+
+std::string ratio_text(const table_cell& cell, char reference) {
+  std::string text(name_of(cell.rank));
+  if (cell.rank == verdict::invalid && cell.is_within_noise) text += ", within the noise";
+  if (cell.ratio) text = rounded_text(*cell.ratio, quantity_kind::plain) + "× " + text;
+  if (cell.ratio && reference != 'A') text.append(" (to ").append(1, reference).append(")");
+  return text;
+}
+
+std::vector<std::pair<std::string, std::string>> facts_of(const comparison& all) {
+  const auto plain = [](double value) { return rounded_text(value, quantity_kind::plain); };
+  std::vector<std::pair<std::string, std::string>> facts{{"Command", all.command},
+                                                         {"Date", all.date}};
+  for (const compared_server& each : all.servers) {
+    facts.emplace_back(std::string("Server ") + each.letter,
+                       (each.program.empty() ? "no answer" : each.program) + " at " + each.url +
+                           (each.name.empty() ? "" : ", named " + each.name));
+  }
+  facts.emplace_back("Generator", std::to_string(all.threads) +
+                                      (all.threads == 1 ? " thread on " : " threads on ") +
+                                      all.machine);
+  facts.emplace_back("Jitter", "the generator's longest pause was " +
+                                   rounded_text(all.jitter_max_us, quantity_kind::microseconds) +
+                                   ", and other work took " + plain(all.jitter_percent) +
+                                   " % of its CPU");
+  facts.emplace_back("Rounds", std::to_string(all.rounds) + " of " +
+                                   plain(seconds_of(all.times.duration)) + " s for each load" +
+                                   (all.was_interrupted ? ", but interrupted before the end" : ""));
+  return facts;
+}
+
+}  // namespace
+
+table_texts texts_of(const comparison& all, const std::vector<table_row>& rows) {
+  table_texts texts{facts_of(all), {"Messages per second, or latency"}, {}, {}};
+  for (const compared_server& each : all.servers)
+    texts.header.push_back(std::string(1, each.letter) + ": median (range)");
+  for (std::size_t i = 1; i < all.servers.size(); ++i)
+    texts.header.push_back(std::string(1, all.servers[i].letter) + " relative to A");
+  for (const table_row& row : rows) {
+    std::vector<std::string>& line = texts.lines.emplace_back(1, row.title);
+    for (std::size_t i = 0; i < row.cells.size(); ++i)
+      line.push_back(figure_text(row, row.cells[i], all.servers[i].letter, texts.notes));
+    for (std::size_t i = 1; i < row.cells.size(); ++i)
+      line.push_back(ratio_text(row.cells[i], all.servers[row.reference].letter));
+  }
+  for (std::size_t i = 0; i < texts.notes.size(); ++i)
+    texts.notes[i].insert(0, std::string("[").append(std::to_string(i + 1)).append("] "));
+  return texts;
+}
+
+std::string terminal_text_of(const table_texts& texts) {
+  std::string out;
+  for (const auto& [name, value] : texts.facts)
+    out.append(name).append(11 - name.size(), ' ').append(value).append("\n");
+  std::vector<std::vector<std::string>> lines = texts.lines;
+  lines.insert(lines.begin(), texts.header);
+  std::vector<std::size_t> widths(texts.header.size());
+  for (const auto& line : lines)
+    for (std::size_t i = 0; i < line.size(); ++i)
+      widths[i] = std::max(widths[i], width_of(line[i]));
+  for (const auto& line : lines) {
+    out += '\n';
+    for (std::size_t i = 0; i < line.size(); ++i)
+      out.append(line[i]).append(widths[i] + 3 - width_of(line[i]), ' ');
+    out.erase(out.find_last_not_of(' ') + 1);
+  }
+  out += texts.notes.empty() ? "\n" : "\n\n";
+  for (const std::string& note : texts.notes) out.append(note).append("\n");
+  return out;
+}
+
+}  // namespace wirebird::load

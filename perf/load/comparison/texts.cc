@@ -1,0 +1,97 @@
+#include "perf/load/comparison/texts.hh"
+
+#include "protocol/hex.hh"
+#include "protocol/utf8.hh"
+
+#include <algorithm>
+#include <array>
+#include <cmath>
+#include <cstdio>
+
+namespace wirebird::load {
+
+namespace {
+
+struct scaled_unit {
+  double factor;
+  const char* suffix;
+};
+
+double to_two_digits(double value) {
+  if (!(value > 0)) return 0;
+  const double step = std::pow(10.0, std::floor(std::log10(value)) - 1);
+  return std::round(value / step) * step;
+}
+
+scaled_unit unit_for(double value, quantity_kind kind) {
+  if (kind == quantity_kind::plain) return {1, ""};
+  const bool is_rate = kind == quantity_kind::rate;
+  const double rounded = to_two_digits(value);
+  if (rounded > 999'999) return {1e6, is_rate ? " M" : " s"};
+  if (rounded > 999) return {1e3, is_rate ? " k" : " ms"};
+  return {1, is_rate ? "" : " µs"};
+}
+
+std::string digits_text(double value) {
+  std::array<char, 32> text{};
+  std::snprintf(text.data(), text.size(), "%.10g", to_two_digits(value));
+  return text.data();
+}
+
+/// C0, DEL and C1, which a terminal may interpret.
+bool is_control(std::string_view character) {
+  const auto first = static_cast<unsigned char>(character[0]);
+  return first < 0x20 || first == 0x7f ||
+         (first == 0xc2 && static_cast<unsigned char>(character[1]) < 0xa0);
+}
+
+}  // namespace
+
+std::string rounded_text(double value, quantity_kind kind) {
+  const scaled_unit scale = unit_for(value, kind);
+  return digits_text(value / scale.factor) + scale.suffix;
+}
+
+std::string range_text(double least, double most, double median, quantity_kind kind) {
+  const double factor = unit_for(median, kind).factor;
+  return digits_text(least / factor) + "–" + digits_text(most / factor);
+}
+
+std::string safe_text(std::string_view text, std::span<const std::string> secrets) {
+  constexpr std::size_t bytes_max = 300;
+  std::string result;
+  while (!text.empty()) {
+    if (result.size() + 12 > bytes_max) return result + "...";
+    std::size_t length = 0;
+    for (const std::string& each : secrets)
+      if (text.starts_with(each)) length = std::max(length, each.size());
+    if (length > 0) {
+      result += "REDACTED";
+    } else if (length = protocol::utf8_length(text); length > 0 && !is_control(text)) {
+      result += text.substr(0, length);
+    } else {
+      length = 1;
+      result.append("\\x").append(protocol::to_hex(text.substr(0, 1)));
+    }
+    text.remove_prefix(length);
+  }
+  return result;
+}
+
+std::string html_text(std::string_view text) {
+  std::string result;
+  for (const char each : text) {
+    if (std::string_view("<>&\"'").find(each) == std::string_view::npos)
+      result += each;
+    else
+      result.append("&#").append(std::to_string(int{each})).append(";");
+  }
+  return result;
+}
+
+std::size_t width_of(std::string_view text) {
+  return static_cast<std::size_t>(std::ranges::count_if(
+      text, [](char each) { return (static_cast<unsigned char>(each) & 0xc0U) != 0x80; }));
+}
+
+}  // namespace wirebird::load

@@ -1,0 +1,26 @@
+// Numbers and servers' texts, as the table and the page of a comparison show them.
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+namespace wirebird::load {
+
+enum class quantity_kind : std::uint8_t { rate, microseconds, plain };
+
+/// returns: two significant digits and a unit, as in "3.2 M" and "46 µs".
+[[nodiscard]] std::string rounded_text(double value, quantity_kind);
+/// returns: "3.1–3.3" for a median of 3.2 M. The ends are in the median's unit.
+[[nodiscard]] std::string range_text(double least, double most, double median, quantity_kind);
+
+/// For a text that a server has a part in. returns: at most 300 bytes of valid UTF-8, without
+/// control characters and without the secrets.
+[[nodiscard]] std::string safe_text(std::string_view, std::span<const std::string> secrets);
+/// For the content of an element, or an attribute in quotes.
+[[nodiscard]] std::string html_text(std::string_view);
+/// returns: the number of characters in UTF-8.
+[[nodiscard]] std::size_t width_of(std::string_view);
+
+}  // namespace wirebird::load

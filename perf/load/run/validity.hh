@@ -1,0 +1,43 @@
+// Decides whether a result describes the server, or only the generator and its machine.
+#pragma once
+
+#include "perf/load/figures/report.hh"
+
+#include <cstdint>
+#include <optional>
+
+namespace wirebird::load {
+
+/// How one thread of the generator has spent the measured time, in seconds.
+struct thread_times {
+  double wall = 0;
+  double cpu = 0;
+  double spun = 0;                   ///< polling without finding work
+  double slept = 0;                  ///< in calls that wait for the server
+  std::optional<double> runnable{};  ///< waiting for a CPU; nothing if the kernel does not count it
+  double time_slices = 0;            ///< how often it got a CPU
+  double stolen = 0;                 ///< from its CPU by a hypervisor
+};
+
+/// Shares of the measured time, from 0 to 1.
+struct generator_load {
+  double busy = 0;     ///< the generator worked
+  double starved = 0;  ///< the generator could have worked, but had no CPU
+};
+
+[[nodiscard]] generator_load load_of(const thread_times&);
+
+/// For loads that send as fast as the server takes them.
+void judge_closed_loop(const generator_load&, report& out);
+
+struct open_loop_facts {
+  std::int64_t median_lateness_ns = 0;  ///< from the time at which a message was due to its sending
+  std::int64_t median_latency_ns = 0;   ///< which includes the lateness
+  bool was_held_back = false;           ///< the server has made a publisher wait
+};
+
+/// For loads at a fixed rate. Their thread may always be busy, because its writes shrink to fill
+/// the time. It is the limit only if it sends late.
+void judge_open_loop(const generator_load&, const open_loop_facts&, report& out);
+
+}  // namespace wirebird::load
