@@ -25,6 +25,18 @@ class Plot:
         return subprocess.check_output(['gnuplot'], input='\n'.join(script).encode())
 
 
+@dataclasses.dataclass(frozen=True)
+class Picture:
+    """A plot that another program has drawn. Its block of the manual gets a link to it."""
+
+    name: str
+    description: str
+    text: str
+
+    def svg(self) -> bytes:
+        return self.text.encode()
+
+
 def panel(title: str, x_label: str, y_label: str, curves: Iterable[Curve]) -> Iterator[str]:
     """Yields the commands for one pair of axes. Points that are NaN or 0 are left out."""
     yield f'set title "{title}"; set xlabel "{x_label}"; set ylabel "{y_label}"'

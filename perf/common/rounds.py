@@ -6,6 +6,7 @@ import statistics
 from collections.abc import Callable, Iterable, Iterator, Mapping
 from typing import TypeVar
 
+from common import go_threads
 from common.options import BEFORE, NATS_SERVER, WIREBIRD, Options
 from common.tables import Row, Table, number
 
@@ -17,7 +18,7 @@ Result = TypeVar('Result')
 @dataclasses.dataclass(frozen=True)
 class Metric:
     """A row of side_by_side(). Its targets limit Wirebird's ratio to another column: from below if
-    more is better, and otherwise from above."""
+    more is better, and otherwise from above. That also chooses nats-server's better figure."""
 
     label: str
     unit: str = ''
@@ -40,6 +41,17 @@ def alternate(rounds: int, subjects: Mapping[Key, Subject],
     return results
 
 
+def alternate_columns(rounds: int, columns: Mapping[str, Subject],
+                      measure: Callable[[Subject], Result]) -> dict[str, list[Result]]:
+    """As alternate(), but nats-server's column is measured with one Go thread and with two."""
+    def measure_column(name: str) -> Result:
+        with go_threads.of_column(name):
+            return measure(subjects[name])
+
+    subjects = go_threads.with_second_peer(columns)
+    return alternate(rounds, {name: name for name in subjects}, measure_column)
+
+
 def median(values: Iterable[float]) -> float:
     """One refused percentile refuses the median. Slow rounds have the fewest samples, so leaving
     them out would flatter the result."""
@@ -51,11 +63,19 @@ def ratio(value: float, other: float) -> float:
     return value / other if other else math.nan
 
 
+def with_better_peer(medians: Mapping[str, float],
+                     more_is_better: bool = False) -> dict[str, float]:
+    """Merges nats-server's two columns."""
+    peers = [medians[name] for name in go_threads.PEERS if name in medians]
+    return ({name: value for name, value in medians.items() if name != go_threads.TWO_THREADS}
+            | ({NATS_SERVER: go_threads.better(peers, more_is_better)} if peers else {}))
+
+
 def rows_of(options: Options, results: Mapping[str, list[Figures]]) -> Iterator[Row]:
     """Yields the medians of each metric, and checks its targets."""
     for metric in results[WIREBIRD][0]:
-        medians = {name: median(run[metric] for run in runs)
-                   for name, runs in results.items() if metric in runs[0]}
+        medians = with_better_peer({name: median(run[metric] for run in runs) for name, runs
+                                    in results.items() if metric in runs[0]}, metric.more_is_better)
         if metric.limit:
             options.check(medians[WIREBIRD] <= metric.limit,
                           f'{metric.label} exceeds {number(metric.limit, metric.unit)}')
@@ -65,7 +85,7 @@ def rows_of(options: Options, results: Mapping[str, list[Figures]]) -> Iterator[
                 options.check(found >= target if metric.more_is_better else found <= target,
                               f'{metric.label}: {found:.2f} times {other}, instead of {target}')
         yield metric.label, *(number(medians[name], metric.unit) if name in medians else ''
-                              for name in results)
+                              for name in results if name != go_threads.TWO_THREADS)
 
 
 def side_by_side(options: Options, parts: Iterable[Callable[[Options, str], Figures]],
@@ -73,8 +93,8 @@ def side_by_side(options: Options, parts: Iterable[Callable[[Options, str], Figu
     """Runs each part with each server program, and returns a table with a column for each."""
     def rows() -> Iterator[Row]:
         for part in parts:
-            yield from rows_of(options, alternate(options.rounds, programs,
-                                                  lambda program: part(options, program)))
+            yield from rows_of(options, alternate_columns(options.rounds, programs,
+                                                          lambda program: part(options, program)))
 
     programs = options.servers(with_peer)
     return Table(('Measurement', *programs), rows())

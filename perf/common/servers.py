@@ -3,6 +3,7 @@
 
 import contextlib
 import socket
+import sys
 from collections.abc import Callable
 from typing import Any
 
@@ -68,4 +69,6 @@ def bench(options: Options, nodes: list[Server], *arguments: object, seconds: fl
     report = processes.run_json(
         options.path_of('load'), *arguments, *duration, '--server', address_of(*nodes), '--json',
         '--pin', processes.GENERATOR_CPU, timeout=LOAD_TIMEOUT_SECONDS + 2 * seconds)
+    for warning in report.get('warnings', []):
+        print(f'INVALID: {arguments[0]} on {nodes[0].binary}: {warning}', file=sys.stderr)
     return percentiles.screen(report, max(report.get(key, 0) for key in SAMPLE_COUNTS))

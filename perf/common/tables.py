@@ -1,13 +1,16 @@
 """The output of a measurement: Markdown tables, and the numbers in them."""
 
+import contextlib
+import contextvars
 import dataclasses
 import math
 from collections.abc import Iterable, Iterator, Sequence
 
-from common.plots import Plot
+from common.plots import Picture, Plot
 
 TOO_FEW_SAMPLES = 'too few samples'
 Row = Sequence[object]
+IS_ROUNDED = contextvars.ContextVar('is_rounded', default=False)
 
 
 @dataclasses.dataclass(frozen=True)
@@ -26,18 +29,33 @@ class Table:
 
 
 # A text is a remark for the terminal. The manual takes only the tables and plots.
-Output = Iterator[Table | Plot | str]
+Output = Iterator[Table | Plot | Picture | str]
 
 
-def lines_of(output: Iterable[Table | Plot | str]) -> Iterator[str]:
+def lines_of(output: Iterable[Table | Plot | Picture | str]) -> Iterator[str]:
     for item in output:
-        if not isinstance(item, Plot):
+        if not isinstance(item, Plot | Picture):
             yield from item.lines() if isinstance(item, Table) else [item]
             yield ''
 
 
+@contextlib.contextmanager
+def two_digits() -> Iterator[None]:
+    """For published figures, whose third digit no later run would repeat."""
+    token = IS_ROUNDED.set(True)
+    try:
+        yield
+    finally:
+        IS_ROUNDED.reset(token)
+
+
+def rounded(value: float) -> float:
+    return float(f'{value:.2g}') if IS_ROUNDED.get() else value
+
+
 def digits(value: float) -> str:
-    """Shows three significant digits, or the whole integer part."""
+    """Shows three significant digits or the whole integer part, unless two_digits() applies."""
+    value = rounded(value)
     if math.isnan(value):
         return TOO_FEW_SAMPLES
     return f'{value:,.0f}' if abs(value) >= 100 else f'{value:.3g}'
@@ -45,6 +63,7 @@ def digits(value: float) -> str:
 
 def number(value: float, unit: str = '') -> str:
     """Large numbers without a unit are abbreviated, as in 8.03 M."""
+    value = rounded(value)
     if not unit and value >= 10_000:
         value, unit = (value / 1e6, 'M') if value >= 1e6 else (value / 1e3, 'k')
     return f'{digits(value)} {unit}' if unit and not math.isnan(value) else digits(value)

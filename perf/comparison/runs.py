@@ -8,7 +8,7 @@ import sys
 import time
 from collections.abc import Iterable
 
-from common import machine, percentiles, processes, rounds, servers, usage
+from common import go_threads, machine, percentiles, processes, rounds, servers, usage
 from common.options import Options, Parser
 from common.processes import Failure, Report
 from common.servers import Server
@@ -33,11 +33,19 @@ class Contender:
     kind: Kind = Kind.WIREBIRD
     path: str = paths.LOOPBACK
     xdp_options: str | None = None  # None on a veth pair selects the kernel's sockets.
+    flags: tuple[str, ...] = ()  # of Wirebird
+    go_threads: int | None = None  # of nats-server
 
     def can_run(self, workload: Workload) -> bool:
         return (workload.path in ('', self.path)
                 and (workload.workers == 1 or self.kind is Kind.WIREBIRD)
                 and not (workload.wildcards and self.kind is Kind.REFERENCE))
+
+
+def peers(name: str, program: str, path: str = paths.LOOPBACK) -> list[Contender]:
+    """Returns a nats-server with one Go thread, and the same with two."""
+    return [Contender(name + suffix, program, Kind.NATS_SERVER, path, go_threads=threads)
+            for threads, suffix in ((1, ''), (2, ', 2 threads'))]
 
 
 def add_options(parser: Parser, seconds: float = 0.5, seconds_max: float = 2.0) -> None:
@@ -68,7 +76,7 @@ def start(options: Options, contender: Contender, workload: Workload,
         return [path.start(program, '--address', path.host, '--port', paths.PORT, listen=False,
                            stdout=subprocess.DEVNULL)], None
     if contender.kind is Kind.WIREBIRD:
-        flags += options.wirebird_flags.split()
+        flags += [*contender.flags, *options.wirebird_flags.split()]
         flags += ['--workers', str(workload.workers)] if workload.workers > 1 else []
     if workload.nodes > 1:
         nodes = servers.cluster(program, workload.nodes, *flags)
@@ -86,7 +94,8 @@ def start(options: Options, contender: Contender, workload: Workload,
 @processes.scope()
 def run_for(seconds: float, options: Options, contender: Contender, workload: Workload) -> Report:
     path = paths.create(contender.path, contender.xdp_options)
-    nodes, counters = start(options, contender, workload, path)
+    with go_threads.count(contender.go_threads):
+        nodes, counters = start(options, contender, workload, path)
     if workload.neighbour:
         with processes.on_server_cpu():
             processes.fork(use_a_fifth_of_the_cpu)

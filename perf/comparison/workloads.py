@@ -55,6 +55,8 @@ WORKLOADS = {workload.name: workload for workload in (
       for name, size in PAYLOADS_BESIDE_QUIET.items()),
     # The two connections belong to different workers, because workers take them in turn.
     Workload('1→1 128 B, across workers', 'throughput --size 128', workers=2, path=paths.LOOPBACK),
+    Workload('1→1 8 KiB, 4 workers', 'throughput --size 8192', workers=4, path=paths.LOOPBACK,
+             peer_row='1→1 8 KiB'),
     Workload('1→8 16 B', 'throughput --size 16 --subscribers 8'),
     Workload('1→8 16 B, 10 k SUB+UNSUB/s', 'throughput --size 16 --subscribers 8 --churn 10k'),
     Workload('1→1000 128 B', 'fanout --size 128'),

@@ -1,10 +1,8 @@
 // The clients of perf/jetstream, on libnats: jetstream_load URL MODE COUNT. Prints one JSON object.
-// They use the stream BENCH, which has the subject `bench` and allows direct gets.
+// They use the stream BENCH, which has the subject `bench`.
 //
 //   publish   COUNT asynchronous publishes; 0: until it is killed
 //   pull      fetches and acknowledges COUNT messages
-//   sync      COUNT publishes, each after the previous one's acknowledgement
-//   get       COUNT direct gets of the last message, one at a time, as of a key in a bucket
 //   core      COUNT round trips of a core message to its own subscription, 1 ms apart
 #include <algorithm>
 #include <array>
@@ -86,17 +84,6 @@ void print_latency(long count, std::chrono::microseconds pause, const auto& roun
               times.at(times.size() * 99 / 100));
 }
 
-void measure_gets(natsConnection* connection, long count) {
-  print_latency(count, {}, [connection] {
-    natsMsg* message = nullptr;
-    require(natsConnection_Request(&message, connection, "$JS.API.DIRECT.GET.BENCH.bench", nullptr,
-                                   0, timeout_ms),
-            "getting");
-    require(natsMsg_GetDataLength(message) == payload_bytes ? NATS_OK : NATS_NOT_FOUND, "getting");
-    natsMsg_Destroy(message);
-  });
-}
-
 void measure_core(natsConnection* connection, long count) {
   natsSubscription* own = nullptr;
   require(natsConnection_SubscribeSync(&own, connection, "core"), "subscribing");
@@ -118,21 +105,12 @@ int main(int argc, char** argv) {
   natsOptions* options = nullptr;
   require(natsOptions_Create(&options), "options");
   require(natsOptions_SetURL(options, argv[1]), "the URL");
-  const bool is_one_at_a_time = mode == "sync" || mode == "get" || mode == "core";
-  require(natsOptions_SetSendAsap(options, is_one_at_a_time), "options");
+  require(natsOptions_SetSendAsap(options, mode == "core"), "options");
   natsConnection* connection = nullptr;
   require(natsConnection_Connect(&connection, options), "connecting");
   jsCtx* const context = context_of(connection);
   const steady::time_point begin = steady::now();
-  if (mode == "sync") {
-    print_latency(count, {}, [context] {
-      require(js_Publish(nullptr, context, stream_subject, payload.data(), payload_bytes, nullptr,
-                         nullptr),
-              "publishing");
-    });
-  } else if (mode == "get") {
-    measure_gets(connection, count);
-  } else if (mode == "core") {
+  if (mode == "core") {
     measure_core(connection, count);
   } else {
     if (mode == "publish") publish(context, count);

@@ -54,7 +54,7 @@ def rates(options: Options, program: str) -> Figures:
                                f'{sender}:p', '--publisher-subject', sent, '--login',
                                f'{receiver}:p', '--subject', received, seconds=options.seconds)
         key = 'requests_per_second' if mode == 'request' else 'delivered_per_second'
-        figures[Metric(label)] = report[key]
+        figures[Metric(label, more_is_better=True)] = report[key]
     return figures
 
 

@@ -3,12 +3,13 @@
 
 One thread publishes and receives. The server, or a relay for the paths that have none, runs on
 another CPU. Latency is for 20,000 messages of 64 B per second, from the moment at which a message
-was due. Higher rates overload TCP on a slow core, and libnats gets 5,000. memif needs root.
+was due. Higher rates overload TCP on a slow core. libnats and ZeroMQ pass each message between
+threads, and get 5,000, so that no queue is measured. memif needs root.
 """
 
 from collections.abc import Callable
 
-from common import percentiles, processes, rounds, servers
+from common import go_threads, percentiles, processes, rounds, servers
 from common.options import Options, Parser
 from common.tables import Output, Table, number
 from comparison import paths
@@ -16,6 +17,7 @@ from tests import harness
 
 MESSAGES_PER_SECOND = {'latency': 20_000, 'light': 5000}  # by the mode of client_path
 RATE_SIZES_KIB = (1, 64)
+LIBNATS = 'libnats and nats-server, at 5,000 per second'
 
 
 def add_options(parser: Parser) -> None:
@@ -60,8 +62,9 @@ def iceoryx(options: Options) -> list[float]:
     return result
 
 
-def libnats(options: Options) -> list[float]:
-    server = servers.start(options.peer())
+def libnats(options: Options, threads: int) -> list[float]:
+    with go_threads.count(threads):
+        server = servers.start(options.peer())
     return latency(options, 'libnats', f'nats://{servers.address_of(server)}', mode='light')
 
 
@@ -72,15 +75,21 @@ PATHS: dict[str, Callable[[Options], list[float]]] = {
     'libwirebird, Unix socket': lambda options: library(options, 'unix'),
     'libwirebird, TCP': lambda options: library(options, 'tcp', RATE_SIZES_KIB),
     'iceoryx through a polling relay': iceoryx,
-    'ZeroMQ through a proxy, `ipc://`':
-        lambda options: latency(options, 'zeromq', f'ipc://{harness.folder()}/zeromq'),
-    'libnats and nats-server, at 5,000 per second': libnats,
+    'ZeroMQ through a proxy, `ipc://`, at 5,000 per second':
+        lambda options: latency(options, 'zeromq', f'ipc://{harness.folder()}/zmq', mode='light'),
+    LIBNATS: lambda options: libnats(options, 1),
 }
 
 
 def measure(options: Options) -> Output:
     chosen = {name: processes.scope()(PATHS[name]) for name in options.select(PATHS)}
+    if LIBNATS in chosen:
+        chosen[go_threads.TWO_THREADS] = processes.scope()(lambda options: libnats(options, 2))
     results = rounds.alternate(options.rounds, chosen, lambda path: path(options))
+    medians = {name: [rounds.median(column) for column in zip(*runs)]
+               for name, runs in results.items()}
+    if LIBNATS in medians:
+        both = medians[LIBNATS] + medians.pop(go_threads.TWO_THREADS)
+        medians[LIBNATS] = [go_threads.better(both)]
     yield Table(('Path', 'Median latency, µs', *(f'{n} KiB, per second' for n in RATE_SIZES_KIB)),
-                [(name, *(number(rounds.median(column)) for column in zip(*runs)))
-                 for name, runs in results.items()])
+                [(name, *map(number, figures)) for name, figures in medians.items()])

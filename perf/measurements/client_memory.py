@@ -20,7 +20,7 @@ SETS = ('first', 'second')
 
 def add_options(parser: Parser) -> None:
     parser.servers(peer=False)
-    parser.rounds(1)
+    parser.rounds()
     parser.number('--connections', 2000, 100)
     parser.number('--subscriptions', 100_000, 2000)
     parser.number('--workers', [1, 4], [1], 'for the subscriptions')

@@ -32,7 +32,7 @@ DUPLEX_RATIO_MAX = 0.75
 def add_options(parser: Parser) -> None:
     parser.servers(peer=False, before=False)
     parser.program('--program', 'perf/message_path')
-    parser.rounds(1)
+    parser.rounds()
     parser.number('--workers', 2)
     parser.number('--megabytes', 300, 5, 'of the burst, and of each duplex direction')
     parser.number('--rates', [5, 20, 200], [20], "the reader's MB/s")

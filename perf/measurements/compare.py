@@ -35,8 +35,8 @@ def add_options(parser: Parser) -> None:
     parser.rounds(5)
     runs.add_options(parser)
     parser.set_defaults(rounds=None, seconds=None, warm_up=None, nats_server=None)
-    parser.epilog = ('By default, every nats-server of this machine takes part, in 5 rounds of 2 s '
-                     'after 0.5 s.')
+    parser.epilog = ('By default, every nats-server of this machine takes part, with one Go thread '
+                     'and with two, in 5 rounds of 2 s after 0.5 s.')
     parser.program('--reference', 'perf/reference/reference-broker')
     parser.add_argument('--quick', action='store_true',
                         help='default to 2 rounds (3 with --before) of 0.5 s after 0.2 s')
@@ -89,7 +89,7 @@ def contenders_on(options: Options, path: str) -> Iterator[Contender]:
     found = [*filter(None, [shutil.which(NATS_SERVER)]), *harness.NEWER]
     for program in [options.peer()] if options.nats_server else found[-1 if options.brief else 0:]:
         if is_wanted(name := f'{NATS_SERVER} {machine.version_of(program)}'):
-            yield Contender(name, program, Kind.NATS_SERVER, path)
+            yield from runs.peers(name, program, path)
     if is_wanted('reference broker'):
         yield Contender('reference broker', options.path_of('reference'), Kind.REFERENCE, path)
 

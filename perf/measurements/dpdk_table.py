@@ -79,9 +79,10 @@ def times(options: Options, title: str) -> Row:
         # CPU time must not include polling, but a round trip is taken as users get it.
         'sockets': lambda: on_sockets(program, *(['--idle', 'sleep'] if load.key == 'ns' else [])),
         NATS_SERVER: lambda: on_sockets(options.peer())}
-    results = rounds.alternate(options.rounds, columns, lambda run: run())
+    results = rounds.alternate_columns(options.rounds, columns, lambda run: run())
+    medians = rounds.with_better_peer({name: median(name, load.key) for name in results})
     # Bare forwarding fills the wire, so its round trip would be that of a queue, and no floor.
-    cells = ['' if name == 'bare' and load.key != 'ns' else digits(median(name, load.key) / 1000)
+    cells = ['' if name == 'bare' and load.key != 'ns' else digits(medians[name] / 1000)
              for name in columns]
     if options.before:
         ratio = rounds.median(now[load.key] / before[load.key]

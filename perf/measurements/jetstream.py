@@ -5,22 +5,27 @@ Messages have 128 bytes, and go into one file stream over kernel sockets. All se
 and take short turns, because the speed of a virtual machine drifts by more than they differ.
 
 bulk   Asynchronous publishes and a pull consumer on one server with one worker.
-calls  Publishes and direct gets, one at a time, with one replica on one server and with three on
-       three servers. The client uses the server of the stream's leader. A figure is the median of
-       the ratios to nats-server's turn in the same round.
+calls  Publishes and direct gets of clients that each wait for their response, with one replica on
+       one server and with three on three servers. The clients use the server of the stream's
+       leader. They call again at once, but in the last column together only 2,000 times a second
+       (1,000 with replicas). A cell has the CPU time of a call and its median latency. Each is the
+       median of the ratios to nats-server's turn in the same round.
 """
 
+import json
 import math
+from typing import NamedTuple
 
-from common import percentiles, processes, rounds, servers, usage
-from common.options import BEFORE, NATS_SERVER, Options, Parser
-from common.processes import Failure, Report
+from common import go_threads, percentiles, processes, rounds, servers, usage
+from common.options import BEFORE, Options, Parser
+from common.processes import Background, Failure, Report
 from common.rounds import Figures, Metric
 from common.servers import Server
-from common.tables import Output, Row, Table, digits
+from common.tables import Output, Row, Table, series
 from tests import harness
 from tests.engine import engines
 
+LOW_RATES = {1: 2000, 3: 1000}  # calls per second, by the number of replicas
 MESSAGES_PER_TURN = 25_000
 CORE_LATENCY = Metric('core round trip beside a saturated stream, median', 'ms')
 
@@ -28,11 +33,13 @@ CORE_LATENCY = Metric('core round trip beside a saturated stream, median', 'ms')
 def add_options(parser: Parser) -> None:
     parser.servers()
     parser.program('--load', 'perf/jetstream_load')
+    parser.program('--clients-program', 'perf/jetstream_clients')
     parser.rounds()
     parser.number('--messages', 300_000, 2000, 'for bulk')
     parser.number('--round-trips', 1000, 20, 'beside the saturated stream')
-    parser.number('--turns', 20, 1, 'of each server, for the calls')
-    parser.number('--calls', 300, 30, 'in each turn')
+    parser.number('--turns', 7, 1, 'of each server, for the calls')
+    parser.number('--seconds', 0.2, 0.05, 'of each turn')
+    parser.number('--clients', [1, 16, 100, 1000], [1, 16], 'that wait for their calls')
     parser.number('--workers', [1, 4], [1], 'for the calls')
     parser.rows(PARTS)
 
@@ -71,7 +78,10 @@ def core_latency_ms(options: Options, server: Server) -> float:
 @processes.scope()
 def bulk_round(options: Options) -> dict[str, Figures]:
     """What a server does between its turns counts too."""
-    nodes = {name: start(options, program)[0] for name, program in options.servers().items()}
+    nodes = {}
+    for name, program in go_threads.with_second_peer(options.servers()).items():
+        with go_threads.of_column(name):
+            nodes[name] = start(options, program)[0]
     figures: dict[str, Figures] = {name: {} for name in nodes}
     turns = math.ceil(options.messages / MESSAGES_PER_TURN)
     count = options.messages // turns
@@ -88,39 +98,68 @@ def bulk_round(options: Options) -> dict[str, Figures]:
 
 def bulk(options: Options) -> Table:
     runs = [bulk_round(options) for _ in range(options.rounds)]
-    results = {name: [run[name] for run in runs] for name in options.servers()}
-    return Table(('Measurement', *results), rounds.rows_of(options, results))
+    results = {name: [run[name] for run in runs] for name in runs[0]}
+    return Table(('Measurement', *options.servers()), rounds.rows_of(options, results))
 
 
-def turn(options: Options, nodes: list[Server], mode: str) -> tuple[float, float]:
-    """Returns the CPU time and the median latency."""
-    meter = usage.Meter(*nodes)
-    report = load(options, nodes[0], mode, options.calls)
-    return meter.cpu_seconds(), report['p50_us']
+class Tier(NamedTuple):
+    nodes: list[Server]
+    clients: Background
+
+
+def start_tier(options: Options, program: str, replicas: int, workers: int = 1) -> Tier:
+    nodes = start(options, program, replicas, workers)
+    clients = Background(options.path_of('clients_program'), servers.address_of(nodes[0]),
+                         max(options.clients))
+    clients.read_line('connected')
+    return Tier(nodes, clients)
+
+
+def turn(options: Options, tier: Tier, call: str, clients: int, rate: int) -> tuple[float, float]:
+    """Returns the CPU time of a call, and the median latency."""
+    began = usage.cpu_seconds(*tier.nodes)
+    print(call, clients, options.seconds, rate, file=tier.clients.child.stdin, flush=True)
+    report = json.loads(tier.clients.read_line('"calls"'))
+    return (rounds.ratio(usage.cpu_seconds(*tier.nodes) - began, report['calls']),
+            percentiles.screen(report, report['calls'])['latency_p50_us'])
+
+
+def call_cells(options: Options, tiers: dict[str, Tier], call: str, clients: int,
+               rate: int) -> dict[str, str]:
+    """Returns the cell of each tier of Wirebird. The better nats-server gives the larger ratio."""
+    def ratio(name: str, peer: str, figure: int) -> float:
+        return rounds.median(rounds.ratio(own[figure], other[figure])
+                             for own, other in zip(turns[name], turns[peer]))
+
+    turns = rounds.alternate(options.turns, tiers,
+                             lambda tier: turn(options, tier, call, clients, rate))
+    return {name: series(go_threads.better((ratio(name, peer, figure) for peer in go_threads.PEERS),
+                                           more_is_better=True) for figure in (0, 1))
+            for name in tiers if name not in go_threads.PEERS}
 
 
 @processes.scope()
-def call_rows(options: Options, columns: dict[str, tuple[str, int]], replicas: int) -> list[Row]:
-    tiers = {NATS_SERVER: start(options, options.peer(), replicas)} | {
-        name: start(options, program, replicas, count)
-        for name, (program, count) in columns.items()}
+def call_rows(options: Options, replicas: int) -> list[Row]:
+    tiers = {f'workers: {count}{", before" if name == BEFORE else ""}':
+             start_tier(options, program, replicas, count) for count in options.workers
+             for name, program in options.servers(with_peer=False).items()}
+    for name in go_threads.PEERS:
+        with go_threads.of_column(name):
+            tiers[name] = start_tier(options, options.peer(), replicas)
+    loads = [(count, 0) for count in options.clients]
+    loads.append((max(options.clients), LOW_RATES[replicas]))
     rows: list[Row] = []
-    for call, mode in ('publish', 'sync'), ('direct get', 'get'):
-        turns = rounds.alternate(options.turns, tiers, lambda nodes: turn(options, nodes, mode))
-        ratios = [rounds.median(own[figure] / peer[figure]
-                                for own, peer in zip(turns[name], turns[NATS_SERVER]))
-                  for name in columns for figure in (0, 1)]
-        rows.append((f'{call}, replicas: {replicas}', *map(digits, ratios)))
+    for title, call in ('publish', 'put'), ('direct get', 'get'):
+        columns = [call_cells(options, tiers, call, *load) for load in loads]
+        rows += [(f'{title}, replicas: {replicas}, {name}', *(each[name] for each in columns))
+                 for name in columns[0]]
     return rows
 
 
 def calls(options: Options) -> Table:
-    columns = {f'CPU time{" before" if name == BEFORE else ""}, workers: {count}': (program, count)
-               for count in options.workers
-               for name, program in options.servers(with_peer=False).items()}
-    titles = [title for name in columns for title in (name, 'Median latency')]
-    return Table(('One call at a time', *titles),
-                 (row for replicas in (1, 3) for row in call_rows(options, columns, replicas)))
+    return Table(('Waiting clients', *(f'{count:,}' for count in options.clients),
+                  f'{max(options.clients):,} at a low rate'),
+                 (row for replicas in LOW_RATES for row in call_rows(options, replicas)))
 
 
 PARTS = {'bulk': bulk, 'calls': calls}

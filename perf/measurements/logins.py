@@ -28,7 +28,7 @@ User = tuple[Key, str]  # with its token
 
 def add_options(parser: Parser) -> None:
     parser.servers()
-    parser.rounds(1)
+    parser.rounds()
     parser.number('--logins', 10_000, 100)
     parser.rows(PARTS)
 
@@ -59,7 +59,8 @@ def rate(options: Options, program: str) -> Figures:
     server = servers.start(program, config=config)
     meter = usage.Meter(server)
     log_in(server, users)
-    return {Metric('logins by token per CPU second'): len(users) / meter.cpu_seconds()}
+    return {Metric('logins by token per CPU second', more_is_better=True):
+            len(users) / meter.cpu_seconds()}
 
 
 def probe(client: harness.Client, pipe: Connection) -> None:

@@ -8,7 +8,9 @@ of that command, followed by the versions and the hardware:
 
 Several commands, on consecutive lines, share one table. Plots go into plots/ beside the page. If a
 measurement fails, its block stays as it is, and the exit code is 1. ROW selects blocks by their
-commands. A brief run writes to a copy in build/results/perf/, unless --page names another copy.
+commands. Figures get two significant digits, and a median needs three rounds.
+
+A brief run writes to a copy in build/results/perf/, unless --page names another copy.
 """
 
 import pathlib
@@ -17,19 +19,21 @@ import shlex
 import shutil
 import sys
 import textwrap
+import time
 import traceback
 
-from common import cli, machine, processes
+from common import cli, go_threads, machine, processes
 from common.options import NATS_SERVER, ROOT, Options, Parser
-from common.plots import Plot
+from common.plots import Picture, Plot
 from common.processes import Failure
-from common.tables import Output, Table, lines_of
+from common.tables import Output, Table, lines_of, two_digits
 
 PAGE = ROOT / 'docs/performance.md'
 BRIEF_PAGE = ROOT / 'build/results/perf/performance.md'
 COMMAND = re.compile(r'<!-- perf/run (.+) -->\n')
 BLOCK = re.compile(rf'(?P<head>(?:{COMMAND.pattern})+)(?:(?!<!--).*\n)*<!-- end -->')
 PAGE_COLUMNS = 120
+ROUNDS_MIN = 3
 
 
 def add_options(parser: Parser) -> None:
@@ -54,16 +58,19 @@ def replace_block(text: str, commands: list[str], body: str) -> str:
                      if COMMAND.findall(block['head']) == commands else block[0], text)
 
 
-def run(options: Options, command: str) -> tuple[list[Table], list[Plot]]:
-    print(f'manual: {command}', file=sys.stderr)
+def run(options: Options, command: str) -> tuple[list[Table], list[Plot | Picture]]:
+    print(f'manual: {command}, at {time.strftime("%T")}', file=sys.stderr)
     name, *arguments = shlex.split(command)
     own = cli.inherit(options, name, arguments)
+    if getattr(own, 'rounds', ROUNDS_MIN) < ROUNDS_MIN and not own.brief:
+        raise Failure(f'"{command}" has fewer than {ROUNDS_MIN} rounds, which give no median')
     tables, plots = [], []
-    for item in cli.output_of(name, own):
-        if isinstance(item, Table):
-            tables.append(Table(item.header, list(item.rows)))
-        elif isinstance(item, Plot):
-            plots.append(item)
+    with two_digits():
+        for item in cli.output_of(name, own):
+            if isinstance(item, Table):
+                tables.append(Table(item.header, list(item.rows)))
+            elif not isinstance(item, str):
+                plots.append(item)
     # These figures remain in the log if a later command fails the block.
     print(*lines_of(tables), sep='\n', file=sys.stderr)
     for target in own.missed_targets:
@@ -84,9 +91,9 @@ def join(tables: list[tuple[str, Table]]) -> Table:
 def caption(options: Options, commands: list[str], round_trips: list[float]) -> str:
     versions = f'Wirebird {machine.version_of(options.path_of("binary"))}'
     if any(cli.parser_of(each.split()[0]).get_default('nats_server') for each in commands):
-        versions += f', {NATS_SERVER} {machine.version_of(options.peer())}'
+        versions += f', {NATS_SERVER} {machine.version_of(options.peer())} {go_threads.CAPTION}'
     command = f'`perf/run {commands[0]}`: ' if len(commands) == 1 else ''
-    times = ' to '.join(dict.fromkeys(f'{time:.2f}' for time in sorted(round_trips)))
+    times = ' to '.join(dict.fromkeys(f'{each:.2f}' for each in sorted(round_trips)))
     warning = ' This was a brief run, whose figures mean nothing.' if options.brief else ''
     return textwrap.fill(
         f'*{command}{versions}; {machine.hardware()}; core round trip {times} µs.{warning}*',
@@ -100,8 +107,10 @@ def regenerate(options: Options, page: pathlib.Path, commands: list[str]) -> str
     tables = [(command, table) for command, (found, _) in outputs.items() for table in found]
     images = {plot.name: plot.svg() for _, plots in outputs.values() for plot in plots}
     lines = lines_of([join(tables)] if len(commands) > 1 else [table for _, table in tables])
-    body = '\n'.join([*lines, caption(options, commands,
-                                      [round_trip, machine.core_round_trip_us(options)])])
+    links = [f'![{plot.description}](plots/{plot.name}.svg)\n' for _, plots in outputs.values()
+             for plot in plots if isinstance(plot, Picture)]
+    body = '\n'.join([*links, *lines, caption(options, commands,
+                                              [round_trip, machine.core_round_trip_us(options)])])
     for name, image in images.items():
         (page.parent / 'plots').mkdir(exist_ok=True)
         (page.parent / f'plots/{name}.svg').write_bytes(image)

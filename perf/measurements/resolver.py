@@ -22,7 +22,7 @@ CLIENTS_AT_ONCE = 200
 
 def add_options(parser: Parser) -> None:
     parser.servers()
-    parser.rounds(1)
+    parser.rounds()
     parser.number('--accounts', 10_000, 100)
     parser.number('--used', 2000, 20)
     parser.number('--pause', 1.0, 0.1, 'seconds before each reading')

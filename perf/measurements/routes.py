@@ -49,7 +49,8 @@ def messages(size: int, count: int, options: Options, program: str) -> Figures:
                            servers.address_of(nodes[0]),
                            *(['--in-groups'] if options.in_groups else []), seconds=options.seconds)
     label = f'{size} B {"across a route" if count > 1 else "on one server"}'
-    return {Metric(f'{label}: messages per second'): report['delivered_per_second'],
+    return {Metric(f'{label}: messages per second', more_is_better=True):
+            report['delivered_per_second'],
             Metric(f'{label}: CPU per message', 'ns'):
                 rounds.ratio(1e9 * meter.cpu_seconds(), report['delivered'])}
 

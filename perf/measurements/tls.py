@@ -82,7 +82,8 @@ def messages(options: Options, program: str) -> Figures:
     server, _ = start(program)
     report = servers.bench(options, [server], 'throughput', '--tls', '--size', 1024,
                            '--count', options.messages)
-    return {Metric('deliveries of 1 KiB per second'): report['delivered_per_second']}
+    return {Metric('deliveries of 1 KiB per second', more_is_better=True):
+            report['delivered_per_second']}
 
 
 @processes.scope()
@@ -94,7 +95,7 @@ def waves(options: Options, program: str) -> Figures:
         for step in SteppedClient.STEPS:
             for client in wave:
                 step(client)
-    return {Metric(f'handshakes per CPU second, {WAVE} at a time'):
+    return {Metric(f'handshakes per CPU second, {WAVE} at a time', more_is_better=True):
             options.clients / meter.cpu_seconds()}
 
 

@@ -9,12 +9,13 @@ server. It needs root. The exit code is 1 if Wirebird reaches less than 0.8 of n
 
 import collections
 import functools
+import os
 import select
 import socket
 import subprocess
 import time
 
-from common import processes, servers
+from common import go_threads, processes, servers
 from common.namespaces import Namespace
 from common.options import Options, Parser
 from common.processes import Failure
@@ -106,8 +107,9 @@ def transfer(publisher: socket.socket, subscriber: socket.socket, seconds: float
 
 @processes.scope()
 def goodput(name: str, seeds: collections.Counter[str], options: Options, program: str) -> Figures:
-    seeds[program] += 1
-    network = Network(options.path_of('cable'), CABLES[name] | {'seed': seeds[program]})
+    column = program + os.environ.get(go_threads.VARIABLE, '')
+    seeds[column] += 1
+    network = Network(options.path_of('cable'), CABLES[name] | {'seed': seeds[column]})
     server = network.start(program, uses_sockets=program == options.peer())
     source, sink = (network.far, network.near) if name == UPLOAD else (network.near, network.far)
     with source.entered():

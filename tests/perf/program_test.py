@@ -12,7 +12,7 @@ import tempfile
 import unittest
 from unittest import mock
 
-from common import cli, machine, percentiles, plots, processes, rounds, tables, usage
+from common import cli, go_threads, machine, percentiles, plots, processes, rounds, tables, usage
 from common.options import ROOT, matching
 from common.processes import Failure
 from measurements import manual
@@ -92,6 +92,17 @@ class RoundsTest(unittest.TestCase):
         rounds.alternate(3, {1: 'a', 2: 'b'}, order.append)
         self.assertEqual(''.join(order), 'abbaab')
 
+    def test_nats_server_runs_with_one_and_two_threads_and_the_better_figure_counts(self):
+        def part(_options, _program):
+            threads = int(os.environ.get(go_threads.VARIABLE, 5))
+            return {rounds.Metric('cost'): threads,
+                    rounds.Metric('rate', more_is_better=True): threads,
+                    rounds.Metric('tail'): math.nan if threads == 1 else threads}
+
+        options = cli.parser_of('links').read(['--binary', __file__, '--nats-server', __file__])
+        self.assertEqual(list(rounds.side_by_side(options, [part]).rows),
+                         [('cost', '5', '1'), ('rate', '5', '2'), ('tail', '5', '2')])
+
     def test_targets_are_judged_unless_the_run_is_brief(self):
         metrics = [rounds.Metric('cost', peer_target=1), rounds.Metric('size', limit=1),
                    rounds.Metric('rate', peer_target=1, more_is_better=True)]
@@ -109,7 +120,13 @@ class ManualTest(unittest.TestCase):
         self.assertEqual(re.findall(r'^\|.*', manual.BLOCK.sub('', text), re.MULTILINE), [])
         for command in sum(manual.blocks_of(text), []):
             name, *arguments = shlex.split(command)
-            cli.parser_of(name).read(arguments)
+            options = cli.parser_of(name).read(arguments)
+            self.assertGreaterEqual(getattr(options, 'rounds', 3), 3, command)
+
+    def test_published_figures_have_two_significant_digits(self):
+        with tables.two_digits():
+            self.assertEqual([tables.number(each) for each in (3_210_000, 996_000, 7594, 1.96)],
+                             ['3.2 M', '1 M', '7,600', '2'])
 
     def test_a_block_without_an_end_is_refused(self):
         self.assertRaisesRegex(Failure, 'tls', manual.blocks_of,
