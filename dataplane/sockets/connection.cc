@@ -6,6 +6,7 @@
 #include "dataplane/sockets/socket_error.hh"
 #include "dataplane/sockets/transport.hh"
 
+#include <algorithm>
 #include <utility>
 
 #include <netinet/in.h>
@@ -48,6 +49,26 @@ void connection::reset_socket() noexcept {
 void connection::set_user_timeout(std::chrono::seconds longest) noexcept {
   const auto ms = static_cast<unsigned>(std::chrono::milliseconds(longest).count());
   setsockopt(descriptor_, IPPROTO_TCP, TCP_USER_TIMEOUT, &ms, sizeof ms);
+}
+
+// A Unix socket has one buffer for all unread bytes, and the kernel doubles the size that is set.
+void connection::set_unsent_max(std::uint32_t bytes) noexcept {
+  if (bytes == unsent_max_) return;
+  on_ready(EPOLLOUT);  // a ring does not report the space that a higher limit brings
+  if (rings_) {
+    unsent_max_ = bytes;
+    return;
+  }
+  const int level = process_.is_local ? int{SOL_SOCKET} : int{IPPROTO_TCP};
+  const int name = process_.is_local ? SO_SNDBUF : TCP_NOTSENT_LOWAT;
+  if (std::exchange(unsent_max_, bytes) == 0) {
+    socklen_t size = sizeof usual_unsent_max_;
+    getsockopt(descriptor_, level, name, &usual_unsent_max_, &size);
+    if (process_.is_local) usual_unsent_max_ /= 2;
+  }
+  int limit = bytes == 0 ? usual_unsent_max_ : static_cast<int>(bytes / 2);
+  if (usual_unsent_max_ > 0) limit = std::min(limit, usual_unsent_max_);
+  setsockopt(descriptor_, level, name, &limit, sizeof limit);
 }
 
 stream::path_facts connection::facts() const noexcept {

@@ -48,6 +48,7 @@ class connection final : public stream::connection,
   [[nodiscard]] endpoint local() const noexcept override { return local_; }
   [[nodiscard]] stream::local_peer process() const noexcept override { return process_; }
   void set_user_timeout(std::chrono::seconds) noexcept override;
+  void set_unsent_max(std::uint32_t bytes) noexcept override;
   /// What the kernel has taken is no longer in output(). Batched bytes are as good as sent.
   [[nodiscard]] std::size_t sent_bytes() const noexcept override { return batched_bytes_; }
   [[nodiscard]] stream::path_facts facts() const noexcept override;
@@ -142,6 +143,8 @@ class connection final : public stream::connection,
   endpoint local_;
   int descriptor_;
   std::uint32_t slot_;
+  std::uint32_t unsent_max_ = 0;     ///< 0: the session has set no limit
+  int usual_unsent_max_ = 0;         ///< the socket's option before the session set a limit
   std::size_t discarded_ = 0;        ///< bytes since close()
   std::uint16_t batched_bytes_ = 0;  ///< the front of output() that a batch sends or has sent
   precedence precedence_;

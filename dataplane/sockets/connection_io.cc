@@ -178,7 +178,7 @@ void connection::take_peeked() {
 bool connection::join_batch() noexcept {
   if (!in_batch_) leave_batch();
   const stream::send_queue& out = output();
-  if (rings_ || failure_ || !ready_.is_writable() || out.empty() ||
+  if (rings_ || unsent_max_ != 0 || failure_ || !ready_.is_writable() || out.empty() ||
       out.size() > batched_bytes_max || out.pieces() > batched_pieces_max)
     return false;
   if (!in_batch_ && !shared_.batch.admit(*this)) return false;
@@ -246,15 +246,20 @@ void connection::on_sent(std::size_t bytes) noexcept {
 
 ssize_t connection::write_to_socket(instant now) noexcept {
   std::array<iovec, send_runs_max> pieces;
-  const std::size_t count = gather_pieces(output(), output().size(), pieces);
-  const ssize_t sent = send_pieces(descriptor_, std::span(pieces).first(count));
+  // The kernel checks its limit only when it begins a packet, which can grow to 64 KiB. MSG_EOR
+  // ends the packet, so one half of `unsent_max_` is the limit and the other is the last packet.
+  const bool is_limited = unsent_max_ != 0;
+  const std::size_t count =
+      gather_pieces(output(), is_limited ? unsent_max_ - unsent_max_ / 2 : SIZE_MAX, pieces);
+  const ssize_t sent =
+      send_pieces(descriptor_, std::span(pieces).first(count), is_limited ? MSG_EOR : 0);
   if (sent > 0) shared_.counts.sends.add();
   shared_.pace.on_activity(now);
   return sent;
 }
 
 std::size_t connection::send_some(instant now) {
-  const ssize_t sent = rings_ ? rings_->write(output(), now) : write_to_socket(now);
+  const ssize_t sent = rings_ ? rings_->write(output(), unsent_max_, now) : write_to_socket(now);
   if (sent <= 0) {
     on_send_error(rings_ ? errno : static_cast<int>(-sent), now);
     if (failure_) drop_output();

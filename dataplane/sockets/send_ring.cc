@@ -45,13 +45,13 @@ bool restrict_to_sends(const io_uring& ring) noexcept {
 
 }  // namespace
 
-ssize_t send_pieces(int descriptor, std::span<iovec> pieces) noexcept {
+ssize_t send_pieces(int descriptor, std::span<iovec> pieces, int more_flags) noexcept {
   ssize_t sent = 0;
   if (pieces.size() == 1) {
-    sent = ::send(descriptor, pieces[0].iov_base, pieces[0].iov_len, send_flags);
+    sent = ::send(descriptor, pieces[0].iov_base, pieces[0].iov_len, send_flags | more_flags);
   } else {
     const msghdr message = message_of(pieces);
-    sent = sendmsg(descriptor, &message, send_flags);
+    sent = sendmsg(descriptor, &message, send_flags | more_flags);
   }
   return sent < 0 ? -errno : sent;
 }

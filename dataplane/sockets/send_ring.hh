@@ -23,7 +23,8 @@ struct send_request {
 };
 
 /// Sends with a system call of its own. returns: as send_request::result.
-[[nodiscard]] ssize_t send_pieces(int descriptor, std::span<iovec> pieces) noexcept;
+[[nodiscard]] ssize_t send_pieces(int descriptor, std::span<iovec> pieces,
+                                  int more_flags = 0) noexcept;
 
 /// An io_uring instance that can do nothing but send. The kernel refuses all other operations, and
 /// all threads but the one that has called enable(). It needs Linux 6.1 and no privilege.

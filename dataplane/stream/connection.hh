@@ -146,6 +146,9 @@ class connection {
   /// Ends the connection when the peer acknowledges nothing for so long while output waits (RFC 793
   /// 3.8, "user timeout"). At least one second; 0: as the transport decides.
   virtual void set_user_timeout(std::chrono::seconds) noexcept {}
+  /// Limits the bytes that wait unsent outside output(), as in the kernel or in a ring. 0 restores
+  /// the transport's own limit.
+  virtual void set_unsent_max(std::uint32_t /*bytes*/) noexcept {}
   /// For a session whose protocol has no timer that would notice a dead peer. Only our own TCP
   /// stack sends keepalive probes then.
   virtual void enable_keepalive(instant /*now*/) noexcept {}

@@ -44,6 +44,7 @@ class filter : public connection, public handler {
   void set_user_timeout(std::chrono::seconds longest) noexcept override {
     below_->set_user_timeout(longest);
   }
+  void set_unsent_max(std::uint32_t bytes) noexcept override { below_->set_unsent_max(bytes); }
   void enable_keepalive(instant now) noexcept override { below_->enable_keepalive(now); }
   [[nodiscard]] std::size_t sent_bytes() const noexcept override { return below_->sent_bytes(); }
   [[nodiscard]] std::size_t buffer_allowance() const noexcept override {

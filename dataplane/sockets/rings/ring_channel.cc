@@ -82,9 +82,25 @@ std::size_t ring_channel::unread_bytes() const noexcept {
   return has_read_the_end_ || is_corrupt() ? 0 : protocol::shm::consumer(in_).readable().size();
 }
 
-ssize_t ring_channel::write(stream::send_queue& output, instant now) noexcept {
+// A client parses in place, and consumes nothing of an operation until all of it is in the ring. So
+// the output, which the session keeps short, enters whole once the ring is nearly empty.
+mutable_bytes ring_channel::limited_space(const stream::send_queue& output,
+                                          std::size_t unsent_max) noexcept {
+  const std::size_t ring_bytes = memory_.to_client().size;
+  const mutable_bytes space = out_.writable(ring_bytes);
+  const std::uint64_t begin = output.begin_position();
+  // Output that has passed `admitted_to_` had no limit, and may have stopped within an operation.
+  if (admitted_to_ < begin ||
+      (admitted_to_ == begin && ring_bytes - space.size() <= unsent_max / 4))
+    admitted_to_ = output.end_position();
+  return space.first(std::min<std::size_t>(space.size(), admitted_to_ - begin));
+}
+
+ssize_t ring_channel::write(stream::send_queue& output, std::size_t unsent_max,
+                            instant now) noexcept {
   const std::size_t wanted = std::min<std::size_t>(output.size(), ring_write_bytes_max);
-  const mutable_bytes space = out_.writable(wanted);
+  const mutable_bytes space =
+      unsent_max == 0 ? out_.writable(wanted) : limited_space(output, unsent_max);
   if (is_corrupt()) return fail_with(ECONNRESET);
   if (space.empty()) {
     if (is_client_gone_) return fail_with(EPIPE);

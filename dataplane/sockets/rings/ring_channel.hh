@@ -30,8 +30,10 @@ class ring_channel : public list_hook<polled_tag> {
   /// Like recv(): returns the count, 0 at the end of the stream, or -1 with errno set.
   [[nodiscard]] ssize_t read(mutable_bytes into) noexcept;
   [[nodiscard]] std::size_t unread_bytes() const noexcept;
-  /// Like send(), for the front of `output`, which it does not remove.
-  [[nodiscard]] ssize_t write(stream::send_queue& output, instant now) noexcept;
+  /// Like send(), for the front of `output`, which it does not remove. `unsent_max`: see
+  /// stream::connection::set_unsent_max().
+  [[nodiscard]] ssize_t write(stream::send_queue& output, std::size_t unsent_max,
+                              instant now) noexcept;
   /// Takes a wake-up or the end of the socket. returns: the events for the connection.
   [[nodiscard]] std::uint32_t on_socket_events(std::uint32_t events) noexcept;
 
@@ -44,6 +46,8 @@ class ring_channel : public list_hook<polled_tag> {
  private:
   void keep_polling(instant now) noexcept;
   void wake_client() noexcept;
+  [[nodiscard]] mutable_bytes limited_space(const stream::send_queue&,
+                                            std::size_t unsent_max) noexcept;
   [[nodiscard]] bool is_corrupt() const noexcept { return in_.is_corrupt() || out_.is_corrupt(); }
 
   connection& owner_;
@@ -52,6 +56,7 @@ class ring_channel : public list_hook<polled_tag> {
   protocol::shm::producer out_;
   protocol::shm::mapping memory_;
   instant used_at_{};
+  std::uint64_t admitted_to_ = 0;  ///< the output up to here is written despite a limit
   int socket_;
   bool awaits_bytes_ = true;   ///< the last read emptied the ring
   bool awaits_space_ = false;  ///< the last write found the ring full
