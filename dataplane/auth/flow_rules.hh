@@ -10,6 +10,8 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
+#include <vector>
 
 namespace wirebird::auth {
 
@@ -74,8 +76,12 @@ struct rate_limit {
 
 struct slow_consumer_rule {
   protocol::slow_consumer_policy policy = protocol::slow_consumer_policy::disconnect;
-  std::uint64_t max_pending = 0;    ///< bytes that wait before any is dropped; 0: the server's
-  bool has_write_deadline = false;  ///< also with a policy that drops
+  std::uint64_t max_pending = 0;        ///< bytes that wait before any is dropped; 0: the server's
+  bool has_write_deadline = false;      ///< also with a policy that drops
+  duration interval{};                  ///< between two values of a subject; 0: none
+  std::vector<std::string> subjects{};  ///< the patterns to which `interval` applies
+  std::uint64_t max_unsent = 0;         ///< bytes that the policy cannot drop; 0: the default
+  bool report_loss = false;             ///< the first message after a gap names its size
   [[nodiscard]] bool operator==(const slow_consumer_rule&) const = default;
 };
 

@@ -70,6 +70,8 @@ struct counters {
   counter rate_limit_pauses;       ///< times that reading from a client stopped: its rate limit
   counter policy_dropped_msgs;     ///< messages dropped by a policy or no_fast_producer_stall
   counter policy_dropped_bytes;    ///< headers and payload dropped by a slow-consumer policy
+  counter policy_replaced_msgs;    ///< dropped messages that a newer value has replaced
+  counter policy_conflated_msgs;   ///< values replaced within an interval, which are not drops
   counter mqtt_connections;        ///< MQTT clients accepted
   counter mqtt_malformed_packets;  ///< MQTT clients closed for an invalid packet
   counter mqtt_storage_errors;     ///< operations of MQTT clients that failed in JetStream
@@ -235,6 +237,8 @@ struct counters {
     visit("lame_duck_timeouts", lame_duck_timeouts);
     visit("policy_dropped_msgs", policy_dropped_msgs);
     visit("policy_dropped_bytes", policy_dropped_bytes);
+    visit("policy_replaced_msgs", policy_replaced_msgs);
+    visit("policy_conflated_msgs", policy_conflated_msgs);
     visit("mqtt_connections", mqtt_connections);
     visit("mqtt_malformed_packets", mqtt_malformed_packets);
     visit("mqtt_storage_errors", mqtt_storage_errors);

@@ -31,6 +31,13 @@ struct drop_totals {
   std::uint64_t bytes = 0;  ///< headers and payload
 };
 
+/// Further messages that slow-consumer policies have counted for one client.
+struct policy_totals {
+  std::uint64_t replaced = 0;    ///< dropped values whose place a newer one has taken
+  std::uint64_t conflated = 0;   ///< values replaced within an interval, which are not drops
+  std::uint64_t unreported = 0;  ///< lost under `report_loss`, and not yet named in a notice
+};
+
 /// The rate limit and the slow-consumer policy of one client.
 struct flow_summary {
   std::uint64_t messages_per_second = 0;  ///< the lower of the user's and the account's; 0: none
@@ -39,6 +46,7 @@ struct flow_summary {
   bool is_throttled = false;
   protocol::slow_consumer_policy policy = protocol::slow_consumer_policy::disconnect;
   drop_totals dropped;
+  policy_totals totals{};
 };
 
 /// One client as monitoring shows it. Views are good until the worker goes on.

@@ -1,4 +1,5 @@
 #include "dataplane/mqtt/mqtt_client.hh"
+#include "protocol/loss_notice.hh"
 #include "protocol/subject.hh"
 
 namespace wirebird::mqtt {
@@ -141,6 +142,8 @@ void client_subscriber::append_packet(std::string& out, const outgoing_message& 
   if (!client_.is_version_5()) return append_publish(out, flags, id, topic, content.payload);
   std::string& response = properties.response_subject;
   response = std::string(response_subject_of(content.reply, properties));
+  if (!properties.encoded.empty() && port_.reports_loss())
+    properties.encoded = protocol::without_loss_property(properties.encoded);
   const std::string section = properties.section(options.identifier, worker_.unix_ms());
   if (!append_publish(out, {flags, id, topic, content.payload, section}, client_.packet_bytes_max))
     return worker_.counts.deliveries_refused.add();

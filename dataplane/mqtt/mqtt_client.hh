@@ -25,6 +25,9 @@ class mqtt_client final : public broker::client_dialect, private timer {
   bool is_busy() const noexcept override {
     return !answers.empty() || after_workers_ || reader.is_waiting();
   }
+  std::size_t property_packet_bytes_max() const noexcept override {
+    return is_version_5() ? packet_bytes_max : 0;
+  }
   bool has_got_request() const noexcept override { return subscriber.has_got_request(); }
   void stop_jobs() override;
   bool is_finishing_jobs() const noexcept override {

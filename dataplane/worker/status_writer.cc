@@ -101,6 +101,9 @@ connection_row row_of(const broker::session_summary& from, const broker::close_r
   row.proxy_key.assign(from.proxy_key);
   row.process = {from.process.pid, from.process.is_local, from.process.uses_shared_memory};
   row.flow = record_of(from.flow);
+  row.replaced_msgs = from.flow.totals.replaced;
+  row.conflated_msgs = from.flow.totals.conflated;
+  row.unreported_msgs = from.flow.totals.unreported;
   row.takes_info = from.takes_info ? 1 : 0;
   row.account_id = from.account.empty() ? 0 : from.account_id + 1;
   if (from.account != accounts::global_name) row.account.assign(from.account);

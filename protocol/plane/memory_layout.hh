@@ -239,7 +239,10 @@ struct connection_row {
   row_text<63> proxy_key;     ///< of the trusted proxy that has signed the connection
   process_record process;
   route_flow_record route_flow;
-  std::uint64_t behind_gap;  ///< incoming segments; written together with `path`
+  std::uint64_t behind_gap;     ///< incoming segments; written together with `path`
+  std::uint64_t replaced_msgs;  ///< this and the next two belong to `flow`
+  std::uint64_t conflated_msgs;
+  std::uint64_t unreported_msgs;
 
   void set_user(std::string_view whole) noexcept {
     user.assign(whole);
@@ -254,7 +257,7 @@ struct connection_row {
     return std::string(user.view()).append(user_rest.view());
   }
 };
-static_assert(sizeof(connection_row) == 1296);
+static_assert(sizeof(connection_row) == 1320);
 static_assert(std::is_trivially_copyable_v<connection_row>);
 
 /// Messages, and the bytes of their headers and payloads, as the server sees them.
@@ -283,7 +286,7 @@ struct account_row {
 /// What precedes a row or a text: odd while the writer is at work.
 inline constexpr std::size_t sequence_bytes = 8;
 inline constexpr std::size_t row_stride = sequence_bytes + sizeof(connection_row);
-static_assert(row_stride == 1304);
+static_assert(row_stride == 1328);
 inline constexpr std::size_t account_row_stride = sequence_bytes + sizeof(account_row);
 /// A text_record: sequence, length in bytes as a 64-bit number, text.
 inline constexpr std::size_t text_head_bytes = 2 * sequence_bytes;

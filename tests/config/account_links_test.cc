@@ -108,7 +108,15 @@ TEST(account_links, a_wrong_rate_limit_or_policy_is_refused_with_its_cause) {
            {"slow_consumer: drop", "drop_newest, drop_oldest or keep_last"},
            {"slow_consumer {max_pending: 5}", "drop_newest, drop_oldest or keep_last"},
            {"slow_consumer {policy: keep_last, max_pending: -1}", "above 0"},
-           {"slow_consumer {policy: disconnect, max_pending: 5}", "takes no max_pending"}})
+           {"slow_consumer {policy: disconnect, max_pending: 5}", "takes no max_pending"},
+           {"slow_consumer {policy: keep_last, interval: 1s}", "interval needs subjects"},
+           {"slow_consumer {policy: keep_last, subjects: a}", "subjects needs an interval"},
+           {"slow_consumer {policy: drop_oldest, interval: 1s, subjects: a}", "policy keep_last"},
+           {"slow_consumer {policy: keep_last, interval: 100, subjects: a}", "such as 100ms"},
+           {"slow_consumer {policy: keep_last, interval: 1s, subjects: a..b}", "invalid subject"},
+           {"slow_consumer {policy: keep_last, max_unsent: 8}", "from 1KB to 1GB"},
+           {"slow_consumer {policy: disconnect, max_unsent: 8KB}", "needs a policy that drops"},
+           {"slow_consumer {policy: disconnect, report_loss: true}", "needs a policy that drops"}})
     for (const std::string& file : {option, "accounts {A {" + option + "}}",
                                     "authorization {users: [{user: a, " + option + "}]}"})
       EXPECT_THAT(resolved_text(file).errors, ElementsAre(HasSubstr(cause))) << file;

@@ -80,7 +80,9 @@ const std::map<std::string_view, std::string> samples{
     {"mappings",
      "{a: b, \"c.*\": [{dest: \"d.$1\", weight: 5%}, {dest: e, weight: 9, cluster: f}]}"},
     {"rate_limit", "{msgs_per_sec: 5, bytes_per_sec: 1MB}"},
-    {"slow_consumer", "{policy: keep_last, max_pending: 1MB}"},
+    {"slow_consumer",
+     "{policy: keep_last, max_pending: 1MB, interval: 100ms, subjects: [\"px.>\", b], "
+     "max_unsent: 8KB, report_loss: true}"},
     {"system_account", "other"},
     {"server_metadata", "{a: b}"},
     {"reported_version", "\"2.9.10\""},

@@ -1,11 +1,14 @@
 #include "control/config/rows/flow_rules.hh"
 
 #include "control/config/rows/types.hh"
+#include "protocol/subject.hh"
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace wirebird::config {
 
@@ -38,6 +41,50 @@ std::optional<slow_consumer_policy> read_policy_name(reading& to, const value& f
   return std::nullopt;
 }
 
+duration read_interval(reading& to, const entry& one) {
+  constexpr duration shortest = std::chrono::milliseconds(1);
+  constexpr duration longest = std::chrono::hours(24);
+  const auto length = one.content.as<std::string>() != nullptr ? to.length(one) : duration::zero();
+  if (!length) return {};
+  if (*length >= shortest && *length <= longest) return *length;
+  to.error(one.content.where, "interval needs to be a duration from 1ms to 24h, such as 100ms");
+  return {};
+}
+
+std::vector<std::string> read_interval_subjects(reading& to, const entry& one) {
+  std::vector<std::string> subjects = read_texts(to, one);
+  for (const std::string& each : subjects)
+    if (!protocol::is_valid_subscription(each))
+      to.error(one.content.where, "subjects has the invalid subject \"" + each + "\"");
+  return subjects;
+}
+
+std::uint64_t read_unsent_max(reading& to, const entry& one) {
+  constexpr std::int64_t least = 1024;
+  constexpr std::int64_t most = std::int64_t{1} << 30;
+  const auto* const bytes = one.content.as<std::int64_t>();
+  if (bytes != nullptr && *bytes >= least && *bytes <= most)
+    return static_cast<std::uint64_t>(*bytes);
+  to.error(one.content.where, "max_unsent needs to be a size from 1KB to 1GB, such as 8KB");
+  return 0;
+}
+
+/// Refuses the keys that have no meaning with this policy, or without each other.
+void check_policy_keys(reading& to, const value& block, const auth::slow_consumer_rule& rule) {
+  const bool has_interval = find_field(block, "interval") != nullptr;
+  if (has_interval && rule.policy != slow_consumer_policy::keep_last)
+    to.error(block.where, "interval needs the policy keep_last");
+  if (has_interval && rule.subjects.empty())
+    to.error(block.where, "interval needs subjects, such as [\"px.>\"]");
+  if (!has_interval && find_field(block, "subjects") != nullptr)
+    to.error(block.where, "subjects needs an interval");
+  if (rule.policy != slow_consumer_policy::disconnect) return;
+  if (rule.max_pending != 0)
+    to.error(block.where, "the policy disconnect takes no max_pending: that of the server applies");
+  if (rule.max_unsent != 0) to.error(block.where, "max_unsent needs a policy that drops messages");
+  if (rule.report_loss) to.error(block.where, "report_loss needs a policy that drops messages");
+}
+
 std::optional<value> rate_value(const auth::rate_bucket& of) {
   return as_value(of.per_second());
 }
@@ -61,6 +108,17 @@ constexpr auto slow_consumer_rows = rows_for<auth::slow_consumer_rule>({
      "Whether the client is closed, or which of its messages are dropped"},
     {"max_pending", read_by<read_positive_amount, &auth::slow_consumer_rule::max_pending>("size"),
      "Memory for the messages that wait for one client (default: the server's max_pending)",
+     omit_default},
+    {"interval", read_by<read_interval, &auth::slow_consumer_rule::interval>("duration"),
+     "With keep_last: a subscription gets only the newest value of a subject in each interval",
+     omit_default},
+    {"subjects",
+     read_by<read_interval_subjects, &auth::slow_consumer_rule::subjects>("list of subjects"),
+     "The subjects to which the interval applies, as the client sees them", omit_default},
+    {"max_unsent", read_by<read_unsent_max, &auth::slow_consumer_rule::max_unsent>("size"),
+     "Unsent output that the policy can no longer drop (default: 256KB)", omit_default},
+    {"report_loss", as_boolean<&auth::slow_consumer_rule::report_loss>,
+     "The first message of a subscription after a gap has the header Wirebird-Dropped",
      omit_default},
 });
 
@@ -91,10 +149,8 @@ auth::slow_consumer_rule read_slow_consumer(reading& to, const entry& one) {
   if (const map* const fields = one.content.as<map>()) slow_consumer_fields.read(to, *fields, rule);
   const value* const name = find_field(one.content, "policy");
   const auto policy = read_policy_name(to, name != nullptr ? *name : one.content);
-  if (policy == slow_consumer_policy::disconnect && rule.max_pending != 0)
-    to.error(one.content.where,
-             "the policy disconnect takes no max_pending: that of the server applies");
   rule.policy = policy.value_or(slow_consumer_policy::disconnect);
+  if (policy) check_policy_keys(to, one.content, rule);
   return rule;
 }
 

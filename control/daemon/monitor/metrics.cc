@@ -28,8 +28,10 @@ using protocol::plane::worker_record;
 
 constexpr double ns_per_second = 1e9;
 
-/// `broker.in_msgs` as `broker_in_msgs_total`.
+/// `broker.in_msgs` as `broker_in_msgs_total`. Two counters have names of their own.
 std::string metric_name(std::string_view counter) {
+  if (counter == "broker.policy_replaced_msgs") return "replaced_messages_total";
+  if (counter == "broker.policy_conflated_msgs") return "conflated_messages_total";
   std::string name = std::string(counter) + "_total";
   std::ranges::replace(name, '.', '_');
   return name;

@@ -104,6 +104,8 @@ page render_nodez(const snapshot& from) {
   out.add("busiest_worker", from.busy.empty() ? 0.0 : std::ranges::max(from.busy));
   out.add("client_subscriptions", subscriptions);
   out.add("dropped_msgs", dropped);
+  out.add("replaced_msgs", from.counter("broker.policy_replaced_msgs"));
+  out.add("conflated_msgs", from.counter("broker.policy_conflated_msgs"));
   out.add("warnings", from.cluster.warnings);
   out.add("configured_routes", from.cluster.urls);
   add_latency_buckets(out, from);

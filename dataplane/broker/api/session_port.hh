@@ -49,6 +49,8 @@ class session_port : public message_source {
   [[nodiscard]] virtual std::shared_ptr<const auth::user> user() const noexcept = 0;
   /// returns: null if everything is permitted. Valid until the step ends.
   [[nodiscard]] virtual const auth::permissions* permissions() const noexcept = 0;
+  /// Its slow-consumer policy has `report_loss`, so no publisher may set that property.
+  [[nodiscard]] virtual bool reports_loss() const noexcept { return false; }
   [[nodiscard]] virtual accounts::account_id account() const noexcept = 0;
   [[nodiscard]] virtual std::size_t max_payload() const noexcept = 0;
   [[nodiscard]] virtual bool is_websocket() const noexcept = 0;
@@ -167,6 +169,9 @@ class client_dialect {
   virtual void on_workers_caught_up() = 0;
   /// Whether packets that have been read still need the connection, which delays an orderly close.
   [[nodiscard]] virtual bool is_busy() const noexcept = 0;
+
+  /// returns: the largest packet that the client accepts; 0 if its packets have no properties.
+  [[nodiscard]] virtual std::size_t property_packet_bytes_max() const noexcept { return 0; }
 
   // A planned stop.
   /// Whether the client has ever got a message that asks for a response.

@@ -47,7 +47,7 @@ void client_session::end_flow_rules(instant now) {
 }
 
 flow_summary client_session::describe_flow() const noexcept {
-  flow_summary summary{.policy = policy(), .dropped = dropped()};
+  flow_summary summary{.policy = policy(), .dropped = dropped(), .totals = totals_of_policy()};
   if (limiter_ != nullptr) limiter_->describe(summary);
   return summary;
 }

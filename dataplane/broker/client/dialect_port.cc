@@ -3,6 +3,7 @@
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/client/reserved_replies.hh"
 #include "dataplane/broker/flow/output_trace.hh"
+#include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/publish/copy_rules.hh"
 #include "dataplane/stream/websocket_link.hh"
 #include "protocol/put_text.hh"
@@ -35,6 +36,7 @@ class dialect_port final : public session_port {
     return owner_.login_ == nullptr ? nullptr : owner_.login_->shared_user();
   }
   const auth::permissions* permissions() const noexcept override { return owner_.terms_.may; }
+  bool reports_loss() const noexcept override { return owner_.reports_loss(); }
   account_id account() const noexcept override { return owner_.account().id; }
   std::size_t max_payload() const noexcept override { return owner_.limits().max_payload; }
   bool is_websocket() const noexcept override { return owner_.terms_.is_websocket; }
@@ -141,6 +143,9 @@ class dialect_port final : public session_port {
     if (hook == delivery_hook::offer) known->is_offered = is_on;
     if (hook == delivery_hook::encode) known->is_encoded = is_on;
     if (hook == delivery_hook::withhold) known->is_withheld = is_on;
+    // Retained and withheld messages are newer than a waiting value, and do not wait.
+    if (hook == delivery_hook::withhold && is_on && owner_.has_policy())
+      owner_.overflow().release_values_of(*known, owner_.flow_.tasks.now());
   }
   bool is_subscribed(std::string_view sid) const noexcept override { return find(sid) != nullptr; }
   bool may_receive(std::string_view sid, std::string_view subject) const override {

@@ -25,6 +25,8 @@ bool drop_reports::report(instant now) {
   const drop_totals total = owner_.dropped();
   const drop_totals before = std::exchange(reported_, total);
   if (total.messages == before.messages) return false;
+  const std::uint64_t replaced = owner_.totals_of_policy().replaced;
+  const std::uint64_t replaced_before = std::exchange(reported_replaced_, replaced);
   session_summary about = owner_.summary();
   about.account = owner_.account().name;
   advisories_.post(about, "DROPPED", "io.wirebird.advisory.v1.messages_dropped", now,
@@ -34,6 +36,8 @@ bool drop_reports::report(instant now) {
                      event.add("dropped_bytes", total.bytes - before.bytes);
                      event.add("total_dropped_msgs", total.messages);
                      event.add("total_dropped_bytes", total.bytes);
+                     event.add("replaced_msgs", replaced - replaced_before);
+                     event.add("total_replaced_msgs", replaced);
                    });
   return true;
 }

@@ -26,6 +26,7 @@ class drop_reports final : public timer {
   client_session& owner_;
   const slow_consumer_advisories& advisories_;
   drop_totals reported_;
+  std::uint64_t reported_replaced_ = 0;
   /// Of the latest drop, since a reload may remove the policy before the advisory.
   protocol::slow_consumer_policy policy_{};
 };

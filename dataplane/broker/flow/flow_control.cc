@@ -1,5 +1,6 @@
 #include "dataplane/broker/flow/flow_control.hh"
 
+#include "dataplane/broker/flow/interval_subjects.hh"
 #include "dataplane/broker/flow/memory/budgeted_replies.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/publisher.hh"

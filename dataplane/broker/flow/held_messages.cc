@@ -4,6 +4,7 @@
 #include "protocol/writer.hh"
 
 #include <algorithm>
+#include <charconv>
 #include <utility>
 
 namespace wirebird::broker {
@@ -12,6 +13,7 @@ namespace {
 
 /// An entry, its place in the index, and what the allocator adds to its text.
 constexpr std::size_t held_entry_bytes = sizeof(held_messages::entry) + 48;
+static_assert(held_entry_bytes <= 120, "the manual names this size");
 constexpr std::size_t held_charge_step_bytes = 16 * 1024;
 
 /// Writes into `text`, whose memory is reused unless that would waste much of it.
@@ -24,18 +26,77 @@ void write_held_text(std::string& text, const offered_message& message) {
 
 }  // namespace
 
+void held_messages::entry::assign(const offered_message& message) {
+  const protocol::message_op& line = message.line;
+  write_held_text(text, message);
+  shared = message.shared != nullptr ? share(*message.shared) : nullptr;
+  shared_from = message.shared_from;
+  size = line.total_size;
+  key_size = static_cast<std::uint16_t>(line.subject.size() + 1 + line.sid.size());
+  key_begin = line.has_headers ? 5 : 4;
+  is_value = message.is_value;
+  is_released = message.is_released;
+  hidden = message.hides_line ? static_cast<std::uint32_t>(protocol::size_of(line)) : 0;
+}
+
 bool held_messages::entry::write_to(stream::send_queue& out) const {
   if (!out.append_copy(as_bytes(text).subspan(hidden))) return false;
   if (shared != nullptr) shared->refer_to(out, shared_from);
   return true;
 }
 
-void held_messages::set_rule(const auth::slow_consumer_rule& next) noexcept {
+std::string_view held_messages::entry::headers(std::string& buffer) const {
+  if (text.front() != 'H') return {};
+  const std::size_t line_size = text.find('\n') + 1;
+  const std::size_t begin = text.rfind(' ', text.rfind(' ', line_size - 1) - 1) + 1;
+  std::size_t header_size = 0;
+  std::from_chars(text.data() + begin, text.data() + line_size, header_size);
+  if (shared == nullptr) return std::string_view(text).substr(line_size, header_size);
+  std::size_t from = shared_from;
+  buffer.clear();
+  for (const slice& piece : shared->pieces()) {
+    const std::size_t skipped = std::min<std::size_t>(from, piece.size());
+    from -= skipped;
+    buffer.append(as_text(piece.bytes()).substr(skipped, header_size - buffer.size()));
+  }
+  return buffer;
+}
+
+bool held_messages::entry::write_to(stream::send_queue& out, std::size_t header_size,
+                                    std::string_view block) const {
+  const bool had_headers = text.front() == 'H';
+  const std::size_t line_size = text.find('\n') + 1;
+  std::size_t names_end = text.rfind(' ', line_size - 1);
+  if (had_headers) names_end = text.rfind(' ', names_end - 1);
+  std::string made(had_headers ? "" : "H");
+  made.append(text, 0, names_end + 1).append(std::to_string(block.size())).append(" ");
+  made.append(std::to_string(size - header_size + block.size())).append("\r\n").append(block);
+  if (shared == nullptr) made.append(text, line_size + header_size);
+  if (!out.append_copy(as_bytes(made))) return false;
+  if (shared != nullptr)
+    shared->refer_to(out, shared_from + static_cast<std::uint32_t>(header_size));
+  return true;
+}
+
+void held_messages::set_rule(const auth::slow_consumer_rule& next) {
+  if (next == rule_) return;
+  const bool keeps_last = next.policy == protocol::slow_consumer_policy::keep_last;
+  const bool begins_interval = next.interval != duration::zero() && rule_.interval != next.interval;
+  const bool begins_reports = next.report_loss && losses_ == nullptr;
   rule_ = next;
-  if (next.policy == protocol::slow_consumer_policy::keep_last || by_key_.size() == 0) return;
-  // Should keep_last return, a message in one of these places would overtake those added meanwhile.
-  for (entry& each : entries_)
-    if (std::exchange(each.key_size, 0) != 0) by_key_.erase(each.hash, each);
+  if (!next.report_loss) losses_.reset();
+  if (begins_reports) losses_ = std::make_unique<loss_ledger>();
+  for (entry& each : entries_) {
+    if (each.is_reply()) continue;
+    // Should keep_last return, a message in one of these places would overtake those added
+    // meanwhile.
+    if (!keeps_last && each.is_indexed) {
+      each.is_indexed = false;
+      by_key_.erase(each.hash, each);
+    }
+    if (begins_interval) index(each, find_same(each));  // for has_message()
+    if (begins_reports) each.gap = losses_->on_held(each.sid());
+  }
 }
 
 bool held_messages::exceeds(const hold_limits& most) const noexcept {
@@ -43,36 +104,94 @@ bool held_messages::exceeds(const hold_limits& most) const noexcept {
                                  shared_bytes_ > most.shared_bytes);
 }
 
-drop_totals held_messages::add(const offered_message& message, const hold_limits& most) {
-  const protocol::message_op& line = message.line;
+std::uint32_t held_messages::hash_of(std::string_view subject,
+                                     std::string_view sid) const noexcept {
+  return static_cast<std::uint32_t>(hash_(subject, hash_(sid)));
+}
+
+held_messages::entry* held_messages::find_same(entry& one) const noexcept {
+  const std::string_view key = one.key();
+  const std::size_t space = key.find(' ');
+  one.hash = hash_of(key.substr(0, space), key.substr(space + 1));
+  return by_key_.find(one.hash, [key](const entry& other) { return other.key() == key; });
+}
+
+bool held_messages::has_message(std::string_view subject, std::string_view sid) const noexcept {
+  return by_key_.size() != 0 && by_key_.find(hash_of(subject, sid), [&](const entry& one) {
+    return one.sid() == sid && one.key_size == subject.size() + 1 + sid.size() &&
+           one.key().starts_with(subject);
+  }) != nullptr;
+}
+
+void held_messages::index(entry& one, entry* earlier) {
+  if (earlier != nullptr) {
+    earlier->is_indexed = false;
+    by_key_.erase(earlier->hash, *earlier);
+  }
+  one.is_indexed = true;
+  by_key_.insert(one.hash, one);
+}
+
+drop_outcome held_messages::add(const offered_message& message, const hold_limits& most,
+                                bool replaces) {
   // The last message may exceed the limits. Otherwise small ones would pass where large ones fail.
-  if (rule_.policy == protocol::slow_consumer_policy::drop_newest && exceeds(most))
-    return {1, line.total_size};
-  entry new_entry{.text = std::move(spare_),
-                  .shared = message.shared != nullptr ? share(*message.shared) : nullptr,
-                  .shared_from = message.shared_from,
-                  .size = line.total_size,
-                  .key_begin = static_cast<std::uint16_t>(line.has_headers ? 5 : 4)};
-  write_held_text(new_entry.text, message);
-  if (message.hides_line) new_entry.hidden = static_cast<std::uint32_t>(protocol::size_of(line));
+  if (rule_.policy == protocol::slow_consumer_policy::drop_newest && exceeds(most)) {
+    if (losses_ != nullptr) losses_->add_behind(message.line.sid);
+    return {{1, message.line.total_size}};
+  }
+  entry new_entry;
+  new_entry.text = std::move(spare_);
+  new_entry.assign(message);
   count_in(new_entry);
-  if (rule_.policy != protocol::slow_consumer_policy::keep_last) {
+  if (losses_ != nullptr) new_entry.gap = losses_->on_held(new_entry.sid());
+  drop_outcome outcome;
+  if (rule_.policy == protocol::slow_consumer_policy::keep_last)
+    place(std::move(new_entry), replaces, outcome);
+  else
     entries_.push_back(std::move(new_entry));
-    return {};
+  if (losses_ != nullptr) pass_on_front_gap();
+  return outcome;
+}
+
+void held_messages::place(entry&& next, bool replaces, drop_outcome& outcome) {
+  entry* const earlier = find_same(next);
+  if (earlier == nullptr || !replaces || (next.is_released && !earlier->is_value))
+    return index(entries_.emplace_back(std::move(next)), earlier);
+  ++outcome.dropped.messages;
+  outcome.dropped.bytes += earlier->size;
+  outcome.replaced += earlier->is_value ? 1U : 0U;
+  count_out(*earlier);
+  if (losses_ != nullptr) {
+    const std::uint64_t gap =
+        std::uint64_t{next.gap} + earlier->gap + (earlier->is_value ? 0U : 1U);
+    next.gap = static_cast<std::uint32_t>(std::min<std::uint64_t>(gap, UINT32_MAX));
+    losses_->add_before(next.sid(), gap - next.gap);
+    losses_->on_left(next.sid());
   }
-  new_entry.key_size = static_cast<std::uint16_t>(line.subject.size() + 1 + line.sid.size());
-  new_entry.hash = static_cast<std::uint32_t>(hash_(new_entry.key()));
-  entry* const earlier = by_key_.find(
-      new_entry.hash, [&new_entry](const entry& one) { return one.key() == new_entry.key(); });
-  if (earlier == nullptr) {
-    entry& added = entries_.emplace_back(std::move(new_entry));
-    by_key_.insert(added.hash, added);
-    return {};
+  next.is_indexed = true;
+  spare_ = std::move(earlier->text);
+  *earlier = std::move(next);
+}
+
+drop_outcome held_messages::replace_outdated() {
+  for (entry& each : entries_) {
+    if (each.is_indexed) by_key_.erase(each.hash, each);
+    each.is_indexed = false;
   }
-  std::swap(*earlier, new_entry);
-  count_out(new_entry);
-  spare_ = std::move(new_entry.text);
-  return {1, new_entry.size};
+  drop_outcome outcome;
+  for (entry& each : std::exchange(entries_, {})) {
+    if (each.is_reply())
+      entries_.push_back(std::move(each));
+    else
+      place(std::move(each), true, outcome);
+  }
+  if (losses_ != nullptr) pass_on_front_gap();
+  return outcome;
+}
+
+void held_messages::pass_on_front_gap() {
+  if (!entries_.empty() && entries_.front().gap != 0)
+    losses_->add_before(entries_.front().sid(), std::exchange(entries_.front().gap, 0));
 }
 
 void held_messages::add_reply(std::string_view reply) {
@@ -84,13 +203,18 @@ void held_messages::add_reply(std::string_view reply) {
   count_in(entries_.back());
 }
 
-void held_messages::pop_front() noexcept {
+void held_messages::pop_front(bool is_lost) {
   WIREBIRD_ASSERT(!entries_.empty());
   entry& first = entries_.front();
-  if (first.key_size != 0) by_key_.erase(first.hash, first);
+  if (first.is_indexed) by_key_.erase(first.hash, first);
+  if (losses_ != nullptr && !first.is_reply()) {
+    if (is_lost) losses_->add_before(first.sid(), 1);
+    losses_->on_left(first.sid());
+  }
   count_out(first);
   if (!first.is_reply()) spare_ = std::move(first.text);
   entries_.pop_front();
+  if (losses_ != nullptr) pass_on_front_gap();
 }
 
 void held_messages::count_in(const entry& one) noexcept {

@@ -3,6 +3,7 @@
 #include "dataplane/auth/flow_rules.hh"
 #include "dataplane/base/check.hh"
 #include "dataplane/broker/api/heap_charge.hh"
+#include "dataplane/broker/flow/loss_ledger.hh"
 #include "dataplane/broker/flow/memory/stored_message.hh"
 #include "dataplane/broker/subjects/hash_index.hh"
 #include "dataplane/broker/subjects/subject_hash.hh"
@@ -13,6 +14,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -24,7 +26,15 @@ struct offered_message {
   std::string_view tail;                  ///< what follows the line, unless it is `shared`
   const stored_handle* shared = nullptr;  ///< a large message, of which no copy is made
   std::uint32_t shared_from = 0;          ///< where the tail begins in its text
-  bool hides_line = false;  ///< the tail is a whole packet, and the line is only its key
+  bool hides_line = false;   ///< the tail is a whole packet, and the line is only its key
+  bool is_value = false;     ///< no request, job or stream delivery, so its replacement is no loss
+  bool is_released = false;  ///< it has waited for an interval, so it replaces only values
+};
+
+/// What a policy has dropped in one step.
+struct drop_outcome {
+  drop_totals dropped{};
+  std::uint64_t replaced = 0;  ///< those of the messages that were outdated values
 };
 
 /// Bytes that the messages of one client may take.
@@ -44,27 +54,44 @@ class held_messages {
     std::string text;
     stored_handle shared;  ///< its text follows `text`, from `shared_from` on
     std::uint32_t shared_from = 0;
-    std::uint32_t size = 0;       ///< headers and payload
-    std::uint32_t hash = 0;       ///< of the key
-    std::uint16_t key_begin = 0;  ///< of subject and sid in `text`; 0: it holds replies
-    std::uint16_t key_size = 0;   ///< 0: it is not in the index
-    std::uint32_t hidden = 0;     ///< bytes at the front of `text` that are not sent
+    std::uint32_t size = 0;  ///< headers and payload
+    std::uint32_t hash = 0;  ///< of the key
+    std::uint16_t key_size = 0;
+    std::uint8_t key_begin = 0;   ///< of subject and sid in `text`; 0: it holds replies
+    bool is_indexed : 1 = false;  ///< only the last entry of a key can be
+    bool is_value : 1 = false;    ///< this and the next one are those of offered_message
+    bool is_released : 1 = false;
+    std::uint32_t gap = 0;     ///< lost messages of its sid just in front of it; see loss_ledger
+    std::uint32_t hidden = 0;  ///< bytes at the front of `text` that are not sent
 
     [[nodiscard]] bool is_reply() const noexcept { return key_begin == 0; }
     [[nodiscard]] std::string_view key() const noexcept {
       return std::string_view(text).substr(key_begin, key_size);
     }
+    [[nodiscard]] std::string_view sid() const noexcept {
+      return key().substr(key().find(' ') + 1);
+    }
+    /// Reuses the memory of `text`. requires: it is not indexed.
+    void assign(const offered_message&);
     /// returns: false if the arena has no room; then nothing is written.
     [[nodiscard]] bool write_to(stream::send_queue&) const;
+    /// returns: the headers of a NATS message, which lie in `text` or in `buffer`.
+    [[nodiscard]] std::string_view headers(std::string& buffer) const;
+    /// As write_to(), with `block` in place of the headers, of which it has `header_size` bytes.
+    [[nodiscard]] bool write_to(stream::send_queue&, std::size_t header_size,
+                                std::string_view block) const;
   };
 
   /// lifetime: `hash` outlives this.
   explicit held_messages(const subject_hash& hash) noexcept : hash_(hash) {}
 
   [[nodiscard]] const auth::slow_consumer_rule& rule() const noexcept { return rule_; }
-  void set_rule(const auth::slow_consumer_rule&) noexcept;
+  void set_rule(const auth::slow_consumer_rule&);
+  /// returns: null without `report_loss`.
+  [[nodiscard]] loss_ledger* losses() const noexcept { return losses_.get(); }
 
   [[nodiscard]] bool empty() const noexcept { return entries_.empty(); }
+  [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
   [[nodiscard]] std::size_t bytes() const noexcept { return heap_bytes_ + shared_bytes_; }
   [[nodiscard]] std::size_t heap_bytes() const noexcept { return heap_bytes_; }
   [[nodiscard]] std::size_t shared_bytes() const noexcept { return shared_bytes_; }
@@ -74,19 +101,34 @@ class held_messages {
 
   /// Adds the message at the back. With `keep_last`, it takes the place of an earlier one with its
   /// subject and sid instead, so that a busy subject cannot fall behind the others for ever.
-  /// returns: what this has dropped: that one, or with `drop_newest` the message itself.
-  [[nodiscard]] drop_totals add(const offered_message&, const hold_limits&);
+  /// `replaces` can turn that off. returns: what this has dropped: that one, or with `drop_newest`
+  /// the message itself.
+  [[nodiscard]] drop_outcome add(const offered_message&, const hold_limits&, bool replaces);
+  /// Makes the replacements that add() has left out. requires: `keep_last`.
+  [[nodiscard]] drop_outcome replace_outdated();
+  /// requires: an `interval`.
+  [[nodiscard]] bool has_message(std::string_view subject, std::string_view sid) const noexcept;
   void add_reply(std::string_view);
   /// requires: not empty(); so for the next one.
   [[nodiscard]] const entry& front() const noexcept {
     WIREBIRD_ASSERT(!entries_.empty());
     return entries_.front();
   }
-  void pop_front() noexcept;
+  /// `is_lost`: the message has not been written.
+  void pop_front(bool is_lost = false);
   /// Its heap memory counts against this account, in steps that spare the shared counter.
   void charge_to(const std::shared_ptr<accounts::account_record>&) noexcept;
 
  private:
+  [[nodiscard]] std::uint32_t hash_of(std::string_view subject,
+                                      std::string_view sid) const noexcept;
+  /// Sets the hash of the entry. returns: the indexed one with the same key, or null.
+  [[nodiscard]] entry* find_same(entry&) const noexcept;
+  /// `earlier`: the result of find_same().
+  void index(entry&, entry* earlier);
+  /// The entry of `keep_last` joins the backlog or replaces another one.
+  void place(entry&&, bool replaces, drop_outcome&);
+  void pass_on_front_gap();
   void count_in(const entry&) noexcept;
   void count_out(const entry&) noexcept;
 
@@ -99,6 +141,7 @@ class held_messages {
   std::size_t shared_bytes_ = 0;
   std::size_t reply_bytes_ = 0;
   heap_charge charge_;
+  std::unique_ptr<loss_ledger> losses_;
 };
 
 }  // namespace wirebird::broker

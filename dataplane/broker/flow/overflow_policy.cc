@@ -1,5 +1,6 @@
 #include "dataplane/broker/flow/overflow_policy.hh"
 
+#include "dataplane/broker/flow/interval_values.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/flow/publisher_names.hh"
 #include "dataplane/broker/flow/wait_ids.hh"
@@ -22,6 +23,11 @@ bool is_engine_traffic(const offered_publishes& next) noexcept {
 }
 
 }  // namespace
+
+overflow_policy::overflow_policy(subscriber& owner, const collaborators& with)
+    : owner_(owner), with_(with), stall_(owner, with.timers) {}
+
+overflow_policy::~overflow_policy() = default;
 
 bool overflow_policy::drops(const offered_publishes& next, const publisher_ref& from, instant now) {
   if (owner_.is_engine()) return drops_for_engine(next, from, now);
@@ -211,6 +217,7 @@ void overflow_policy::on_progress(instant now) {
 }
 
 void overflow_policy::stop() {
+  end_interval();
   held_.reset();
   release_publishers();
   stall_.stop();

@@ -1,15 +1,23 @@
 // Clients with a slow-consumer policy. Their output stays short, and what does not fit is held.
+#include "dataplane/broker/api/session_port.hh"
+#include "dataplane/broker/flow/interval_values.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/traffic_counts.hh"
+#include "protocol/loss_notice.hh"
 
 #include <algorithm>
+#include <string>
+#include <utility>
 
 namespace wirebird::broker {
 
 void overflow_policy::set_policy(const auth::slow_consumer_rule& rule, const subject_hash& hash,
                                  instant now) {
+  owner_.close_outlet();
+  owner_.connection_->set_unsent_max(static_cast<std::uint32_t>(rule.max_unsent));
   if (rule.policy == protocol::slow_consumer_policy::disconnect) {
     write_all_held(with_.rules.max_pending / 2, now);
+    end_interval();
     held_.reset();
     owner_.has_policy_ = false;
     owner_.charge_output();
@@ -18,76 +26,174 @@ void overflow_policy::set_policy(const auth::slow_consumer_rule& rule, const sub
     return;
   }
   if (!std::exchange(owner_.has_policy_, true)) held_ = std::make_unique<held_messages>(hash);
+  if (held_->rule().interval != rule.interval || held_->rule().subjects != rule.subjects) {
+    release_values(now);
+    end_interval();
+    if (rule.interval != duration::zero()) begin_interval(hash);
+  }
+  if (held_->rule().max_unsent != rule.max_unsent) burst_ = {};
   held_->set_rule(rule);
   release_publishers();
   set_policy_marks();
 }
 
-/// Bytes in flight do not count, so that a long path does not look like a slow reader.
+std::uint64_t overflow_policy::unsent_max() const noexcept {
+  const std::uint64_t own = held_->rule().max_unsent;
+  return std::min(own != 0 ? own : policy_window_bytes, owner_.flow_.marks.lag / 2);
+}
+
+std::uint64_t overflow_policy::pending_max() const noexcept {
+  const std::uint64_t own = held_->rule().max_pending;
+  return own != 0 ? own : with_.rules.max_pending;
+}
+
+/// Bytes in flight do not count, so that a long path does not look like a slow reader. Nor do the
+/// values of an interval.
 std::uint64_t overflow_policy::policy_window() const noexcept {
   const std::uint64_t sent = output().empty() ? 0 : owner_.connection_->sent_bytes();
-  return std::min(sent + std::min(policy_window_bytes, owner_.flow_.marks.lag / 2),
-                  owner_.flow_.marks.lag);
+  return std::min(sent + unsent_max(), owner_.flow_.marks.lag) +
+         (value_bytes_ == 0 ? 0 : unsent_value_bytes());
 }
 
 void overflow_policy::set_policy_marks() noexcept {
   const std::uint64_t window = held_->empty() ? policy_window() : 0;
-  owner_.own_marks_ = {window, window};
+  const bool examines_each = values_ != nullptr || held_->losses() != nullptr;
+  owner_.own_marks_ = {window, examines_each ? 0 : window};
   owner_.marks_ = &owner_.own_marks_;
 }
 
-hold_limits overflow_policy::limits_of_hold() const noexcept {
-  const std::uint64_t own = held_->rule().max_pending;
-  const std::size_t heap = held_->heap_bytes();
+bool overflow_policy::may_grow_heap(std::size_t used_bytes) const noexcept {
   // Counted twice, so that the account can still subscribe when its held messages stop growing.
   const std::size_t owed =
-      2 * std::max(heap, owner_.flow_.tenants.charged_heap_bytes(*owner_.terms_.account));
-  const bool may_grow = heap < backlog_bytes_min || owner_.flow_.heap.may_take(owed, 0);
+      2 * std::max(used_bytes, owner_.flow_.tenants.charged_heap_bytes(*owner_.terms_.account));
+  return used_bytes < backlog_bytes_min || owner_.flow_.heap.may_take(owed, 0);
+}
+
+hold_limits overflow_policy::limits_of_hold() const noexcept {
+  const std::size_t heap = held_->heap_bytes();
   const memory_budget& budget = owner_.flow_.memory_use;
   const std::size_t unused = budget.free_output_bytes();
   const std::size_t left =
       unused - std::min(unused, budget.output_bytes_of(*owner_.terms_.account));
-  return {.bytes = own != 0 ? own : with_.rules.max_pending,
-          .heap_bytes = may_grow ? SIZE_MAX : heap - heap / held_shrink_fraction,
+  return {.bytes = pending_max(),
+          .heap_bytes = may_grow_heap(heap) ? SIZE_MAX : heap - heap / held_shrink_fraction,
           .shared_bytes = left / lag_fraction_of_free};
 }
 
+[[gnu::noinline]] policy_path overflow_policy::choose_path(subscription& by,
+                                                           const protocol::batch_item& shown,
+                                                           instant now) {
+  if (values_ != nullptr && has_interval_for(by, shown.subject)) {
+    if (shown.reply.empty()) return policy_path::interval;
+    release_value_of(by, shown.subject, now);  // so that the subject keeps its order
+    if (by.retired) return policy_path::none;
+  }
+  if (must_hold()) return policy_path::held;
+  const loss_ledger* const losses = held_->losses();
+  if (losses == nullptr || !(owner_.terms_.headers || owner_.terms_.is_mqtt))
+    return policy_path::direct;
+  // Only a held message can get other headers.
+  const bool may_change =
+      (shown.has_headers() && owner_.terms_.headers) || losses->due(by.sid()) != 0;
+  return may_change ? policy_path::held : policy_path::direct;
+}
+
 void overflow_policy::hold_message(const offered_message& message, instant now) {
+  add_held(message, now);
+  if (held_->losses() != nullptr && held_->size() == 1) follow_policy(now);
+  if (owner_.flow_.batch.from.is_watched()) owner_.show_pace(owner_.flow_.batch.from, now);
+}
+
+void overflow_policy::add_held(const offered_message& message, instant now) {
   owner_.flow_.flushes.note_output();
   const bool was_empty = held_->empty();
+  if (held_->rule().max_unsent != 0) {
+    burst_.on_held(was_empty, now);
+    watch_burst(now);
+  }
   const hold_limits most = limits_of_hold();
-  count_dropped(held_->add(message, most), now);
+  count_dropped(held_->add(message, most, !spares_burst()), now);
+  if (spares_burst() && held_->exceeds(most)) end_burst(now);
   if (held_->rule().policy != protocol::slow_consumer_policy::drop_newest)
     while (held_->exceeds(most) && drop_first_held(now)) {
     }
   held_->charge_to(owner_.terms_.account->record);
   if (message.shared != nullptr) owner_.charge_output();
   set_policy_marks();
-  if (owner_.flow_.batch.from.is_watched()) owner_.show_pace(owner_.flow_.batch.from, now);
   // It is held because the arena has no room, so no progress may follow.
   if (was_empty && output().empty())
     with_.timers.arm(owner_.write_watch_, now + memory_budget::retry_time);
 }
 
+bool overflow_policy::spares_burst() const noexcept {
+  const auth::slow_consumer_rule& rule = held_->rule();
+  return rule.max_unsent != 0 && rule.policy == protocol::slow_consumer_policy::keep_last &&
+         !burst_.is_behind();
+}
+
+void overflow_policy::watch_burst(instant now) {
+  const auto round_trip = [this] { return owner_.connection_->facts().round_trip; };
+  if (spares_burst() && burst_.has_waited_too_long(now, round_trip)) end_burst(now);
+}
+
+void overflow_policy::end_burst(instant now) {
+  burst_.fall_behind();
+  count_dropped(held_->replace_outdated(), now);
+}
+
 bool overflow_policy::drop_first_held(instant now) {
   const held_messages::entry& first = held_->front();
   if (!first.is_reply())
-    count_dropped({1, first.size}, now);
+    count_dropped({{1, first.size}}, now);
   else if (first.write_to(output()))
     owner_.flow_.flushes.add(owner_);
   else
     return false;
-  held_->pop_front();
+  held_->pop_front(true);
   return true;
 }
 
-void overflow_policy::count_dropped(const drop_totals& more, instant now) {
+void overflow_policy::count_dropped(const drop_outcome& outcome, instant now) {
+  const drop_totals& more = outcome.dropped;
   if (more.messages == 0) return;
   owner_.dropped_.messages += more.messages;
   owner_.dropped_.bytes += more.bytes;
+  totals_.replaced += outcome.replaced;
+  if (held_->losses() != nullptr) totals_.unreported += more.messages - outcome.replaced;
   with_.counts.policy_dropped_msgs.add(more.messages);
   with_.counts.policy_dropped_bytes.add(more.bytes);
+  with_.counts.policy_replaced_msgs.add(outcome.replaced);
   owner_.flow_.batch.guard.call(&owner_)->on_dropped(now);
+}
+
+bool overflow_policy::write_entry(const held_messages::entry& one) {
+  loss_ledger* const losses = held_->losses();
+  if (losses == nullptr || one.is_reply()) return one.write_to(output());
+  std::uint64_t count = losses->due(one.sid());
+  if (const client_dialect* const mqtt = owner_.dialect()) {
+    const std::size_t bytes_max = count == 0 ? 0 : mqtt->property_packet_bytes_max();
+    const std::string packet =
+        bytes_max == 0 ? std::string()
+                       : protocol::with_loss_property(std::string_view(one.text).substr(one.hidden),
+                                                      count, bytes_max);
+    if (packet.empty()) return one.write_to(output());
+    if (!output().append_copy(as_bytes(packet))) return false;
+  } else {
+    std::string buffer;
+    const std::string_view block = one.headers(buffer);
+    if (!owner_.terms_.headers || !protocol::can_take_loss_header(block)) count = 0;
+    if (count == 0 && !protocol::mentions_loss_header(block)) return one.write_to(output());
+    if (!one.write_to(output(), block.size(), protocol::with_loss_header(block, count)))
+      return false;
+  }
+  if (count != 0) losses->on_reported(one.sid());
+  totals_.unreported -= count;
+  return true;
+}
+
+[[gnu::noinline]] void overflow_policy::on_unsubscribed(const subscription& by, instant now) {
+  release_values_of(by, now);
+  if (loss_ledger* const losses = held_->losses()) losses->on_unsubscribed(by.sid());
 }
 
 bool overflow_policy::hold_reply(std::string_view bytes, instant now) {
@@ -107,16 +213,18 @@ bool overflow_policy::hold_reply(std::string_view bytes, instant now) {
 bool overflow_policy::write_held(std::uint64_t output_max, instant now) {
   session_traffic written;
   const std::uint64_t end = output().end_position();
+  const std::size_t entries = held_->size();
   bool has_room = true;
   while (!held_->empty() && output().size() <= output_max) {
     const held_messages::entry& first = held_->front();
-    has_room = first.write_to(output());
+    has_room = write_entry(first);
     if (!has_room) break;
     written.out_msgs += first.is_reply() ? 0U : 1U;
     written.out_bytes += first.size;
     held_->pop_front();
   }
   if (output().end_position() == end) return has_room;
+  burst_.on_written(entries - held_->size(), held_->size(), now);
   held_->charge_to(owner_.terms_.account->record);
   count_output(with_.counts, *owner_.terms_.account, link_class::none, written.out_msgs,
                written.out_bytes);
@@ -126,15 +234,31 @@ bool overflow_policy::write_held(std::uint64_t output_max, instant now) {
 }
 
 void overflow_policy::write_all_held(std::uint64_t bytes_max, instant now) {
-  static_cast<void>(write_held(output().size() + bytes_max, now));
+  owner_.connection_->set_unsent_max(0);  // nothing can be dropped from now on
+  const std::uint64_t output_max = output().size() + bytes_max;
+  if (values_ != nullptr) release_values(output().end_position() + bytes_max, now);
+  static_cast<void>(write_held(output_max, now));
   while (!held_->empty())
     if (!drop_first_held(now)) held_->pop_front();
 }
 
 void overflow_policy::follow_policy(instant now) {
+  if (values_ != nullptr) write_ready_values(now);
+  if (!held_->empty()) watch_burst(now);
   if (!held_->empty() && !write_held(policy_window(), now))
     with_.timers.arm(owner_.write_watch_, now + memory_budget::retry_time);
   set_policy_marks();
+}
+
+/// Our own TCP stack reports only acknowledgements, but a short output has to be refilled as soon
+/// as it is sent. A paced connection sends it a little later.
+[[gnu::noinline]] void overflow_policy::on_flushed(instant now) {
+  const bool has_more =
+      !held_->empty() || (values_ != nullptr && values_->first_ready() != nullptr);
+  if (held_->rule().max_unsent == 0 || !has_more) return set_policy_marks();
+  follow_policy(now);
+  if (owner_.connection_->sent_bytes() != 0)
+    with_.timers.arm(owner_.write_watch_, now + timer_wheel::tick);
 }
 
 }  // namespace wirebird::broker

@@ -134,7 +134,7 @@ void subscriber::flush(instant now) {
   if (!is_open() || output_->empty()) return;
   if (flow_.memory_use.is_divided()) charge_output();
   if (has_policy()) [[unlikely]]
-    overflow_->set_policy_marks();
+    overflow_->on_flushed(now);
   if (output_->size() > marks_->backlog) [[unlikely]]
     overflow().on_backlog(now);
   flow_.eviction.add(*this);
@@ -165,8 +165,16 @@ protocol::slow_consumer_policy subscriber::policy() const noexcept {
                       : protocol::slow_consumer_policy::disconnect;
 }
 
+policy_totals subscriber::totals_of_policy() const noexcept {
+  return overflow_ == nullptr ? policy_totals{} : overflow_->totals();
+}
+
+bool subscriber::reports_loss() const noexcept {
+  return has_policy() && overflow_->held().rule().report_loss;
+}
+
 std::size_t subscriber::pending_bytes() const noexcept {
-  return output_->size() + (has_policy() ? overflow_->held().bytes() : 0);
+  return output_->size() + (has_policy() ? overflow_->waiting_bytes() : 0);
 }
 
 unsigned subscriber::wait_level() const noexcept {
@@ -192,7 +200,7 @@ void subscriber::report_stall(const publisher_stall& stall, instant /*now*/) {
 }
 
 std::uint64_t subscriber::shown_rate() const noexcept {
-  if (is_open() && would_lag(0)) return 0;
+  if (is_open() && would_lag(0) && (!has_policy() || overflow_->must_hold())) return 0;
   // If the publisher sends more than any subscriber can take, a backlog does not show a slow
   // subscriber: the rate known from before counts until it lags.
   const std::uint64_t known = overflow_ != nullptr ? overflow_->known_rate() : 0;

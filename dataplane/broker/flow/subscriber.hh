@@ -140,6 +140,9 @@ class subscriber : public stream::handler,
   [[nodiscard]] overflow_policy& overflow();
   [[nodiscard]] protocol::slow_consumer_policy policy() const noexcept;
   [[nodiscard]] const drop_totals& dropped() const noexcept { return dropped_; }
+  [[nodiscard]] policy_totals totals_of_policy() const noexcept;
+  /// Its policy has `report_loss`.
+  [[nodiscard]] bool reports_loss() const noexcept;
   /// returns: how long publishers may wait for it in one stall, or duration::max().
   [[nodiscard]] duration max_publisher_wait() const noexcept;
   /// returns: the setting that applies to it, if there is one. 0 stands for no limit.

@@ -1,6 +1,7 @@
 #include "dataplane/broker/publish/client_delivery.hh"
 
 #include "dataplane/auth/permission.hh"
+#include "dataplane/broker/flow/interval_subjects.hh"
 #include "dataplane/broker/flow/output_trace.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
@@ -66,6 +67,12 @@ protocol::message_op line_for(const subscription& by, const protocol::batch_item
           .has_headers = has_headers};
 }
 
+/// requires: the message is not shared.
+value_view value_in(const protocol::batch_item& item) noexcept {
+  const std::size_t bytes = item.total_size - item.header_size + 2;
+  return {item.headers(), {item.body + item.body_bytes - bytes, bytes}, item.total_size};
+}
+
 }  // namespace
 
 [[gnu::noinline]] bool client_delivery::to_each(std::span<subscription* const> targets,
@@ -79,6 +86,8 @@ protocol::message_op line_for(const subscription& by, const protocol::batch_item
     if (checked == end) return true;
     if (deliver(**checked, message) || checked != next) is_taken = true;
     next = checked + 1;
+    if (*checked == conflated_) [[unlikely]]
+      next = conflate_for_next(next, end, message);
   }
   return is_taken;
 }
@@ -219,7 +228,14 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
   subscriber& target = *by.owner;
   const instant now = with_.batch.now;
   target.close_outlet();
-  const bool is_held = target.has_policy() && target.overflow().must_hold();
+  bool is_held = false;
+  if (target.has_policy()) [[unlikely]] {
+    const policy_path path = target.overflow().choose_path(by, shown, now);
+    if (path == policy_path::interval) conflate(by, message, shown);
+    if (path == policy_path::interval || path == policy_path::none)
+      return path != policy_path::none;
+    is_held = path == policy_path::held;
+  }
   const bool is_written = !is_held && make_room_and_write(by, message, shown);
   if (!is_written && !target.has_policy()) {
     target.on_delivery_failed(now);
@@ -238,7 +254,7 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
   if (is_written)
     writer_.on_written(target, *message.from.account, 1, line_for(by, shown).total_size);
   else
-    hold(target, message, line_for(by, shown));
+    hold(by, message, line_for(by, shown));
   if (by.max != 0 && by.delivered >= by.max && !by.retired) target.retire(by);
   return true;
 }
@@ -275,16 +291,52 @@ bool client_delivery::make_room_and_write(subscription& by, const publication& m
          writer_.write_one(target, message);
 }
 
-[[gnu::noinline]] void client_delivery::hold(subscriber& target, publication& message,
+[[gnu::noinline]] void client_delivery::hold(const subscription& by, publication& message,
                                              const protocol::message_op& line) {
-  const instant now = with_.batch.now;
   const std::uint32_t bytes = line.total_size + 2;
   const std::uint32_t skipped = message.item.body_bytes - bytes;
-  if (message.item.is_large() && message.store(with_.messages))
-    target.overflow().hold_message({line, {}, &message.stored, message.stored_offset() + skipped},
-                                   now);
-  else
-    target.overflow().hold_message({line, {message.item.body + skipped, bytes}}, now);
+  offered_message offer{
+      .line = line, .tail = {}, .is_value = line.reply.empty() && by.group == nullptr};
+  if (message.item.is_large() && message.store(with_.messages)) {
+    offer.shared = &message.stored;
+    offer.shared_from = message.stored_offset() + skipped;
+  } else {
+    offer.tail = {message.item.body + skipped, bytes};
+  }
+  by.owner->overflow().hold_message(offer, with_.batch.now);
+}
+
+[[gnu::noinline]] void client_delivery::conflate(subscription& by, const publication& message,
+                                                 const protocol::batch_item& shown) {
+  subscriber& target = *by.owner;
+  if (with_.taps.is_any) [[unlikely]]
+    show_to_taps(by, message, shown);
+  value_view value;
+  std::string headers;
+  std::string payload;
+  if (message.is_shared()) {
+    value.headers = headers_of(message, headers);
+    static_cast<void>(payload_of(message, payload));
+    value.payload = payload.append("\r\n");
+    value.size = message.item.total_size;
+  } else {
+    value = value_in(message.item);
+  }
+  target.overflow().conflate(by, shown.subject, value, with_.batch.now);
+  conflated_ = &by;
+  intervals_ = target.flow().intervals.get();
+}
+
+[[gnu::noinline]] subscription* const* client_delivery::conflate_for_next(
+    subscription* const* next, subscription* const* end, const publication& message) {
+  conflated_ = nullptr;
+  const protocol::batch_item& item = message.item;
+  if (!item.reply.empty() || with_.taps.is_any || with_.batch.from.is_watched()) return next;
+  std::uint64_t replaced = 0;
+  next += intervals_->store_for_next({next, end}, item.subject, value_in(item),
+                                     with_.batch.from.here, replaced);
+  with_.counts.policy_conflated_msgs.add(replaced);
+  return next;
 }
 
 void client_delivery::permit_reply(const subscriber& target, std::string_view reply,

@@ -144,11 +144,20 @@ class client_delivery {
   [[nodiscard]] bool make_room_and_write(subscription&, const publication&,
                                          const protocol::batch_item& shown);
   /// Leaves the message to the slow-consumer policy of the subscriber.
-  void hold(subscriber&, publication&, const protocol::message_op&);
+  void hold(const subscription&, publication&, const protocol::message_op&);
+  /// Leaves a value to the interval of that policy.
+  void conflate(subscription&, const publication&, const protocol::batch_item& shown);
+  /// Gives the value that `conflated_` has just taken to the subscriptions behind it, up to the
+  /// first one that needs a checked delivery. returns: the position of that one, or `end`.
+  [[nodiscard]] subscription* const* conflate_for_next(subscription* const* next,
+                                                       subscription* const* end,
+                                                       const publication&);
 
   delivery_collaborators with_;
   message_writer writer_;
   mqtt_delivery mqtt_{with_, writer_};
+  const subscription* conflated_ = nullptr;  ///< the last one of conflate(); not to be followed
+  interval_subjects* intervals_ = nullptr;   ///< null until the first conflate()
 };
 
 }  // namespace wirebird::broker

@@ -2,6 +2,7 @@
 
 #include "dataplane/base/check.hh"
 #include "dataplane/broker/api/session_port.hh"
+#include "dataplane/broker/flow/interval_subjects.hh"
 #include "dataplane/broker/flow/output_trace.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/publish/message_builder.hh"
@@ -87,7 +88,7 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
   for (std::string_view rest = packets_; !rest.empty() && target.is_open();) {
     const std::string_view packet = rest.substr(0, mqtt::read_fixed_header(rest).packet_size());
     rest.remove_prefix(packet.size());
-    if (deliver_one(by, message, packet)) is_taken = true;
+    if (deliver_one(by, message, shown, packet)) is_taken = true;
   }
   return is_taken;
 }
@@ -173,13 +174,19 @@ bool mqtt_delivery::write_all(subscriber& target) {
 }
 
 bool mqtt_delivery::deliver_one(subscription& by, const publication& message,
-                                std::string_view packet) {
+                                const protocol::batch_item& shown, std::string_view packet) {
   subscriber& target = *by.owner;
   const instant now = with_.batch.now;
   const std::uint32_t size = message.item.total_size - message.item.header_size;
-  const bool is_behind = target.has_policy() && target.overflow().must_hold();
+  const policy_path path =
+      target.has_policy() ? target.overflow().choose_path(by, shown, now) : policy_path::direct;
+  if (path == policy_path::interval) [[unlikely]] {
+    if (with_.rules.trace) trace_reply(target, packet);
+    target.overflow().conflate(by, subject_, {{}, packet, size}, now);
+    return true;
+  }
   const bool has_room =
-      !is_behind &&
+      path == policy_path::direct &&
       (!with_.memory_use.output_is_full() || with_.eviction.make_room(now) ||
        with_.memory_use.may_use_spare(target.output().pinned_bytes() + packet.size()));
   if (!target.is_open()) return false;
@@ -188,7 +195,11 @@ bool mqtt_delivery::deliver_one(subscription& by, const publication& message,
     writer_.on_written(target, *message.from.account, 1, size);
   } else if (target.has_policy()) {
     const protocol::message_op key{.subject = subject_, .sid = by.sid(), .total_size = size};
-    target.overflow().hold_message({.line = key, .tail = packet, .hides_line = true}, now);
+    target.overflow().hold_message({.line = key,
+                                    .tail = packet,
+                                    .hides_line = true,
+                                    .is_value = shown.reply.empty() && by.group == nullptr},
+                                   now);
   } else {
     target.on_delivery_failed(now);
     return false;

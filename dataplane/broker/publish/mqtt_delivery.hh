@@ -31,7 +31,8 @@ class mqtt_delivery {
   void encode_for(const subscription&, const publication&, const protocol::batch_item& shown);
   void encode(const publication&, std::string_view subject);
   [[nodiscard]] bool write_all(subscriber&);
-  [[nodiscard]] bool deliver_one(subscription&, const publication&, std::string_view packet);
+  [[nodiscard]] bool deliver_one(subscription&, const publication&,
+                                 const protocol::batch_item& shown, std::string_view packet);
 
   delivery_collaborators with_;
   message_writer& writer_;

@@ -41,11 +41,12 @@ bool has_rate_limit(const protocol::plane::flow_record& flow) {
 }
 
 /// Drops stay visible after a reload has removed the policy.
-bool has_policy(const protocol::plane::flow_record& flow) {
-  return flow.policy != 0 || flow.dropped_msgs != 0;
+bool has_policy(const protocol::plane::connection_row& one) {
+  return one.flow.policy != 0 || one.flow.dropped_msgs != 0 || one.conflated_msgs != 0;
 }
 
-void add_flow(json_text& out, const protocol::plane::flow_record& flow) {
+void add_flow(json_text& out, const protocol::plane::connection_row& one) {
+  const protocol::plane::flow_record& flow = one.flow;
   constexpr std::uint64_t ns_per_ms = 1'000'000;
   if (has_rate_limit(flow)) {
     out.begin_object("rate_limit");
@@ -55,20 +56,23 @@ void add_flow(json_text& out, const protocol::plane::flow_record& flow) {
     out.add("throttled", flow.is_throttled != 0);
     out.add("throttled_ms", flow.throttled_ns / ns_per_ms);
   }
-  if (!has_policy(flow)) return;
+  if (!has_policy(one)) return;
   out.add("slow_consumer_policy",
           policy_name(static_cast<protocol::slow_consumer_policy>(flow.policy)));
   out.add("dropped_msgs", flow.dropped_msgs);
   out.add("dropped_bytes", flow.dropped_bytes);
+  out.add("replaced_msgs", one.replaced_msgs);
+  out.add("conflated_msgs", one.conflated_msgs);
+  out.add("unreported_msgs", one.unreported_msgs);
 }
 
 /// What nats-server does not show.
 void add_own_fields(json_text& out, const protocol::plane::connection_row& one) {
   const bool has_path = one.stop_ns == 0 && one.path.segment_bytes != 0;
-  if (!has_path && !has_rate_limit(one.flow) && !has_policy(one.flow)) return;
+  if (!has_path && !has_rate_limit(one.flow) && !has_policy(one)) return;
   out.begin_object("wirebird");
   if (has_path) add_path(out, one);
-  add_flow(out, one.flow);
+  add_flow(out, one);
   out.end_object();
 }
 
