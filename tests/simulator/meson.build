@@ -24,7 +24,7 @@ foreach name, sources : {
   'checker': files('checker/checker.cc', 'checker/delivery_rules.cc',
     'checker/expected_failures.cc', 'checker/history.cc', 'checker/progress_rules.cc',
     'clients/nats_client.cc', 'checker/mqtt_rules.cc', 'checker/order_rule.cc',
-    'checker/planned_stop_rule.cc', 'checker/pressure_rules.cc'),
+    'checker/planned_stop_rule.cc', 'checker/pressure_rules.cc', 'checker/policy_rules.cc'),
 }
   simulator_libs += static_library('simulator_' + name, sources, cpp_args: simulator_args,
     dependencies: simulator_deps, override_options: in_groups)
@@ -48,6 +48,7 @@ foreach name : [
   'pressure',
   'queue_passes',
   'queue_policies',
+  'readers',
   'requests',
 ]
   program = executable(name + '_test', 'scenarios' / name + '_test.cc', cpp_args: test_args,

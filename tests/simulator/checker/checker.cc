@@ -23,6 +23,7 @@ checker::checker(simulation& world) : world_(world) {
   add_order_rule(*this);
   add_progress_rules(*this);
   add_pressure_rules(*this);
+  add_policy_rules(*this);
   add_mqtt_rules(*this);
   add_planned_stop_rule(*this);
 }

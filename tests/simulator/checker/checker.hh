@@ -73,6 +73,12 @@ void add_mqtt_rules(checker&);
 void add_planned_stop_rule(checker&);
 /// The rules about waits for a slow subscriber, in pressure_rules.cc.
 void add_pressure_rules(checker&);
+/// The rules about the keys of slow-consumer policies, in policy_rules.cc.
+void add_policy_rules(checker&);
+/// returns: the number in the header `Wirebird-Dropped`, or 0.
+[[nodiscard]] std::size_t reported_loss(std::string_view headers);
+/// returns: the headers as they were before the server added that one.
+[[nodiscard]] std::string without_loss_notice(std::string_view headers);
 
 /// A known fault of the product.
 struct expected_failure {

@@ -44,7 +44,9 @@ class intact_rule final : public rule {
     if (sent.inbox != nullptr && sent.publisher->account != got.to.owner->account) return "";
     if (sent.inbox != nullptr && got.reply != sent.inbox->subject)
       return "has the reply subject " + std::string(got.reply);
-    return got.headers == (sent.has_headers ? message_headers : "") ? "" : "has other headers";
+    return without_loss_notice(got.headers) == (sent.has_headers ? message_headers : "")
+               ? ""
+               : "has other headers";
   }
 };
 
@@ -75,12 +77,14 @@ class at_most_once_rule final : public rule {
   }
 };
 
-/// Guarantee 3. Within a cluster, a publisher's messages keep their order across subjects too.
+/// Guarantee 3. Within a cluster, a publisher's messages keep their order across subjects too,
+/// unless the subscriber has the policy `keep_last`.
 /// MQTT keeps the order for each QoS.
 class publisher_order_rule final : public rule {
   std::string on_delivery(const simulation& world, const delivery& got) override {
     const client& from = *got.what.publisher;
-    const bool is_near = from.home.options.cluster == got.to.owner->home.options.cluster;
+    const bool is_near = from.home.options.cluster == got.to.owner->home.options.cluster &&
+                         !got.to.owner->keeps_last();
     std::size_t& newest = newest_[{got.to.sid, from.number, got.what.qos.value_or(0),
                                    is_near ? std::string_view() : got.what.subject}];
     if (got.what.number >= newest) {

@@ -20,9 +20,11 @@ class confirmed_order_rule final : public rule {
       delivered.push_back({sent.number, got.at});
     if (!is_covered(world, got)) return "";
 
-    // Between clusters, the path may depend on the subject.
+    // Between clusters, the path may depend on the subject. `keep_last` has no order between
+    // subjects.
     const node& origin = sent.publisher->home;
-    const bool is_near = origin.options.cluster == got.to.owner->home.options.cluster;
+    const bool is_near =
+        origin.options.cluster == got.to.owner->home.options.cluster && !got.to.owner->keeps_last();
     const message*& newest =
         newest_[{got.to.sid, &origin, is_near ? std::string_view() : sent.subject}];
     if (newest == nullptr || newest->number <= sent.number) {

@@ -120,8 +120,8 @@ class no_loss_rule final : public counted_loss_rule {
  public:
   no_loss_rule()
       : counted_loss_rule({"policy_dropped_msgs", "deliveries_no_memory", "deliveries_refused",
-                           "publishes_refused", "worker_messages_no_memory",
-                           "import_messages_lost"}) {}
+                           "publishes_refused", "worker_messages_no_memory", "import_messages_lost",
+                           "policy_conflated_msgs"}) {}
 
  private:
   std::string examine(const simulation& world, const message& sent, audience_index& audiences,

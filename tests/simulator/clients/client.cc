@@ -1,5 +1,6 @@
 #include "tests/simulator/clients/client.hh"
 
+#include "dataplane/auth/rules.hh"
 #include "tests/simulator/nodes/host.hh"
 #include "tests/simulator/simulation.hh"
 
@@ -12,6 +13,13 @@ std::string account_of_user(const std::string& user, const account_options& all)
   return found == all.users.end() ? user : found->account;
 }
 
+auth::slow_consumer_rule policy_of_user(const std::string& user, const account_options& all) {
+  auth::user login;
+  const auto found = std::ranges::find(all.users, user, &user_options::name);
+  if (found != all.users.end() && found->configure) found->configure(login);
+  return login.flow.slow_consumer.value_or(auth::slow_consumer_rule{});
+}
+
 }  // namespace
 
 client::client(simulation& world, node& server, const client_options& given, std::uint16_t port)
@@ -22,6 +30,7 @@ client::client(simulation& world, node& server, const client_options& given, std
       user(given.user.empty() && !world.accounts.names.empty() ? world.accounts.names[0]
                                                                : given.user),
       account(account_of_user(user, world.accounts)),
+      policy(policy_of_user(user, world.accounts)),
       world_(world) {
   host& machine = world.machine(options.machine);
   machine_ = &machine.cores.front();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/auth/flow_rules.hh"
 #include "dataplane/stream/connection.hh"
 #include "tests/simulator/network/timeline.hh"
 #include "tests/simulator/options.hh"
@@ -41,6 +42,9 @@ class client : protected actor, private stream::handler {
   }
   /// returns: the end of its handshake or of its last stop_reading(); `never` during the latter.
   [[nodiscard]] instant reads_since() const { return reads_since_; }
+  [[nodiscard]] bool keeps_last() const {
+    return policy.policy == protocol::slow_consumer_policy::keep_last;
+  }
 
   // For simulation::settle().
   /// Sends what the server answers only after all earlier input.
@@ -54,10 +58,11 @@ class client : protected actor, private stream::handler {
   const std::size_t number;
   const std::string user;
   const std::string account;
-  std::uint64_t bytes_per_second = 0;  ///< at which it reads; 0: unlimited
-  bool blocks_in_writes = false;       ///< it reads nothing while its send buffer is full
-  bool may_be_closed = false;          ///< otherwise an error or a close by the server is a failure
-  std::string input;                   ///< read and not parsed yet
+  const auth::slow_consumer_rule policy;  ///< of its user, when it connects
+  std::uint64_t bytes_per_second = 0;     ///< at which it reads; 0: unlimited
+  bool blocks_in_writes = false;          ///< it reads nothing while its send buffer is full
+  bool may_be_closed = false;  ///< otherwise an error or a close by the server is a failure
+  std::string input;           ///< read and not parsed yet
 
  protected:
   static constexpr std::size_t send_buffer_bytes = std::size_t{128} * 1024;
