@@ -91,6 +91,8 @@ class transport {
   void report_rests_to(rest_sink& sink) noexcept { host_.rests.report_to(sink); }
   /// Lets clients of a Unix socket listener ask for rings. The budget outlives the transport.
   void offer_rings(ring_budget& memory) noexcept { host_.ring_memory = &memory; }
+  /// For a worker that never sleeps: see ring_poller.
+  void keep_polling_quiet_rings() noexcept { host_.rings.keep_quiet_rings(); }
   [[nodiscard]] poll_pace& pace() noexcept { return host_.pace; }
   /// Small sends share system calls once this ring has been opened and enabled.
   [[nodiscard]] send_ring& ring_for_sends() noexcept { return host_.batch.ring(); }
@@ -108,7 +110,7 @@ class transport {
   /// Wakes the tasks of the sockets and rings that are ready. Never waits.
   void poll(instant now) {
     const bool is_due = watcher_ ? host_.pace.is_due_beside_nic(now, watcher_->is_watching())
-                                 : host_.rings.empty() || host_.pace.is_due(now);
+                                 : !host_.rings.has_traffic() || host_.pace.is_due(now);
     if (is_due || !poller_.events().empty()) dispatch_events(now);
     if (!host_.rings.empty()) host_.rings.poll(now);
   }

@@ -93,6 +93,7 @@ void worker_thread::run() {
   pthread_setname_np(pthread_self(), ("worker " + std::to_string(self_.number)).c_str());
   prctl(PR_SET_TIMERSLACK, 1);  // without this, the kernel ends sleeps 50 us late
   if (idle_.may_sleep()) request_short_time_slice();
+  if (self_.sockets && !idle_.may_sleep()) self_.sockets->keep_polling_quiet_rings();
   if (self_.sockets) self_.sockets->ring_for_sends().enable();
   frames_at_start_ = available_frames();
   while (!stopping_.load(std::memory_order_acquire)) {

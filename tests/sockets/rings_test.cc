@@ -5,6 +5,7 @@
 #include <chrono>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace wirebird::sockets {
 namespace {
@@ -47,6 +48,7 @@ class shared_rings : public testing::Test {
 
   support::scratch_folder folder_;
   ring_budget budget_{ring_bytes, 3 * ring_bytes};
+  ring_budget large_budget_{ring_bytes, 200 * ring_bytes};
   world home_;
   std::unique_ptr<support::ring_client> peer_;
 };
@@ -71,6 +73,63 @@ TEST_F(shared_rings, an_idle_ring_is_not_read_until_its_wake_up) {
   protocol::shm::wake_peer(peer_->socket.get());
   home_.run();
   EXPECT_EQ(home_.last().received, "x");
+}
+
+TEST_F(shared_rings, a_spinning_worker_reads_a_quiet_ring_without_a_wake_up) {
+  home_.transport.keep_polling_quiet_rings();
+  for (int i = 0; i < 3; ++i) {
+    home_.skip(std::chrono::hours(1));
+    become_idle();
+    write("x");
+    home_.step();
+  }
+  EXPECT_EQ(home_.last().received, "xxx");
+  EXPECT_EQ(counts().shm_wakeups_received.value(), 0U);
+}
+
+TEST_F(shared_rings, a_quiet_ring_does_not_delay_sockets) {
+  home_.transport.keep_polling_quiet_rings();
+  become_idle();
+  client other = home_.connect();
+  become_idle();
+  home_.step();
+  ASSERT_EQ(other.write("x"), 1U);
+  // The transport's time stands still, so it asks the kernel only if it does so in every iteration.
+  ASSERT_TRUE(other.await_acknowledged());
+  home_.run();
+  EXPECT_EQ(home_.last().received, "x");
+}
+
+TEST_F(shared_rings, a_spinning_worker_keeps_the_rings_that_became_quiet_last) {
+  constexpr std::size_t kept = ring_poller::quiet_rings_max;
+  peer_.reset();
+  become_idle();
+  home_.transport.keep_polling_quiet_rings();
+  home_.transport.offer_rings(large_budget_);
+  std::vector<std::unique_ptr<support::ring_client>> peers;
+  const auto needs_wake_up = [this](support::ring_client& peer) {
+    peer.out.writable(1)[0] = 'x';
+    peer.out.commit(1);
+    const bool is_needed = peer.out.publish();
+    if (is_needed) protocol::shm::wake_peer(peer.socket.get());
+    home_.skip(std::chrono::milliseconds(1));
+    home_.run();
+    home_.skip(std::chrono::milliseconds(1));
+    become_idle();
+    return is_needed;
+  };
+  for (std::size_t i = 0; i <= kept; ++i) {
+    peers.push_back(
+        std::make_unique<support::ring_client>(std::string(folder_.path()) + "/socket"));
+    become_idle();
+    peers.back()->read_socket();
+    ASSERT_TRUE(peers.back()->has_rings);
+  }
+  for (std::size_t i = kept; i > 0; --i) EXPECT_FALSE(needs_wake_up(*peers[i])) << i;
+  EXPECT_TRUE(needs_wake_up(*peers[0]));
+  EXPECT_FALSE(needs_wake_up(*peers[0]));
+  EXPECT_FALSE(needs_wake_up(*peers[1]));
+  EXPECT_TRUE(needs_wake_up(*peers[kept])) << "its ring had been quiet for longest";
 }
 
 TEST_F(shared_rings, a_worker_does_not_sleep_past_new_bytes) {

@@ -22,6 +22,7 @@ ring_poller::ring_poller() noexcept = default;
 ring_poller::~ring_poller() = default;
 
 void ring_poller::add(ring_channel& channel) noexcept {
+  has_traffic_ = true;
   if (!channel.is_linked()) polled_.push_back(channel);
 }
 
@@ -33,16 +34,26 @@ void ring_poller::poll(instant now) noexcept {
   });
   if (now < next_removal_) return;
   next_removal_ = now + polling_time_of_many;
-  remove_idle(now - (count <= few_rings ? polling_time_of_few : polling_time_of_many));
+  remove_idle(now - (count <= few_rings + quiet_ ? polling_time_of_few : polling_time_of_many));
 }
 
 void ring_poller::remove_idle(instant used_before) noexcept {
   intrusive_list<ring_channel, polled_tag> all;
+  intrusive_list<ring_channel, polled_tag> used;
   all.splice_back(polled_);
+  quiet_ = 0;
   while (!all.empty()) {
     ring_channel& each = all.pop_front();
-    if (each.used_at() >= used_before || !each.prepare_wait()) polled_.push_back(each);
+    const bool is_quiet = each.used_at() < used_before;
+    (is_quiet ? polled_ : used).push_back(each);
+    if (is_quiet) ++quiet_;
   }
+  for (; quiet_ > quiet_max_; --quiet_) {
+    ring_channel& oldest = polled_.pop_front();
+    if (!oldest.prepare_wait()) used.push_back(oldest);
+  }
+  has_traffic_ = !used.empty();
+  polled_.splice_back(used);
 }
 
 bool ring_poller::prepare_to_sleep() noexcept {
