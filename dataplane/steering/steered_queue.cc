@@ -1,6 +1,7 @@
 #include "dataplane/steering/steered_queue.hh"
 
 #include <algorithm>
+#include <chrono>
 #include <cstring>
 #include <span>
 #include <utility>
@@ -212,7 +213,9 @@ bool steered_queue::has_arrived() noexcept {
 
 void steered_queue::wait(duration longest) noexcept {
   if (longest > duration::zero() && has_arrived()) return;
-  device_.wait(longest);
+  // The device does not signal that it accepts the frames of other workers again.
+  constexpr duration retry_time = std::chrono::milliseconds(10);
+  device_.wait(waiting_ > 0 ? std::min(longest, retry_time) : longest);
 }
 
 bool steered_queue::give_back() noexcept {

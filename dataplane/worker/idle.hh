@@ -19,10 +19,16 @@ enum class idle_policy : std::uint8_t {
 
 /// Decides whether a worker without work may sleep, and for how long. On the worker's thread; one
 /// decision per iteration without work.
+///
+/// An event may leave work that no wake-up announces, such as a block that another worker or a NIC
+/// has finished reading. So the first sleep after any event is short, and only a sleep that nothing
+/// has ended early is followed by a long one.
 class idle {
  public:
-  /// Longest sleep without a deadline, and so the longest delay of an order from another thread.
-  static constexpr duration sleep_time_max = std::chrono::milliseconds(10);
+  /// Longest sleep after a message, a timer or a wake-up.
+  static constexpr duration first_sleep_max = std::chrono::milliseconds(10);
+  /// Longest sleep of all. The heartbeat of a worker may be 0.2 s old.
+  static constexpr duration sleep_time_max = std::chrono::milliseconds(180);
   /// A shorter sleep is not worth the system call.
   static constexpr duration sleep_time_min = std::chrono::microseconds(10);
   /// A worker ends its sleep at most this long before its deadline. A busy machine wakes it late,
@@ -38,6 +44,7 @@ class idle {
   void on_messages(instant now) noexcept {
     forecast_.on_gap(now - last_message_);
     last_message_ = now;
+    keep_next_sleep_short();
   }
 
   /// The iteration that began at `now` had work, so rest() is not called.
@@ -60,8 +67,10 @@ class idle {
   [[nodiscard]] bool may_sleep() const noexcept { return policy_ != idle_policy::spin; }
   /// The same as rest() where polling takes the CPU from another worker. requires: may_sleep().
   [[nodiscard]] duration sleep(instant now, instant end) noexcept {
-    const duration time = std::min(sleep_time_max, end - now);
+    const bool is_undisturbed = now < std::exchange(undisturbed_until_, end);
+    const duration time = std::min(is_undisturbed ? sleep_time_max : first_sleep_max, end - now);
     if (time < sleep_time_min) {
+      keep_next_sleep_short();
       polled_at_ = now;
       return duration::zero();
     }
@@ -71,9 +80,11 @@ class idle {
   }
 
  private:
+  void keep_next_sleep_short() noexcept { undisturbed_until_ = instant::min(); }
   /// How late the kernel woke this thread. Only the iteration right after the sleep measures it: a
   /// later one may follow much work. A late wake-up counts more, so that three of four are in time.
   void learn_lateness(instant now) noexcept {
+    if (wake_at_ != never && now < wake_at_) keep_next_sleep_short();
     const duration late = now - std::exchange(wake_at_, never);
     contention_.on_delay(std::max(late, now - std::exchange(polled_at_, never)), now);
     if (late < duration::zero()) return;
@@ -86,6 +97,7 @@ class idle {
   instant last_message_{};
   instant wake_at_ = never;    ///< end of the last sleep
   instant polled_at_ = never;  ///< start of the previous iteration, if it neither worked nor slept
+  instant undisturbed_until_ = instant::min();  ///< the deadline that the last sleep had
   cpu_contention contention_;
   duration lead_ = std::chrono::microseconds(50);
 };

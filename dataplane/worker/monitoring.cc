@@ -73,9 +73,13 @@ void monitoring::poll(instant now) {
     connect_internal(now);
 }
 
+bool monitoring::awaits_control() const noexcept {
+  return broker_ != nullptr && control_.serves_requests.load(std::memory_order_acquire) &&
+         !broker_->serves_control();
+}
+
 void monitoring::connect_control(instant now) {
-  if (broker_ == nullptr || !control_.serves_requests.load(std::memory_order_acquire)) return;
-  if (broker_->serves_control() || now - connected_at_ < reconnect_pause) return;
+  if (!awaits_control() || now - connected_at_ < reconnect_pause) return;
   connected_at_ = now;
   if (stream::connection* const made = connect(protocol::plane::connection_to_broker))
     made->set_handler(broker_->on_control(*made, now));

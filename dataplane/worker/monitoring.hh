@@ -12,7 +12,8 @@
 
 namespace wirebird::worker {
 
-/// How workers reach wirebird-control. The main thread says whether control is running.
+/// How workers reach wirebird-control. The main thread says whether control is running, and wakes
+/// the first worker when control needs a connection.
 struct control_address {
   /// Our end of a seqpacket socket pair. Control receives one connection with each packet at the
   /// other end.
@@ -43,6 +44,8 @@ class monitoring final : public relay::control_dialer {
   [[nodiscard]] bool offer_internal(int descriptor, std::string_view account);
   /// Opens the connections that control and internal clients wait for.
   void poll(instant now);
+  /// Whether control lacks its connection to the broker, which poll() opens after a pause.
+  [[nodiscard]] bool awaits_control() const noexcept;
   void shutdown(instant now);
   [[nodiscard]] const relay::counters& counts() const noexcept { return relay_.counts(); }
 

@@ -231,8 +231,7 @@ void status_writer::store(std::size_t offset, std::uint64_t value) noexcept {
   protocol::plane::store_word(share_.record + offset, value);
 }
 
-void status_writer::beat(worker& self, instant now) noexcept {
-  heartbeat_at_ = now;
+void status_writer::write_heartbeat(worker& self, instant now) noexcept {
   store(offsetof(worker_record, busy_ns), static_cast<std::uint64_t>(self.load.busy().count()));
   store(offsetof(worker_record, busy_loops), self.load.loops());
   store(offsetof(worker_record, loop_ns_max),
@@ -256,7 +255,10 @@ void status_writer::beat(worker& self, instant now) noexcept {
 }
 
 bool status_writer::step(worker& self, instant now) noexcept {
-  if (now - heartbeat_at_ >= heartbeat_interval) beat(self, now);
+  if (now - heartbeat_at_ >= heartbeat_interval) {
+    heartbeat_at_ = now;
+    write_heartbeat(self, now);
+  }
   if (at_work_on_ == 0) {
     const std::uint64_t asked = asked_.load(std::memory_order_acquire);
     if (asked == done_) return false;
@@ -303,7 +305,7 @@ void status_writer::finish(worker& self, instant now) noexcept {
   copy_routes(self);
   if (self.port) network_.write_device(*self.port);
   if (paths_) store(offsetof(worker_record, facts_refresh), at_work_on_);
-  beat(self, now);
+  write_heartbeat(self, now);
   write_histogram(share_.loops, self.load.loop());
   write_histogram(share_.listing_steps, self.load.listing_steps());
   store(offsetof(worker_record, clients_plus_one), self.broker.open_sessions() + 1);

@@ -83,6 +83,8 @@ class status_writer final : public broker::closed_sink {
   }
   /// One bounded step. returns: whether more rows are left to copy.
   [[nodiscard]] bool step(worker&, instant now) noexcept;
+  /// step() does this at its interval. A worker also calls it before a long sleep.
+  void write_heartbeat(worker&, instant now) noexcept;
 
   [[nodiscard]] byte_view memory_of_closed_rows() const noexcept { return share_.closed_rows; }
 
@@ -108,7 +110,6 @@ class status_writer final : public broker::closed_sink {
  private:
   void begin(worker&, std::uint64_t number, instant now) noexcept;
   void store(std::size_t offset, std::uint64_t value) noexcept;
-  void beat(worker&, instant now) noexcept;
   void copy_rows(const worker&) noexcept;
   void copy_leaves(const worker&) noexcept;
   void list_subscriptions(worker&) noexcept;

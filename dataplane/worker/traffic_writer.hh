@@ -29,7 +29,7 @@ class traffic_writer {
   explicit traffic_writer(const traffic_area& share) noexcept : share_(share) {}
 
   [[nodiscard]] bool has_work() const noexcept { return phase_ != phase::counting; }
-  /// One bounded step. Call it at least ten times a second, and again while has_work().
+  /// One bounded step. Call it at least five times a second, and again while has_work().
   /// `busy`: the time that the worker has worked since its start.
   void step(broker::broker&, duration busy, instant now) noexcept;
 

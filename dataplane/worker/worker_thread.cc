@@ -146,6 +146,13 @@ std::uint64_t worker_thread::messages_taken() const noexcept {
   return counts.in_msgs.value() + counts.worker_messages_received.value();
 }
 
+/// Stopping workers poll each other's progress. So does one whose records are still in a lane, and
+/// a fan-out that waits has a time limit.
+bool worker_thread::waits_without_wake_up() const noexcept {
+  return stopping_.load(std::memory_order_relaxed) || !self_.broker.is_settled() ||
+         (self_.http && self_.http->awaits_control());
+}
+
 void worker_thread::rest(instant now, bool busy) {
   if (self_.mesh != nullptr) self_.mesh->doorbell_of(self_.number).runs_on(sched_getcpu());
   const std::uint64_t taken = messages_taken();
@@ -165,6 +172,8 @@ void worker_thread::rest(instant now, bool busy) {
   if (time == duration::zero() && is_cpu_needed(self_, now)) time = idle_.sleep(now, deadline);
   if (time == duration::zero()) return;
   ended_at_.reset();
+  if (time > idle::first_sleep_max && waits_without_wake_up()) time = idle::first_sleep_max;
+  if (self_.status && time > idle::first_sleep_max) self_.status->write_heartbeat(self_, now);
   if (usage_.is_asked_for())
     usage_.take(self_, frames_at_start_ - std::min(frames_at_start_, available_frames()));
   if (self_.mesh == nullptr) {

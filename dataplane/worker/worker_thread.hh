@@ -85,6 +85,7 @@ class worker_thread {
   void write_usage();
   [[nodiscard]] std::size_t available_frames() const noexcept;
   [[nodiscard]] std::uint64_t messages_taken() const noexcept;
+  [[nodiscard]] bool waits_without_wake_up() const noexcept;
   void rest(instant now, bool busy);
   void sleep(duration time);
   [[nodiscard]] bool is_drained() const noexcept;

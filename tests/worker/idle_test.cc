@@ -30,7 +30,45 @@ TEST(idle, sleeps_no_longer_than_to_the_next_deadline) {
 TEST(idle, without_any_deadline_it_looks_again_within_the_bound) {
   idle policy(idle_policy::adaptive);
   policy.on_messages(start);
-  EXPECT_EQ(policy.rest(start + milliseconds(1), never), idle::sleep_time_max);
+  EXPECT_EQ(policy.rest(start + milliseconds(1), never), idle::first_sleep_max);
+}
+
+/// Sleeps for as long as the policy says. returns: that time.
+duration sleep_through(idle& policy, instant& now, instant deadline = never) {
+  const duration time = policy.rest(now, deadline);
+  now += time;
+  return time;
+}
+
+TEST(idle, a_worker_without_events_wakes_six_times_a_second) {
+  for (const idle_policy kind : {idle_policy::adaptive, idle_policy::sleep}) {
+    idle policy(kind);
+    int sleeps = 0;
+    for (instant now = start; now < start + std::chrono::seconds(10); ++sleeps) {
+      ASSERT_LT(sleep_through(policy, now), milliseconds(200)) << "the age of a heartbeat";
+      policy.on_busy(now);  // writes the heartbeat
+    }
+    EXPECT_LE(sleeps, 60);
+  }
+}
+
+TEST(idle, only_the_first_sleep_after_an_event_is_short) {
+  idle policy(idle_policy::adaptive);
+  instant now = start;
+  const auto expect_short_then_long = [&](const char* event) {
+    EXPECT_EQ(sleep_through(policy, now), idle::first_sleep_max) << event;
+    EXPECT_EQ(sleep_through(policy, now), idle::sleep_time_max) << event;
+  };
+  expect_short_then_long("the start");
+  policy.on_messages(now);
+  now += milliseconds(1);
+  expect_short_then_long("a message");
+  now += policy.rest(now, never) / 2;
+  expect_short_then_long("a wake-up");
+  EXPECT_EQ(sleep_through(policy, now, now + milliseconds(50)), milliseconds(50));
+  expect_short_then_long("a timer");
+  now += policy.rest(now, now + idle::sleep_time_max + milliseconds(1)) + milliseconds(2);
+  expect_short_then_long("a timer that a late wake-up has reached");
 }
 
 TEST(idle, wakes_before_the_next_message_is_due_by_as_much_as_the_kernel_is_late) {
@@ -70,7 +108,7 @@ TEST(idle, sleeps_where_polling_takes_the_processor_from_another_worker) {
   idle policy(idle_policy::adaptive);
   policy.on_messages(start);
   ASSERT_EQ(policy.rest(start, never), duration::zero());
-  EXPECT_EQ(policy.sleep(start, never), idle::sleep_time_max);
+  EXPECT_EQ(policy.sleep(start, never), idle::first_sleep_max);
   EXPECT_EQ(policy.sleep(start, start + microseconds(300)), microseconds(300));
 }
 
@@ -168,7 +206,7 @@ TEST(idle, the_sleep_policy_wakes_for_deadlines_but_not_for_expected_messages) {
   idle policy(idle_policy::sleep);
   instant now = start;
   for (int i = 0; i < 100; ++i) policy.on_messages(now += milliseconds(1));
-  EXPECT_EQ(policy.rest(now, never), idle::sleep_time_max);
+  EXPECT_EQ(policy.rest(now, never), idle::first_sleep_max);
   EXPECT_EQ(policy.rest(now, now + microseconds(300)), microseconds(300));
 }
 

@@ -127,7 +127,10 @@ void capture_run::tick(instant now) {
 
 void capture_run::end(instant now) {
   std::uint64_t lost = 0;
-  for (worker::capture_queue* const each : queues_) each->look(nullptr);
+  for (worker::capture_queue* const each : queues_) {
+    each->look(nullptr);
+    each->wake();  // the next capture can begin only when all workers have seen this
+  }
   for (auto& each : running_) {
     lost += each->lost.value();
     ending_.push_back(std::move(each));

@@ -128,7 +128,9 @@ void control_link::prepare_process(const config::options& options, surroundings&
   account_table_ = around.orders.account_table;
   around.orders.log_warning = [this](std::string_view text) { log_.warning(text); };
   around.orders.connect_client = [this] {
-    if (has_catalogue_) address_.clients_wanted.fetch_add(1, std::memory_order_relaxed);
+    if (!has_catalogue_) return;
+    address_.clients_wanted.fetch_add(1, std::memory_order_relaxed);
+    workers_.front()->wake();
   };
   around.orders.pass_gateway = [this] { listeners_.pass_gateway(address_.handover); };
   around.orders.describe_accounts = [this](std::string_view keys) {
@@ -141,6 +143,7 @@ void control_link::prepare_process(const config::options& options, surroundings&
                                       .external_link = options.control.link,
                                       .address = &address_};
   wanted.on_order = [this](const auto& order) { return orders_->obey(order); };
+  wanted.on_serving = [this] { workers_.front()->wake(); };
   process_.emplace(loop_, log_, events_, around.routes, std::move(wanted));
 }
 

@@ -121,8 +121,9 @@ void control_supervisor::receive(instant now) {
   std::atomic<bool>& is_up = settings_.address->up;
   if (link_ && link_->is_ready() && !is_up.exchange(true, std::memory_order_acq_rel))
     log_.debug("wirebird-control is ready");
-  if (link_ && link_->serves_requests())
-    settings_.address->serves_requests.store(true, std::memory_order_release);
+  if (link_ && link_->serves_requests() && !settings_.address->serves_requests.exchange(true) &&
+      settings_.on_serving)
+    settings_.on_serving();
   if (has_waiting_) send(now);
   if (link_ || is_ours()) return;
   if (const int link = listener_.accept(); link >= 0) greet(link, now);

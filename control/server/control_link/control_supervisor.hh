@@ -11,6 +11,7 @@
 #include "dataplane/worker/monitoring.hh"
 
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 #include <vector>
@@ -30,6 +31,7 @@ class control_supervisor {
     std::string external_link;  ///< where an external control connects; empty: we start our own
     worker::control_address* address;  ///< tells the workers whether control is up
     control_connection::order_handler on_order{};
+    std::function<void()> on_serving{};  ///< control has begun to serve requests
   };
 
   /// All arguments outlive this object. `routes`: null without a cluster.

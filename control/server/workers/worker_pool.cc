@@ -15,7 +15,7 @@ namespace wirebird::agent {
 
 namespace {
 
-/// A worker carries out an order within its longest sleep; after this time it counts as hanging.
+/// An order wakes its worker; after this time the worker counts as hanging.
 constexpr duration obedience_time_max = std::chrono::seconds(2);
 
 worker::proxy_options proxies_of(const config::options& options) {
@@ -189,6 +189,7 @@ counter_sums worker_pool::in_use() {
     for (std::size_t i = 0; i < values.size(); ++i)
       sums.add(worker::resource_usage::names[i], values[i]);
     each->thread.usage().ask();
+    each->self.wake();
   }
   return sums;
 }

@@ -52,6 +52,7 @@ void data_flow::run(instant now) {
     return with_.session.close(close_reason::client_closed, now);
   if (route_ended_at_ == never) {
     route_ended_at_ = now;
+    with_.session.flow().timers.arm(route_settled_, now + route_settle_time);
     with_.table.remove_data(with_.session.id());
     is_leaving_ = is_leaving_ || (route.link == route_id_ && route.is_leaving);
     if (is_leaving_)

@@ -20,6 +20,11 @@ class data_flow final : public connection_flow {
   void run(instant now) override;
 
  private:
+  /// Only wakes the worker, which then calls run().
+  struct wake_up final : ::wirebird::timer {
+    void on_timer(instant) override {}
+  };
+
   [[nodiscard]] bool on_fence_line(const protocol::flow_op&) override;
   void on_silence(bool is_silent) override { is_silent_ = is_silent; }
   void on_leaving() override { is_leaving_ = true; }
@@ -40,6 +45,7 @@ class data_flow final : public connection_flow {
   duration fence_wait_{};
   duration shared_silence_{};  ///< the part of the present silence in which the route was silent
   instant route_ended_at_ = never;
+  wake_up route_settled_;
   crossing::data_state reported_{};
   bool is_silent_ = false;
   bool is_leaving_ = false;

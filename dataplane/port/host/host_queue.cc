@@ -1,6 +1,8 @@
 #include "dataplane/port/host/host_queue.hh"
 
+#include <algorithm>
 #include <array>
+#include <chrono>
 #include <utility>
 
 #include <unistd.h>
@@ -11,6 +13,8 @@ namespace {
 
 /// To ask the kernel for a frame is a system call, so a busy worker does it every so many polls.
 constexpr unsigned polls_per_question = 8;
+/// The kernel's frames do not wake the worker that sends them.
+constexpr duration kernel_frame_delay_max = std::chrono::milliseconds(10);
 
 }  // namespace
 
@@ -52,7 +56,7 @@ void host_queue::send_for_kernel() noexcept {
 }
 
 void host_queue::wait(duration longest) noexcept {
-  real_.wait(longest);
+  real_.wait(sends_for_kernel_ ? std::min(longest, kernel_frame_delay_max) : longest);
   polls_ = polls_per_question;
 }
 
