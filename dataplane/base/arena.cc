@@ -65,6 +65,26 @@ std::array<byte_view, 2> arena::memory_of_front(std::size_t bytes) const noexcep
                     pages * blocks_per_page_max * sizeof(buffer))};
 }
 
+// A returned page keeps its place in the list of free pages. That list is a stack, so the pages
+// that still have their memory are taken first.
+bool arena::sweep_some(unsigned sweeps) noexcept {
+  constexpr std::uint32_t visits_max = 4096;
+  constexpr unsigned returns_max = 2;
+  if (front_pages_ != none) swept_ = std::max(swept_, front_pages_);
+  const std::uint32_t end = std::min(untouched_, swept_ + visits_max);
+  for (unsigned returns = 0; swept_ < end && returns < returns_max; ++swept_) {
+    page& each = pages_[swept_];
+    const bool is_free = !each.listed && each.free_blocks != 0;
+    if (!is_free || each.unused_sweeps >= sweeps || ++each.unused_sweeps < sweeps) continue;
+    // This fails for memory that an operator has locked, which then stays.
+    madvise(memory_ + swept_ * page_bytes, page_bytes, MADV_DONTNEED);
+    ++returns;
+  }
+  if (swept_ < untouched_) return false;
+  swept_ = 0;
+  return true;
+}
+
 std::uint32_t arena::free_page() noexcept {
   if (free_pages_ != none) return std::exchange(free_pages_, pages_[free_pages_].next);
   if (free_back_pages_ != none)
@@ -87,6 +107,7 @@ std::uint32_t arena::page_with_room(std::size_t size_class) noexcept {
   if (index == none) return none;
   page& fresh = pages_[index];
   fresh.size_class = static_cast<std::uint8_t>(size_class);
+  fresh.unused_sweeps = 0;
   fresh.free_blocks = all_blocks(size_class);
   link(index);
   return index;

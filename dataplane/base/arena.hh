@@ -40,6 +40,12 @@ class arena final : public buffer_home {
   /// returns: the memory of the first `bytes` of blocks, and that of their descriptors.
   [[nodiscard]] std::array<byte_view, 2> memory_of_front(std::size_t bytes) const noexcept;
 
+  /// Continues a sweep over all pages. The memory of a page that `sweeps` sweeps in a row have
+  /// found unused returns to the kernel, unless the page lies in the preferred front. One step
+  /// makes at most two system calls. requires: 0 < sweeps < 255. returns: whether the sweep is
+  /// complete.
+  [[nodiscard]] bool sweep_some(unsigned sweeps) noexcept;
+
   [[nodiscard]] std::size_t limit_bytes() const noexcept { return pages_.size() * page_bytes; }
   /// Bytes of all blocks in use, whole blocks counted.
   [[nodiscard]] std::size_t used_bytes() const noexcept { return used_bytes_; }
@@ -57,7 +63,8 @@ class arena final : public buffer_home {
     std::uint32_t next = none;      ///< in the list of its class, or in the list of free pages
     std::uint32_t previous = none;
     std::uint8_t size_class = 0;
-    bool listed = false;  ///< in a class's list of pages with a free block
+    bool listed = false;             ///< in a class's list of pages with a free block
+    std::uint8_t unused_sweeps = 0;  ///< sweeps that have passed it since it last served a class
   };
 
   [[nodiscard]] static std::size_t class_of(std::uint32_t size) noexcept;
@@ -76,6 +83,7 @@ class arena final : public buffer_home {
   std::uint32_t free_back_pages_ = none;          ///< the same, behind the preferred front
   std::uint32_t front_pages_ = none;              ///< pages of the preferred front
   std::uint32_t untouched_ = 0;                   ///< pages from here on were never used
+  std::uint32_t swept_ = 0;                       ///< pages that the present sweep has passed
   buffer* heads_ = nullptr;                       ///< blocks_per_page_max for every page
   std::uint8_t* memory_ = nullptr;
   std::size_t used_bytes_ = 0;

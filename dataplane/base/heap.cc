@@ -39,6 +39,10 @@ std::size_t wirebird::heap_bytes() noexcept {
   return __sanitizer_get_current_allocated_bytes();
 }
 
+std::size_t wirebird::take_heap_peak() noexcept {
+  return heap_bytes();
+}
+
 #else
 
 #include <cstdint>
@@ -55,6 +59,15 @@ constexpr auto step = static_cast<std::int64_t>(wirebird::heap_step_bytes);
 constexpr std::int64_t head_bytes = sizeof(std::size_t);
 
 std::atomic<std::int64_t> told{0};
+std::atomic<std::int64_t> peak{0};
+
+/// Not inlined, so that the usual path of `new` stays short.
+[[gnu::noinline]] void add_to_total(std::int64_t change) noexcept {
+  const std::int64_t total = told.fetch_add(change, std::memory_order_relaxed) + change;
+  std::int64_t seen = peak.load(std::memory_order_relaxed);
+  while (seen < total && !peak.compare_exchange_weak(seen, total, std::memory_order_relaxed))
+    continue;
+}
 
 /// What a thread has taken and given back since it last told; it tells the rest at its end.
 struct thread_account {
@@ -67,7 +80,7 @@ struct thread_account {
     has_ended = true;
     tell();
   }
-  void tell() noexcept { told.fetch_add(std::exchange(untold, 0), std::memory_order_relaxed); }
+  void tell() noexcept { add_to_total(std::exchange(untold, 0)); }
 };
 thread_local thread_account own;
 
@@ -97,6 +110,12 @@ void sort_freed_blocks() noexcept {
 
 std::size_t wirebird::heap_bytes() noexcept {
   return static_cast<std::size_t>(std::max<std::int64_t>(0, told.load(std::memory_order_relaxed)));
+}
+
+std::size_t wirebird::take_heap_peak() noexcept {
+  const std::int64_t present = told.load(std::memory_order_relaxed);
+  const std::int64_t highest = peak.exchange(present, std::memory_order_relaxed);
+  return static_cast<std::size_t>(std::max<std::int64_t>({0, present, highest}));
 }
 
 // The standard library's other forms call these two ([new.delete.single], [new.delete.array]), but

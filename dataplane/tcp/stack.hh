@@ -34,6 +34,7 @@ class stack final : public path_error_sink {
 
   /// Holds received bytes that are copied out of their frames.
   [[nodiscard]] const arena& input_arena() const noexcept { return input_; }
+  [[nodiscard]] arena& input_arena() noexcept { return input_; }
 
   /// Accepts connections to `local`; an unspecified address means every address. returns: false
   /// when there is a listener already.

@@ -49,6 +49,11 @@ worker_thread::~worker_thread() {
   stop();
 }
 
+void worker_thread::return_unused_memory() {
+  sweeper_.add(self_.memory);
+  if (self_.port) sweeper_.add(self_.port->tcp.input_arena());
+}
+
 void worker_thread::start(std::function<void()> prepare) {
   if (self_.port && self_.sockets) self_.sockets->start_watcher();
   thread_ = std::thread([this, prepare = std::move(prepare)] {
@@ -119,6 +124,9 @@ bool worker_thread::work(instant now) {
   if (self_.status && self_.status->is_due(now))
     self_.tasks.wake(listing_, stream::work_class::background);
   const bool busy = iterate(self_, now);
+  // After the iteration, so that the message which has woken the worker does not wait.
+  if (sweeper_.is_due(now)) [[unlikely]]
+    sweeper_.step(now);
   if (busy || !self_.broker.flushed().empty()) {
     // The end of this iteration is the start of the next: one clock reading for both.
     ended_at_ = read_clock();
@@ -167,7 +175,7 @@ void worker_thread::rest(instant now, bool busy) {
     return;
   }
   if (!idle_.may_sleep()) return;
-  const instant deadline = next_deadline(self_);
+  const instant deadline = std::min(next_deadline(self_), sweeper_.deadline());
   duration time = idle_.rest(now, deadline);
   if (time == duration::zero() && is_cpu_needed(self_, now)) time = idle_.sleep(now, deadline);
   if (time == duration::zero()) return;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/worker/arena_sweeper.hh"
 #include "dataplane/worker/idle.hh"
 #include "dataplane/worker/orders.hh"
 #include "dataplane/worker/resource_usage.hh"
@@ -42,6 +43,8 @@ class worker_thread {
   worker_thread(const worker_thread&) = delete;
   worker_thread& operator=(const worker_thread&) = delete;
 
+  /// Makes the worker return unused pages of its arenas to the kernel. Before start().
+  void return_unused_memory();
   /// The thread calls `prepare`, if there is one, before its first iteration.
   void start(std::function<void()> prepare = {});
   /// Keeps the thread on one CPU. requires: start(). returns: errno; 0 when it is pinned.
@@ -92,6 +95,7 @@ class worker_thread {
 
   worker& self_;
   idle idle_;
+  arena_sweeper sweeper_;
   stream::job<worker_thread, &worker_thread::list_for_control> listing_{*this};
   std::uint64_t messages_taken_ = 0;  ///< count at the last check
   bool slept_at_port_ = false;        ///< before the present iteration

@@ -27,6 +27,16 @@ TEST(heap, what_is_taken_is_counted_until_it_is_given_back) {
   EXPECT_LT(heap_bytes(), before + 10 * million + 2 * slack);
 }
 
+TEST(heap, a_peak_is_forgotten_when_it_has_been_taken) {
+  const std::size_t before = heap_bytes();
+  static_cast<void>(take_heap_peak());
+  auto large = std::make_unique<char[]>(10 * million);
+  EXPECT_GT(take_heap_peak() + slack, before + 10 * million);
+  large.reset();
+  static_cast<void>(take_heap_peak());
+  EXPECT_LT(take_heap_peak(), before + slack);
+}
+
 TEST(heap, another_thread_may_give_it_back) {
   const std::size_t before = heap_bytes();
   auto large = std::make_unique<char[]>(10 * million);

@@ -3,6 +3,7 @@
 #include "control/server/network/identity.hh"
 #include "control/server/placement/on_node.hh"
 #include "control/server/workers/prefault.hh"
+#include "dataplane/base/heap.hh"
 #include "dataplane/worker/clock.hh"
 #include "dataplane/worker/limits.hh"
 
@@ -10,6 +11,8 @@
 #include <chrono>
 #include <cstring>
 #include <latch>
+
+#include <malloc.h>
 
 namespace wirebird::agent {
 
@@ -39,6 +42,16 @@ worker::idle_policy policy_of(config::idle_strategy asked) {
                                                : worker::idle_policy::adaptive;
 }
 
+/// The messages and new clients of one worker since its start.
+std::uint64_t events_of(const broker::counters& of) {
+  std::uint64_t sum = 0;
+  for (const counter* const each :
+       {&of.connections, &of.in_msgs, &of.out_msgs, &of.route_in_msgs, &of.route_out_msgs,
+        &of.leaf_in_msgs, &of.leaf_out_msgs, &of.gateway_in_msgs, &of.gateway_out_msgs})
+    sum += each->value();
+  return sum;
+}
+
 }  // namespace
 
 worker_pool::member::member(worker_pool& all, const worker::worker_options& own,
@@ -50,7 +63,7 @@ worker_pool::member::member(worker_pool& all, const worker::worker_options& own,
 std::string worker_pool::make(const placement& placed, const worker::snapshot& first,
                               const config::options& options, std::size_t arena_bytes) {
   const std::size_t count = placed.workers.size();
-  const worker::idle_policy idle = policy_of(options.idle);
+  idle_ = policy_of(options.idle);
   if (count > worker::workers_max)
     return std::to_string(count) + " workers asked for, at most " +
            std::to_string(worker::workers_max) + " are supported";
@@ -59,7 +72,7 @@ std::string worker_pool::make(const placement& placed, const worker::snapshot& f
     const int node = placed.pinned ? static_cast<int>(placed.workers[number].node) : -1;
     const on_node here(node);
     workers_.push_back(std::make_unique<member>(
-        *this, options_of(arena_bytes, mesh_.get(), number, options, node), first, idle));
+        *this, options_of(arena_bytes, mesh_.get(), number, options, node), first, idle_));
   }
   return "";
 }
@@ -72,7 +85,11 @@ std::vector<worker::worker*> worker_pool::all() const {
 
 void worker_pool::start(std::size_t prefault_bytes, const memory_budget& budget) {
   if (prefault_bytes == 0) {
-    for (const auto& each : workers_) each->thread.start();
+    if (idle_ != worker::idle_policy::spin) trims_.emplace();
+    for (const auto& each : workers_) {
+      if (trims_) each->thread.return_unused_memory();
+      each->thread.start();
+    }
     return;
   }
   // No other thread can use a worker's free heap, so it has to fit into what the budget leaves
@@ -116,6 +133,21 @@ void worker_pool::send(const worker::order& order) {
 void worker_pool::serve() {
   send_backlog();
   confirmations_.advance();
+  if (trims_) trim_heap();
+}
+
+void worker_pool::trim_heap() {
+  const instant now = worker::read_clock();
+  if (now >= trims_->next_sample()) {
+    std::uint64_t events = 0;
+    for (const auto& each : workers_) events += events_of(each->self.broker.counts());
+    if (trims_->on_sample(take_heap_peak(), events, now)) {
+      malloc_trim(0);
+      const auto spent = (worker::read_clock() - now) / std::chrono::milliseconds(1);
+      log_.debug("Returned unused heap to the system in " + std::to_string(spent) + " ms");
+    }
+  }
+  loop_.wake_at(trims_->next_sample());
 }
 
 void worker_pool::send_backlog() {

@@ -8,12 +8,14 @@
 #include "control/server/placement/placement.hh"
 #include "control/server/workers/client_ids.hh"
 #include "control/server/workers/event_log.hh"
+#include "control/server/workers/heap_trim_rule.hh"
 #include "dataplane/worker/worker.hh"
 #include "dataplane/worker/worker_thread.hh"
 
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,7 +35,8 @@ class worker_pool {
   /// requires: make().
   [[nodiscard]] std::vector<worker::worker*> all() const;
 
-  /// With `prefault_bytes`, it returns when the memory is populated, within the budget.
+  /// With `prefault_bytes`, it returns when the memory is populated, within the budget. Otherwise
+  /// unused memory returns to the kernel from now on, unless the workers spin.
   void start(std::size_t prefault_bytes, const memory_budget&);
   void pin(const std::vector<hardware_thread>& to);
   /// Sends an order to all workers, without waiting.
@@ -88,6 +91,7 @@ class worker_pool {
   };
 
   void send_backlog();
+  void trim_heap();
   void write_left_out(instant now);
 
   event_loop& loop_;
@@ -96,6 +100,8 @@ class worker_pool {
   line_limit errors_;
   event_feed& feed_;
   client_ids ids_;
+  worker::idle_policy idle_{};
+  std::optional<heap_trim_rule> trims_;  ///< absent: the heap keeps its pages
   std::unique_ptr<crossing::mesh> mesh_;
   std::vector<std::unique_ptr<member>> workers_;
 };
