@@ -153,6 +153,19 @@ buffer* arena::take(std::uint32_t size) noexcept {
   return head;
 }
 
+slice arena::slice_of(byte_view bytes) noexcept {
+  // The difference wraps for an address below the arena.
+  const std::size_t offset =
+      reinterpret_cast<std::uintptr_t>(bytes.data()) - reinterpret_cast<std::uintptr_t>(memory_);
+  if (offset >= limit_bytes()) return {};
+  const std::size_t index = offset / page_bytes;
+  const std::size_t block = offset % page_bytes / bytes_of(pages_[index].size_class);
+  buffer& head = heads_[index * blocks_per_page_max + block];
+  debug_check(head.references > 0 && bytes.data() + bytes.size() <= head.bytes + head.capacity);
+  ++head.references;
+  return {head, bytes.data(), static_cast<std::uint32_t>(bytes.size())};
+}
+
 void arena::recycle(buffer& head) noexcept {
   const auto position = static_cast<std::size_t>(&head - heads_);
   const auto index = static_cast<std::uint32_t>(position / blocks_per_page_max);

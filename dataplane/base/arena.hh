@@ -32,6 +32,9 @@ class arena final : public buffer_home {
   /// reference counted for the caller, or null when the limit is reached.
   [[nodiscard]] buffer* take(std::uint32_t size) noexcept;
   void recycle(buffer&) noexcept override;
+  /// requires: `bytes` lie within one block that is in use, or outside the arena. returns: another
+  /// reference to that block, for these bytes; an empty slice if they lie outside.
+  [[nodiscard]] slice slice_of(byte_view bytes) noexcept;
 
   /// From now on, blocks come from the first `bytes` of the arena whenever a page is free there.
   /// returns: that range, in whole pages, which a caller may map for DMA.

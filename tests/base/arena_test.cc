@@ -171,6 +171,23 @@ TEST(arena_death, block_that_outlives_its_arena_aborts) {
       "outlives");
 }
 
+TEST(arena, finds_the_block_of_any_bytes_in_it) {
+  arena memory(8 * page);
+  for (std::uint32_t size = 2 * kib; size <= 64 * kib; size *= 2) {
+    for (buffer* const block : take_all(memory, size)) {
+      for (const std::uint32_t offset : {0U, size - 1}) {
+        const slice found = memory.slice_of({block->bytes + offset, size - offset});
+        EXPECT_EQ(found.owner(), block);
+        EXPECT_EQ(found.data(), block->bytes + offset);
+        EXPECT_EQ(found.size(), size - offset);
+        EXPECT_EQ(block->references, 2U);
+      }
+      give_back(block);
+    }
+  }
+  EXPECT_TRUE(memory.slice_of(as_bytes("elsewhere")).empty());
+}
+
 TEST(arena, returns_to_its_preferred_front_after_a_burst) {
   arena memory(8 * page);
   const mutable_bytes front = memory.prefer_front(2 * page);

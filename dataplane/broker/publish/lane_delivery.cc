@@ -68,11 +68,8 @@ bool lane_delivery::reserve(const publication& message, const destinations& to) 
 
 [[gnu::noinline]] bool lane_delivery::send(publication& message, destinations& to,
                                            std::uint64_t question) {
-  if (message.item.is_large() && !message.store(messages_)) [[unlikely]] {
-    counts_.worker_messages_no_memory.add();
-    to.clear();
-    return true;
-  }
+  if (message.item.is_large() && message.stored == nullptr) [[unlikely]]
+    return store_and_send(message, to, question);
   std::uint64_t plain_only = to.workers;
   std::uint64_t full = 0;
   std::vector<destination>& list = to.elsewhere;
@@ -103,6 +100,19 @@ bool lane_delivery::reserve(const publication& message, const destinations& to) 
       to.workers &= ~(std::uint64_t{1} << worker);
   }
   return to.workers == 0 && list.empty();
+}
+
+/// Not inlined, so that small messages do not pay for its stack frame.
+[[gnu::noinline]] bool lane_delivery::store_and_send(publication& message, destinations& to,
+                                                     std::uint64_t question) {
+  // Only the lanes get the reference. A message that has to wait for room is copied.
+  publication lent = message.view();
+  lent.stored = messages_.reference_to({message.item.body, message.item.bodies_bytes()});
+  if (lent.stored != nullptr) return send(lent, to, question);
+  if (message.store(messages_)) return send(message, to, question);
+  counts_.worker_messages_no_memory.add();
+  to.clear();
+  return true;
 }
 
 bool lane_delivery::redirect(const publication& message, const destination& to,

@@ -123,6 +123,8 @@ class lane_delivery {
     out.at = at + bytes;
     return at;
   }
+  /// send() for a large message that still lies in received bytes.
+  [[nodiscard]] bool store_and_send(publication&, destinations& to, std::uint64_t question);
   /// These functions return false if the lane is full.
   [[nodiscard]] bool send_charged(const publication&, const assignment&, std::size_t width);
   [[nodiscard]] bool send_item(const publication&, const assignment&);

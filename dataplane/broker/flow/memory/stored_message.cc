@@ -121,6 +121,18 @@ stored_handle stored_message_pool::copy_of(std::string_view bodies) {
   return made->copy(bodies, memory_) ? std::move(made) : nullptr;
 }
 
+// The arena counts whole blocks, so this also bounds what references hold beyond their text.
+stored_handle stored_message_pool::reference_to(std::string_view bodies) {
+  constexpr std::size_t plentiful_divisor = 64;
+  if (memory_.used_bytes() > memory_.limit_bytes() / plentiful_divisor || !budget_.has_plenty())
+    return nullptr;
+  slice received = memory_.slice_of(as_bytes(bodies));
+  if (received.empty()) return nullptr;
+  stored_handle made = take();
+  made->pieces_.push_back(std::move(received));
+  return made;
+}
+
 stored_handle share(const stored_handle& held) noexcept {
   ++held->more_holders_;
   return stored_handle(held.get(), held.get_deleter());

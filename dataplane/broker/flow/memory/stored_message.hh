@@ -17,6 +17,7 @@
 namespace wirebird::broker {
 
 struct give_back_message;
+class stored_message_pool;
 
 /// The text of published messages in arena blocks: of a message that arrives in pieces, of a
 /// payload that several subscribers share, or of messages whose fan-out continues in the next
@@ -83,6 +84,7 @@ class stored_message {
   std::uint32_t missing_ = 0;
   std::uint32_t room_ = 0;
 
+  friend class stored_message_pool;
   friend struct give_back_message;
   friend std::unique_ptr<stored_message, give_back_message> share(
       const std::unique_ptr<stored_message, give_back_message>&) noexcept;
@@ -90,7 +92,6 @@ class stored_message {
 };
 
 class memory_budget;
-class stored_message_pool;
 
 /// Returns a stored message to its pool.
 struct give_back_message {
@@ -109,6 +110,10 @@ class stored_message_pool {
   [[nodiscard]] stored_handle take();
   /// returns: null if the memory for output has no room.
   [[nodiscard]] stored_handle copy_of(std::string_view bodies);
+  /// The same without a copy. The result holds the whole block in which the text was received, so
+  /// it is for a lane, which passes it on at once, and never for a subscriber's backlog.
+  /// returns: null if memory is not plentiful, or the text lies outside the arena, as in a frame.
+  [[nodiscard]] stored_handle reference_to(std::string_view bodies);
 
  private:
   friend struct give_back_message;
