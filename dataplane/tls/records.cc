@@ -1,4 +1,5 @@
 // The bytes of a tls_connection in both directions.
+#include "dataplane/base/prefetch.hh"
 #include "dataplane/tls/tls_connection.hh"
 
 #include <algorithm>
@@ -56,6 +57,27 @@ std::span<const byte_view> runs_of(stream::send_queue& queue, std::uint64_t posi
 }
 
 }  // namespace
+
+void tls_connection::prefetch_state() const noexcept {
+  prefetch_bytes<sizeof(tls_connection)>(this);
+}
+
+void tls_connection::expect_bytes(byte_view) noexcept {
+  filter::prefetch_state();
+  if (state_ != state::secured) return;  // a helper may have the engine
+  engine_.prefetch_for_read();
+  // The input of a quiet client is usually answered at once.
+  own_output().prefetch();
+}
+
+void tls_connection::prefetch_output() const noexcept {
+  prefetch_bytes<sizeof(tls_connection)>(this);
+  if (state_ == state::secured) {
+    own_output().prefetch();
+    engine_.prefetch_for_write();
+  }
+  filter::prefetch_output();
+}
 
 std::size_t tls_connection::decode(slice_queue& input, mutable_bytes room, instant now) {
   if (state_ == state::secured) [[likely]]

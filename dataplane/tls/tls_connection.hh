@@ -49,6 +49,9 @@ class tls_connection final : public stream::translating_filter,
   void give_up(instant now);
 
   void on_end_of_stream(instant now) override;
+  void prefetch_state() const noexcept override;
+  void expect_bytes(byte_view) noexcept override;
+  void prefetch_output() const noexcept override;
   [[nodiscard]] const stream::tls_facts* tls() const noexcept override { return &facts_; }
 
  private:

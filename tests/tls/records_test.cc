@@ -1,11 +1,13 @@
 // Our record layer of TLS 1.3: with OpenSSL as its peer, and with a peer that breaks each rule.
 #include "dataplane/base/random.hh"
+#include "dataplane/tls/tls_connection.hh"
 #include "tests/tls/record_pair.hh"
 #include "tests/tls/world.hh"
 
 #include <array>
 #include <numeric>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -65,6 +67,45 @@ TEST(tls_records, agree_with_openssl_in_each_suite_also_after_a_resumption) {
   }
 }
 
+// Small records take one call of the cipher, whose code differs with the size.
+TEST(tls_records, agree_with_openssl_in_each_suite_and_size) {
+  const std::string bytes = counted(record_text_bytes_max);
+  for (const char* suite :
+       {"TLS_AES_128_GCM_SHA256", "TLS_AES_256_GCM_SHA384", "TLS_CHACHA20_POLY1305_SHA256"}) {
+    world here(context_with({}));
+    client peer;
+    SSL_set_ciphersuites(peer.handle(), suite);
+    line& one = here.connect(peer);
+    for (std::size_t size = 1; size <= bytes.size(); ++size) {
+      const std::string_view text = std::string_view(bytes).substr(bytes.size() - size);
+      one.receive(peer.say(text));
+      one.above.say(text, here.now);
+      here.converse(one, peer);
+      ASSERT_TRUE(std::exchange(one.above.heard, {}) == text) << suite << ' ' << size;
+      ASSERT_TRUE(std::exchange(peer.text, {}) == text) << suite << ' ' << size;
+    }
+  }
+}
+
+TEST(tls_records, hints_change_nothing_across_key_updates) {
+  for (const bool speaks_1_3 : {true, false}) {
+    world here(context_with({}));
+    client peer(speaks_1_3);
+    line& one = here.connect(peer);
+    auto& secured = *static_cast<tls_connection*>(one.above.over);
+    for (int i = 0; i < 3; ++i) {
+      secured.prefetch_state();
+      secured.expect_bytes({});
+      secured.prefetch_output();
+      one.receive(peer.say("x"));
+      if (speaks_1_3) one.receive(peer.rekey());
+      one.above.say("y", here.now);
+      here.converse(one, peer);
+    }
+    EXPECT_EQ(one.above.heard + peer.text, "xxxyyy");
+  }
+}
+
 TEST(tls_records, agree_with_openssl_after_a_second_hello_and_with_padding) {
   settings rules;
   rules.curves = {"CurveP256"};
@@ -112,7 +153,7 @@ TEST(tls_records, may_arrive_cut_anywhere_and_be_read_into_any_room) {
       for (std::size_t cut = 0; cut < 2 * 93; ++cut) {
         std::string both = pair.seal(text + "\x17");
         both += pair.seal(text + "\x17\0\0"s);
-        pair.run_bytes = 1 + cut % 23;
+        pair.run_bytes = cut % 3 == 0 ? both.size() : 1 + cut % 23;
         pair.text.clear();
         ASSERT_EQ(pair.receive(both.substr(0, cut), room), outcome::needs_input);
         ASSERT_EQ(pair.layer.is_within_record(), cut != 0 && cut != 92);

@@ -201,12 +201,19 @@ stream::tls_facts engine::finish_handshake() {
   if (layer_ && !has_short_records && SSL_has_pending(ssl) == 0 && layer_->incoming().start(used) &&
       layer_->outgoing().start(used)) {
     handle_.reset();
+    note_ciphers();
   } else {
     layer_.reset();
     ERR_clear_error();
     SSL_set_msg_callback(ssl, callbacks::on_message);
   }
   return made;
+}
+
+void engine::note_ciphers() noexcept {
+  static_assert(sizeof(record_layer) <= layer_bytes_max);
+  read_cipher_ = layer_->incoming().cipher_address();
+  write_cipher_ = layer_->outgoing().cipher_address();
 }
 
 std::string engine::take_error() const {
@@ -253,6 +260,7 @@ engine::reading engine::read(wire& over, mutable_bytes room, instant now) {
 engine::reading engine::read_by_layer(wire& over, mutable_bytes room) {
   for (std::size_t records = layer_->has_text() ? 0 : 1;; ++records) {
     const record_layer::reading got = layer_->read(over, room);
+    if (got.is_control) note_ciphers();
     if (got.ended == outcome::needs_input) return {got.ended, 0, records - 1};
     if (got.ended != outcome::done || got.bytes > 0) return {got.ended, got.bytes, records};
     if (got.is_control && ++control_records_ > control_records_max)
@@ -271,7 +279,11 @@ bool engine::is_within_record() const noexcept {
 }
 
 bool engine::write(wire& over, std::span<const byte_view> runs) {
-  if (layer_) return layer_->write(over, runs);
+  if (layer_) {
+    const bool is_written = layer_->write(over, runs);
+    note_ciphers();
+    return is_written;
+  }
   std::array<std::uint8_t, record_text_bytes_max> joined;
   byte_view text = runs.front();
   if (runs.size() > 1) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/bytes.hh"
+#include "dataplane/base/prefetch.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/stream/tls_facts.hh"
 #include "dataplane/tls/crypto/library.hh"
@@ -63,8 +64,24 @@ class engine {
   /// Writes close_notify (RFC 8446 6.1).
   void close(wire&);
 
+  // Start to load the state of read() or write(). Inlined for the reason in prefetch.hh.
+  [[gnu::always_inline]] void prefetch_for_read() const noexcept { prefetch_with(read_cipher_); }
+  [[gnu::always_inline]] void prefetch_for_write() const noexcept { prefetch_with(write_cipher_); }
+
  private:
   struct callbacks;
+
+  static constexpr std::size_t layer_bytes_max = 320;
+  /// The state of AES-GCM, its round keys and the hash keys of a small record.
+  static constexpr std::size_t hot_cipher_bytes = 576;
+
+  [[gnu::always_inline]] void prefetch_with(const void* cipher) const noexcept {
+    if (cipher == nullptr) return;
+    prefetch_bytes<layer_bytes_max>(layer_.get());
+    prefetch_bytes<hot_cipher_bytes>(cipher);
+  }
+  /// After each call that may have changed a key.
+  void note_ciphers() noexcept;
 
   [[nodiscard]] bool open(const context&);
   [[nodiscard]] outcome outcome_of(int result) const;
@@ -74,6 +91,9 @@ class engine {
   // After the handshake, one of these two.
   owned<ssl_st> handle_;
   std::unique_ptr<record_layer> layer_;
+  /// Those of layer_, so that a prefetch need not wait for layer_ itself.
+  const void* read_cipher_ = nullptr;
+  const void* write_cipher_ = nullptr;
   std::unique_ptr<std::string> refused_subject_;  ///< of a client's certificate
   wire* wire_ = nullptr;                          ///< of the running call, as the next two
   std::span<const std::string> server_names_;

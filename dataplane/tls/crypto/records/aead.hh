@@ -32,6 +32,21 @@ class aead {
   virtual void seal(tag) noexcept = 0;
   /// returns: whether the record is the peer's. If not, nothing of it may be used.
   [[nodiscard]] virtual bool verify(tag) noexcept = 0;
+
+  // The same for a record in one run, which some ciphers do faster.
+  /// Encrypts `text` in place.
+  virtual void seal_whole(nonce once, byte_view header, mutable_bytes text, tag out) noexcept {
+    begin(once, header);
+    transform(text, text.data());
+    seal(out);
+  }
+  /// `to` does not overlap `from`. returns: as verify().
+  [[nodiscard]] virtual bool open_whole(nonce once, byte_view header, byte_view from,
+                                        std::uint8_t* to, tag in) noexcept {
+    begin(once, header);
+    transform(from, to);
+    return verify(in);
+  }
 };
 
 /// Any cipher of TLS 1.3. returns: null without memory.

@@ -58,6 +58,17 @@ class gcm_aead final : public aead {
     by_.gcm128_dec_finalize(key_, &record_, right.data(), tag_bytes);
     return CRYPTO_memcmp(right.data(), in.data(), tag_bytes) == 0;
   }
+  void seal_whole(nonce once, byte_view header, mutable_bytes text, tag out) noexcept override {
+    by_.gcm128_enc(key_, &record_, text.data(), text.data(), text.size(), once.data(),
+                   header.data(), header.size(), out.data(), tag_bytes);
+  }
+  bool open_whole(nonce once, byte_view header, byte_view from, std::uint8_t* to,
+                  tag in) noexcept override {
+    std::array<std::uint8_t, tag_bytes> right{};
+    by_.gcm128_dec(key_, &record_, to, from.data(), from.size(), once.data(), header.data(),
+                   header.size(), right.data(), tag_bytes);
+    return CRYPTO_memcmp(right.data(), in.data(), tag_bytes) == 0;
+  }
 
  private:
   static constexpr std::size_t key_alignment = 64;

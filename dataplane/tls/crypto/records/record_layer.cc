@@ -13,6 +13,9 @@ namespace {
 constexpr std::uint8_t new_session_ticket = 4;
 constexpr std::uint8_t key_update = 24;
 
+/// Up to this size, a copy of the text costs less than a call of the cipher for each part.
+constexpr std::size_t joined_body_bytes_max = 1024;
+
 }  // namespace
 
 record_layer::reading record_layer::read(wire& over, mutable_bytes room) {
@@ -125,8 +128,16 @@ bool record_layer::send(wire& to, content_type type, std::span<const byte_view> 
   record[0] = static_cast<std::uint8_t>(content_type::data);
   store_be16(&record[1], TLS1_2_VERSION);
   store_be16(&record[3], static_cast<std::uint16_t>(body_bytes));
-  aead& cipher = outgoing_.begin(record.first(record_header_bytes));
   std::uint8_t* end = &record[record_header_bytes];
+  if (body_bytes <= joined_body_bytes_max) {
+    for (const byte_view run : content) end = std::ranges::copy(run, end).out;
+    *end = static_cast<std::uint8_t>(type);
+    outgoing_.seal_whole(record.first(record_header_bytes),
+                         record.subspan(record_header_bytes, body_bytes - aead::tag_bytes),
+                         record.last<aead::tag_bytes>());
+    return true;
+  }
+  aead& cipher = outgoing_.begin(record.first(record_header_bytes));
   for (const byte_view run : content) cipher.transform(run, std::exchange(end, end + run.size()));
   *end = static_cast<std::uint8_t>(type);
   cipher.transform({end, 1}, end);

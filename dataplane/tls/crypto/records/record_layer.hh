@@ -13,8 +13,8 @@
 namespace wirebird::tls {
 
 /// A TLS 1.3 connection after its handshake: data, key updates, tickets and alerts (RFC 8446 4.6,
-/// 5, 6). The cipher reads from one queue and writes to the other, so no byte is copied. Part of an
-/// engine.
+/// 5, 6). The cipher reads from one queue and writes to the other, so only the text of a small
+/// outgoing record is copied. Part of an engine.
 class record_layer {
  public:
   struct reading {

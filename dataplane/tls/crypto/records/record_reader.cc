@@ -12,6 +12,13 @@ constexpr std::size_t trailer_bytes = 1 + aead::tag_bytes;
 /// RFC 8446 5.2. Some clients pad a full record, which 5.4 forbids and OpenSSL lets pass.
 constexpr std::size_t body_bytes_max = record_text_bytes_max + 256;
 
+/// `type`: the decrypted byte behind `text`.
+record_reader::record without_padding(mutable_bytes text, std::uint8_t type) noexcept {
+  for (; type == 0 && !text.empty(); text = text.first(text.size() - 1)) type = text.back();
+  if (text.size() > record_text_bytes_max) return {outcome::failed, alert::record_overflow};
+  return {.ended = outcome::done, .type = content_type{type}, .content = text};
+}
+
 }  // namespace
 
 record_reader::record record_reader::next(wire& from, traffic_key& key, mutable_bytes room) {
@@ -28,6 +35,8 @@ record_reader::record record_reader::next(wire& from, traffic_key& key, mutable_
     return {outcome::needs_input};
   }
   header_bytes_ = 0;
+  if (held_bytes_ == 0 && text_bytes < room.size() && from.front().size() >= body_bytes)
+    return decrypt_whole(from, key, room.first(text_bytes + 1));
   return decrypt(from, key,
                  (text_bytes <= room.size() ? room : hold(body_bytes)).first(text_bytes));
 }
@@ -35,6 +44,18 @@ record_reader::record record_reader::next(wire& from, traffic_key& key, mutable_
 mutable_bytes record_reader::hold(std::size_t body_bytes) {
   if (!held_) held_ = std::make_unique_for_overwrite<std::uint8_t[]>(body_bytes);
   return {held_.get(), body_bytes};
+}
+
+/// The body lies in the first run of the wire. `inner`: room for the text and the byte behind it.
+record_reader::record record_reader::decrypt_whole(wire& from, traffic_key& key,
+                                                   mutable_bytes inner) {
+  const byte_view body = from.front();
+  std::array<std::uint8_t, aead::tag_bytes> tag;
+  std::ranges::copy(body.subspan(inner.size(), tag.size()), tag.data());
+  const bool is_authentic = key.open_whole(header_, body.first(inner.size()), inner.data(), tag);
+  from.consume(inner.size() + tag.size());
+  if (!is_authentic) return {outcome::failed, alert::bad_record_mac};
+  return without_padding(inner.first(inner.size() - 1), inner.back());
 }
 
 /// The body begins in held_ and goes on in the wire.
@@ -56,9 +77,7 @@ record_reader::record record_reader::decrypt(wire& from, traffic_key& key, mutab
   cipher.transform({trailer.data(), 1}, &type);
   if (!cipher.verify(std::span(trailer).last<aead::tag_bytes>()))
     return {outcome::failed, alert::bad_record_mac};
-  for (; type == 0 && !text.empty(); text = text.first(text.size() - 1)) type = text.back();
-  if (text.size() > record_text_bytes_max) return {outcome::failed, alert::record_overflow};
-  return {.ended = outcome::done, .type = content_type{type}, .content = text};
+  return without_padding(text, type);
 }
 
 }  // namespace wirebird::tls

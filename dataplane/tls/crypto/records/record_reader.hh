@@ -46,6 +46,7 @@ class record_reader {
 
  private:
   [[nodiscard]] mutable_bytes hold(std::size_t body_bytes);
+  [[nodiscard]] record decrypt_whole(wire&, traffic_key&, mutable_bytes inner);
   [[nodiscard]] record decrypt(wire&, traffic_key&, mutable_bytes text);
 
   std::unique_ptr<std::uint8_t[]> held_;

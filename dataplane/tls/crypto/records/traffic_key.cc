@@ -81,12 +81,16 @@ bool traffic_key::install() {
   return cipher_ != nullptr;
 }
 
-aead& traffic_key::begin(byte_view header) noexcept {
+std::array<std::uint8_t, aead::nonce_bytes> traffic_key::next_nonce() noexcept {
   auto nonce = iv_;
-  for (std::size_t i = 0; i < sizeof number_; ++i)
-    nonce[nonce.size() - 1 - i] ^= static_cast<std::uint8_t>(number_ >> (8 * i));
+  store_be32(&nonce[4], load_be32(&iv_[4]) ^ static_cast<std::uint32_t>(number_ >> 32U));
+  store_be32(&nonce[8], load_be32(&iv_[8]) ^ static_cast<std::uint32_t>(number_));
   ++number_;
-  cipher_->begin(nonce, header);
+  return nonce;
+}
+
+aead& traffic_key::begin(byte_view header) noexcept {
+  cipher_->begin(next_nonce(), header);
   return *cipher_;
 }
 

@@ -33,8 +33,20 @@ class traffic_key {
 
   /// returns: the cipher, which has begun the next record.
   [[nodiscard]] aead& begin(byte_view header) noexcept;
+  /// The next record at once; see aead.
+  void seal_whole(byte_view header, mutable_bytes text, aead::tag out) noexcept {
+    cipher_->seal_whole(next_nonce(), header, text, out);
+  }
+  [[nodiscard]] bool open_whole(byte_view header, byte_view from, std::uint8_t* to,
+                                aead::tag in) noexcept {
+    return cipher_->open_whole(next_nonce(), header, from, to, in);
+  }
+  /// For a prefetch. It changes with update().
+  [[nodiscard]] const void* cipher_address() const noexcept { return cipher_.get(); }
 
  private:
+  /// Counts a record.
+  [[nodiscard]] std::array<std::uint8_t, aead::nonce_bytes> next_nonce() noexcept;
   [[nodiscard]] bool expand(const char* label, mutable_bytes out);
   [[nodiscard]] bool install();
 
