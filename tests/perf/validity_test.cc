@@ -51,6 +51,15 @@ TEST(load_validity, many_short_wake_ups_are_no_starvation) {
       {.wall = 1, .cpu = 0.3, .slept = 0.7, .runnable = 0.2, .time_slices = 20'000}));
 }
 
+TEST(load_validity, the_measured_time_gets_its_share_of_the_waits_around_it) {
+  const thread_times measured{.wall = 1, .cpu = 0.3, .slept = 0.7};
+  EXPECT_FALSE(closed_loop_flaw(with_waits_of({.wall = 4, .runnable = 0.2}, measured)));
+  EXPECT_EQ(closed_loop_flaw(with_waits_of({.wall = 4, .runnable = 0.8}, measured)),
+            flaw::generator_starved);
+  EXPECT_DOUBLE_EQ(with_waits_of({.wall = 4, .stolen = 2}, measured).stolen, 0.5);
+  EXPECT_FALSE(with_waits_of({.wall = 4}, measured).runnable);
+}
+
 TEST(load_validity, an_open_loop_is_the_limit_if_it_sends_late_by_itself) {
   EXPECT_FALSE(open_loop_flaw({10, 50, false}));
   EXPECT_EQ(open_loop_flaw({40, 50, false}), flaw::generator_limit);

@@ -21,6 +21,14 @@ double to_seconds(const timeval& time) {
   return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) * 1e-6;
 }
 
+std::optional<double> read_cpu_clock(int pid) {
+  clockid_t clock = 0;
+  timespec total{};
+  if (clock_getcpuclockid(pid, &clock) != 0 || clock_gettime(clock, &total) != 0)
+    return std::nullopt;
+  return static_cast<double>(total.tv_sec) + static_cast<double>(total.tv_nsec) * 1e-9;
+}
+
 }  // namespace
 
 std::optional<cpu_time> cpu_time_of(int pid) {
@@ -34,14 +42,9 @@ std::optional<cpu_time> cpu_time_of(int pid) {
   constexpr int fields_before_utime = 11;
   for (int i = 0; i < fields_before_utime; ++i) fields >> skipped;
   double user_ticks = 0;
-  clockid_t clock = 0;
-  timespec total{};
-  if (!(fields >> user_ticks) || clock_getcpuclockid(pid, &clock) != 0 ||
-      clock_gettime(clock, &total) != 0) {
-    return std::nullopt;
-  }
-  return cpu_time{static_cast<double>(total.tv_sec) + static_cast<double>(total.tv_nsec) * 1e-9,
-                  user_ticks / static_cast<double>(sysconf(_SC_CLK_TCK))};
+  const std::optional<double> seconds = read_cpu_clock(pid);
+  if (!(fields >> user_ticks) || !seconds) return std::nullopt;
+  return cpu_time{*seconds, user_ticks / static_cast<double>(sysconf(_SC_CLK_TCK))};
 }
 
 cpu_time cpu_time_of_self() {
@@ -109,11 +112,15 @@ usage_meter::reading usage_meter::take() const {
   reading result;
   result.self = cpu_time_of_self();
   if (server_pid_) {
-    result.server = cpu_time_of(*server_pid_).value_or(cpu_time());
+    result.server_seconds = read_cpu_clock(*server_pid_).value_or(0);
     result.cycles = cycles_->read();
     result.instructions = instructions_->read();
   }
   return result;
+}
+
+cpu_time usage_meter::server_time() const {
+  return server_pid_ ? cpu_time_of(*server_pid_).value_or(cpu_time()) : cpu_time();
 }
 
 void usage_meter::add_to(report& out, double seconds, std::uint64_t messages) const {
@@ -123,8 +130,10 @@ void usage_meter::add_to(report& out, double seconds, std::uint64_t messages) co
   };
   const auto percent = [seconds](double cpu_seconds) { return 100.0 * cpu_seconds / seconds; };
   if (server_pid_) {
-    const double user = stop_.server.user_seconds - start_.server.user_seconds;
-    const double all = stop_.server.seconds - start_.server.seconds;
+    const double all = stop_.server_seconds - start_.server_seconds;
+    const double accounted = accounted_to_.seconds - accounted_from_.seconds;
+    const double accounted_user = accounted_to_.user_seconds - accounted_from_.user_seconds;
+    const double user = accounted > 0 ? all * accounted_user / accounted : 0;
     out.add("server_cpu_percent", percent(all));
     out.add("server_cpu_user_percent", percent(user));
     out.add("server_cpu_ns_per_message", per_message(all * 1e9));

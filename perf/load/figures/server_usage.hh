@@ -47,6 +47,11 @@ class usage_meter {
   // Without a pid only the load tool itself is watched. throws: start_error for an unknown pid.
   explicit usage_meter(std::optional<int> server_pid);
 
+  // These two read /proc, which is slow. They enclose begin() and end(), and give the share of the
+  // server's CPU time that it has spent in user space.
+  void begin_accounting() { accounted_from_ = server_time(); }
+  void end_accounting() { accounted_to_ = server_time(); }
+  // These two read only clocks and counters.
   void begin() { start_ = take(); }
   void end() { stop_ = take(); }
   // `messages`: delivered between begin() and end().
@@ -55,17 +60,20 @@ class usage_meter {
  private:
   struct reading {
     cpu_time self;
-    cpu_time server;
+    double server_seconds = 0;
     std::optional<std::uint64_t> cycles;
     std::optional<std::uint64_t> instructions;
   };
   [[nodiscard]] reading take() const;
+  [[nodiscard]] cpu_time server_time() const;
 
   std::optional<int> server_pid_;
   std::optional<event_counter> cycles_;
   std::optional<event_counter> instructions_;
   reading start_;
   reading stop_;
+  cpu_time accounted_from_;
+  cpu_time accounted_to_;
 };
 
 }  // namespace wirebird::load

@@ -24,6 +24,8 @@ schedule plan_of(const options& settings) {
 void follow_schedule(const options& settings, load_thread& thread) {
   pubsub world(settings, thread);
   schedule plan = plan_of(settings);
+  thread.meet();
+  thread.begin_accounting();
   plan.start = thread.meet();
   const nanoseconds measured_from = plan.start + (settings.count != 0 ? 0 : settings.warm_up);
   world.measure_latency(measured_from);
@@ -39,16 +41,16 @@ void follow_schedule(const options& settings, load_thread& thread) {
     }
   };
   if (measured_from > plan.start) send_until(measured_from);
-  thread.result().lateness.clear();
   thread.result().was_held_back = false;
-  thread.begin_measuring(world.counts());
+  thread.mark_begin(world.counts());
   send_until(give_up);
   // The rate of a saturated server is what it has delivered while the load lasted.
-  if (settings.may_saturate) thread.end_measuring(world.counts());
+  if (settings.may_saturate) thread.mark_end(world.counts());
   // What still comes is late, not lost.
   world.drain(settings.drain, 0);
-  if (!settings.may_saturate) thread.end_measuring(world.counts());
+  if (!settings.may_saturate) thread.mark_end(world.counts());
   world.finish();
+  thread.end_accounting();
 }
 
 }  // namespace

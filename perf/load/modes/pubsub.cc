@@ -271,7 +271,7 @@ void pubsub::publish_due(const schedule& plan, nanoseconds now,
       }
       each.frames.stamp_next(static_cast<std::size_t>(count), [&](std::uint64_t sequence) {
         const nanoseconds time = plan.due(sequence * stride + i);
-        thread_.result().lateness.record(now - time);
+        if (now >= latency_from_) thread_.result().lateness.record(now - time);
         return time;
       });
     }

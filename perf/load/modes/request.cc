@@ -275,20 +275,23 @@ void converse(const options& settings, load_thread& thread) {
   // Responders serve the requesters of all threads.
   const auto respond = [&] { talk.step(thread.patience(idle), 0); };
   constexpr auto no_end = std::numeric_limits<nanoseconds>::max();
+  thread.meet();
+  thread.begin_accounting();
   const nanoseconds start = thread.meet();
-  if (settings.count != 0) thread.begin_measuring({});
+  if (settings.count != 0) thread.mark_begin({});
   talk.begin(limit);
   if (settings.count == 0) {
     run_until(start + settings.warm_up, no_limit, no_limit);
-    thread.begin_measuring({0, talk.answered()});
+    thread.mark_begin({0, talk.answered()});
   }
   talk.measure(&thread.result().latency);
   run_until(settings.count != 0 ? no_end : now_ns() + settings.duration, limit, limit);
   if (settings.count != 0) thread.meet(respond);
-  thread.end_measuring({0, talk.answered()});
+  thread.mark_end({0, talk.answered()});
   talk.measure(nullptr);
   run_until(no_end, talk.answered() + talk.outstanding(), 0);
   thread.meet(respond);
+  thread.end_accounting();
   talk.add_faults_to(thread.result());
 }
 

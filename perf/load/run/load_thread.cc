@@ -54,13 +54,17 @@ double seconds_stolen_from(int cpu) {
   return file ? ticks / static_cast<double>(sysconf(_SC_CLK_TCK)) : 0;
 }
 
-/// The totals of the calling thread, which runs on `cpu` or has done so.
-thread_times thread_times_now(int cpu) {
+/// The totals of the calling thread, as far as clocks know them.
+thread_times thread_clocks_now() {
   timespec used{};
   clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
-  thread_times times{seconds_of(now_ns()),
-                     seconds_of(used.tv_sec * nanoseconds_per_second + used.tv_nsec),
-                     seconds_of(the_wire().time_spun()), seconds_of(the_wire().time_slept())};
+  return {seconds_of(now_ns()), seconds_of(used.tv_sec * nanoseconds_per_second + used.tv_nsec),
+          seconds_of(the_wire().time_spun()), seconds_of(the_wire().time_slept())};
+}
+
+/// All totals of the calling thread, which runs on `cpu` or has done so.
+thread_times thread_times_now(int cpu) {
+  thread_times times = thread_clocks_now();
   nanoseconds running = 0;
   nanoseconds runnable = 0;
   std::ifstream("/proc/thread-self/schedstat") >> running >> runnable >> times.time_slices;
@@ -142,18 +146,38 @@ bool load_thread::is_stopped() const {
 }
 
 void load_thread::begin_measuring(message_counts so_far) {
-  if (index_ == 0) shared_.usage.begin();
-  counts_at_begin_ = so_far;
-  cpu_ = sched_getcpu();
-  times_at_begin_ = thread_times_now(cpu_);
+  begin_accounting();
+  mark_begin(so_far);
 }
 
 void load_thread::end_measuring(message_counts so_far) {
-  const thread_times spent = times_between(times_at_begin_, thread_times_now(cpu_));
+  mark_end(so_far);
+  end_accounting();
+}
+
+void load_thread::begin_accounting() {
+  if (index_ == 0) shared_.usage.begin_accounting();
+  cpu_ = sched_getcpu();
+  accounted_from_ = thread_times_now(cpu_);
+}
+
+void load_thread::mark_begin(message_counts so_far) {
+  if (index_ == 0) shared_.usage.begin();
+  counts_at_begin_ = so_far;
+  times_at_begin_ = thread_clocks_now();
+}
+
+void load_thread::mark_end(message_counts so_far) {
+  times_measured_ = times_between(times_at_begin_, thread_clocks_now());
   if (index_ == 0) shared_.usage.end();
   result_.measured = so_far - counts_at_begin_;
-  result_.seconds = spent.wall;
-  result_.generator = load_of(spent);
+  result_.seconds = times_measured_.wall;
+}
+
+void load_thread::end_accounting() {
+  const thread_times accounted = times_between(accounted_from_, thread_times_now(cpu_));
+  if (index_ == 0) shared_.usage.end_accounting();
+  result_.generator = load_of(with_waits_of(accounted, times_measured_));
 }
 
 std::unique_ptr<tally> run_on_threads(const options& settings, std::size_t clients,

@@ -40,12 +40,22 @@ class load_thread {
   void begin_measuring(message_counts);
   void end_measuring(message_counts);
 
+  /// The same in four steps, for loads that time messages which are under way at the boundaries.
+  /// The outer steps read /proc, which would delay such a message, so they belong before the first
+  /// message and after the last. The inner steps read only clocks and counters.
+  void begin_accounting();
+  void mark_begin(message_counts);
+  void mark_end(message_counts);
+  void end_accounting();
+
  private:
   shared_state& shared_;
   std::size_t index_;
   tally& result_;
   message_counts counts_at_begin_;
   thread_times times_at_begin_;
+  thread_times times_measured_;
+  thread_times accounted_from_;
   int cpu_ = 0;  ///< at the begin
 };
 

@@ -26,6 +26,14 @@ void judge_cpu_time(const generator_load& load, report& out) {
 
 }  // namespace
 
+thread_times with_waits_of(const thread_times& accounted, thread_times measured) {
+  const double share = accounted.wall > 0 ? measured.wall / accounted.wall : 0;
+  if (accounted.runnable) measured.runnable = share * *accounted.runnable;
+  measured.time_slices = share * accounted.time_slices;
+  measured.stolen = share * accounted.stolen;
+  return measured;
+}
+
 generator_load load_of(const thread_times& times) {
   if (times.wall <= 0) return {};
   // Even an idle CPU needs a moment to wake, and stolen time is counted in whole ticks.

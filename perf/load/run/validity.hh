@@ -19,6 +19,9 @@ struct thread_times {
   double stolen = 0;                 ///< from its CPU by a hypervisor
 };
 
+/// returns: `measured` with its share of the waits for a CPU in `accounted`, a span around it.
+[[nodiscard]] thread_times with_waits_of(const thread_times& accounted, thread_times measured);
+
 /// Shares of the measured time, from 0 to 1.
 struct generator_load {
   double busy = 0;     ///< the generator worked
