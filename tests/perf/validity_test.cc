@@ -89,5 +89,22 @@ TEST(load_validity, a_connection_that_ends_under_a_foreign_load_is_no_fault_of_t
   EXPECT_THROW(add_message_faults({}, *sum, out), start_error);
 }
 
+TEST(load_validity, foreign_messages_excuse_neither_damage_nor_a_lost_server) {
+  const auto sum = std::make_unique<tally>();
+  sum->foreign = 1;
+  sum->broken = {"a subscriber: the server closed the connection"};
+  report died;
+  add_message_faults({}, *sum, died);
+  EXPECT_EQ(died.faults(), sum->broken);
+  EXPECT_EQ(died.warnings().size(), 1U);
+
+  sum->garbled = 1;
+  sum->broken = {"a subscriber: the server says: -ERR 'Slow Consumer'"};
+  report damaged;
+  add_message_faults({}, *sum, damaged);
+  EXPECT_EQ(damaged.number("garbled"), 1);
+  EXPECT_TRUE(damaged.failed());
+}
+
 }  // namespace
 }  // namespace wirebird::load

@@ -33,8 +33,11 @@ void add_connection_faults(const options& settings, const tally& sum, report& ou
                              " messages came from another sender, probably another copy of this "
                              "tool with the subject " +
                              settings.subject + "; give each copy its own --subject";
-    if (!sum.broken.empty())
-      throw start_error(text + ". Under both loads, the run ended early (" + sum.broken[0] + ")");
+    const auto overload = std::ranges::find_if(sum.broken, [](const std::string& why) {
+      return why.find("Slow Consumer") != std::string::npos;
+    });
+    if (sum.garbled == 0 && overload != sum.broken.end())
+      throw start_error(text + ". Under both loads, the run ended early (" + *overload + ")");
     out.warn(flaw::foreign_messages, text);
   }
   for (const std::string& why : sum.broken) out.fault(why);

@@ -52,7 +52,8 @@ struct tally {
 };
 
 /// Adds the broken connections, and a warning about messages of another sender.
-/// throws: start_error if there are both, because the other load may have caused the end.
+/// throws: start_error if the other sender's load explains the end: the server has reported a slow
+/// consumer, and has garbled nothing.
 void add_connection_faults(const options&, const tally&, report& out);
 /// The same, and the lost, duplicated, reordered and garbled messages.
 void add_message_faults(const options&, tally&, report& out);
