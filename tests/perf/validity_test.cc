@@ -61,9 +61,10 @@ TEST(load_validity, the_measured_time_gets_its_share_of_the_waits_around_it) {
 }
 
 TEST(load_validity, an_open_loop_is_the_limit_if_it_sends_late_by_itself) {
-  EXPECT_FALSE(open_loop_flaw({10, 50, false}));
-  EXPECT_EQ(open_loop_flaw({40, 50, false}), flaw::generator_limit);
-  EXPECT_FALSE(open_loop_flaw({40, 50, true}));
+  EXPECT_FALSE(open_loop_flaw({10, 50, 0}));
+  EXPECT_EQ(open_loop_flaw({40, 50, 0}), flaw::generator_limit);
+  EXPECT_EQ(open_loop_flaw({40, 50, 0.09}), flaw::generator_limit);
+  EXPECT_FALSE(open_loop_flaw({40, 50, 0.11}));
 }
 
 TEST(load_validity, foreign_messages_are_a_warning_unless_own_ones_are_missing_instead) {

@@ -41,7 +41,6 @@ void follow_schedule(const options& settings, load_thread& thread) {
     }
   };
   if (measured_from > plan.start) send_until(measured_from);
-  thread.result().was_held_back = false;
   thread.mark_begin(world.counts());
   send_until(give_up);
   // The rate of a saturated server is what it has delivered while the load lasted.
@@ -73,15 +72,18 @@ void run_latency(const options& settings, report& out) {
   // What of it the load tool caused itself, because it got to send (or could send) too late.
   add_percentiles(out, "sent_late", sum->lateness);
   usage.add_to(out, sum->seconds, sum->measured.delivered);
-  judge_open_loop(
-      sum->generator,
-      {sum->lateness.percentile_ns(50), sum->latency.percentile_ns(50), sum->was_held_back}, out);
+  const open_loop_facts facts{sum->lateness.percentile_ns(50), sum->latency.percentile_ns(50),
+                              sum->seconds > 0 ? sum->held_back_seconds / sum->seconds : 0};
+  judge_open_loop(sum->generator, facts, out);
   out.add("published", sum->total.published);
   out.add("delivered", sum->total.delivered);
   const std::uint64_t unsent = plan_of(settings).messages - sum->total.published;
   if (unsent > 0 && !settings.may_saturate && sum->broken.empty()) {
+    // A server that stalls at the end of a long run holds back for only a small share of it.
+    const bool blames_server =
+        facts.was_held_back() || 2 * sum->held_back_seconds > seconds_of(settings.drain);
     out.fault(std::to_string(unsent) + " messages could not be sent: " +
-              (sum->was_held_back ? "the server does not take" : "the generator cannot make") +
+              (blames_server ? "the server does not take" : "the generator cannot make") +
               " this rate");
   }
   add_message_faults(settings, *sum, out);

@@ -218,7 +218,6 @@ void pubsub::send(publisher& from) {
   const batch::send_outcome outcome = from.frames.send(from.link.number());
   if (outcome == batch::send_outcome::some) {
     from.writable = false;
-    thread_.result().was_held_back = true;
   } else if (outcome == batch::send_outcome::failed) {
     // What the server said before it closed is the better explanation.
     read_publisher(from);
@@ -255,18 +254,24 @@ bool pubsub::publish(std::uint64_t ahead, std::uint64_t limit) {
 
 void pubsub::publish_due(const schedule& plan, nanoseconds now,
                          std::optional<std::uint64_t> ahead) {
+  if (held_back_at_ && now > latency_from_)
+    thread_.result().held_back_seconds += seconds_of(now - std::max(*held_back_at_, latency_from_));
+  held_back_at_.reset();
   const std::uint64_t due = plan.due_by(now);
   const std::uint64_t stride = publisher_count_;
   for (publisher& each : publishers_) {
     const std::uint64_t i = each.number;
-    if (!each.writable) continue;
+    if (!each.writable) {
+      held_back_at_ = now;
+      continue;
+    }
     if (each.frames.is_empty()) {
       const std::uint64_t own_due = due > i ? (due - i + stride - 1) / stride : 0;
       const std::uint64_t late = own_due - std::min(own_due, each.frames.stamped());
       if (late == 0) continue;
       const auto count = std::min<std::uint64_t>(late, each.frames.frames_max());
       if (ahead && window_left(each, *ahead) < count) {
-        thread_.result().was_held_back = true;
+        held_back_at_ = now;
         continue;
       }
       each.frames.stamp_next(static_cast<std::size_t>(count), [&](std::uint64_t sequence) {
@@ -276,6 +281,7 @@ void pubsub::publish_due(const schedule& plan, nanoseconds now,
       });
     }
     send(each);
+    if (!each.writable) held_back_at_ = now;
   }
 }
 

@@ -48,7 +48,8 @@ class pubsub {
   // Lets each publisher send one batch, as far as window, `limit` (messages per publisher) and
   // socket permit. returns: whether any publisher could go on at once.
   bool publish(std::uint64_t ahead, std::uint64_t limit);
-  // Sends what is due at `now` and fits the window, and notes how late each message is already.
+  // Sends what is due at `now` and fits the window, and notes how late each message is already,
+  // and for how long the socket or the window has held a publisher back.
   void publish_due(const schedule& plan, nanoseconds now, std::optional<std::uint64_t> ahead);
   // Publishes no more, and waits for what is under way until nothing has moved for `timeout`. All
   // threads must call it.
@@ -124,6 +125,7 @@ class pubsub {
   std::function<void()> interleaved_;
   histogram* latency_ = nullptr;
   nanoseconds latency_from_ = 0;
+  std::optional<nanoseconds> held_back_at_;  // the last publish_due(), if a publisher had to wait
 };
 
 }  // namespace wirebird::load

@@ -15,7 +15,7 @@ void tally::merge(const tally& other) {
   if (other.churned) churned = other.churned;
   latency.merge(other.latency);
   lateness.merge(other.lateness);
-  was_held_back = was_held_back || other.was_held_back;
+  held_back_seconds = std::max(held_back_seconds, other.held_back_seconds);
   generator.busy = std::max(generator.busy, other.generator.busy);
   generator.starved = std::max(generator.starved, other.generator.starved);
   sequence += other.sequence;

@@ -40,8 +40,8 @@ struct tally {
   std::optional<std::uint64_t> churned;
   histogram latency;
   histogram lateness;
-  bool was_held_back = false;
-  generator_load generator;  ///< of the thread that has fared worst
+  double held_back_seconds = 0;  ///< for which the server has made a publisher wait
+  generator_load generator;      ///< of the thread that has fared worst
 
   sequence_faults sequence;
   std::uint64_t garbled = 0;

@@ -60,7 +60,7 @@ void judge_closed_loop(const generator_load& load, report& out) {
 
 void judge_open_loop(const generator_load& load, const open_loop_facts& facts, report& out) {
   judge_cpu_time(load, out);
-  if (load.starved > starved_share_max || facts.was_held_back ||
+  if (load.starved > starved_share_max || facts.was_held_back() ||
       2 * facts.median_lateness_ns <= facts.median_latency_ns)
     return;
   out.warn(flaw::generator_limit,

@@ -36,7 +36,10 @@ void judge_closed_loop(const generator_load&, report& out);
 struct open_loop_facts {
   std::int64_t median_lateness_ns = 0;  ///< from the time at which a message was due to its sending
   std::int64_t median_latency_ns = 0;   ///< which includes the lateness
-  bool was_held_back = false;           ///< the server has made a publisher wait
+  double held_back_share = 0;  ///< of the run, for which the server has made a publisher wait
+
+  /// Whether the server's back pressure explains late sending. A few short writes do not.
+  [[nodiscard]] bool was_held_back() const { return held_back_share > 0.1; }
 };
 
 /// For loads at a fixed rate. Their thread may always be busy, because its writes shrink to fill
