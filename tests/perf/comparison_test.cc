@@ -3,6 +3,7 @@
 #include "perf/load/comparison/page.hh"
 #include "perf/load/comparison/rows.hh"
 #include "perf/load/comparison/table.hh"
+#include "perf/load/wire/client_set.hh"
 
 #include <initializer_list>
 #include <optional>
@@ -173,6 +174,17 @@ TEST(comparison_output, a_servers_text_loses_control_characters_and_secrets) {
   EXPECT_EQ(safe_text("\x1b[2J größe \xff\xc2\x9b open sesame!", secrets),
             "\\x1b[2J größe \\xff\\xc2\\x9b REDACTED!");
   EXPECT_LE(safe_text(std::string(5000, '\1'), {}).size(), 300U);
+}
+
+TEST(comparison_output, a_secret_that_was_cut_or_escaped_is_removed_too) {
+  const std::vector<std::string> secrets{"token-" + std::string(200, 'x'), "a\\b", "größer als"};
+  for (const std::string& each : secrets) {
+    const std::string line = "-ERR " + each;
+    EXPECT_EQ(safe_text(excerpt_of(line), secrets), "-ERR REDACTED");
+    EXPECT_EQ(safe_text(excerpt_of(line, 13), secrets), "-ERR REDACTED");
+    EXPECT_EQ(safe_text(line.substr(0, 13), secrets), "-ERR REDACTED");
+  }
+  EXPECT_EQ(safe_text("no token-x", secrets), "no token-x");
 }
 
 TEST(comparison_output, the_page_has_no_markup_of_a_server_and_no_broken_number) {

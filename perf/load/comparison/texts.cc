@@ -1,5 +1,6 @@
 #include "perf/load/comparison/texts.hh"
 
+#include "perf/load/wire/client_set.hh"
 #include "protocol/hex.hh"
 #include "protocol/utf8.hh"
 
@@ -7,6 +8,7 @@
 #include <array>
 #include <cmath>
 #include <cstdio>
+#include <vector>
 
 namespace wirebird::load {
 
@@ -45,6 +47,14 @@ bool is_control(std::string_view character) {
          (first == 0xc2 && static_cast<unsigned char>(character[1]) < 0xa0);
 }
 
+/// returns: how many bytes at the start of `text` are the secret, or a telling prefix of it.
+std::size_t secret_length_at(std::string_view text, std::string_view secret) {
+  constexpr std::size_t prefix_bytes_min = 8;
+  const auto common =
+      static_cast<std::size_t>(std::ranges::mismatch(text, secret).in1 - text.begin());
+  return common >= std::min(secret.size(), prefix_bytes_min) ? common : 0;
+}
+
 }  // namespace
 
 std::string rounded_text(double value, quantity_kind kind) {
@@ -59,12 +69,14 @@ std::string range_text(double least, double most, double median, quantity_kind k
 
 std::string safe_text(std::string_view text, std::span<const std::string> secrets) {
   constexpr std::size_t bytes_max = 300;
+  // A fault quotes the server's line, which may have been cut and escaped on the way here.
+  std::vector<std::string> forms(secrets.begin(), secrets.end());
+  for (const std::string& each : secrets) forms.push_back(excerpt_of(each, each.size()));
   std::string result;
   while (!text.empty()) {
     if (result.size() + 12 > bytes_max) return result + "...";
     std::size_t length = 0;
-    for (const std::string& each : secrets)
-      if (text.starts_with(each)) length = std::max(length, each.size());
+    for (const std::string& each : forms) length = std::max(length, secret_length_at(text, each));
     if (length > 0) {
       result += "REDACTED";
     } else if (length = protocol::utf8_length(text); length > 0 && !is_control(text)) {

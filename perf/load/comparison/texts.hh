@@ -16,7 +16,8 @@ enum class quantity_kind : std::uint8_t { rate, microseconds, plain };
 [[nodiscard]] std::string range_text(double least, double most, double median, quantity_kind);
 
 /// For a text that a server has a part in. returns: at most 300 bytes of valid UTF-8, without
-/// control characters and without the secrets.
+/// control characters and without the secrets, their escaped forms, or 8 or more of their first
+/// bytes.
 [[nodiscard]] std::string safe_text(std::string_view, std::span<const std::string> secrets);
 /// For the content of an element, or an attribute in quotes.
 [[nodiscard]] std::string html_text(std::string_view);
