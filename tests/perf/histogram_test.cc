@@ -25,7 +25,15 @@ TEST(histogram, small_values_are_exact) {
   EXPECT_EQ(spans.percentile_ns(99), 99);
   EXPECT_EQ(spans.percentile_ns(100), 100);
   EXPECT_EQ(spans.percentile_ns(0), 1);
-  EXPECT_EQ(spans.sum_ns(), 5050);
+  EXPECT_DOUBLE_EQ(spans.mean_ns(), 50.5);
+}
+
+TEST(histogram, the_mean_survives_a_sum_beyond_64_bits) {
+  histogram spans;
+  for (int i = 0; i < 5; ++i) spans.record(4'000'000'000'000'000'000);
+  const histogram same = spans;
+  spans.merge(same);
+  EXPECT_DOUBLE_EQ(spans.mean_ns(), 4e18);
 }
 
 TEST(histogram, percentiles_are_at_most_one_bucket_above_the_sorted_truth) {

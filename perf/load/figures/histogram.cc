@@ -24,7 +24,7 @@ void histogram::record(std::int64_t value_ns) {
   const std::int64_t value = std::max<std::int64_t>(value_ns, 0);
   ++buckets_[bucket_of(value)];
   ++count_;
-  sum_ns_ += value;
+  sum_ns_ += static_cast<double>(value);
   max_ns_ = std::max(max_ns_, value);
 }
 
@@ -37,7 +37,7 @@ void histogram::merge(const histogram& other) {
 }
 
 double histogram::mean_ns() const {
-  return count_ == 0 ? 0 : static_cast<double>(sum_ns_) / static_cast<double>(count_);
+  return count_ == 0 ? 0 : sum_ns_ / static_cast<double>(count_);
 }
 
 double histogram::deviation_ns() const {

@@ -20,8 +20,6 @@ class histogram {
 
   [[nodiscard]] std::uint64_t count() const { return count_; }
   [[nodiscard]] std::int64_t max_ns() const { return max_ns_; }
-  // Sum of all recorded values, exact.
-  [[nodiscard]] std::int64_t sum_ns() const { return sum_ns_; }
   [[nodiscard]] double mean_ns() const;
   // The standard deviation, from the edges of the buckets.
   [[nodiscard]] double deviation_ns() const;
@@ -43,7 +41,7 @@ class histogram {
   std::array<std::uint64_t, bucket_count> buckets_{};
   std::uint64_t count_ = 0;
   std::int64_t max_ns_ = 0;
-  std::int64_t sum_ns_ = 0;
+  double sum_ns_ = 0;  // a long saturated run exceeds 64 bits
 };
 
 }  // namespace wirebird::load
