@@ -45,6 +45,7 @@ server_address address_of(client::server_url url) {
 
 void wire::configure(settings_source source, std::shared_ptr<client::own_stack> stack) {
   entries_.clear();
+  epoll_.reset();
   info_.reset();
   source_ = std::move(source);
   settings_ = source_();
