@@ -9,6 +9,7 @@
 
 #include <algorithm>
 #include <cmath>
+#include <csignal>
 #include <cstdlib>
 #include <iostream>
 #include <mutex>
@@ -187,6 +188,8 @@ class comparer {
 
 bool compare_servers(const options& settings,
                      const std::function<wire::settings_source(options&)>& prepare) {
+  // Ctrl-C also ends the reader of a pipe, such as tee, and the files must still be written.
+  std::signal(SIGPIPE, SIG_IGN);
   comparer work(settings, prepare);
   work.begin();
   {

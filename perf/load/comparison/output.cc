@@ -52,7 +52,7 @@ void present(const comparison& all, const std::string& directory, bool prints_js
   const table_texts texts = texts_of(all, rows);
   const std::string json = json_of(all, rows);
   const std::string page = directory + "/report.html";
-  // A closed pipe ends this program, so the terminal comes last, but also after an error.
+  // A full pipe blocks this program, so the terminal comes last, but also after an error.
   const auto print = [&] {
     std::cout << (prints_json ? json : terminal_text_of(texts)) << std::flush;
   };
