@@ -200,14 +200,22 @@ void translating_filter::write(instant now) {
   below().close(now);
 }
 
-// A buffer holds more of the session's bytes if the filter compresses them.
+std::size_t translating_filter::sent_bytes() const noexcept {
+  return as_plain_bytes(filter::sent_bytes());
+}
+
 std::size_t translating_filter::buffer_allowance() const noexcept {
-  const std::size_t allowance = filter::buffer_allowance();
-  if (marks_.size() < 2) return allowance;
+  return as_plain_bytes(filter::buffer_allowance());
+}
+
+// The transport holds more of the session's bytes if the filter compresses them.
+std::size_t translating_filter::as_plain_bytes(std::size_t encoded_bytes) const noexcept {
+  if (marks_.size() < 2) return encoded_bytes;
   const mark& first = marks_[0];
   const mark& last = marks_[marks_.size() - 1];
   const std::uint64_t encoded = std::max<std::uint64_t>(last.encoded - first.encoded, 1);
-  return std::max<std::uint64_t>(allowance, allowance * (last.plain - first.plain) / encoded);
+  return std::max<std::uint64_t>(encoded_bytes,
+                                 encoded_bytes * (last.plain - first.plain) / encoded);
 }
 
 /// returns: bytes to encode now: a whole batch or none, so that records and frames stay large.

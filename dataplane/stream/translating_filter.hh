@@ -54,6 +54,7 @@ class translating_filter : public filter {
   void close(instant now) final;
   void abort(instant now) final;
   [[nodiscard]] pending_input pending() const noexcept final;
+  [[nodiscard]] std::size_t sent_bytes() const noexcept final;
   [[nodiscard]] std::size_t buffer_allowance() const noexcept final;
 
   /// Another filter has been put between below() and this one. Output that is encoded already
@@ -126,6 +127,7 @@ class translating_filter : public filter {
 
   void write(instant now);
   [[nodiscard]] std::size_t room_below() noexcept;
+  [[nodiscard]] std::size_t as_plain_bytes(std::size_t encoded_bytes) const noexcept;
   void add_mark();
   void release_acknowledged() noexcept;
 

@@ -82,8 +82,8 @@ void interval_subjects::store(interval_subject& subject, std::uint32_t position,
 
 std::size_t interval_subjects::store_for_next(std::span<subscription* const> targets,
                                               std::string_view subject, const value_view& value,
-                                              const subscriber* publisher,
-                                              std::uint64_t& conflated) noexcept {
+                                              const subscriber* publisher, std::uint64_t& conflated,
+                                              instant now) noexcept {
   if (last_subject_ == nullptr || last_subject_->text != subject || !newest_.equals(value))
     return 0;
   const auto slots = std::span(last_subject_->slots).subspan(last_position_ + 1);
@@ -101,6 +101,7 @@ std::size_t interval_subjects::store_for_next(std::span<subscription* const> tar
       slot.client->count_conflated();
       ++conflated;
     } else {
+      if (slot.entry->due <= now) break;  // after a quiet interval, the value leaves at once
       slot.client->on_first_value(*slot.entry);
     }
     slot.value.share(newest_);

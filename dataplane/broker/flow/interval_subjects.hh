@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/base/time.hh"
 #include "dataplane/broker/subjects/hash_index.hh"
 #include "dataplane/broker/subjects/subject_hash.hh"
 #include "dataplane/broker/subjects/subscription.hh"
@@ -113,7 +114,7 @@ class interval_subjects {
   /// Adds the replaced values to `conflated`. returns: how many subscriptions have taken it.
   [[nodiscard]] std::size_t store_for_next(std::span<subscription* const>, std::string_view subject,
                                            const value_view&, const subscriber* publisher,
-                                           std::uint64_t& conflated) noexcept;
+                                           std::uint64_t& conflated, instant now) noexcept;
 
  private:
   const subject_hash& hash_;

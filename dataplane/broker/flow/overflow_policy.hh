@@ -113,6 +113,8 @@ class overflow_policy {
   void release_values(instant now);
   /// The same for one subscription, whose intervals end.
   void release_values_of(const subscription&, instant now);
+  /// Passes on the waiting value of one subject, which a later message would overtake.
+  void release_value_of(subscription&, std::string_view subject, instant now);
 
  private:
   /// The bytes that have entered a link to the storage engine although they could be dropped.
@@ -188,7 +190,6 @@ class overflow_policy {
   [[nodiscard]] std::uint64_t end_of_release() noexcept;
   void release_value(interval_entry&, std::uint64_t output_end, instant now);
   void release_values(std::uint64_t output_end, instant now);
-  void release_value_of(subscription&, std::string_view subject, instant now);
 
   subscriber& owner_;
   collaborators with_;

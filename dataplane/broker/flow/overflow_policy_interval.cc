@@ -6,6 +6,7 @@
 #include "protocol/subject.hh"
 
 #include <algorithm>
+#include <utility>
 
 namespace wirebird::broker {
 namespace {
@@ -94,6 +95,8 @@ void overflow_policy::conflate(subscription& by, std::string_view subject, const
   if (known != nullptr && known->slot().is_waiting()) {
     ++totals_.conflated;
     with_.counts.policy_conflated_msgs.add();
+  } else if (known != nullptr && known->due <= now) {
+    values_->erase(*std::exchange(known, nullptr));  // the timer may be late by a turn
   }
   if (has_room_for_value(known, subject, value)) {
     const bool is_first = known == nullptr;
@@ -203,7 +206,7 @@ void overflow_policy::release_values(std::uint64_t output_end, instant now) {
 }
 
 void overflow_policy::release_value_of(subscription& by, std::string_view subject, instant now) {
-  interval_entry* const known = values_->find(by, subject);
+  interval_entry* const known = values_ == nullptr ? nullptr : values_->find(by, subject);
   if (known == nullptr || !known->slot().is_waiting()) return;
   release_value(*known, end_of_release(), now);
   retire_if_complete(by);

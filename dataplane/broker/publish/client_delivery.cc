@@ -334,7 +334,7 @@ bool client_delivery::make_room_and_write(subscription& by, const publication& m
   if (!item.reply.empty() || with_.taps.is_any || with_.batch.from.is_watched()) return next;
   std::uint64_t replaced = 0;
   next += intervals_->store_for_next({next, end}, item.subject, value_in(item),
-                                     with_.batch.from.here, replaced);
+                                     with_.batch.from.here, replaced, with_.batch.now);
   with_.counts.policy_conflated_msgs.add(replaced);
   return next;
 }

@@ -36,6 +36,8 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
                                             std::string_view headers) {
   const std::uint8_t qos = mqtt::qos_in(headers);
   if (qos == 0 && by.group == nullptr) return false;
+  if (by.owner->has_policy())
+    by.owner->overflow().release_value_of(by, shown.subject, with_.batch.now);
   const link_source* const link = message.from.link;
   std::string pieces;
   if (!dialect_of(*by.owner)->offer(

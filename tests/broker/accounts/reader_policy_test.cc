@@ -97,6 +97,33 @@ TEST_F(reader_policy, the_first_value_leaves_at_once_and_the_newest_after_each_i
   EXPECT_EQ(shown().traffic.out_msgs, 7U);
 }
 
+TEST_F(reader_policy, a_change_after_a_quiet_interval_does_not_wait_for_the_next_turn) {
+  auth::slow_consumer_rule rule = prices();
+  rule.interval = 1s;
+  use(rule);
+  auto reader = subscribed();
+  auto other = subscribed();
+  auto writer = cluster.connect("A");
+  writer.publish("px.a", "a1");
+  cluster.advance(10ms);
+  writer.publish("px.b", "b1");
+  cluster.advance(995ms);
+  cluster.advance(15ms);
+  writer.publish("px.b", "b2");
+  EXPECT_EQ(got(reader), "a1 b1 b2");
+  EXPECT_EQ(got(other), "a1 b1 b2");
+}
+
+TEST_F(reader_policy, waiting_values_precede_a_closing_error) {
+  use(prices());
+  auto reader = subscribed();
+  auto writer = cluster.connect("A");
+  for (const char* const each : {"a1", "a2"}) writer.publish("px.a", each);
+  EXPECT_EQ(got(reader), "a1");
+  reader.send("NONSENSE\r\n");
+  EXPECT_THAT(reader.take(), testing::StartsWith("MSG px.a 1 2\r\na2\r\n-ERR"));
+}
+
 TEST_F(reader_policy, readers_that_share_a_value_keep_their_own_terms) {
   use(prices());
   std::vector<tenancy::member> readers;
