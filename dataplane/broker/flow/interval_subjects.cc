@@ -101,7 +101,8 @@ std::size_t interval_subjects::store_for_next(std::span<subscription* const> tar
       slot.client->count_conflated();
       ++conflated;
     } else {
-      if (slot.entry->due <= now) break;  // after a quiet interval, the value leaves at once
+      // After a quiet interval, the value leaves at once.
+      if (slot.entry->due <= now && !is_overloaded(now)) break;
       slot.client->on_first_value(*slot.entry);
     }
     slot.value.share(newest_);

@@ -5,6 +5,8 @@
 #include "dataplane/broker/subjects/subject_hash.hh"
 #include "dataplane/broker/subjects/subscription.hh"
 
+#include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -102,6 +104,17 @@ class interval_subjects {
   [[nodiscard]] const subject_hash& hash() const noexcept { return hash_; }
   [[nodiscard]] interval_subject* find(std::string_view subject,
                                        std::uint64_t account) const noexcept;
+  /// A first value costs many times as much as a replacement. If one round of first values over all
+  /// subjects outlasted the interval, the subjects would seem quiet while their next values wait in
+  /// the input, and every value would be a first one for good. So no subject counts as quiet while
+  /// first values take about all of the worker's time.
+  [[nodiscard]] bool is_overloaded(instant now) const noexcept {
+    return first_values_paid_at_ > now + first_values_burst;
+  }
+  void on_first_value(instant now) noexcept {
+    first_values_paid_at_ =
+        std::clamp(first_values_paid_at_, now, now + 5 * first_values_burst) + first_value_time;
+  }
   /// Adds a slot at the end of its subject.
   interval_subject& add_slot(std::string_view subject, std::uint64_t account, interval_slot);
   /// Another slot takes its position. The subject ends with its last slot.
@@ -116,8 +129,14 @@ class interval_subjects {
                                            const value_view&, const subscriber* publisher,
                                            std::uint64_t& conflated, instant now) noexcept;
 
+  std::int64_t clients = 0;  ///< the instances of interval_values, which count themselves
+
  private:
+  static constexpr duration first_value_time = std::chrono::microseconds(10);
+  static constexpr duration first_values_burst = std::chrono::milliseconds(100);
+
   const subject_hash& hash_;
+  instant first_values_paid_at_{};
   hash_index<interval_subject> by_text_;  ///< owns the subjects
   shared_value newest_;                   ///< of the last store()
   shared_value spare_;                    ///< a replaced value, whose memory the next copy reuses

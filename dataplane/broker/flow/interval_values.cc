@@ -14,6 +14,7 @@ constexpr std::size_t interval_charge_step_bytes = 16 * 1024;
 }  // namespace
 
 interval_values::~interval_values() {
+  --subjects_.clients;
   while (!resting_.empty()) erase(resting_.front());
   while (!ready_.empty()) erase(ready_.front());
 }
@@ -90,12 +91,14 @@ void interval_values::rest(interval_entry& one, instant until) noexcept {
   resting_.push_back(one);
 }
 
-void interval_values::wake(instant now, std::size_t most) noexcept {
+void interval_values::wake(instant now, std::size_t most, instant again_until) noexcept {
   for (; most > 0 && next_due() <= now; --most) {
     interval_entry& first = resting_.pop_front();
     first.due = never;
     if (first.slot().is_waiting())
       ready_.push_back(first);
+    else if (again_until != never)
+      rest(first, again_until);
     else
       erase(first);
   }

@@ -41,7 +41,9 @@ class interval_values {
  public:
   /// lifetime: both outlive this. `conflated` counts the client's replaced values.
   interval_values(interval_subjects& subjects, std::uint64_t& conflated) noexcept
-      : subjects_(subjects), conflated_(conflated) {}
+      : subjects_(subjects), conflated_(conflated) {
+    ++subjects_.clients;
+  }
   interval_values(const interval_values&) = delete;
   interval_values& operator=(const interval_values&) = delete;
   ~interval_values();
@@ -66,7 +68,8 @@ class interval_values {
   /// requires: `until` is not earlier than in previous calls.
   void rest(interval_entry&, instant until) noexcept;
   /// Ends up to `most` rests that are over: an entry becomes ready, or ends if it has no value.
-  void wake(instant now, std::size_t most) noexcept;
+  /// Unless `again_until` is `never`, an entry without a value rests again instead.
+  void wake(instant now, std::size_t most, instant again_until) noexcept;
   /// returns: the end of the first rest, or `never`.
   [[nodiscard]] instant next_due() noexcept;
   /// returns: null if there is none; so for the next ones.

@@ -6,6 +6,7 @@
 #include "protocol/subject.hh"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace wirebird::broker {
@@ -13,6 +14,9 @@ namespace {
 
 /// Values that become due within this part of the interval leave together, in one write.
 constexpr int interval_turns = 8;
+/// With many clients a turn is longer, up to the interval, so that the writes of all turns take
+/// only about a tenth of the worker's time and do not hold up the feed.
+constexpr duration turn_time_per_client = std::chrono::microseconds(100);
 /// Entries that one turn looks at.
 constexpr std::size_t interval_entries_per_turn = 4096;
 
@@ -91,15 +95,17 @@ bool overflow_policy::has_room_for_value(const interval_entry* known, std::strin
 void overflow_policy::conflate(subscription& by, std::string_view subject, const value_view& value,
                                instant now) {
   owner_.flow_.flushes.note_output();
+  interval_subjects& subjects = *owner_.flow_.intervals;
   interval_entry* known = values_->find(by, subject);
   if (known != nullptr && known->slot().is_waiting()) {
     ++totals_.conflated;
     with_.counts.policy_conflated_msgs.add();
-  } else if (known != nullptr && known->due <= now) {
+  } else if (known != nullptr && known->due <= now && !subjects.is_overloaded(now)) {
     values_->erase(*std::exchange(known, nullptr));  // the timer may be late by a turn
   }
   if (has_room_for_value(known, subject, value)) {
     const bool is_first = known == nullptr;
+    if (is_first) subjects.on_first_value(now);
     values_->store(is_first ? values_->add(by, subject) : *known, value);
     if (is_first) write_ready_values(now);
   } else {
@@ -166,10 +172,17 @@ void overflow_policy::write_ready_values(instant now) {
 }
 
 void overflow_policy::on_interval(instant now) {
-  values_->wake(now, interval_entries_per_turn);
+  const std::size_t twice = 2 * values_->bytes();
+  const bool keeps_subjects =
+      owner_.flow_.intervals->is_overloaded(now) && twice < pending_max() && may_grow_heap(twice);
+  values_->wake(now, interval_entries_per_turn,
+                keeps_subjects ? now + held_->rule().interval : never);
   const instant due = values_->next_due();
   if (due != never) {
-    const instant next_turn = now + held_->rule().interval / interval_turns;
+    const duration interval = held_->rule().interval;
+    const instant next_turn =
+        now + std::clamp(owner_.flow_.intervals->clients * turn_time_per_client,
+                         interval / interval_turns, interval);
     with_.timers.arm(interval_timer_, due <= now ? now : std::max(due, next_turn));
   }
   write_ready_values(now);
