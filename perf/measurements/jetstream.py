@@ -27,7 +27,7 @@ from tests.engine import engines
 
 LOW_RATES = {1: 2000, 3: 1000}  # calls per second, by the number of replicas
 MESSAGES_PER_TURN = 25_000
-CORE_LATENCY = Metric('core round trip beside a saturated stream, median', 'ms')
+CORE_LATENCY = Metric('plain round trip beside a saturated stream, median', 'ms')
 
 
 def add_options(parser: Parser) -> None:
