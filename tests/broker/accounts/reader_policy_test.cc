@@ -1,76 +1,13 @@
-// The keys `interval`, `max_unsent` and `report_loss` of a slow-consumer policy.
-#include "protocol/loss_notice.hh"
-#include "tests/broker/accounts/tenancy.hh"
+// The keys `interval` and `max_unsent` of a slow-consumer policy.
+#include "tests/broker/accounts/reader_policy.hh"
 
 #include <string>
-#include <utility>
 #include <vector>
 
 #include <gmock/gmock.h>
 
 namespace wirebird::broker {
 namespace {
-
-using protocol::slow_consumer_policy;
-
-class reader_policy : public testing::Test {
- protected:
-  void use(auth::slow_consumer_rule rule) {
-    cluster["A"].flow.slow_consumer = std::move(rule);
-    cluster.reload();
-  }
-  static auth::slow_consumer_rule prices(std::uint64_t max_pending = 0) {
-    return {.policy = slow_consumer_policy::keep_last,
-            .max_pending = max_pending,
-            .interval = 100ms,
-            .subjects = {"px.>"},
-            .max_unsent = 1024};
-  }
-  static auth::slow_consumer_rule reporting(slow_consumer_policy policy) {
-    return {.policy = policy, .max_pending = 2000, .max_unsent = 1024, .report_loss = true};
-  }
-  tenancy::member subscribed(const std::string& operations = "SUB > 1\r\n") {
-    auto reader = cluster.connect("A");
-    reader.send(operations);
-    wire& connection = reader.on_wire();
-    connection.on_close = [&connection] { connection.drain(); };  // or it would never end
-    return reader;
-  }
-  /// Stops the reader, and fills its output with a message of the subject `filler`.
-  static void stall(tenancy::member& reader, tenancy::member& writer) {
-    reader.on_wire().stalled = true;
-    writer.publish("filler", std::string(2000, 'f'));
-  }
-  void resume(tenancy::member& reader) {
-    reader.on_wire().stalled = false;
-    reader.on_wire().drain();
-    cluster.settle();
-  }
-  /// Each payload's first four bytes, with the loss that the message reports in brackets.
-  static std::string got(tenancy::member& reader) {
-    constexpr std::string_view name = "Wirebird-Dropped: ";
-    std::string all;
-    for (const received& each : reader.messages()) {
-      all += (all.empty() ? "" : " ") + each.payload.substr(0, 4);
-      if (const std::size_t at = each.headers.find(name); at != std::string::npos)
-        all += "[" + std::to_string(std::stoul(each.headers.substr(at + name.size()))) + "]";
-    }
-    return all;
-  }
-  static void burst(tenancy::member& writer, std::size_t count, std::size_t subjects = 1) {
-    std::string text;
-    for (std::size_t i = 0; i < count; ++i)
-      text +=
-          "PUB px." + std::to_string(i % subjects) + " 4\r\n" + std::to_string(1000 + i) + "\r\n";
-    writer.send(text);
-  }
-  /// Of the first client.
-  session_summary shown() {
-    return cluster.worker(0).broker_->summary(0).value_or(session_summary());
-  }
-
-  tenancy cluster{1, 2};
-};
 
 TEST_F(reader_policy, the_first_value_leaves_at_once_and_the_newest_after_each_interval) {
   use(prices());
@@ -306,113 +243,6 @@ TEST_F(reader_policy, max_unsent_spares_a_burst_but_not_a_reader_that_has_stoppe
   EXPECT_EQ(all.back().payload, "5999");
   EXPECT_EQ(shown().flow.dropped.messages, 5000 - all.size());
   EXPECT_EQ(shown().flow.totals.replaced, 5000 - all.size());
-}
-
-TEST_F(reader_policy, the_notice_is_on_the_first_message_behind_the_gap) {
-  for (const auto policy : {slow_consumer_policy::drop_newest, slow_consumer_policy::drop_oldest}) {
-    use(reporting(policy));
-    auto reader = subscribed();
-    auto writer = cluster.connect("A");
-    stall(reader, writer);
-    burst(writer, 100);
-    resume(reader);
-    writer.publish("px.0", "1100");
-    std::size_t expected = 1000;
-    for (const received& each : reader.messages()) {
-      if (each.subject == "filler") continue;
-      const std::size_t gap = std::stoul(each.payload) - expected;
-      EXPECT_EQ(
-          each.headers,
-          gap == 0 ? "" : "NATS/1.0\r\nWirebird-Dropped: " + std::to_string(gap) + "\r\n\r\n");
-      expected += gap + 1;
-    }
-    EXPECT_EQ(expected, 1101U);
-  }
-  EXPECT_GT(shown().flow.dropped.messages, 80U);
-}
-
-TEST_F(reader_policy, a_replaced_value_is_no_loss_but_a_replaced_request_or_job_is) {
-  use(reporting(slow_consumer_policy::keep_last));
-  auto reader = subscribed("SUB filler 1\r\nSUB value 2\r\nSUB request 3\r\nSUB job workers 4\r\n");
-  auto writer = cluster.connect("A");
-  stall(reader, writer);
-  for (const char* const each : {"1", "2", "3"}) {
-    writer.publish("value", std::string("v") + each);
-    writer.publish("request", std::string("r") + each, "inbox");
-    writer.publish("job", std::string("j") + each);
-    cluster.advance(1s);
-  }
-  EXPECT_EQ(shown().flow.dropped.messages, 6U);
-  EXPECT_EQ(shown().flow.totals.replaced, 2U);
-  EXPECT_EQ(shown().flow.totals.unreported, 4U);
-  resume(reader);
-  EXPECT_EQ(got(reader), "ffff v3 r3[2] j3[2]");
-  EXPECT_EQ(shown().flow.totals.unreported, 0U);
-}
-
-TEST_F(reader_policy, only_the_server_sets_the_header_and_only_for_that_client) {
-  use({});
-  auto plain = subscribed();
-  use(reporting(slow_consumer_policy::drop_oldest));
-  plain.send("CONNECT {\"headers\":false,\"no_responders\":false}\r\n");
-  auto reader = subscribed();
-  auto writer = cluster.connect("A", 1);
-  const std::string forged = "NATS/1.0\r\nA: b\r\nwirebird-DROPPED: 9\r\nC: d\r\n\r\n";
-  for (const std::size_t size : {10U, 100'000U}) {
-    writer.publish("a", std::string(size, 'x'), "reply", forged);
-    const received one = reader.message();
-    EXPECT_EQ(one.headers, "NATS/1.0\r\nA: b\r\nC: d\r\n\r\n");
-    EXPECT_EQ(one.reply, "reply");
-    EXPECT_TRUE(one.payload == std::string(size, 'x'));
-  }
-  plain.on_wire().stalled = true;
-  stall(reader, writer);
-  for (const char each : {'a', 'b', 'c'})
-    writer.publish("a", std::string(100'000, each), "", forged);
-  resume(reader);
-  resume(plain);
-  const received last = reader.messages().back();
-  EXPECT_EQ(last.headers, "NATS/1.0\r\nA: b\r\nC: d\r\nWirebird-Dropped: 2\r\n\r\n");
-  EXPECT_TRUE(last.payload == std::string(100'000, 'c'));
-  EXPECT_THAT(plain.take(), testing::Not(testing::HasSubstr("HMSG")));
-  EXPECT_EQ(shown().flow.totals.unreported, 2U);
-}
-
-TEST_F(reader_policy, a_drain_gets_the_notice_and_a_new_subscription_inherits_none) {
-  use(reporting(slow_consumer_policy::drop_oldest));
-  auto reader = subscribed();
-  auto writer = cluster.connect("A");
-  stall(reader, writer);
-  burst(writer, 100);
-  reader.send("UNSUB 1\r\n");
-  resume(reader);
-  const std::size_t dropped = shown().flow.dropped.messages;
-  EXPECT_THAT(got(reader), testing::HasSubstr("[" + std::to_string(dropped) + "]"));
-  use(reporting(slow_consumer_policy::drop_newest));
-  reader.send("SUB > 1\r\n");
-  stall(reader, writer);
-  burst(writer, 100);
-  reader.send("UNSUB 1\r\n");
-  resume(reader);
-  reader.send("SUB > 1\r\n");
-  writer.publish("a", "new");
-  EXPECT_THAT(got(reader), testing::EndsWith(" new"));
-  EXPECT_EQ(shown().flow.totals.unreported, shown().flow.dropped.messages - dropped);
-}
-
-TEST(loss_notice, no_spelling_of_a_publisher_survives) {
-  for (const std::string line :
-       {"Wirebird-Dropped: 1", "WIREBIRD-DROPPED:1", "wirebird-dropped : 1", " Wirebird-Dropped: 1",
-        "Wirebird-Dropped: 1\r\n 2", "Wirebird-Dropped"})
-    for (const std::string separator : {"\r\n", "\n", "\r"}) {
-      std::string block = "NATS/1.0 503\r\nA: b";
-      block.append(separator).append(line).append("\r\n\r\n");
-      EXPECT_TRUE(protocol::mentions_loss_header(block));
-      EXPECT_EQ(protocol::with_loss_header(block, 7),
-                "NATS/1.0 503\r\nA: b\r\nWirebird-Dropped: 7\r\n\r\n");
-    }
-  const std::string other = "NATS/1.0\r\nWirebird-Dropped-Not: Wirebird-Dropped: 1\r\n\r\n";
-  EXPECT_EQ(protocol::with_loss_header(other, 0), other);
 }
 
 }  // namespace
