@@ -3,7 +3,6 @@
 
 import pathlib
 import re
-import time
 
 from tests.harness import WIREBIRD, Server, expect, main, wait_for
 
@@ -42,8 +41,7 @@ def test_memory_returns_unless_it_is_prefaulted():
     kept, before = resident(keeping), resident(returning)
     growth = burst(returning)
     assert growth > 70 * MIB, growth
-    time.sleep(25)
-    returning.wait_for_line(TRIMMED)
+    wait_for('the trim, which is due after 30 s', lambda: returning.has_logged(TRIMMED), 120, 0.2)
     wait_for('the memory to return', lambda: resident(returning) < before + growth / 4)
     assert not keeping.has_logged(TRIMMED)
     assert resident(keeping) > kept - 10 * MIB
