@@ -36,7 +36,7 @@ using steady = std::chrono::steady_clock;
 constexpr unsigned subjects = 100;
 constexpr unsigned ticks_per_ms = 20;
 constexpr auto work_per_message = 500us;
-constexpr std::chrono::milliseconds patience = 30s;
+constexpr std::chrono::milliseconds timeout = 30s;
 
 void require(bool holds, const char* what) {
   if (!holds) throw std::runtime_error(std::string(what) + " has failed");
@@ -57,12 +57,12 @@ void feed(const std::string& url, std::chrono::milliseconds length) {
       const std::string subject = "px." + std::to_string(sent % subjects);
       const std::string tick = std::to_string(steady::now().time_since_epoch() / 1ns);
       const unsigned flags = left > 1 ? WIREBIRD_MORE : 0;
-      while (nats.publish({subject, tick}, flags) != WIREBIRD_OK) nats.check(nats.flush(patience));
+      while (nats.publish({subject, tick}, flags) != WIREBIRD_OK) nats.check(nats.flush(timeout));
     }
   }
-  nats.check(nats.flush(patience));
+  nats.check(nats.flush(timeout));
   nats.check(nats.publish({"done", "!"}));
-  nats.check(nats.flush(patience));
+  nats.check(nats.flush(timeout));
   say(R"({"ticks": )" + std::to_string(sent) + "}");
 }
 
@@ -99,7 +99,7 @@ void read_with_nats_c(const std::string& url, screen& to) {
   say("ready");
   while (to.wants_more()) {
     natsMsg* tick = nullptr;
-    const natsStatus status = natsSubscription_NextMsg(&tick, prices, patience.count());
+    const natsStatus status = natsSubscription_NextMsg(&tick, prices, timeout.count());
     if (status == NATS_SLOW_CONSUMER) continue;  // the library has dropped messages itself
     require(status == NATS_OK, "reading");
     to.show({natsMsg_GetData(tick), static_cast<std::size_t>(natsMsg_GetDataLength(tick))});
@@ -112,10 +112,10 @@ void read_with_nats_c(const std::string& url, screen& to) {
 void read_with_libwirebird(const std::string& url, screen& to) {
   wirebird::connection nats(url.c_str());
   nats.subscribe("px.>");
-  nats.check(nats.flush(patience));
+  nats.check(nats.flush(timeout));
   say("ready");
   for (wirebird::message tick; to.wants_more(); to.show(tick.payload()))
-    nats.check(nats.next(tick, patience));
+    nats.check(nats.next(tick, timeout));
 }
 
 int subscribed_socket(std::uint16_t port) {
@@ -151,7 +151,7 @@ void read_as_crowd(std::uint16_t port, long readers) {
   long deliveries = 0;
   for (long done = 0; done < readers;) {
     const int count = epoll_wait(watched, events.data(), static_cast<int>(events.size()),
-                                 static_cast<int>(patience.count()));
+                                 static_cast<int>(timeout.count()));
     require(count > 0, "waiting for ticks");
     for (std::size_t i = 0; i < static_cast<std::size_t>(count); ++i) {
       const ssize_t size = read(events[i].data.fd, input.data(), input.size());
