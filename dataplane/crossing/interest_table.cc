@@ -89,6 +89,16 @@ struct bucket_parts {
 
 }  // namespace
 
+interest_table::branch& interest_table::branch_pool::next() {
+  constexpr std::size_t growth_divisor = 4;
+  constexpr std::size_t slab_branches_max = 1024;
+  if (unused_.empty()) {
+    unused_ = slabs_.emplace_back(std::min(capacity_ / growth_divisor + 1, slab_branches_max));
+    capacity_ += unused_.size();
+  }
+  return unused_.front();
+}
+
 interest_table::~interest_table() {
   destroy(root_);
   for (const user& each : users_) {
@@ -124,7 +134,6 @@ void interest_table::destroy(char* node) noexcept {
   const branch* const children = as_branch(node);
   if (children == nullptr) return ::operator delete(node);
   for (const slot& child : *children) destroy(child);
-  delete children;
 }
 
 interest_table::position interest_table::locate(user& self, std::uint64_t hash) noexcept {
@@ -159,7 +168,7 @@ bool interest_table::replace(user& self, const position& old, char* next) {
   return true;
 }
 
-char* interest_table::split(const position& full, unsigned worker) {
+void interest_table::split(const position& full, unsigned worker) {
   constexpr std::size_t count = std::tuple_size_v<branch>;
   const auto for_each_entry = [&](const auto& visit) {
     for (std::string_view rest = entries_of(full.bucket); !rest.empty();) {
@@ -171,16 +180,17 @@ char* interest_table::split(const position& full, unsigned worker) {
   };
   std::array<std::size_t, count> sizes{};
   for_each_entry([&](std::size_t child, std::string_view bytes) { sizes[child] += bytes.size(); });
-  auto* const children = new branch();
+  user& self = users_[worker];
+  branch& children = self.branches.next();
   std::array<bucket_writer, count> writers;
   for (std::size_t child = 0; child < count; ++child) {
     writers[child] = bucket_writer(sizes[child], worker);
-    (*children)[child] = writers[child].bucket;
+    children[child] = writers[child].bucket;
   }
   for_each_entry([&](std::size_t child, std::string_view bytes) {
     writers[child].put(bytes.data(), bytes.size());
   });
-  return reinterpret_cast<char*>(children) + 1;
+  if (replace(self, full, reinterpret_cast<char*>(&children) + 1)) self.branches.take();
 }
 
 std::span<const interest_holder> interest_table::find(unsigned worker,
@@ -197,7 +207,7 @@ int interest_table::set(const interest_key& key, const interest_holder& holder, 
     const bool was_wanted = std::ranges::any_of(old.holders, is_changed);
     if (!was_wanted && !is_wanted) return 0;
     if (old.entries_before >= bucket_entries_max && found.unused_bits > 0) {
-      replace(self, found, split(found, holder.worker));
+      split(found, holder.worker);
       continue;
     }
     const int change = int{is_wanted} - int{was_wanted};

@@ -39,7 +39,7 @@ struct interest_key {
 /// replaces with one compare-and-swap. Each worker protects the bucket that it reads with a hazard
 /// pointer (Michael, 2004), so a stalled worker pins one bucket and delays no other worker.
 /// A bucket returns to the worker that allocated it, because freeing it elsewhere would take the
-/// lock of that worker's allocator. Branches stay until the table is destroyed, and take 1 to 11
+/// lock of that worker's allocator. Branches stay until the table is destroyed, and take 1 to 14
 /// bytes for each subject at the peak.
 ///
 /// All atomic accesses are sequentially consistent. A result stays valid until the next call with
@@ -80,18 +80,33 @@ class interest_table {
     char* bucket = nullptr;
     unsigned unused_bits = 64;  ///< of the hash
   };
+  /// Allocates branches in slabs. A single branch between the blocks of subscriptions would keep
+  /// its page from returning to the kernel when they end.
+  class branch_pool {
+   public:
+    /// returns: the branch that the next split fills. It is reused unless take() follows.
+    [[nodiscard]] branch& next();
+    void take() noexcept { unused_ = unused_.subspan(1); }
+
+   private:
+    std::vector<std::vector<branch>> slabs_;
+    std::span<branch> unused_;
+    std::size_t capacity_ = 0;  ///< of all slabs
+  };
   struct alignas(cache_line_bytes) user {
     std::atomic<const char*> hazard{nullptr};
     std::atomic<char*> returned{nullptr};  ///< a stack that only its owner empties
     std::vector<char*> retired;
+    branch_pool branches;
   };
 
   [[nodiscard]] static branch* as_branch(char* node) noexcept;
+  /// Frees a bucket, or all buckets below a branch.
   static void destroy(char* node) noexcept;
   static void free_list(char* first) noexcept;
   void return_to_owner(const user& self, char* bucket) noexcept;
-  /// returns: a branch with the entries of the bucket.
-  [[nodiscard]] static char* split(const position&, unsigned worker);
+  /// Replaces a bucket with a branch that has its entries, unless another worker is first.
+  void split(const position&, unsigned worker);
   /// Finds the bucket of a hash, and protects it.
   [[nodiscard]] position locate(user&, std::uint64_t hash) noexcept;
   /// returns: false, after destroying `next`, if another worker has replaced the bucket first.
