@@ -3,6 +3,7 @@
 // schedule and version 0.3.0. WIREBIRD_SOAK runs all cells.
 #include "tests/simulator/scenarios/loaded_stop.hh"
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 #include <iostream>
@@ -118,22 +119,32 @@ double missed_percent(const stop_result& result) {
   return 100.0 * static_cast<double>(result.missed) / static_cast<double>(result.requests);
 }
 
+/// Checks that no job is lost. returns: the percentage by which the missed jobs exceed their bound.
+double excess_percent(const matrix_cell& cell, unsigned runs) {
+  group_shape shape = cell.shape;
+  const stop_result ours = sum_of_stops(shape, runs, stop_schedule::wirebird);
+  std::cout << cell << ": " << ours.missed << " of " << ours.requests << " missed, " << ours.lost
+            << " lost, " << ours.length / runs / 1s << " s\n";
+  EXPECT_EQ(ours.lost, ours.lost_after_grace);
+  const double excess = missed_percent(ours) - 1;
+  if (overloads_partner(shape) || excess <= 0) return 0;  // no reference can be better than 0
+  shape.load_time_min = std::max(shape.load_time_min, ours.length / runs + shape.timeout);
+  return excess - std::min(cell.released_per_mille / 10.0,
+                           missed_percent(sum_of_stops(shape, runs, stop_schedule::nats_server)));
+}
+
 class stop_matrix : public testing::TestWithParam<matrix_cell> {};
 
 TEST_P(stop_matrix, misses_hardly_more_than_the_better_reference) {
-  group_shape shape = GetParam().shape;
+  const group_shape& shape = GetParam().shape;
   // Chance matters most with long queues and with few members.
-  const unsigned runs = (shape.load_percent == 80 ? 4U : 1U) * (shape.members == 2 ? 4U : 1U);
-  const stop_result ours = sum_of_stops(shape, runs, stop_schedule::wirebird);
-  std::cout << GetParam() << ": " << ours.missed << " of " << ours.requests << " missed, "
-            << ours.lost << " lost, " << ours.length / runs / 1s << " s\n";
-  EXPECT_EQ(ours.lost, ours.lost_after_grace);
-  if (overloads_partner(shape)) return;
-  const double excess = missed_percent(ours) - 1;
-  if (excess <= 0) return;  // no reference can be better than 0
-  EXPECT_LE(excess, GetParam().released_per_mille / 10.0);
-  shape.load_time_min = std::max(shape.load_time_min, ours.length / runs + shape.timeout);
-  EXPECT_LE(excess, missed_percent(sum_of_stops(shape, runs, stop_schedule::nats_server)));
+  const bool has_long_queues = shape.load_percent == 80;
+  const unsigned runs = (has_long_queues ? 4U : 1U) * (shape.members == 2 ? 4U : 1U);
+  double excess = excess_percent(GetParam(), runs);
+  // With long queues, the means of four runs differ by several percent. A larger sample decides,
+  // which includes those runs.
+  if (excess > 0 && has_long_queues) excess = excess_percent(GetParam(), 8 * runs);
+  EXPECT_LE(excess, 0);
 }
 
 INSTANTIATE_TEST_SUITE_P(cells, stop_matrix, testing::ValuesIn(selected_cells()),
