@@ -1,7 +1,7 @@
 #pragma once
 
-#include "dataplane/worker/arena_sweeper.hh"
 #include "dataplane/worker/idle.hh"
+#include "dataplane/worker/memory_sweeper.hh"
 #include "dataplane/worker/orders.hh"
 #include "dataplane/worker/resource_usage.hh"
 #include "dataplane/worker/worker.hh"
@@ -43,7 +43,7 @@ class worker_thread {
   worker_thread(const worker_thread&) = delete;
   worker_thread& operator=(const worker_thread&) = delete;
 
-  /// Makes the worker return unused pages of its arenas to the kernel. Before start().
+  /// Makes the worker return unused pages of its arenas and its heap to the kernel. Before start().
   void return_unused_memory();
   /// The thread calls `prepare`, if there is one, before its first iteration.
   void start(std::function<void()> prepare = {});
@@ -95,7 +95,7 @@ class worker_thread {
 
   worker& self_;
   idle idle_;
-  arena_sweeper sweeper_;
+  memory_sweeper sweeper_;
   stream::job<worker_thread, &worker_thread::list_for_control> listing_{*this};
   std::uint64_t messages_taken_ = 0;  ///< count at the last check
   bool slept_at_port_ = false;        ///< before the present iteration

@@ -3,10 +3,11 @@
 
 idle    Sixteen workers have no client.
 burst   Eight readers fall behind and catch up, and a client with many subscriptions leaves. A quiet
-        client measures round trips while the memory returns.
+        client on each worker subscribes and makes round trips while the memory returns.
 large   One publisher sends messages of 8 KiB to a subscriber on another of four workers.
 """
 
+import itertools
 import re
 import time
 
@@ -17,7 +18,7 @@ from common.tables import Output
 from tests.harness import Server
 
 PARTS = ('idle', 'burst', 'large')
-READERS, BODY, BATCH = 8, 'x' * 100_000, 1000
+BURST_WORKERS, READERS, BODY, BATCH = 3, 8, 'x' * 100_000, 1000
 
 
 def add_options(parser: Parser) -> None:
@@ -58,8 +59,9 @@ def idle(options: Options, program: str) -> Figures:
 
 @processes.scope()
 def burst(options: Options, program: str) -> Figures:
-    server = start(program, 3, 'write_deadline: "10m"')
-    quiet, writer, crowded = server.client(), server.client(), server.client()
+    server = start(program, BURST_WORKERS, 'write_deadline: "10m"')
+    quiet = itertools.cycle([server.client() for _ in range(BURST_WORKERS)])
+    writer, crowded = server.client(), server.client()
     readers = [server.client().subscribe(f'feed.{i}') for i in range(READERS)]
     meter = usage.Meter(server)
     for first in range(0, options.subscriptions, BATCH):
@@ -76,7 +78,7 @@ def burst(options: Options, program: str) -> Figures:
     longest, end = 0.0, time.monotonic() + options.wait
     time.sleep(options.wait / 9)
     while (begin := time.monotonic()) < end:
-        quiet.flush()
+        next(quiet).command(f'SUB inbox.{begin} 1\r\nUNSUB 1\r\n')  # This uses the heap.
         longest = max(longest, time.monotonic() - begin)
         time.sleep(0.002)
     return {Metric('memory of a burst', 'MiB'): peak / usage.MIB,

@@ -6,6 +6,13 @@ base_test = executable('base_test',
   dependencies: [base_dep, gtest_dep, threads_dep],
   override_options: in_test_groups)
 test('base_test', base_test, protocol: 'gtest')
+# A sanitizer replaces the allocator that this test examines, and MALLOC_PERTURB_ fills free pages.
+if get_option('b_sanitize') == 'none'
+  heap_sweeper_test = executable('heap_sweeper_test', 'heap_sweeper_test.cc',
+    cpp_args: test_args, dependencies: [base_dep, gtest_dep, threads_dep])
+  test('heap_sweeper_test', heap_sweeper_test, protocol: 'gtest',
+    env: {'MALLOC_PERTURB_': '0'})
+endif
 # The main() of all GoogleTest programs refuses these filters.
 foreach name, filter : {'unknown_pattern': 'arena.*:no_such.*', 'empty_selection': '*-*'}
   test('gtest_filter_' + name, find_program('env'), should_fail: true,

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """The memory of a burst returns to the system. This needs a build without sanitizers."""
 
+import os
 import pathlib
 import re
 
@@ -9,7 +10,7 @@ from tests.harness import WIREBIRD, Server, expect, main, wait_for
 MIB = 1 << 20
 SUBJECTS = 200_000
 MESSAGES, BODY = 500, 'x' * 100_000
-TRIMMED = 'Returned unused heap'
+SWEEP = 'Returning unused heap'
 
 
 def resident(server):
@@ -33,20 +34,27 @@ def burst(server):
     return growth
 
 
-def test_memory_returns_unless_it_is_prefaulted():
-    keeping, returning = (
-        Server(WIREBIRD, '-D', workers=1, config=f'write_deadline: "10m"\ndataplane {{ {more} }}')
-        for more in ('prefault: 1MB', 'idle: sleep'))
-    burst(keeping)
-    kept, before = resident(keeping), resident(returning)
+def start(setting, workers=1):
+    return Server(WIREBIRD, '-D', workers=workers,
+                  config=f'write_deadline: "10m"\ndataplane {{ cores: any, {setting} }}')
+
+
+def test_memory_returns_unless_it_is_prefaulted_or_the_workers_spin():
+    keeping = [start('prefault: 1MB'), start('idle: spin')]
+    # Several workers share a table of subjects, whose branches stay.
+    returning = start('idle: sleep', workers=2)
+    peaks = [(resident(each), burst(each)) for each in keeping]
+    before = resident(returning)
     growth = burst(returning)
     assert growth > 70 * MIB, growth
-    wait_for('the trim, which is due after 30 s', lambda: returning.has_logged(TRIMMED), 120, 0.2)
-    wait_for('the memory to return', lambda: resident(returning) < before + growth / 4)
-    assert not keeping.has_logged(TRIMMED)
-    assert resident(keeping) > kept - 10 * MIB
+    wait_for('the sweep, which is due after 30 s', lambda: returning.has_logged(SWEEP), 120, 0.2)
+    wait_for('the memory to return', lambda: resident(returning) < before + growth / 6, 60, 0.2)
+    for each, (at_first, its_growth) in zip(keeping, peaks):
+        assert not each.has_logged(SWEEP)
+        assert resident(each) > at_first + its_growth / 3
     burst(returning)
 
 
 if __name__ == '__main__':
+    os.environ.pop('MALLOC_PERTURB_', None)  # With Meson's setting, free() writes to each page.
     main(globals())

@@ -1,7 +1,7 @@
 test('worker', executable('worker_test', 'capture_test.cc', 'drain_test.cc',
   'gap_forecast_test.cc', 'idle_test.cc', 'iteration_test.cc', 'several_workers_test.cc',
   'worker_thread_test.cc', 'worker_loads_test.cc', 'interest_threads_test.cc',
-  'flow_limits_test.cc', 'capture_filter_test.cc', 'arena_sweeper_test.cc',
+  'flow_limits_test.cc', 'capture_filter_test.cc', 'memory_sweeper_test.cc',
   cpp_args: test_args, dependencies: [worker_dep, gtest_dep],
   override_options: in_test_groups), suite: 'tsan',
   timeout: 120)

@@ -12,8 +12,6 @@
 #include <cstring>
 #include <latch>
 
-#include <malloc.h>
-
 namespace wirebird::agent {
 
 namespace {
@@ -40,16 +38,6 @@ worker::idle_policy policy_of(config::idle_strategy asked) {
   if (asked == config::idle_strategy::spin) return worker::idle_policy::spin;
   return asked == config::idle_strategy::sleep ? worker::idle_policy::sleep
                                                : worker::idle_policy::adaptive;
-}
-
-/// The messages and new clients of one worker since its start.
-std::uint64_t events_of(const broker::counters& of) {
-  std::uint64_t sum = 0;
-  for (const counter* const each :
-       {&of.connections, &of.in_msgs, &of.out_msgs, &of.route_in_msgs, &of.route_out_msgs,
-        &of.leaf_in_msgs, &of.leaf_out_msgs, &of.gateway_in_msgs, &of.gateway_out_msgs})
-    sum += each->value();
-  return sum;
 }
 
 }  // namespace
@@ -85,9 +73,9 @@ std::vector<worker::worker*> worker_pool::all() const {
 
 void worker_pool::start(std::size_t prefault_bytes, const memory_budget& budget) {
   if (prefault_bytes == 0) {
-    if (idle_ != worker::idle_policy::spin) trims_.emplace();
+    if (idle_ != worker::idle_policy::spin) heap_rule_.emplace();
     for (const auto& each : workers_) {
-      if (trims_) each->thread.return_unused_memory();
+      if (heap_rule_) each->thread.return_unused_memory();
       each->thread.start();
     }
     return;
@@ -133,21 +121,20 @@ void worker_pool::send(const worker::order& order) {
 void worker_pool::serve() {
   send_backlog();
   confirmations_.advance();
-  if (trims_) trim_heap();
 }
 
-void worker_pool::trim_heap() {
+bool worker_pool::return_unused_heap() {
+  if (!heap_rule_) return false;
   const instant now = worker::read_clock();
-  if (now >= trims_->next_sample()) {
-    std::uint64_t events = 0;
-    for (const auto& each : workers_) events += events_of(each->self.broker.counts());
-    if (trims_->on_sample(take_heap_peak(), events, now)) {
-      malloc_trim(0);
-      const auto spent = (worker::read_clock() - now) / std::chrono::milliseconds(1);
-      log_.debug("Returned unused heap to the system in " + std::to_string(spent) + " ms");
-    }
+  const bool begins =
+      now >= heap_rule_->next_sample() && heap_rule_->on_sample(take_heap_peak(), now);
+  if (begins) {
+    log_.debug("Returning unused heap to the system");
+    heap_sweeper::request(heap_rule_->largest_bytes());
   }
-  loop_.wake_at(trims_->next_sample());
+  loop_.wake_at(own_heap_.sweep_some() ? heap_rule_->next_sample()
+                                       : now + heap_sweeper::step_interval);
+  return begins;
 }
 
 void worker_pool::send_backlog() {

@@ -8,7 +8,8 @@
 #include "control/server/placement/placement.hh"
 #include "control/server/workers/client_ids.hh"
 #include "control/server/workers/event_log.hh"
-#include "control/server/workers/heap_trim_rule.hh"
+#include "control/server/workers/heap_sweep_rule.hh"
+#include "dataplane/base/heap_sweeper.hh"
 #include "dataplane/worker/worker.hh"
 #include "dataplane/worker/worker_thread.hh"
 
@@ -45,6 +46,9 @@ class worker_pool {
   void when_confirmed(event_loop::task done) { confirmations_.then(std::move(done)); }
   /// Runs the tasks that are due. Call it in each turn.
   void serve();
+  /// Sweeps the heap of the main thread, and makes the workers sweep theirs. Call it in each turn.
+  /// returns: true when a sweep begins, for which other threads may need a wake-up.
+  [[nodiscard]] bool return_unused_heap();
   /// No such task is left.
   [[nodiscard]] bool is_confirmed() const noexcept { return confirmations_.empty(); }
   /// Only for the start of the server.
@@ -91,7 +95,6 @@ class worker_pool {
   };
 
   void send_backlog();
-  void trim_heap();
   void write_left_out(instant now);
 
   event_loop& loop_;
@@ -101,7 +104,8 @@ class worker_pool {
   event_feed& feed_;
   client_ids ids_;
   worker::idle_policy idle_{};
-  std::optional<heap_trim_rule> trims_;  ///< absent: the heap keeps its pages
+  std::optional<heap_sweep_rule> heap_rule_;  ///< absent: the heap keeps its pages
+  heap_sweeper own_heap_;
   std::unique_ptr<crossing::mesh> mesh_;
   std::vector<std::unique_ptr<member>> workers_;
 };

@@ -1,4 +1,4 @@
-#include "dataplane/worker/arena_sweeper.hh"
+#include "dataplane/worker/memory_sweeper.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -59,7 +59,7 @@ class swept_arena : public ::testing::Test {
   }
 
   arena memory_{pages * page};
-  arena_sweeper sweeper_;
+  memory_sweeper sweeper_;
   instant now_{std::chrono::hours(1)};
 };
 
@@ -107,7 +107,7 @@ TEST_F(swept_arena, takes_small_steps_and_then_wakes_no_worker) {
   for (std::size_t before = pages; before > 0; before = resident()) {
     ASSERT_LT(now_, instant(std::chrono::hours(2)));
     now_ =
-        sweeper_.deadline() == never ? now_ + arena_sweeper::sweep_interval : sweeper_.deadline();
+        sweeper_.deadline() == never ? now_ + memory_sweeper::sweep_interval : sweeper_.deadline();
     sweeper_.step(now_);
     ASSERT_LE(before - resident(), 2U);
   }
@@ -118,12 +118,13 @@ TEST_F(swept_arena, takes_small_steps_and_then_wakes_no_worker) {
 
 TEST_F(swept_arena, sweeps_each_arena) {
   arena other(page);
-  sweeper_ = {};
-  EXPECT_FALSE(sweeper_.is_due(now_));
-  sweeper_.add(other);
-  sweeper_.add(memory_);
+  memory_sweeper both;
+  EXPECT_FALSE(both.is_due(now_));
+  both.add(other);
+  both.add(memory_);
   fill(pages);
-  run_for(seconds(36));
+  for (const instant end = now_ + seconds(36); now_ < end; now_ += memory_sweeper::step_interval)
+    if (both.is_due(now_)) both.step(now_);
   EXPECT_EQ(resident(), 0U);
 }
 
