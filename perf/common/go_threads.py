@@ -19,7 +19,6 @@ Item = TypeVar('Item')
 VARIABLE = 'GOMAXPROCS'
 TWO_THREADS = f'{NATS_SERVER}, 2 threads'
 PEERS = {NATS_SERVER: 1, TWO_THREADS: 2}
-CAPTION = 'at the better of one and two Go threads'
 
 
 def with_second_peer(columns: Mapping[str, Item]) -> dict[str, Item]:

@@ -22,7 +22,7 @@ import textwrap
 import time
 import traceback
 
-from common import cli, go_threads, machine, processes
+from common import cli, machine, processes
 from common.options import NATS_SERVER, ROOT, Options, Parser
 from common.plots import Picture, Plot
 from common.processes import Failure
@@ -91,7 +91,7 @@ def join(tables: list[tuple[str, Table]]) -> Table:
 def caption(options: Options, commands: list[str], round_trips: list[float]) -> str:
     versions = f'Wirebird {machine.version_of(options.path_of("binary"))}'
     if any(cli.parser_of(each.split()[0]).get_default('nats_server') for each in commands):
-        versions += f', {NATS_SERVER} {machine.version_of(options.peer())} {go_threads.CAPTION}'
+        versions += f', {NATS_SERVER} {machine.version_of(options.peer())}'
     command = f'`perf/run {commands[0]}`: ' if len(commands) == 1 else ''
     times = ' to '.join(dict.fromkeys(f'{each:.2f}' for each in sorted(round_trips)))
     warning = ' This was a brief run, whose figures mean nothing.' if options.brief else ''
