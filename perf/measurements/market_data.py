@@ -106,7 +106,7 @@ def crowds(options: Options, program: str) -> Figures:
         title = f'{readers:,} readers with the interval'
         figures |= {Metric(f'{title}: CPU time', 'ms'): cost.cpu_ms,
                     Metric(f'{title}: memory', 'MiB'): cost.mebibytes,
-                    Metric(f'{title}: messages per second for each'): cost.deliveries}
+                    Metric(f'{title}: deliveries to each for a second of ticks'): cost.deliveries}
     return figures | {
         Metric(f'CPU time with the interval, relative to every tick, for {few:,} readers', limit=1):
         rounds.ratio(small.cpu_ms, everything.cpu_ms),
