@@ -20,6 +20,7 @@ server_description description_of(const server_info& info) {
 std::string server_object(const server_description& server, std::string_view time,
                           std::uint64_t sequence) {
   constexpr int jetstream_flag = 1;
+  constexpr int account_nrg_flag = 4;
   json_object_writer out;
   out.add("name", server.name);
   out.add("host", server.host);
@@ -30,7 +31,8 @@ std::string server_object(const server_description& server, std::string_view tim
   add_labels(out, server.tags, server.metadata);
   out.add("seq", sequence);
   out.add("jetstream", server.has_jetstream);
-  out.add("flags", server.has_jetstream ? jetstream_flag : 0);
+  out.add("flags", (server.has_jetstream ? jetstream_flag : 0) |
+                       (server.supports_cluster_traffic ? account_nrg_flag : 0));
   out.add("time", time);
   return std::move(out).finish();
 }

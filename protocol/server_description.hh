@@ -22,6 +22,7 @@ struct server_description {
   std::vector<std::string> tags;
   std::vector<std::string> metadata;  ///< keys and values in turns
   bool has_jetstream = false;
+  bool supports_cluster_traffic = false;  ///< the capability flag AccountNRG
 };
 
 [[nodiscard]] server_description description_of(const server_info&);

@@ -62,6 +62,8 @@ struct engine_gate {
   std::atomic<bool> has_stored_streams{false};
   /// The server is in lame duck mode (leaving_statsz.hh). The main thread writes it.
   std::atomic<bool> is_leaving{false};
+  /// An account has had `cluster_traffic: owner` (server_table.hh). The main thread writes it.
+  std::atomic<bool> has_used_cluster_traffic{false};
   /// How often the engine has applied a change. The main thread writes it.
   std::atomic<std::uint32_t> reloads{0};
   /// Links on which the engine's first interest has arrived. The workers write it.

@@ -89,6 +89,9 @@ std::optional<std::string> server_table::edited(std::string_view event, instant 
   if (is_own && expects_one_too_many_ && first_without_storage_)
     sender.name += "-surplus";  // the shared entry cannot represent two servers
   sender.has_jetstream = !first_without_storage_ && !expects_one_too_many_;
+  if (is_own && gate_.has_used_cluster_traffic)
+    supports_cluster_traffic_ = !supports_cluster_traffic_;
+  sender.supports_cluster_traffic = supports_cluster_traffic_;
   protocol::json_object_writer replacement;
   replacement.add_json("server", protocol::server_object(sender, time, sequence));
   return std::move(replacement).finish();

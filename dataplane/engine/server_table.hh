@@ -23,6 +23,12 @@ namespace wirebird::engine {
 /// prevents any reduction, until the first server without storage appears. From then on the entry
 /// represents that server, and both counts are exact. In a new cluster, the entry also fills the
 /// place of an expected server that does not exist (protocol::one_too_many_key).
+///
+/// A Raft group that is starting misses a change of its account's `cluster_traffic`, and would stay
+/// cut off from its peers. The engine does not report when a group has started, but it checks all
+/// groups again whenever a server's capability flag AccountNRG changes. Once an account has used
+/// the claim, every event of this node therefore toggles that flag in the route's entry, until
+/// Wirebird restarts. The route's entry is a member of no group.
 class server_table {
  public:
   explicit server_table(const engine_gate&);
@@ -50,6 +56,7 @@ class server_table {
   std::string engine_id_;
   std::optional<std::string> first_without_storage_;  ///< a server name
   bool expects_one_too_many_ = false;
+  bool supports_cluster_traffic_ = false;  ///< in the route's entry
 };
 
 }  // namespace wirebird::engine

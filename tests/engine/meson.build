@@ -21,5 +21,7 @@ foreach name : engine_scripts
   test('engine_' + name, find_program('python3'), args: files(name + '_test.py'),
     env: engine_environment, depends: engine_programs, suite: ['system', 'engine'], timeout: 300)
 endforeach
-test('leaving_statsz', executable('leaving_statsz_test', 'leaving_statsz_test.cc',
-  cpp_args: test_args, dependencies: [engine_dep, gtest_dep, gmock_dep]), suite: 'unit')
+foreach name : ['leaving_statsz', 'server_table']
+  test(name, executable(name + '_test', name + '_test.cc',
+    cpp_args: test_args, dependencies: [engine_dep, gtest_dep, gmock_dep]), suite: 'unit')
+endforeach

@@ -46,9 +46,12 @@ class Site:
         for each in accounts:
             self.streams_directory(each).mkdir(parents=True, exist_ok=True)
 
-    def replica(self):
+    def replicas(self):
         accounts = self.node.json_of('/jsz?streams=1').get('account_details', [])
-        return next((one for each in accounts for one in each.get('stream_detail', [])), None)
+        return [one for each in accounts for one in each.get('stream_detail', [])]
+
+    def replica(self):
+        return next(iter(self.replicas()), None)
 
     def wait_for_messages(self, count):
         wait_for(f'{count} messages in a replica', lambda: (
@@ -255,6 +258,34 @@ def test_a_rolling_upgrade_switches_to_the_owners_traffic_at_its_end():
                 each.wait_for_messages(number)
         for each in sites:
             expect(each.replica()['cluster']['traffic_account'], account.public)
+
+
+def wait_for_traffic_in(account, sites, streams):
+    wait_for(f'all replicas to use the account {account.public}', lambda: [
+        one.get('cluster', {}).get('traffic_account') for each in sites
+        for one in each.replicas()] == [account.public] * streams * len(sites), 60)
+
+
+def test_replicas_that_start_during_a_change_of_cluster_traffic_follow_it():
+    """nats-server overlooks a Raft group that is starting, which then stays cut off."""
+    with Operator() as op:
+        account = op.account(limits=storage(1), cluster_traffic='owner')
+        sites = cluster_of(op, 3, preload=[account])
+        wait_for_leader([each.start() for each in sites])
+        admin, client = op.administrator(sites[0].node, 3), account.log_in(sites[0].node)
+        names = [f'S{number}' for number in range(30)]
+        insist(client, 'STREAM.CREATE.S0', name='S0', num_replicas=3)
+        wait_for_traffic_in(account, sites, 1)
+        token = account.issue(limits=storage(1))
+        for name in names[1:]:
+            client.publish('$JS.API.STREAM.CREATE.' + name,
+                           json.dumps({'name': name, 'num_replicas': 3}), 'unused')
+        wait_for('a second replica', lambda: len(sites[0].replicas()) > 1)
+        admin.send_request(f'$SYS.REQ.ACCOUNT.{account.public}.CLAIMS.UPDATE', token)
+        for name in names:
+            insist(client, 'STREAM.CREATE.' + name, name=name, num_replicas=3)
+        wait_for_traffic_in(op.system, sites, len(names))
+        expect([store_when_heard(client, name) for name in names], [1] * len(names))
 
 
 if __name__ == '__main__':

@@ -148,6 +148,7 @@ void engine_plan::update_copy(const std::string& key, const jetstream_claims& cl
   const extra_tiers opening = opening_tiers(claims, place);
   account_setup& account = setup_.accounts[key];
   if (copied.claims == claims && copied.opening == opening && copied.extra == account.extra) return;
+  if (claims.owns_cluster_traffic) has_used_cluster_traffic_ = true;
   // Once the account is open, a tier that a new token removes is gone, as in nats-server.
   extra_tiers extra = copied.opening.is_opening && opening.is_opening ? copied.extra : opening;
   extra.present &= opening.present;

@@ -30,6 +30,8 @@ class engine_plan {
   void on_engine_gone();
   /// One of these two events has made setup() outdated.
   [[nodiscard]] bool needs_update() const noexcept { return needs_update_; }
+  /// The copy of an account's token has or had the claim `cluster_traffic: owner`.
+  [[nodiscard]] bool has_used_cluster_traffic() const noexcept { return has_used_cluster_traffic_; }
 
   config::engine_inputs inputs;
   std::string server_id;
@@ -56,6 +58,7 @@ class engine_plan {
   std::map<std::string, copied_account> copied_;
   bool needs_update_ = false;
   bool is_first_step_ = false;
+  bool has_used_cluster_traffic_ = false;
 };
 
 }  // namespace wirebird::agent

@@ -185,6 +185,7 @@ bool storage_engine::serve(const link_test& has_link) {
     log_.info("The storage engine is ready");
   }
   status_.is_disk_full = gate_.is_full;
+  gate_.has_used_cluster_traffic = plan_.has_used_cluster_traffic();
   loop_.wake_at(next_keeper_at_);
   if (changes_.awaits_links()) loop_.wake_in(link_check_interval);
   if (arguments_.is_clustered || is_unsent_ || gate_.is_starting)
