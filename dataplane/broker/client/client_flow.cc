@@ -1,6 +1,5 @@
 // The rate limit and the slow-consumer policy of a client, which follow from its user and account.
 #include "dataplane/broker/client/client_session.hh"
-#include "dataplane/broker/flow/overflow_policy.hh"
 
 namespace wirebird::broker {
 
@@ -15,8 +14,7 @@ void client_session::apply_flow_rules(instant now) {
   if (flow_.rules.no_fast_producer_stall)
     usual = {.policy = protocol::slow_consumer_policy::drop_newest, .has_write_deadline = true};
   const auto rule = of_user.slow_consumer.value_or(of_account.slow_consumer.value_or(usual));
-  if (has_policy() || rule.policy != policy())
-    overflow().set_policy(rule, with_.interest.hash(), now);
+  if (has_policy() || rule.policy != policy()) set_policy(rule, with_.interest.hash(), now);
   const bool is_limited = of_user.rate.is_set() || of_account.rate.is_set();
   if (is_limited && limiter_ == nullptr) limiter_ = std::make_unique<rate_limiter>(*this, traffic_);
   if (limiter_ != nullptr) limiter_->set_limits(of_user.rate, of_account.rate, now);

@@ -3,7 +3,7 @@
 #include "dataplane/broker/client/client_trace.hh"
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/client/websocket_client.hh"
-#include "dataplane/broker/flow/overflow_policy.hh"
+#include "dataplane/broker/flow/policy/drop_policy.hh"
 #include "protocol/credentials/nkey.hh"
 #include "protocol/mqtt/subgroups.hh"
 #include "protocol/server_info.hh"
@@ -239,7 +239,7 @@ void client_session::on_ping(instant now) {
 void client_session::pong(instant now) {
   if (dialect_ != nullptr) return dialect_->on_workers_caught_up();
   if (has_policy()) [[unlikely]]
-    overflow().release_values(now);
+    dropping().release_values(now);
   reply(protocol::pong_line, now);
   if (has_ponged_ || !is_connected_) return tell_info(now);
   has_ponged_ = true;

@@ -3,7 +3,7 @@
 #include "dataplane/broker/bridge/account_bridge.hh"
 #include "dataplane/broker/client/deny_rules.hh"
 #include "dataplane/broker/client/stream_shadows.hh"
-#include "dataplane/broker/flow/overflow_policy.hh"
+#include "dataplane/broker/flow/policy/drop_policy.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/peers/worker_links.hh"
 #include "dataplane/broker/publish/hidden_events.hh"
@@ -76,7 +76,7 @@ void client_subscriptions::follow_imports(subscription& one, std::string_view su
 
 void client_subscriptions::remove(subscription& leaving) {
   if (leaving.owner->has_policy()) [[unlikely]]
-    leaving.owner->overflow().on_unsubscribed(leaving, with_.tasks.now());
+    leaving.owner->dropping().on_unsubscribed(leaving, with_.tasks.now());
   by_sid_.erase(hash_of(leaving.sid()), leaving);
   const std::string_view queue =
       leaving.group == nullptr ? std::string_view() : leaving.group->text();

@@ -3,7 +3,7 @@
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/client/reserved_replies.hh"
 #include "dataplane/broker/flow/output_trace.hh"
-#include "dataplane/broker/flow/overflow_policy.hh"
+#include "dataplane/broker/flow/policy/drop_policy.hh"
 #include "dataplane/broker/flow/traffic_counts.hh"
 #include "dataplane/broker/publish/copy_rules.hh"
 #include "dataplane/stream/websocket_link.hh"
@@ -146,7 +146,7 @@ class dialect_port final : public session_port {
     if (hook == delivery_hook::withhold) known->is_withheld = is_on;
     // Retained and withheld messages are newer than a waiting value, and do not wait.
     if (hook == delivery_hook::withhold && is_on && owner_.has_policy())
-      owner_.overflow().release_values_of(*known, owner_.flow_.tasks.now());
+      owner_.dropping().release_values_of(*known, owner_.flow_.tasks.now());
   }
   bool is_subscribed(std::string_view sid) const noexcept override { return find(sid) != nullptr; }
   bool may_receive(std::string_view sid, std::string_view subject) const override {

@@ -1,8 +1,8 @@
 #include "dataplane/broker/flow/flow_control.hh"
 
-#include "dataplane/broker/flow/interval_subjects.hh"
 #include "dataplane/broker/flow/memory/budgeted_replies.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
+#include "dataplane/broker/flow/policy/interval_subjects.hh"
 #include "dataplane/broker/flow/publisher.hh"
 
 #include <algorithm>

@@ -1,6 +1,5 @@
 #include "dataplane/broker/flow/overflow_policy.hh"
 
-#include "dataplane/broker/flow/interval_values.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/flow/publisher_names.hh"
 #include "dataplane/broker/flow/wait_ids.hh"
@@ -81,10 +80,8 @@ duration overflow_policy::alive_for(instant now) const noexcept {
 
 bool overflow_policy::is_over_limit() const noexcept {
   std::uint64_t limit = with_.rules.max_pending;
-  if (is_waited_for_ || held_ != nullptr) limit += owner_.flow_.under_way_max(has_paced_link_);
-  if (held_ == nullptr) return output().size() > limit && !owner_.is_engine();
-  // Only replies, which cannot be dropped, take it so far.
-  return output().size() + held_->reply_bytes() > limit + owner_.flow_.limits.max_payload;
+  if (is_waited_for_) limit += owner_.flow_.under_way_max(has_paced_link_);
+  return output().size() > limit && !owner_.is_engine();
 }
 
 unsigned overflow_policy::level() const noexcept {
@@ -197,7 +194,6 @@ void overflow_policy::owe_pace_to(const publisher_address& one) noexcept {
 }
 
 void overflow_policy::on_progress(instant now) {
-  if (held_ != nullptr) follow_policy(now);
   if (output().size() > owner_.marks_->backlog) {
     pace_.on_progress(output().begin_position(), now);
   } else {
@@ -217,8 +213,6 @@ void overflow_policy::on_progress(instant now) {
 }
 
 void overflow_policy::stop() {
-  end_interval();
-  held_.reset();
   release_publishers();
   stall_.stop();
 }

@@ -1,7 +1,7 @@
 #include "dataplane/broker/flow/publisher.hh"
 
 #include "dataplane/broker/flow/output_trace.hh"
-#include "dataplane/broker/flow/overflow_policy.hh"
+#include "dataplane/broker/flow/policy/drop_policy.hh"
 #include "dataplane/broker/flow/wait_ids.hh"
 #include "dataplane/broker/limits.hh"
 #include "protocol/writer.hh"
@@ -76,7 +76,7 @@ void publisher::reply(std::string_view bytes, instant now) {
     trace_reply(*this, bytes);
   if (flow_.memory_use.output_is_full()) [[unlikely]]
     flow_.replies_lack_room = true;
-  if (has_policy() && pending_replies_ == nullptr && overflow().hold_reply(bytes, now)) [[unlikely]]
+  if (has_policy() && pending_replies_ == nullptr && dropping().hold_reply(bytes, now)) [[unlikely]]
     return;
   if (pending_replies_ == nullptr && output().append_copy(as_bytes(bytes))) {
     on_output(now);
@@ -274,7 +274,7 @@ void publisher::close_with(std::string_view line, std::string_view log_text, clo
                            instant now) {
   if (!is_open()) return;
   flow_.events.on_client_error(identity(), log_text);
-  if (has_policy()) overflow().release_values(now);  // a library reads nothing behind an error
+  if (has_policy()) dropping().release_values(now);  // a library reads nothing behind an error
   if (!line.empty() && !terms_.is_mqtt) reply(line, now);
   close(reason, now);
 }

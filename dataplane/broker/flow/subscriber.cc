@@ -1,6 +1,7 @@
 #include "dataplane/broker/flow/subscriber.hh"
 
 #include "dataplane/broker/flow/overflow_policy.hh"
+#include "dataplane/broker/flow/policy/drop_policy.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/limits.hh"
 
@@ -71,8 +72,9 @@ void subscriber::on_output(instant now) {
 }
 
 void subscriber::check_pending(instant now) {
-  if (overflow_ != nullptr ? overflow_->is_over_limit()
-                           : output_->size() > flow_.rules.max_pending && !is_engine())
+  if (has_policy()           ? dropping_->is_over_limit()
+      : overflow_ != nullptr ? overflow_->is_over_limit()
+                             : output_->size() > flow_.rules.max_pending && !is_engine())
     close_as_slow(flow_.counts.slow_consumers, close_reason::slow_consumer_pending_bytes, now);
 }
 
@@ -80,7 +82,7 @@ void subscriber::charge_output() noexcept {
   memory_budget& budget = flow_.memory_use;
   release_output_charge();
   if (output_->empty() || !budget.is_divided()) return;
-  charged_bytes_ = output_->pinned_bytes() + (has_policy() ? overflow_->held().shared_bytes() : 0);
+  charged_bytes_ = output_->pinned_bytes() + (has_policy() ? dropping_->held().shared_bytes() : 0);
   charged_to_ = terms_.account;
   budget.on_output(charged_to_, 0, charged_bytes_);
   if (terms_.account == nullptr) return;
@@ -101,6 +103,8 @@ void subscriber::release_output_charge() noexcept {
 void subscriber::on_progress(instant now) {
   progress_at_ = now;
   if (charged_bytes_ != 0) charge_output();
+  if (has_policy()) [[unlikely]]
+    dropping_->follow_policy(now);
   if (overflow_ != nullptr) [[unlikely]]
     overflow_->on_progress(now);
   if (output_->empty()) list_hook<waiting_tag>::unlink();
@@ -134,7 +138,7 @@ void subscriber::flush(instant now) {
   if (!is_open() || output_->empty()) return;
   if (flow_.memory_use.is_divided()) charge_output();
   if (has_policy()) [[unlikely]]
-    overflow_->on_flushed(now);
+    dropping_->on_flushed(now);
   if (output_->size() > marks_->backlog) [[unlikely]]
     overflow().on_backlog(now);
   flow_.eviction.add(*this);
@@ -161,20 +165,45 @@ overflow_policy& subscriber::overflow() {
 }
 
 protocol::slow_consumer_policy subscriber::policy() const noexcept {
-  return has_policy() ? overflow_->held().rule().policy
+  return has_policy() ? dropping_->held().rule().policy
                       : protocol::slow_consumer_policy::disconnect;
 }
 
-policy_totals subscriber::totals_of_policy() const noexcept {
-  return overflow_ == nullptr ? policy_totals{} : overflow_->totals();
+void subscriber::set_policy(const auth::slow_consumer_rule& rule, const subject_hash& hash,
+                            instant now) {
+  close_outlet();
+  if (rule.policy == protocol::slow_consumer_policy::disconnect) {
+    empty_policy(flow_.rules.max_pending / 2, now);
+    dropping_.reset();
+    charge_output();
+    progress_at_ = now;
+    flow_.flushes.add(*this);  // which starts the write deadline
+    return;
+  }
+  connection_->set_unsent_max(static_cast<std::uint32_t>(rule.max_unsent));
+  if (counts_ == nullptr) counts_ = std::make_unique<policy_counts>();
+  if (!has_policy()) dropping_ = std::make_unique<drop_policy>(*this, counts_->totals, hash);
+  dropping_->set_rule(rule, now);
+  if (overflow_ != nullptr) overflow_->release_publishers();
+}
+
+void subscriber::empty_policy(std::uint64_t bytes_max, instant now) {
+  connection_->set_unsent_max(0);  // nothing can be dropped from now on
+  dropping_->write_all_held(bytes_max, now);
+}
+
+void subscriber::count_dropped(const drop_totals& more, instant now) {
+  counts_->dropped.messages += more.messages;
+  counts_->dropped.bytes += more.bytes;
+  flow_.batch.guard.call(this)->on_dropped(now);
 }
 
 bool subscriber::reports_loss() const noexcept {
-  return has_policy() && overflow_->held().rule().report_loss;
+  return has_policy() && dropping_->held().rule().report_loss;
 }
 
 std::size_t subscriber::pending_bytes() const noexcept {
-  return output_->size() + (has_policy() ? overflow_->waiting_bytes() : 0);
+  return output_->size() + (has_policy() ? dropping_->waiting_bytes() : 0);
 }
 
 unsigned subscriber::wait_level() const noexcept {
@@ -200,7 +229,7 @@ void subscriber::report_stall(const publisher_stall& stall, instant /*now*/) {
 }
 
 std::uint64_t subscriber::shown_rate() const noexcept {
-  if (is_open() && would_lag(0) && (!has_policy() || overflow_->must_hold())) return 0;
+  if (is_open() && would_lag(0) && (!has_policy() || dropping_->must_hold())) return 0;
   // If the publisher sends more than any subscriber can take, a backlog does not show a slow
   // subscriber: the rate known from before counts until it lags.
   const std::uint64_t known = overflow_ != nullptr ? overflow_->known_rate() : 0;
@@ -237,8 +266,8 @@ duration subscriber::silence_max() const noexcept {
 void subscriber::on_write_watch(instant now) {
   const bool was_stalled = flow_.stalls.was_stalled_at(write_watch_.deadline());
   if (has_policy()) {
-    overflow_->follow_policy(now);
-    if (!overflow_->held().rule().has_write_deadline) return;
+    dropping_->follow_policy(now);
+    if (!dropping_->held().rule().has_write_deadline) return;
   }
   if (is_engine()) return;  // only unanswered PINGs end its link
   // Nothing waits: the next flush that leaves something arms the timer again.
@@ -258,7 +287,7 @@ void subscriber::on_write_watch(instant now) {
 void subscriber::close(close_reason reason, instant now) {
   if (!is_open()) return;
   close_outlet();
-  if (has_policy()) overflow_->write_all_held(held_bytes_at_close_max, now);
+  if (has_policy()) empty_policy(held_bytes_at_close_max, now);
   on_closing(reason, now);
   connection_->close(now);
 }
@@ -287,7 +316,7 @@ void subscriber::close_as_slow(counter& count, close_reason reason, instant now)
 void subscriber::stop_output() {
   phase_ = phase::closing;
   pacing_ = nullptr;
-  has_policy_ = false;
+  dropping_.reset();
   release_output_charge();
   write_watch_.disarm();
   list_hook<waiting_tag>::unlink();

@@ -25,13 +25,16 @@
 namespace wirebird::auth {
 struct flow_rules;
 struct permissions;
+struct slow_consumer_rule;
 }  // namespace wirebird::auth
 
 namespace wirebird::broker {
 
 class client_dialect;
+class drop_policy;
 class overflow_policy;
 class reply_permits;
+class subject_hash;
 
 /// Which messages a subscriber gets, and in which form.
 struct delivery_terms {
@@ -135,12 +138,18 @@ class subscriber : public stream::handler,
     return is_open() && output_->size() > bytes && connection_->waits_for_nic();
   }
   /// It has a slow-consumer policy other than `disconnect`, so no publisher waits for it.
-  [[nodiscard]] bool has_policy() const noexcept { return has_policy_; }
-  /// Deliveries consult it only if the subscriber lags or has_policy().
+  [[nodiscard]] bool has_policy() const noexcept { return dropping_ != nullptr; }
+  /// requires: has_policy().
+  [[nodiscard]] drop_policy& dropping() const noexcept { return *dropping_; }
+  /// Deliveries consult it only if the subscriber lags.
   [[nodiscard]] overflow_policy& overflow();
   [[nodiscard]] protocol::slow_consumer_policy policy() const noexcept;
-  [[nodiscard]] const drop_totals& dropped() const noexcept { return dropped_; }
-  [[nodiscard]] policy_totals totals_of_policy() const noexcept;
+  [[nodiscard]] drop_totals dropped() const noexcept {
+    return counts_ == nullptr ? drop_totals{} : counts_->dropped;
+  }
+  [[nodiscard]] policy_totals totals_of_policy() const noexcept {
+    return counts_ == nullptr ? policy_totals{} : counts_->totals;
+  }
   /// Its policy has `report_loss`.
   [[nodiscard]] bool reports_loss() const noexcept;
   /// returns: how long publishers may wait for it in one stall, or duration::max().
@@ -167,6 +176,18 @@ class subscriber : public stream::handler,
   virtual void retire(subscription&) = 0;
   /// returns: null if it speaks the NATS protocol.
   [[nodiscard]] virtual client_dialect* dialect() const noexcept { return nullptr; }
+
+  // For its drop_policy.
+  [[nodiscard]] const backlog_marks& own_marks() const noexcept { return own_marks_; }
+  void set_own_marks(const backlog_marks& marks) noexcept { marks_ = &(own_marks_ = marks); }
+  /// drop_policy::follow_policy() is called then, even if the peer takes nothing.
+  void follow_policy_at(instant time) noexcept { flow_.timers.arm(write_watch_, time); }
+  void count_dropped(const drop_totals&, instant now);
+  /// Counts the memory of its output against its account, and sets its marks by what is left.
+  void charge_output() noexcept;
+  /// Closes it if too much is pending.
+  void check_pending(instant now);
+  void close_as_slow(counter&, close_reason, instant now);
 
   // For the flush queue and the eviction of slow consumers.
   void flush(instant now);
@@ -210,6 +231,8 @@ class subscriber : public stream::handler,
   /// much is pending.
   void on_output(instant now);
 
+  /// requires: an open client that has or gets a policy. lifetime: `hash` outlives it.
+  void set_policy(const auth::slow_consumer_rule&, const subject_hash& hash, instant now);
   /// Its output, and the memory of its held messages.
   [[nodiscard]] std::size_t pending_bytes() const noexcept;
   /// dropped() has grown. Called within a fan-out.
@@ -234,6 +257,11 @@ class subscriber : public stream::handler,
   friend class overflow_policy;
   enum class phase : std::uint8_t { open, closing, ended };
 
+  /// These outlive a policy that a reload removes.
+  struct policy_counts {
+    drop_totals dropped;
+    policy_totals totals;
+  };
   /// Checks that the peer still takes what was flushed.
   struct write_watch final : timer {
     explicit write_watch(subscriber& owner_) noexcept : owner(owner_) {}
@@ -252,11 +280,9 @@ class subscriber : public stream::handler,
   /// Starts the write deadline if the coming flush is the one that fills the transport's buffer.
   void note_full_buffer(instant now) noexcept;
   void on_write_watch(instant now);
-  void check_pending(instant now);
-  /// Counts the memory of its output against its account, and sets its marks by what is left.
-  void charge_output() noexcept;
   void release_output_charge() noexcept;
-  void close_as_slow(counter&, close_reason, instant now);
+  /// Passes on so many bytes of what its policy keeps, and drops the rest.
+  void empty_policy(std::uint64_t bytes_max, instant now);
 
   /// returns: bytes a second that it can take; 0: it does not keep up.
   [[nodiscard]] std::uint64_t shown_rate() const noexcept;
@@ -278,18 +304,18 @@ class subscriber : public stream::handler,
   instant progress_at_{};          ///< output was acknowledged, or began to wait
   std::uint64_t flushed_to_ = 0;   ///< position in output()
   instant unflushed_since_{};      ///< when the oldest unflushed message had been received
-  std::unique_ptr<overflow_policy> overflow_;  ///< null: it never had a backlog or a policy
+  std::unique_ptr<overflow_policy> overflow_;  ///< null: it never had a backlog
+  std::unique_ptr<drop_policy> dropping_;      ///< null: the policy is `disconnect`
   std::uint32_t unflushed_messages_ = 0;
   subscriber_kind kind_;
   phase phase_ = phase::open;
-  bool has_policy_ = false;
   write_watch write_watch_{*this};
   // A plain message touches none of the following members; see prefetch_state().
   backlog_marks own_marks_;
   account_state* charged_to_ = nullptr;
   std::uint64_t id_;
   endpoint remote_;
-  drop_totals dropped_;
+  std::unique_ptr<policy_counts> counts_;  ///< null: it never had a policy
 };
 
 inline bool subscriber::open_outlet(std::size_t bytes) {

@@ -1,9 +1,9 @@
 #include "dataplane/broker/publish/client_delivery.hh"
 
 #include "dataplane/auth/permission.hh"
-#include "dataplane/broker/flow/interval_subjects.hh"
 #include "dataplane/broker/flow/output_trace.hh"
-#include "dataplane/broker/flow/overflow_policy.hh"
+#include "dataplane/broker/flow/policy/drop_policy.hh"
+#include "dataplane/broker/flow/policy/interval_subjects.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/publish/copy_rules.hh"
@@ -230,7 +230,7 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
   target.close_outlet();
   bool is_held = false;
   if (target.has_policy()) [[unlikely]] {
-    const policy_path path = target.overflow().choose_path(by, shown, now);
+    const policy_path path = target.dropping().choose_path(by, shown, now);
     if (path == policy_path::interval) conflate(by, message, shown);
     if (path == policy_path::interval || path == policy_path::none)
       return path != policy_path::none;
@@ -303,7 +303,7 @@ bool client_delivery::make_room_and_write(subscription& by, const publication& m
   } else {
     offer.tail = {message.item.body + skipped, bytes};
   }
-  by.owner->overflow().hold_message(offer, with_.batch.now);
+  by.owner->dropping().hold_message(offer, with_.batch.now);
 }
 
 [[gnu::noinline]] void client_delivery::conflate(subscription& by, const publication& message,
@@ -322,7 +322,7 @@ bool client_delivery::make_room_and_write(subscription& by, const publication& m
   } else {
     value = value_in(message.item);
   }
-  target.overflow().conflate(by, shown.subject, value, with_.batch.now);
+  target.dropping().conflate(by, shown.subject, value, with_.batch.now);
   conflated_ = &by;
   intervals_ = target.flow().intervals.get();
 }

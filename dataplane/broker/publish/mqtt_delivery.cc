@@ -2,9 +2,9 @@
 
 #include "dataplane/base/check.hh"
 #include "dataplane/broker/api/session_port.hh"
-#include "dataplane/broker/flow/interval_subjects.hh"
 #include "dataplane/broker/flow/output_trace.hh"
-#include "dataplane/broker/flow/overflow_policy.hh"
+#include "dataplane/broker/flow/policy/drop_policy.hh"
+#include "dataplane/broker/flow/policy/interval_subjects.hh"
 #include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/publish/special_headers.hh"
 #include "protocol/mqtt/records.hh"
@@ -37,7 +37,7 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
   const std::uint8_t qos = mqtt::qos_in(headers);
   if (qos == 0 && by.group == nullptr) return false;
   if (by.owner->has_policy())
-    by.owner->overflow().release_value_of(by, shown.subject, with_.batch.now);
+    by.owner->dropping().release_value_of(by, shown.subject, with_.batch.now);
   const link_source* const link = message.from.link;
   std::string pieces;
   if (!dialect_of(*by.owner)->offer(
@@ -181,10 +181,10 @@ bool mqtt_delivery::deliver_one(subscription& by, const publication& message,
   const instant now = with_.batch.now;
   const std::uint32_t size = message.item.total_size - message.item.header_size;
   const policy_path path =
-      target.has_policy() ? target.overflow().choose_path(by, shown, now) : policy_path::direct;
+      target.has_policy() ? target.dropping().choose_path(by, shown, now) : policy_path::direct;
   if (path == policy_path::interval) [[unlikely]] {
     if (with_.rules.trace) trace_reply(target, packet);
-    target.overflow().conflate(by, subject_, {{}, packet, size}, now);
+    target.dropping().conflate(by, subject_, {{}, packet, size}, now);
     return true;
   }
   const bool has_room =
@@ -197,7 +197,7 @@ bool mqtt_delivery::deliver_one(subscription& by, const publication& message,
     writer_.on_written(target, *message.from.account, 1, size);
   } else if (target.has_policy()) {
     const protocol::message_op key{.subject = subject_, .sid = by.sid(), .total_size = size};
-    target.overflow().hold_message({.line = key,
+    target.dropping().hold_message({.line = key,
                                     .tail = packet,
                                     .hides_line = true,
                                     .is_value = shown.reply.empty() && by.group == nullptr},

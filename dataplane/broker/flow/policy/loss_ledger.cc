@@ -1,4 +1,4 @@
-#include "dataplane/broker/flow/loss_ledger.hh"
+#include "dataplane/broker/flow/policy/loss_ledger.hh"
 
 #include "dataplane/base/check.hh"
 

@@ -1,4 +1,4 @@
-#include "dataplane/broker/flow/interval_values.hh"
+#include "dataplane/broker/flow/policy/interval_values.hh"
 
 #include "dataplane/base/check.hh"
 #include "dataplane/broker/flow/subscriber.hh"

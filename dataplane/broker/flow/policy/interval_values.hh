@@ -3,7 +3,7 @@
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/api/heap_charge.hh"
-#include "dataplane/broker/flow/interval_subjects.hh"
+#include "dataplane/broker/flow/policy/interval_subjects.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -36,7 +36,7 @@ struct interval_entry : list_hook<interval_turn_tag>,
 
 /// The values that wait for the `interval` of one client, apart from its backlog. An entry either
 /// *rests* until its interval has passed, or is *ready* and waits for room in the output. Both
-/// lists are in the order of time. Lives in the client's overflow_policy, which writes the values.
+/// lists are in the order of time. Lives in the client's drop_policy, which writes the values.
 class interval_values {
  public:
   /// lifetime: both outlive this. `conflated` counts the client's replaced values.

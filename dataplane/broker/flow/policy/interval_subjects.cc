@@ -1,6 +1,6 @@
-#include "dataplane/broker/flow/interval_subjects.hh"
+#include "dataplane/broker/flow/policy/interval_subjects.hh"
 
-#include "dataplane/broker/flow/interval_values.hh"
+#include "dataplane/broker/flow/policy/interval_values.hh"
 
 #include <algorithm>
 

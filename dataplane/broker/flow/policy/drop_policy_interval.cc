@@ -1,7 +1,7 @@
 // Clients whose policy has an `interval`. Their values wait apart from the held messages, and have
 // their own part of the output, so that neither kind delays the other.
-#include "dataplane/broker/flow/interval_values.hh"
-#include "dataplane/broker/flow/overflow_policy.hh"
+#include "dataplane/broker/flow/policy/drop_policy.hh"
+#include "dataplane/broker/flow/policy/interval_values.hh"
 #include "dataplane/broker/flow/traffic_counts.hh"
 
 #include <algorithm>
@@ -45,36 +45,36 @@ bool has_got_its_maximum(const subscription& by) noexcept {
 
 }  // namespace
 
-bool overflow_policy::has_interval_for(const subscription& by,
-                                       std::string_view subject) const noexcept {
-  return values_ != nullptr && by.group == nullptr && is_value_subject(held_->rule(), subject);
+bool drop_policy::has_interval_for(const subscription& by,
+                                   std::string_view subject) const noexcept {
+  return values_ != nullptr && by.group == nullptr && is_value_subject(held_.rule(), subject);
 }
 
-void overflow_policy::begin_interval(const subject_hash& hash) {
-  std::unique_ptr<interval_subjects>& subjects = owner_.flow_.intervals;
-  if (subjects == nullptr) subjects = std::make_unique<interval_subjects>(hash);
+void drop_policy::begin_interval() {
+  std::unique_ptr<interval_subjects>& subjects = flow_.intervals;
+  if (subjects == nullptr) subjects = std::make_unique<interval_subjects>(hash_);
   values_ = std::make_unique<interval_values>(*subjects, totals_.conflated);
 }
 
-void overflow_policy::end_interval() noexcept {
+void drop_policy::end_interval() noexcept {
   values_.reset();
   interval_timer_.disarm();
   value_bytes_ = 0;
 }
 
-std::size_t overflow_policy::waiting_bytes() const noexcept {
-  return held_->bytes() + (values_ == nullptr ? 0 : values_->bytes());
+std::size_t drop_policy::waiting_bytes() const noexcept {
+  return held_.bytes() + (values_ == nullptr ? 0 : values_->bytes());
 }
 
 /// An upper bound, because other output may lie between the values.
-std::uint64_t overflow_policy::unsent_value_bytes() const noexcept {
+std::uint64_t drop_policy::unsent_value_bytes() const noexcept {
   if (value_bytes_ == 0 || output().begin_position() >= values_end_) return 0;
-  const std::uint64_t sent_to = output().begin_position() + owner_.connection_->sent_bytes();
+  const std::uint64_t sent_to = output().begin_position() + owner_.transport()->sent_bytes();
   return std::min(value_bytes_, values_end_ - std::min(values_end_, sent_to));
 }
 
-bool overflow_policy::has_room_for_value(const interval_entry* known, std::string_view subject,
-                                         const value_view& value) const noexcept {
+bool drop_policy::has_room_for_value(const interval_entry* known, std::string_view subject,
+                                     const value_view& value) const noexcept {
   const std::size_t bytes = shared_value::bytes_for(value.headers.size() + value.payload.size());
   const std::size_t paid = known == nullptr ? 0 : known->slot().paid_bytes;
   if (bytes <= paid || values_->is_only(known)) return true;
@@ -88,14 +88,14 @@ bool overflow_policy::has_room_for_value(const interval_entry* known, std::strin
   return wanted - paid <= pending_max() && may_grow_heap(kept);
 }
 
-void overflow_policy::conflate(subscription& by, std::string_view subject, const value_view& value,
-                               instant now) {
-  owner_.flow_.flushes.note_output();
-  interval_subjects& subjects = *owner_.flow_.intervals;
+void drop_policy::conflate(subscription& by, std::string_view subject, const value_view& value,
+                           instant now) {
+  flow_.flushes.note_output();
+  interval_subjects& subjects = *flow_.intervals;
   interval_entry* known = values_->find(by, subject);
   if (known != nullptr && known->slot().is_waiting()) {
     ++totals_.conflated;
-    with_.counts.policy_conflated_msgs.add();
+    flow_.counts.policy_conflated_msgs.add();
   } else if (known != nullptr && known->due <= now && !subjects.is_overloaded(now)) {
     values_->erase(*std::exchange(known, nullptr));  // the timer may be late by a turn
   }
@@ -107,14 +107,14 @@ void overflow_policy::conflate(subscription& by, std::string_view subject, const
   } else {
     // The waiting value is outdated now, but its subject's interval continues.
     if (known != nullptr && known->slot().is_waiting()) values_->discard(*known);
-    if (loss_ledger* const losses = held_->losses()) losses->add_behind(by.sid());
+    if (loss_ledger* const losses = held_.losses()) losses->add_behind(by.sid());
     count_dropped({{1, value.size}}, now);
   }
-  values_->charge_to(owner_.terms_.account->record);
-  if (owner_.flow_.batch.from.is_watched()) owner_.show_pace(owner_.flow_.batch.from, now);
+  values_->charge_to(owner_.terms().account->record);
+  if (flow_.batch.from.is_watched()) owner_.show_pace(flow_.batch.from, now);
 }
 
-bool overflow_policy::write_value(interval_entry& one, instant now) {
+bool drop_policy::write_value(interval_entry& one, instant now) {
   const shared_value& value = one.slot().value;
   const protocol::message_op line = line_of_value(one, value.view());
   value_entry_.assign(offer_of_value(line, value, owner_));
@@ -125,76 +125,75 @@ bool overflow_policy::write_value(interval_entry& one, instant now) {
   if (!is_written) return false;
   values_end_ = output().end_position();
   value_bytes_ = unsent + (values_end_ - begin);
-  count_output(with_.counts, *owner_.terms_.account, link_class::none, 1, line.total_size);
+  count_output(flow_.counts, *owner_.terms().account, link_class::none, 1, line.total_size);
   // The first values of a wide fan-out gather like its other messages. With a write for each, a
   // round over all subjects could outlast the interval, so that every value would be a first one.
-  owner_.on_delivered(1, line.total_size, owner_.flow_.batch.is_bulk, now, now);
-  if (owner_.flow_.memory_use.output_is_full()) owner_.flow_.replies_lack_room = true;
+  owner_.on_delivered(1, line.total_size, flow_.batch.is_bulk, now, now);
+  if (flow_.memory_use.output_is_full()) flow_.replies_lack_room = true;
   return true;
 }
 
-void overflow_policy::rest(interval_entry& one, instant now) noexcept {
-  values_->rest(one, now + held_->rule().interval);
-  if (!interval_timer_.is_armed()) with_.timers.arm(interval_timer_, values_->next_due());
+void drop_policy::rest(interval_entry& one, instant now) noexcept {
+  values_->rest(one, now + held_.rule().interval);
+  if (!interval_timer_.is_armed()) flow_.timers.arm(interval_timer_, values_->next_due());
 }
 
 /// A value counts for UNSUB only now, because the client never sees those that were replaced.
-void overflow_policy::on_value_left(interval_entry& one, instant now) {
+void drop_policy::on_value_left(interval_entry& one, instant now) {
   values_->release(one);
   rest(one, now);
   ++one.by->delivered;
 }
 
-void overflow_policy::retire_if_complete(subscription& by) {
+void drop_policy::retire_if_complete(subscription& by) {
   if (has_got_its_maximum(by)) owner_.retire(by);
 }
 
-void overflow_policy::write_ready_values(instant now) {
+void drop_policy::write_ready_values(instant now) {
   const std::uint64_t end = output().end_position();
   const std::uint64_t most = unsent_max() / 2;
   while (interval_entry* const first = values_->first_ready()) {
     if (unsent_value_bytes() >= most) break;
-    if (held_->has_message(first->subject->text, first->by->sid())) {
+    if (held_.has_message(first->subject->text, first->by->sid())) {
       rest(*first, now);  // or it would overtake that older message
     } else if (write_value(*first, now)) {
       on_value_left(*first, now);
       retire_if_complete(*first->by);
     } else {
-      with_.timers.arm(interval_timer_, now + memory_budget::retry_time);
+      flow_.timers.arm(interval_timer_, now + memory_budget::retry_time);
       break;
     }
   }
   if (output().end_position() != end) set_policy_marks();
 }
 
-void overflow_policy::on_interval(instant now) {
+void drop_policy::on_interval(instant now) {
   const std::size_t twice = 2 * values_->bytes();
   const bool keeps_subjects =
-      owner_.flow_.intervals->is_overloaded(now) && twice < pending_max() && may_grow_heap(twice);
+      flow_.intervals->is_overloaded(now) && twice < pending_max() && may_grow_heap(twice);
   values_->wake(now, interval_entries_per_turn,
-                keeps_subjects ? now + held_->rule().interval : never);
+                keeps_subjects ? now + held_.rule().interval : never);
   const instant due = values_->next_due();
   if (due != never) {
-    const duration interval = held_->rule().interval;
-    const instant next_turn =
-        now + std::clamp(owner_.flow_.intervals->clients * turn_time_per_client,
-                         interval / interval_turns, interval);
-    with_.timers.arm(interval_timer_, due <= now ? now : std::max(due, next_turn));
+    const duration interval = held_.rule().interval;
+    const instant next_turn = now + std::clamp(flow_.intervals->clients * turn_time_per_client,
+                                               interval / interval_turns, interval);
+    flow_.timers.arm(interval_timer_, due <= now ? now : std::max(due, next_turn));
   }
   write_ready_values(now);
-  values_->charge_to(owner_.terms_.account->record);
+  values_->charge_to(owner_.terms().account->record);
 }
 
 /// A client that sends PINGs and reads nothing must not fill its output.
-std::uint64_t overflow_policy::end_of_release() noexcept {
-  const std::uint64_t most = std::min(pending_max() + unsent_max(), owner_.flow_.marks.lag / 2);
+std::uint64_t drop_policy::end_of_release() noexcept {
+  const std::uint64_t most = std::min(pending_max() + unsent_max(), flow_.marks.lag / 2);
   const std::uint64_t end = owner_.output().end_position();
   return end + most - std::min(most, unsent_value_bytes());
 }
 
-void overflow_policy::release_value(interval_entry& one, std::uint64_t output_end, instant now) {
+void drop_policy::release_value(interval_entry& one, std::uint64_t output_end, instant now) {
   if (output().end_position() >= output_end ||
-      held_->has_message(one.subject->text, one.by->sid()) || !write_value(one, now)) {
+      held_.has_message(one.subject->text, one.by->sid()) || !write_value(one, now)) {
     const shared_value& value = one.slot().value;
     const protocol::message_op line = line_of_value(one, value.view());
     add_held(offer_of_value(line, value, owner_), now);
@@ -203,25 +202,25 @@ void overflow_policy::release_value(interval_entry& one, std::uint64_t output_en
   set_policy_marks();
 }
 
-void overflow_policy::release_values(std::uint64_t output_end, instant now) {
+void drop_policy::release_values(std::uint64_t output_end, instant now) {
   while (interval_entry* const first = values_->first_waiting()) {
     release_value(*first, output_end, now);
     retire_if_complete(*first->by);
   }
 }
 
-[[gnu::noinline]] void overflow_policy::release_values(instant now) {
+[[gnu::noinline]] void drop_policy::release_values(instant now) {
   if (values_ != nullptr) release_values(end_of_release(), now);
 }
 
-void overflow_policy::release_value_of(subscription& by, std::string_view subject, instant now) {
+void drop_policy::release_value_of(subscription& by, std::string_view subject, instant now) {
   interval_entry* const known = values_ == nullptr ? nullptr : values_->find(by, subject);
   if (known == nullptr || !known->slot().is_waiting()) return;
   release_value(*known, end_of_release(), now);
   retire_if_complete(by);
 }
 
-void overflow_policy::release_values_of(const subscription& by, instant now) {
+void drop_policy::release_values_of(const subscription& by, instant now) {
   if (values_ == nullptr) return;
   const std::uint64_t output_end = end_of_release();
   while (interval_entry* const first = values_->first_of(by)) {
@@ -229,7 +228,7 @@ void overflow_policy::release_values_of(const subscription& by, instant now) {
       release_value(*first, output_end, now);
     values_->erase(*first);
   }
-  values_->charge_to(owner_.terms_.account->record);
+  values_->charge_to(owner_.terms().account->record);
 }
 
 }  // namespace wirebird::broker

@@ -1,4 +1,4 @@
-#include "dataplane/broker/flow/held_messages.hh"
+#include "dataplane/broker/flow/policy/held_messages.hh"
 
 #include "dataplane/base/check.hh"
 #include "protocol/subject.hh"

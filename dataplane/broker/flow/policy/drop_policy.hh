@@ -1,0 +1,134 @@
+#pragma once
+
+#include "dataplane/broker/flow/policy/burst_watch.hh"
+#include "dataplane/broker/flow/policy/held_messages.hh"
+#include "dataplane/broker/flow/subscriber.hh"
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <utility>
+
+namespace wirebird::broker {
+
+class interval_values;
+struct interval_entry;
+struct value_view;
+
+/// How a message reaches a client that has a slow-consumer policy.
+enum class policy_path : std::uint8_t {
+  direct,    ///< it is written at once, if there is memory
+  held,      ///< hold_message()
+  interval,  ///< conflate()
+  none,      ///< the subscription has just got its last message
+};
+
+/// The slow-consumer policy of one client, unless that is `disconnect`. The client's output stays
+/// short, and what does not fit is held or dropped, so no publisher waits. Its subscriber owns it
+/// while the client is open.
+class drop_policy {
+ public:
+  /// lifetime: all arguments outlive this. set_rule() has to follow.
+  drop_policy(subscriber& owner, policy_totals& totals, const subject_hash& hash) noexcept;
+  ~drop_policy();
+
+  void set_rule(const auth::slow_consumer_rule&, instant now);
+  [[nodiscard]] const held_messages& held() const noexcept { return held_; }
+  [[nodiscard]] bool must_hold() const noexcept {
+    return !held_.empty() || output().size() > owner_.own_marks().backlog;
+  }
+  /// Replies, which cannot be dropped, have taken the output beyond its limit.
+  [[nodiscard]] bool is_over_limit() const noexcept;
+  /// `shown` has the names that the client gets. May write a value that has to go first.
+  [[nodiscard]] policy_path choose_path(subscription&, const protocol::batch_item& shown,
+                                        instant now);
+  /// Keeps the message until the output has room, and drops what the policy says.
+  void hold_message(const offered_message&, instant now);
+  /// Puts a reply behind the held messages. returns: false if there are none.
+  [[nodiscard]] bool hold_reply(std::string_view bytes, instant now);
+  /// Refills the output after the peer has taken some.
+  void follow_policy(instant now);
+  /// The transport has been offered the output, and has not taken all of it.
+  void on_flushed(instant now);
+  /// Writes so many bytes of the waiting values and held messages, and all replies, and drops the
+  /// rest.
+  void write_all_held(std::uint64_t bytes_max, instant now);
+  /// The subscription is about to end.
+  void on_unsubscribed(const subscription&, instant now);
+
+  // Intervals, in drop_policy_interval.cc.
+  /// The memory of the held messages and the waiting values.
+  [[nodiscard]] std::size_t waiting_bytes() const noexcept;
+  /// Writes the value, or keeps it until the interval of its subject has passed.
+  void conflate(subscription&, std::string_view subject, const value_view&, instant now);
+  /// Passes on all waiting values, in front of any later reply.
+  void release_values(instant now);
+  /// The same for one subscription, whose intervals end.
+  void release_values_of(const subscription&, instant now);
+  /// Passes on the waiting value of one subject, which a later message would overtake.
+  void release_value_of(subscription&, std::string_view subject, instant now);
+
+ private:
+  struct interval_timer final : timer {
+    explicit interval_timer(drop_policy& of) noexcept : owner(of) {}
+    void on_timer(instant now) override { owner.on_interval(now); }
+    drop_policy& owner;
+  };
+
+  [[nodiscard]] const stream::send_queue& output() const noexcept {
+    return std::as_const(owner_).output();
+  }
+  /// returns: the size of the output beyond which messages are held.
+  [[nodiscard]] std::uint64_t policy_window() const noexcept;
+  [[nodiscard]] std::uint64_t unsent_max() const noexcept;
+  [[nodiscard]] std::uint64_t pending_max() const noexcept;
+  /// Makes would_lag() say whether a message needs choose_path().
+  void set_policy_marks() noexcept;
+  [[nodiscard]] bool may_grow_heap(std::size_t used_bytes) const noexcept;
+  [[nodiscard]] hold_limits limits_of_hold() const noexcept;
+  void add_held(const offered_message&, instant now);
+  /// Whether `keep_last` waits with its replacements, because the reader keeps up.
+  [[nodiscard]] bool spares_burst() const noexcept;
+  /// Ends that once the backlog has waited for too long.
+  void watch_burst(instant now);
+  void end_burst(instant now);
+  /// With a notice of loss, if one is due. returns: false if the arena has no room.
+  [[nodiscard]] bool write_entry(const held_messages::entry&);
+  /// Replies are written instead. returns: false if there is no memory for that.
+  [[nodiscard]] bool drop_first_held(instant now);
+  void count_dropped(const drop_outcome&, instant now);
+  /// Writes held messages until the output exceeds this size. returns: false if memory ran out.
+  [[nodiscard]] bool write_held(std::uint64_t output_max, instant now);
+
+  void begin_interval();
+  void end_interval() noexcept;
+  [[nodiscard]] bool has_interval_for(const subscription&, std::string_view subject) const noexcept;
+  [[nodiscard]] std::uint64_t unsent_value_bytes() const noexcept;
+  [[nodiscard]] bool has_room_for_value(const interval_entry*, std::string_view subject,
+                                        const value_view&) const noexcept;
+  [[nodiscard]] bool write_value(interval_entry&, instant now);
+  void rest(interval_entry&, instant now) noexcept;
+  void on_value_left(interval_entry&, instant now);
+  void retire_if_complete(subscription&);
+  void write_ready_values(instant now);
+  void on_interval(instant now);
+  /// returns: the position in the output from which released values are held instead.
+  [[nodiscard]] std::uint64_t end_of_release() noexcept;
+  void release_value(interval_entry&, std::uint64_t output_end, instant now);
+  void release_values(std::uint64_t output_end, instant now);
+
+  subscriber& owner_;
+  flow_control& flow_;
+  policy_totals& totals_;
+  const subject_hash& hash_;
+  held_messages held_{hash_};
+  burst_watch burst_;
+  std::unique_ptr<interval_values> values_;  ///< null: the policy has no interval
+  interval_timer interval_timer_{*this};
+  held_messages::entry value_entry_;  ///< of the last written value, for its memory
+  std::uint64_t values_end_ = 0;      ///< the output position behind that value
+  std::uint64_t value_bytes_ = 0;     ///< unsent_value_bytes() when it had been written
+};
+
+}  // namespace wirebird::broker
