@@ -38,6 +38,7 @@ std::size_t broker::places() const noexcept {
 
 std::optional<session_summary> broker::summary(std::size_t place) const noexcept {
   if (place >= places() || !state_->sessions[place]->is_open()) return std::nullopt;
+  state_->sessions[place]->update_policy_statistics();
   return state_->sessions[place]->summary();
 }
 

@@ -101,6 +101,15 @@ std::string_view client_subscriber::response_subject_of(std::string_view reply,
                                                                                       : named;
 }
 
+std::optional<std::uint64_t> client_subscriber::encoding_of(std::string_view sid) const {
+  if (sid == broker::inbox_sid) return std::nullopt;
+  const filter_options options = client_.session->options_of(sid);
+  if (options.is_no_local) return std::nullopt;
+  // An identifier has 28 bits.
+  return std::uint64_t{client_.property_packet_bytes_max()} << 32U |
+         std::uint64_t{options.identifier} << 1U | (options.keeps_retain ? 1U : 0U);
+}
+
 void client_subscriber::encode(const outgoing_message& message, std::string& packets) {
   const internal_message& content = message.content;
   const bool is_response = message.sid == broker::inbox_sid;

@@ -36,7 +36,8 @@ class client_subscriber : client_part {
   [[nodiscard]] std::vector<std::string> sids_for(std::string_view subject) const;
 
   [[nodiscard]] bool has_got_request() const noexcept { return has_got_request_; }
-  /// As client_dialect::encode().
+  /// As client_dialect::encoding_of() and encode().
+  [[nodiscard]] std::optional<std::uint64_t> encoding_of(std::string_view sid) const;
   void encode(const outgoing_message&, std::string& packets);
   /// returns: a PUBLISH; an empty text if No Local or the Maximum Packet Size excludes the message.
   [[nodiscard]] std::string packet_for(const outgoing_message&, publish_flags, std::uint16_t id);

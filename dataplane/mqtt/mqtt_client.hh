@@ -28,6 +28,9 @@ class mqtt_client final : public broker::client_dialect, private timer {
   std::size_t property_packet_bytes_max() const noexcept override {
     return is_version_5() ? packet_bytes_max : 0;
   }
+  std::optional<std::uint64_t> encoding_of(std::string_view sid) const override {
+    return subscriber.encoding_of(sid);
+  }
   bool has_got_request() const noexcept override { return subscriber.has_got_request(); }
   void stop_jobs() override;
   bool is_finishing_jobs() const noexcept override {

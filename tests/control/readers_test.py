@@ -96,6 +96,33 @@ def test_an_interval_delivers_the_newest_value_and_counts_the_others():
         each.take(lambda one: one.body == '199')  # without a PING
 
 
+def test_a_late_reader_gets_its_first_value_without_a_flush_and_none_from_before():
+    node = Node()
+    early = [node.reader('clear', 'screen') for _ in range(4)]  # some on each worker
+    node.tick(range(3))
+    late = node.reader('clear', 'screen')
+    expect(numbers_of(late), [])
+    node.tick(range(3, 6))
+    expect(late.take().body, '3')
+    expect(numbers_of(late), [5])
+    for each in early:
+        expect(numbers_of(each), [0, 5])
+
+
+def test_mqtt_readers_of_one_pattern_get_the_packets_of_their_own_version():
+    node = Broker(more=USERS, workers=1)
+    devices = [make(f'd{number}', 'screen').subscribe('px/+')
+               for number, make in enumerate(2 * [node.device, node.device5])]
+    feed = node.client('feed')
+    for number in range(10):
+        feed.publish('px.a', str(number), headers={'Key': 'value'})
+    feed.flush()
+    for each in devices:
+        expect([int(one.body) for one in each.unsubscribe('px/+').messages], [0, 9])
+    for each in devices[1::2]:
+        expect([dict(one.properties['user'])['Key'] for one in each.messages], 2 * ['value'])
+
+
 def test_a_planned_stop_delivers_the_waiting_values():
     node = Node()
     readers = [node.reader(kind, 'screen') for kind in ('clear', 'tls', 'rings')]

@@ -172,6 +172,11 @@ class client_dialect {
 
   /// returns: the largest packet that the client accepts; 0 if its packets have no properties.
   [[nodiscard]] virtual std::size_t property_packet_bytes_max() const noexcept { return 0; }
+  /// returns: a number that is equal for the subscriptions for which encode() makes equal packets;
+  /// nothing if the packets depend on the client itself.
+  [[nodiscard]] virtual std::optional<std::uint64_t> encoding_of(std::string_view /*sid*/) const {
+    return std::nullopt;
+  }
 
   // A planned stop.
   /// Whether the client has ever got a message that asks for a response.

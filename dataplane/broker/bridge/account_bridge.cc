@@ -358,7 +358,7 @@ void account_bridge::send_no_responders(publisher& to, std::string_view subject,
     subject = std::string_view(original).substr(reply.size());
     abandon(*mapping, now);
   }
-  const match_ref repliers = with_.interest.match(reply, to.terms().account->id);
+  const match_ref repliers = with_.interest.match(reply, to.terms().account->id)->with_readers();
   const auto plain = repliers->plain();
   const auto own = std::ranges::find_if(plain, [&](const subscription* candidate) {
     return !candidate->retired && candidate->owner == &to && !candidate->is_shadow;

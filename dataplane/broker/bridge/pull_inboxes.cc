@@ -16,7 +16,7 @@ std::string pull_inboxes::subscription_for(std::uint64_t connection, account_id 
     const std::string_view subject = plain_subject(one.subject->text());
     if (subject.size() > longest.size()) longest = subject;
   };
-  const match_ref found = interest_.match(reply, account);
+  const match_ref found = interest_.match(reply, account)->with_readers();
   for (const subscription* const one : found->plain())
     if (!one->retired && !one->is_shadow && one->owner->id() == connection) consider(*one);
   for (const subscription* const one : found->links())

@@ -14,11 +14,19 @@ void client_session::apply_flow_rules(instant now) {
   if (flow_.rules.no_fast_producer_stall)
     usual = {.policy = protocol::slow_consumer_policy::drop_newest, .has_write_deadline = true};
   const auto rule = of_user.slow_consumer.value_or(of_account.slow_consumer.value_or(usual));
-  if (has_policy() || rule.policy != policy()) set_policy(rule, with_.interest.hash(), now);
+  if ((has_policy() || rule.policy != policy()) && set_policy(rule, with_.interest, now))
+    rejoin_tables();
   const bool is_limited = of_user.rate.is_set() || of_account.rate.is_set();
   if (is_limited && limiter_ == nullptr) limiter_ = std::make_unique<rate_limiter>(*this, traffic_);
   if (limiter_ != nullptr) limiter_->set_limits(of_user.rate, of_account.rate, now);
   if (!is_limited) limiter_.reset();
+}
+
+void client_session::rejoin_tables() {
+  if (subscriptions_.size() == 0) return;
+  if (login_ != nullptr) return login_->begin_review();
+  subscriptions_.index().for_each(
+      [this](subscription& one) { subscriptions_.follow_imports(one); });
 }
 
 void client_session::on_dropped(instant now) {

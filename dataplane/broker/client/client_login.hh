@@ -76,6 +76,8 @@ class client_login final : public login_party, public list_hook<review_tag> {
   [[nodiscard]] bool follow_token(instant now);
   /// Has the subscriptions checked if the stream imports of the account have changed.
   void follow_imports();
+  /// Checks all subscriptions against the permissions, the imports and the policy, in steps.
+  void begin_review();
   /// A subscription has gone, so the check of subscriptions begins again.
   void restart_review() noexcept { review_cursor_ = 0; }
 
@@ -88,7 +90,6 @@ class client_login final : public login_party, public list_hook<review_tag> {
   /// requires: user() is not null.
   [[nodiscard]] bool has_credentials() const noexcept;
   void set_user(std::shared_ptr<const auth::user>, bool same_permissions);
-  void begin_review();
   void revoke(subscription&, instant now);
 
   client_session& owner_;

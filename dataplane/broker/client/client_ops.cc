@@ -4,6 +4,7 @@
 #include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/client/websocket_client.hh"
 #include "dataplane/broker/flow/policy/drop_policy.hh"
+#include "dataplane/broker/flow/policy/interval_client.hh"
 #include "protocol/credentials/nkey.hh"
 #include "protocol/mqtt/subgroups.hh"
 #include "protocol/server_info.hh"
@@ -63,6 +64,8 @@ void client_session::enter(instant now) {
   verbose_ = said.verbose;
   pedantic_ = said.pedantic;
   terms_.echo = said.echo;
+  if (interval_client* const values = interval_of(*this))
+    if (!terms_.echo && values->stop_sharing()) rejoin_tables();
   terms_.headers = flow_.rules.headers && said.headers;
   no_responders_ = said.no_responders && terms_.headers;
   if (said.new_account || said.names_account) {

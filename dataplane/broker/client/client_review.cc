@@ -3,7 +3,6 @@
 #include "dataplane/broker/client/client_login.hh"
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/client/quoted.hh"
-#include "dataplane/broker/flow/policy/drop_policy.hh"
 #include "dataplane/broker/publish/hidden_events.hh"
 #include "dataplane/broker/subjects/account.hh"
 
@@ -165,8 +164,6 @@ void client_login::revoke(subscription& refused, instant now) {
 }
 
 void client_login::on_reviewed(instant now) {
-  // Values that the old permissions have admitted must not arrive an interval later.
-  if (owner_.is_open() && owner_.has_policy()) owner_.dropping().release_values(now);
   if (owner_.dialect_ != nullptr) owner_.dialect_->on_permissions_changed();
   owner_.note_change(owner_.with_.peers.barriers().changes());
   owner_.resume(pause_reason::review, now);

@@ -142,6 +142,7 @@ void client_session::retire(subscription& leaving) {
 /// end. So a client that has seen its end gets nothing more from them.
 void client_session::on_closing(close_reason reason, instant now) {
   if (dialect_ != nullptr) flow_.batch.guard.call(&*dialect_)->on_closing(reason, now);
+  update_policy_statistics();
   end_flow_rules(now);
   if (!terms_.is_control) {
     rank_traffic();

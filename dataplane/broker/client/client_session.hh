@@ -163,6 +163,8 @@ class client_session final : public publisher {
   // client_flow.cc: its rate limit and its slow-consumer policy.
   /// After its user, its account or their settings have changed.
   void apply_flow_rules(instant now);
+  /// Moves its subscriptions to the value tables that its policy and its terms now call for.
+  void rejoin_tables();
   void on_dropped(instant now) override;
   void report_stall(const publisher_stall&, instant now) override;
   [[nodiscard]] const auth::flow_rules* flow_rules_of_user() const noexcept override;

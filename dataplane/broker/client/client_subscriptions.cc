@@ -4,6 +4,7 @@
 #include "dataplane/broker/client/deny_rules.hh"
 #include "dataplane/broker/client/stream_shadows.hh"
 #include "dataplane/broker/flow/policy/drop_policy.hh"
+#include "dataplane/broker/flow/policy/interval_client.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/peers/worker_links.hh"
 #include "dataplane/broker/publish/hidden_events.hh"
@@ -68,10 +69,14 @@ void client_subscriptions::add(subscriber& owner, const protocol::subscribe_op& 
 }
 
 void client_subscriptions::follow_imports(subscription& one, std::string_view subgroup) {
+  interval_client* const values = interval_of(*one.owner);
+  // Values that earlier permissions or imports have admitted must not arrive an interval later.
+  if (values != nullptr) values->leave(one, with_.tasks.now());
   share_deny_rules(with_.interest, one);
   std::size_t bytes = held_bytes_;
   with_.shadows.update(one, one.owner->terms().account->streams, subgroup, bytes);
   hold(*one.owner, bytes);
+  if (values != nullptr) values->join(one, with_.shadows.of(one));
 }
 
 void client_subscriptions::remove(subscription& leaving) {

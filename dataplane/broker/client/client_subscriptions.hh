@@ -52,8 +52,8 @@ class client_subscriptions {
   /// requires: a valid subject, and a sid that is not in use. `hash`: of the sid. `filtered`: the
   /// client may not receive all messages that match.
   void add(subscriber& owner, const protocol::subscribe_op&, std::uint64_t hash, bool filtered);
-  /// Gives it the shadows that the stream imports of its account now call for. `subgroup`: as in
-  /// stream_shadows::update().
+  /// Gives it the shadows that the stream imports of its account now call for, and its place in a
+  /// value table. `subgroup`: as in stream_shadows::update().
   void follow_imports(subscription&, std::string_view subgroup = {});
   /// The subscription gets nothing more, and its memory is freed later.
   void remove(subscription&);

@@ -53,7 +53,7 @@ class hosted_account final : public account_port {
     if (!rebuilt) return;
     rebuilt->from.account = &own_;
     rebuilt->received = host_.now;
-    const match_ref plan = rebuilt->match(host_.with.interest);
+    const match_ref plan = rebuilt->match(host_.with.interest)->with_readers();
     batch_output& output = host_.with.output;
     output.enter(*rebuilt, host_.now);
     for (subscription* const each : plan->plain())

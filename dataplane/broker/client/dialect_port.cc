@@ -4,6 +4,7 @@
 #include "dataplane/broker/client/reserved_replies.hh"
 #include "dataplane/broker/flow/output_trace.hh"
 #include "dataplane/broker/flow/policy/drop_policy.hh"
+#include "dataplane/broker/flow/policy/interval_client.hh"
 #include "dataplane/broker/flow/traffic_counts.hh"
 #include "dataplane/broker/publish/copy_rules.hh"
 #include "dataplane/stream/websocket_link.hh"
@@ -145,8 +146,9 @@ class dialect_port final : public session_port {
     if (hook == delivery_hook::encode) known->is_encoded = is_on;
     if (hook == delivery_hook::withhold) known->is_withheld = is_on;
     // Retained and withheld messages are newer than a waiting value, and do not wait.
-    if (hook == delivery_hook::withhold && is_on && owner_.has_policy())
-      owner_.dropping().release_values_of(*known, owner_.flow_.tasks.now());
+    const bool releases = hook == delivery_hook::withhold && is_on;
+    if (const interval_client* const values = interval_of(owner_))
+      if (releases || !values->fits(*known)) owner_.subscriptions_.follow_imports(*known);
   }
   bool is_subscribed(std::string_view sid) const noexcept override { return find(sid) != nullptr; }
   bool may_receive(std::string_view sid, std::string_view subject) const override {

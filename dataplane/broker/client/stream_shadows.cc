@@ -76,6 +76,13 @@ void stream_shadows::update(subscription& original, std::span<const stream_sourc
   if (original.has_shadows) by_original_.emplace(&original, std::move(after));
 }
 
+std::vector<subscription*> stream_shadows::of(const subscription& original) const {
+  std::vector<subscription*> entries;
+  if (const auto known = by_original_.find(&original); known != by_original_.end())
+    for (const shadow& each : known->second) entries.push_back(each.entry);
+  return entries;
+}
+
 void stream_shadows::remove(subscription& original, std::size_t& heap_bytes) {
   if (const auto known = by_original_.extract(&original)) retire(known.mapped(), heap_bytes);
   original.has_shadows = false;

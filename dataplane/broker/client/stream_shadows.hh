@@ -24,6 +24,8 @@ class stream_shadows {
   /// keep the membership.
   void update(subscription&, std::span<const stream_source> imports, std::string_view subgroup,
               std::size_t& heap_bytes);
+  /// returns: its shadows, in the order of the imports.
+  [[nodiscard]] std::vector<subscription*> of(const subscription&) const;
   /// Retires all its shadows.
   void remove(subscription&, std::size_t& heap_bytes);
 

@@ -2,7 +2,7 @@
 
 #include "dataplane/broker/flow/memory/budgeted_replies.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
-#include "dataplane/broker/flow/policy/interval_subjects.hh"
+#include "dataplane/broker/flow/policy/interval_groups.hh"
 #include "dataplane/broker/flow/publisher.hh"
 
 #include <algorithm>

@@ -27,7 +27,7 @@
 
 namespace wirebird::broker {
 
-class interval_subjects;
+class interval_groups;
 struct metered_tag;
 
 /// What flow control, and every connection with it, needs from the rest of its worker.
@@ -79,7 +79,7 @@ struct flow_control : flow_collaborators {
   worker_progress* progress = nullptr;     ///< likewise
   std::size_t workers = 1;                 ///< likewise
   const std::unique_ptr<reply_store> replies;
-  std::unique_ptr<interval_subjects> intervals;  ///< null until a client has had an `interval`
+  std::unique_ptr<interval_groups> intervals;  ///< null until a client has had an `interval`
 };
 
 }  // namespace wirebird::broker

@@ -2,6 +2,7 @@
 
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/policy/drop_policy.hh"
+#include "dataplane/broker/flow/policy/interval_client.hh"
 #include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/limits.hh"
 
@@ -169,7 +170,7 @@ protocol::slow_consumer_policy subscriber::policy() const noexcept {
                       : protocol::slow_consumer_policy::disconnect;
 }
 
-void subscriber::set_policy(const auth::slow_consumer_rule& rule, const subject_hash& hash,
+bool subscriber::set_policy(const auth::slow_consumer_rule& rule, subscriptions& interest,
                             instant now) {
   close_outlet();
   if (rule.policy == protocol::slow_consumer_policy::disconnect) {
@@ -178,13 +179,17 @@ void subscriber::set_policy(const auth::slow_consumer_rule& rule, const subject_
     charge_output();
     progress_at_ = now;
     flow_.flushes.add(*this);  // which starts the write deadline
-    return;
+    return false;
   }
   connection_->set_unsent_max(static_cast<std::uint32_t>(rule.max_unsent));
   if (counts_ == nullptr) counts_ = std::make_unique<policy_counts>();
-  if (!has_policy()) dropping_ = std::make_unique<drop_policy>(*this, counts_->totals, hash);
-  dropping_->set_rule(rule, now);
+  if (!has_policy()) dropping_ = std::make_unique<drop_policy>(*this, counts_->totals, interest);
   if (overflow_ != nullptr) overflow_->release_publishers();
+  return dropping_->set_rule(rule, now);
+}
+
+void subscriber::update_policy_statistics() noexcept {
+  if (interval_client* const values = interval_of(*this)) values->update_statistics();
 }
 
 void subscriber::empty_policy(std::uint64_t bytes_max, instant now) {

@@ -34,7 +34,7 @@ class client_dialect;
 class drop_policy;
 class overflow_policy;
 class reply_permits;
-class subject_hash;
+class subscriptions;
 
 /// Which messages a subscriber gets, and in which form.
 struct delivery_terms {
@@ -150,6 +150,8 @@ class subscriber : public stream::handler,
   [[nodiscard]] policy_totals totals_of_policy() const noexcept {
     return counts_ == nullptr ? policy_totals{} : counts_->totals;
   }
+  /// Until this call, those totals and the pending bytes may lack the part of its value tables.
+  void update_policy_statistics() noexcept;
   /// Its policy has `report_loss`.
   [[nodiscard]] bool reports_loss() const noexcept;
   /// returns: how long publishers may wait for it in one stall, or duration::max().
@@ -231,8 +233,8 @@ class subscriber : public stream::handler,
   /// much is pending.
   void on_output(instant now);
 
-  /// requires: an open client that has or gets a policy. lifetime: `hash` outlives it.
-  void set_policy(const auth::slow_consumer_rule&, const subject_hash& hash, instant now);
+  /// requires: an open client that has or gets a policy. returns: as drop_policy::set_rule().
+  [[nodiscard]] bool set_policy(const auth::slow_consumer_rule&, subscriptions&, instant now);
   /// Its output, and the memory of its held messages.
   [[nodiscard]] std::size_t pending_bytes() const noexcept;
   /// dropped() has grown. Called within a fan-out.

@@ -3,7 +3,7 @@
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/flow/output_trace.hh"
 #include "dataplane/broker/flow/policy/drop_policy.hh"
-#include "dataplane/broker/flow/policy/interval_subjects.hh"
+#include "dataplane/broker/flow/policy/value_table.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/publish/copy_rules.hh"
@@ -11,6 +11,7 @@
 #include "dataplane/broker/publish/oversized_reply.hh"
 #include "dataplane/broker/subjects/shadow.hh"
 #include "dataplane/broker/trace/message_trace.hh"
+#include "protocol/mqtt/records.hh"
 #include "protocol/mqtt/subgroups.hh"
 #include "protocol/route/ack_reply.hh"
 #include "protocol/route/gateway.hh"
@@ -86,8 +87,6 @@ value_view value_in(const protocol::batch_item& item) noexcept {
     if (checked == end) return true;
     if (deliver(**checked, message) || checked != next) is_taken = true;
     next = checked + 1;
-    if (*checked == conflated_) [[unlikely]]
-      next = conflate_for_next(next, end, message);
   }
   return is_taken;
 }
@@ -323,20 +322,35 @@ bool client_delivery::make_room_and_write(subscription& by, const publication& m
     value = value_in(message.item);
   }
   target.dropping().conflate(by, shown.subject, value, with_.batch.now);
-  conflated_ = &by;
-  intervals_ = target.flow().intervals.get();
 }
 
-[[gnu::noinline]] subscription* const* client_delivery::conflate_for_next(
-    subscription* const* next, subscription* const* end, const publication& message) {
-  conflated_ = nullptr;
-  const protocol::batch_item& item = message.item;
-  if (!item.reply.empty() || with_.taps.is_any || with_.batch.from.is_watched()) return next;
-  std::uint64_t replaced = 0;
-  next += intervals_->store_for_next({next, end}, item.subject, value_in(item),
-                                     with_.batch.from.here, replaced, with_.batch.now);
-  with_.counts.policy_conflated_msgs.add(replaced);
-  return next;
+bool client_delivery::is_value_for(const reader_set& readers, const publication& message) const {
+  if (!message.item.reply.empty()) return false;
+  const subscription* by = readers.members().front();
+  std::string_view subject = message.item.subject;
+  if (by->is_shadow) {
+    const shadow_source source = source_of(*by);
+    subject = source.rule->to_importer.apply(subject, with_.subject_buffer);
+    by = source.original;
+  }
+  // The permissions of each reader decide about a guarded copy.
+  if (message.from.needs_checks && may_be_guarded(subject)) return false;
+  if (std::string buffer; by->is_offered && protocol::mqtt::qos_in(headers_of(message, buffer)) > 0)
+    return false;
+  return is_value_subject(by->owner->dropping().held().rule(), subject);
+}
+
+bool client_delivery::to_table(const reader_set& readers, publication& message) {
+  const bool is_watched = with_.taps.is_any || message.from.trace != nullptr;
+  bool is_taken = false;
+  with_.batch.role = table_role::stores;
+  for (subscription* const each : is_watched ? readers.members() : readers.members().first(1)) {
+    mqtt_.forget_item();
+    if (deliver(*each, message)) is_taken = true;
+    with_.batch.role = table_role::watches;
+  }
+  with_.batch.role = table_role::none;
+  return is_taken;
 }
 
 void client_delivery::permit_reply(const subscriber& target, std::string_view reply,

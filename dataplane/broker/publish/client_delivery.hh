@@ -33,6 +33,10 @@ class client_delivery {
   }
   /// returns: whether any of the subscribers has taken a message.
   bool to_each(std::span<subscription* const>, publication&);
+  /// Whether the message is a value for the table of these readers. requires: a member.
+  [[nodiscard]] bool is_value_for(const reader_set&, const publication&) const;
+  /// Gives such a value to the table, through one delivery to its first reader. returns: as to().
+  [[nodiscard]] bool to_table(const reader_set&, publication&);
   /// Lets a subscriber with `allow_responses` publish to the reply subject of its message.
   void permit_reply(const subscriber&, std::string_view reply, std::string_view headers,
                     instant now) const;
@@ -147,17 +151,10 @@ class client_delivery {
   void hold(const subscription&, publication&, const protocol::message_op&);
   /// Leaves a value to the interval of that policy.
   void conflate(subscription&, const publication&, const protocol::batch_item& shown);
-  /// Gives the value that `conflated_` has just taken to the subscriptions behind it, up to the
-  /// first one that needs a checked delivery. returns: the position of that one, or `end`.
-  [[nodiscard]] subscription* const* conflate_for_next(subscription* const* next,
-                                                       subscription* const* end,
-                                                       const publication&);
 
   delivery_collaborators with_;
   message_writer writer_;
   mqtt_delivery mqtt_{with_, writer_};
-  const subscription* conflated_ = nullptr;  ///< the last one of conflate(); not to be followed
-  interval_subjects* intervals_ = nullptr;   ///< null until the first conflate()
 };
 
 }  // namespace wirebird::broker

@@ -49,4 +49,12 @@ bool confirmed_fanouts::may_reach(std::span<subscription* const> targets) noexce
   return is_found;
 }
 
+bool confirmed_fanouts::holds_up_values(const publication& newer) noexcept {
+  bool is_found = false;
+  entries_.for_each([&](const entry& older) {
+    is_found = is_found || (older.precedes_values && older.message.hash == newer.hash);
+  });
+  return is_found;
+}
+
 }  // namespace wirebird::broker

@@ -18,6 +18,7 @@ class confirmed_fanouts {
   struct entry : list_hook<confirmed_tag> {
     publication message;
     bool has_links = false;
+    bool precedes_values = false;  ///< it goes to readers of a value table, past that table
   };
 
   /// Records whether the fan-out still has to serve clients or links of this worker.
@@ -27,6 +28,8 @@ class confirmed_fanouts {
   [[nodiscard]] bool has_links() const noexcept { return with_links_ > 0; }
   /// Whether any of these subscriptions may still get an older message.
   [[nodiscard]] bool may_reach(std::span<subscription* const>) noexcept;
+  /// Whether a value of this subject would overtake an older message if it entered a table now.
+  [[nodiscard]] bool holds_up_values(const publication&) noexcept;
 
  private:
   intrusive_list<entry, confirmed_tag> entries_;

@@ -75,6 +75,8 @@ fanout::~fanout() {
   if (is_for_plain) with_.choice.add_plain(to_, message, plan);
   if (message.item.count > 1 && (to_.workers != 0 || !to_.elsewhere.empty()))
     send_repeats(at, message, now);
+  const match_ref listed =
+      plan.has_sets() && is_for_plain ? serve_tables(at, message, now) : match_ref();
   was_taken_ = !run(at, message, to_, now) || at.is_taken;
   return was_taken_;
 }
@@ -125,7 +127,32 @@ fanout::~fanout() {
                                        instant now) {
   const std::size_t steps = plan == nullptr ? 0 : plan->plain().size();
   cursor at{{.plan = plan, .is_taken = done > 0}, waiter::lane, steps, done, lane, question};
+  const match_ref listed =
+      plan != nullptr && plan->has_sets() ? serve_tables(at, message, now) : match_ref();
   return run(at, message, to, now);
+}
+
+[[gnu::noinline]] match_ref fanout::serve_tables(cursor& at, publication& message, instant now) {
+  constexpr std::ptrdiff_t deliveries_per_tick = 8;  // about its cost
+  enter(at, message, now);
+  client_delivery& clients = with_.output.clients;
+  const bool is_held_up = !may_append() && confirmed_.holds_up_values(message);
+  match_ref listed;
+  for (const auto& set : at.plan->sets()) {
+    if (set->members().empty()) continue;
+    if (!is_held_up && clients.is_value_for(*set, message)) {
+      if (clients.to_table(*set, message)) at.is_taken = true;
+      untimed_ -= deliveries_per_tick * message.item.count;
+      continue;
+    }
+    if (!listed) listed = at.plan->without_sets();
+    listed->list(*set);
+    at.steps += set->members().size();
+  }
+  if (!listed) return listed;
+  at.plan = &*listed;
+  at.precedes_values = is_held_up || !message.item.reply.empty();
+  return listed;
 }
 
 void fanout::advance(cursor& at, publication& message, destinations& to, std::size_t end) {

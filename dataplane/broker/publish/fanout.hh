@@ -153,6 +153,7 @@ class fanout final : private stream::task {
     std::uint64_t question = 0;  ///< number of the request, if its publisher may have to get a 503
     bool has_remote_link = false;  ///< a link of another worker gets it
     bool yields_lanes = false;     ///< an older fan-out without a waiter uses the lanes first
+    bool precedes_values = false;  ///< see confirmed_fanouts::entry
 
     /// Whether the steps include queue groups, which may add destinations.
     [[nodiscard]] bool chooses_members() const noexcept {
@@ -217,6 +218,9 @@ class fanout final : private stream::task {
   /// Sends repeated messages to the other workers before any subscriber here can confirm them. If
   /// a lane lacks room, the item is reduced to its first message.
   void send_repeats(cursor&, publication&, instant now);
+  /// Gives a value to the tables of the plan. If the item is none for some of them, the cursor gets
+  /// a plan that lists their readers. returns: that plan, or nothing.
+  [[nodiscard]] match_ref serve_tables(cursor&, publication&, instant now);
   /// Takes the steps up to `end`.
   void advance(cursor&, publication&, destinations&, std::size_t end);
 

@@ -144,6 +144,7 @@ void fanout::unfinished::keep_names(std::size_t own_links, std::size_t elsewhere
   if (message.from.trace != nullptr) ++message.from.trace->unfinished_fanouts;
   if (at.plan != nullptr) kept->plan = match_ref(*at.plan);
   kept->at = at;
+  kept->precedes_values = at.precedes_values;
   std::swap(kept->to, to);
   kept->keep_names(0, 0);
   kept->number = with_.interest.next_walk();

@@ -4,7 +4,7 @@
 #include "dataplane/broker/api/session_port.hh"
 #include "dataplane/broker/flow/output_trace.hh"
 #include "dataplane/broker/flow/policy/drop_policy.hh"
-#include "dataplane/broker/flow/policy/interval_subjects.hh"
+#include "dataplane/broker/flow/policy/value_table.hh"
 #include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/publish/special_headers.hh"
 #include "protocol/mqtt/records.hh"

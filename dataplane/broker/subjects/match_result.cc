@@ -42,17 +42,65 @@ void match_result::clear() noexcept {
   is_literal_ = is_direct_ = false;
   links_.clear();
   link_members_.clear();
+  if (!std::exchange(has_sets_, false)) return;
+  sets_.clear();
+  readers_ = 0;
 }
 
 void match_result::add(const subject_entry& matching) {
   const auto plain = matching.plain.items();
   targets_.insert(targets_.end(), plain.begin(), plain.end());
+  if (matching.sets != nullptr) [[unlikely]]
+    add_sets(*matching.sets);
   workers_ |= matching.workers;
   sure_workers_ |= matching.workers & ~matching.filtering_workers;
   if (matching.remote_width_log != 0) remote_width_ += std::size_t{1} << matching.remote_width_log;
   routes_.add(matching.routes);
   const auto groups = matching.groups.items();
   found_groups_.insert(found_groups_.end(), groups.begin(), groups.end());
+}
+
+[[gnu::noinline]] void match_result::add_sets(const reader_set& first) {
+  has_sets_ = true;
+  for (const reader_set* set = &first; set != nullptr; set = set->next()) {
+    sets_.push_back(set->shared_from_this());
+    readers_ += set->members().size();
+  }
+}
+
+match_ref match_result::without_sets() const {
+  match_ref copy = home_->take();
+  copy->targets_ = targets_;
+  copy->plain_ = plain_;
+  copy->groups_ = groups_;
+  copy->has_servers_ = has_servers_;
+  copy->is_literal_ = is_literal_;
+  copy->crosses_accounts_ = crosses_accounts_;
+  copy->has_responses_ = has_responses_;
+  copy->account_ = account_;
+  copy->workers_ = workers_;
+  copy->routes_.add(routes_);
+  copy->group_ends_ = group_ends_;
+  copy->sure_workers_ = sure_workers_;
+  copy->remote_width_ = remote_width_;
+  copy->services_ = services_;
+  copy->links_ = links_;
+  copy->link_members_ = link_members_;
+  return copy;
+}
+
+void match_result::list(const reader_set& set) {
+  const auto members = set.members();
+  targets_.insert(targets_.begin() + plain_, members.begin(), members.end());
+  plain_ += static_cast<std::uint32_t>(members.size());
+  for (group_end& each : group_ends_) each.end += members.size();
+}
+
+match_ref match_result::with_readers() {
+  if (!has_sets_) return match_ref(*this);
+  match_ref copy = without_sets();
+  for (const auto& each : sets_) copy->list(*each);
+  return copy;
 }
 
 void match_result::finish(bool with_cluster) {
@@ -137,7 +185,7 @@ void match_result::set_literal(bool may_be_reserved) noexcept {
                 ? std::ranges::none_of(link_members(0), is_engine_entry)
                 : !has_servers_ && std::ranges::all_of(link_members(0), takes_text));
   };
-  is_direct_ = !may_be_reserved && !crosses_accounts_ && fan_out() > 0 &&
+  is_direct_ = !may_be_reserved && !crosses_accounts_ && !has_sets_ && fan_out() > 0 &&
                steps() + links_.size() <= narrow_steps && std::ranges::all_of(links_, takes_text) &&
                workers_ == sure_workers_ && remote_width_ == 0 &&
                (groups_ == 0 || (groups_ == 1 && is_direct_group()));

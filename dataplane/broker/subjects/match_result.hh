@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/subjects/account.hh"
+#include "dataplane/broker/subjects/reader_set.hh"
 #include "dataplane/broker/subjects/shared_interest.hh"
 #include "dataplane/broker/subjects/subscription.hh"
 #include "protocol/short_text.hh"
@@ -16,6 +17,7 @@
 
 namespace wirebird::broker {
 
+class match_ref;
 struct link_peer;
 struct service_target;
 
@@ -67,6 +69,16 @@ class match_result {
   [[nodiscard]] std::span<subscription* const> plain() const noexcept {
     return std::span(targets_).first(plain_);
   }
+  /// The plain subscriptions that share value tables, which plain() and steps() leave out.
+  [[nodiscard]] std::span<const std::shared_ptr<const reader_set>> sets() const noexcept {
+    return sets_;
+  }
+  [[nodiscard]] bool has_sets() const noexcept { return has_sets_; }
+  /// returns: a copy without sets, to which list() can add their members. requires: it is pooled.
+  [[nodiscard]] match_ref without_sets() const;
+  void list(const reader_set&);
+  /// returns: this plan, or a copy whose plain() includes the members of all sets.
+  [[nodiscard]] match_ref with_readers();
   /// Other workers with matching plain subscriptions, a bit each.
   [[nodiscard]] std::uint64_t workers() const noexcept { return workers_; }
   /// Those of them with a subscription that takes every message.
@@ -131,9 +143,9 @@ class match_result {
   }
   /// Plain subscriptions and groups: the number of deliveries at most.
   [[nodiscard]] std::size_t steps() const noexcept { return plain_ + groups(); }
-  /// The same plus one for each link and other worker that wants the message.
+  /// The same plus the members of sets, and each link and other worker that wants the message.
   [[nodiscard]] std::size_t fan_out() const noexcept {
-    return steps() + links_.size() + routes_.size() +
+    return steps() + readers_ + links_.size() + routes_.size() +
            static_cast<std::size_t>(std::popcount(workers_));
   }
   /// The plain ones and all members of all groups.
@@ -179,7 +191,8 @@ class match_result {
   [[nodiscard]] std::size_t bytes() const noexcept {
     return (targets_.capacity() + links_.capacity() + link_members_.capacity()) * sizeof(void*) +
            group_ends_.capacity() * sizeof(group_ends_[0]) + services_.capacity() * sizeof(void*) +
-           found_groups_.capacity() * sizeof(found_groups_[0]) + routes_.heap_bytes();
+           found_groups_.capacity() * sizeof(found_groups_[0]) +
+           sets_.capacity() * sizeof(sets_[0]) + routes_.heap_bytes();
   }
   /// Frees room that an earlier use of this object needed. requires: finish(), and no span in use.
   void trim();
@@ -217,6 +230,7 @@ class match_result {
     bool is_ordinary = true;
   };
 
+  void add_sets(const reader_set& first);
   [[nodiscard]] std::size_t search_group(std::string_view name) const noexcept;
   void add_links(std::span<queue_group* const> unnamed, bool with_cluster);
   void add_link_members(std::span<queue_group* const> of_one_name, bool with_cluster);
@@ -237,6 +251,7 @@ class match_result {
   bool is_literal_ = false;
   bool crosses_accounts_ = false;
   bool has_responses_ = false;
+  bool has_sets_ = false;
   account_id account_ = accounts::global_id;
   std::uint64_t workers_ = 0;
   route_set routes_;
@@ -249,6 +264,8 @@ class match_result {
   class match_pool* home_ = nullptr;
   std::vector<subscription*> links_;
   std::vector<subscription*> link_members_;
+  std::vector<std::shared_ptr<const reader_set>> sets_;
+  std::size_t readers_ = 0;  ///< their members
 };
 
 /// Results for reuse, so that matching allocates nothing in steady state. One worker.

@@ -149,7 +149,7 @@ void subject_table::forget_peers() {
 }
 
 std::uint32_t subject_table::count_clients(const subject_entry& entry) noexcept {
-  return !entry.plain.empty() || entry.workers != 0 ? 1 : 0;
+  return !entry.plain.empty() || entry.sets != nullptr || entry.workers != 0 ? 1 : 0;
 }
 
 std::uint32_t subject_table::count_clients(const queue_group& group) noexcept {

@@ -10,6 +10,7 @@
 
 namespace wirebird::broker {
 
+class reader_set;
 class subscriber;
 struct queue_group;
 struct trie_node;
@@ -26,18 +27,19 @@ enum class subscriber_kind : std::uint8_t {
 /// All subscriptions with one subject, which is its text: the leaf of both halves of the subject
 /// table. Exists while it has a subscription, here or on another worker.
 struct subject_entry final : with_text<subject_entry> {
-  std::uint32_t filtered : 27 = 0;  ///< of `plain`
+  std::uint32_t filtered : 27 = 0;  ///< of `plain` and `sets`
   /// The binary logarithm of the most plain subscriptions on one other worker; 0 if they are few.
   std::uint32_t remote_width_log : 5 = 0;
   pointer_list<struct subscription> plain;
   pointer_list<queue_group> groups;
+  reader_set* sets = nullptr;           ///< the first of those with further plain subscriptions
   std::uint64_t hash = 0;               ///< if literal: of the plain subject and the account
   std::uint64_t workers = 0;            ///< others with plain subscriptions, a bit each
   std::uint64_t filtering_workers = 0;  ///< those of them that may refuse a message
   route_set routes;                     ///< whose peers have plain subscriptions
   trie_node* place = nullptr;           ///< in the trie; null: literal, found by hash
   [[nodiscard]] bool empty() const noexcept {
-    return plain.empty() && groups.empty() && workers == 0 && routes.empty();
+    return plain.empty() && sets == nullptr && groups.empty() && workers == 0 && routes.empty();
   }
 };
 

@@ -45,7 +45,7 @@ std::uint32_t reported_width(std::size_t plain) noexcept {
 subscriptions::counted subscriptions::count_beside(const subscription& one) noexcept {
   if (one.group != nullptr)
     return {one.group->members.size(), one.group->filtered, one.group->standby};
-  return {one.subject->plain.size(), one.subject->filtered};
+  return {count_plain(*one.subject), one.subject->filtered};
 }
 
 subscriptions::~subscriptions() {
@@ -91,9 +91,9 @@ void subscriptions::remove_own_interest(std::string_view subject, account_id acc
   interest_change left{table_subject(subject, account, buffer), {}, 0};
   set_interest(worker_, left);
   const subject_entry* const entry = table_.find_entry(left.subject);
-  if (entry != nullptr && !entry->plain.empty()) {  // a client has the same subject
-    left.members = reported_width(entry->plain.size());
-    left.filtered = entry->filtered == entry->plain.size();
+  if (entry != nullptr && count_plain(*entry) > 0) {  // a client has the same subject
+    left.members = reported_width(count_plain(*entry));
+    left.filtered = entry->filtered == count_plain(*entry);
   }
   if (others_ != nullptr) others_->on_interest(left);
 }

@@ -154,6 +154,15 @@ class subscriptions {
   void add(subscription&, std::string_view subject, std::string_view queue);
   /// Takes it out of the table, at once and for good; freed by a later release_retired().
   void retire(subscription&);
+  /// requires: as reader_set::take(). It has to leave the set before it is retired.
+  void move_into(reader_set& set, subscription& one) {
+    set.take(one);
+    on_change(*one.subject);
+  }
+  void move_out_of(reader_set& set, subscription& one) {
+    set.give_back(one);
+    on_change(*one.subject);
+  }
   /// Whether its owner lacks the permission for some messages that match. requires: it is in the
   /// table.
   void set_filtered(subscription&, bool filtered);

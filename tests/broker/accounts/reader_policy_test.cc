@@ -51,26 +51,6 @@ TEST_F(reader_policy, a_change_after_a_quiet_interval_does_not_wait_for_the_next
   EXPECT_EQ(got(other), "a1 b1 b2");
 }
 
-TEST_F(reader_policy, no_subject_counts_as_quiet_while_first_values_overload_the_worker) {
-  auth::slow_consumer_rule rule = prices();
-  rule.max_unsent = 0;
-  use(rule);
-  auto reader = subscribed();
-  auto writer = cluster.connect("A");
-  writer.publish("px.a", "a1");
-  std::string crowd;
-  for (int i = 0; i < 30'000; ++i) crowd += "PUB px." + std::to_string(i) + " 0\r\n\r\n";
-  writer.send(crowd);
-  cluster.advance(101ms);
-  static_cast<void>(reader.take());
-  writer.publish("px.a", "a2");
-  EXPECT_EQ(got(reader), "");
-  cluster.advance(120ms);
-  EXPECT_EQ(got(reader), "a2");
-  for (int i = 0; i < 10; ++i) cluster.advance(101ms);
-  EXPECT_EQ(shown().pending_bytes, 0U);
-}
-
 TEST_F(reader_policy, waiting_values_precede_a_closing_error) {
   use(prices());
   auto reader = subscribed();

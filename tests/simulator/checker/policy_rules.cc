@@ -32,7 +32,8 @@ class interval_rule final : public rule {
     const auto [last, is_first] = left_.try_emplace({got.to.sid, std::string(got.subject)}, left);
     const bool is_released = reader.awaits_answer() || got.to.ended || reader.home.is_leaving();
     if (!is_first && !is_released) left = std::max(left, last->second + reader.policy.interval);
-    last->second = left;
+    // Readers share the phase of an interval, which an early release to one of them does not move.
+    if (is_first || !is_released) last->second = left;
     return got.at.time < left ? "came within the interval of the previous value" : "";
   }
 

@@ -2,7 +2,7 @@
 
 #include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/api/session_port.hh"
-#include "dataplane/broker/flow/policy/interval_values.hh"
+#include "dataplane/broker/flow/policy/interval_client.hh"
 #include "dataplane/broker/flow/traffic_counts.hh"
 #include "protocol/loss_notice.hh"
 
@@ -27,21 +27,38 @@ bool is_heap_short_for_spared(const subscriber& reader, std::size_t held_bytes) 
 
 }  // namespace
 
-drop_policy::drop_policy(subscriber& owner, policy_totals& totals,
-                         const subject_hash& hash) noexcept
-    : owner_(owner), flow_(owner.flow()), totals_(totals), hash_(hash) {}
+drop_policy::drop_policy(subscriber& owner, policy_totals& totals, subscriptions& interest) noexcept
+    : owner_(owner),
+      flow_(owner.flow()),
+      totals_(totals),
+      interest_(interest),
+      held_(interest.hash()) {}
 
 drop_policy::~drop_policy() = default;
 
-void drop_policy::set_rule(const auth::slow_consumer_rule& rule, instant now) {
-  if (held_.rule().interval != rule.interval || held_.rule().subjects != rule.subjects) {
+bool drop_policy::set_rule(const auth::slow_consumer_rule& rule, instant now) {
+  const auth::slow_consumer_rule& before = held_.rule();
+  // The tables of MQTT clients hold packets, which depend on `report_loss`.
+  const bool changes_tables = interval_rule_of(before) != interval_rule_of(rule) ||
+                              (owner_.terms().is_mqtt && before.report_loss != rule.report_loss);
+  if (changes_tables) {
     release_values(now);
-    end_interval();
-    if (rule.interval != duration::zero()) begin_interval();
+    values_.reset();
   }
-  if (held_.rule().max_unsent != rule.max_unsent) burst_ = {};
+  if (changes_tables && rule.interval != duration::zero()) {
+    if (flow_.intervals == nullptr)
+      flow_.intervals = std::make_unique<interval_groups>(flow_, interest_);
+    values_ =
+        std::make_unique<interval_client>(*this, owner_, totals_, flow_.intervals->group_for(rule));
+  }
+  if (before.max_unsent != rule.max_unsent) burst_ = {};
   held_.set_rule(rule);
   set_policy_marks();
+  return changes_tables && values_ != nullptr;
+}
+
+std::size_t drop_policy::waiting_bytes() const noexcept {
+  return held_.bytes() + (values_ == nullptr ? 0 : values_->table_memory());
 }
 
 bool drop_policy::is_over_limit() const noexcept {
@@ -64,7 +81,7 @@ std::uint64_t drop_policy::pending_max() const noexcept {
 std::uint64_t drop_policy::policy_window() const noexcept {
   const std::uint64_t sent = output().empty() ? 0 : owner_.transport()->sent_bytes();
   return std::min(sent + unsent_max(), flow_.marks.lag) +
-         (value_bytes_ == 0 ? 0 : unsent_value_bytes());
+         (values_ == nullptr ? 0 : values_->unsent_bytes());
 }
 
 void drop_policy::set_policy_marks() noexcept {
@@ -73,11 +90,15 @@ void drop_policy::set_policy_marks() noexcept {
   owner_.set_own_marks({window, examines_each ? 0 : window});
 }
 
-bool drop_policy::may_grow_heap(std::size_t used_bytes) const noexcept {
+bool drop_policy::has_heap_for(std::size_t used_bytes) const noexcept {
   // Counted twice, so that the account can still subscribe when its held messages stop growing.
   const std::size_t owed =
       2 * std::max(used_bytes, flow_.tenants.charged_heap_bytes(*owner_.terms().account));
-  return used_bytes < backlog_bytes_min || flow_.heap.may_take(owed, 0);
+  return flow_.heap.may_take(owed, 0);
+}
+
+bool drop_policy::may_grow_heap(std::size_t used_bytes) const noexcept {
+  return used_bytes < backlog_bytes_min || has_heap_for(used_bytes);
 }
 
 hold_limits drop_policy::limits_of_hold() const noexcept {
@@ -94,9 +115,14 @@ hold_limits drop_policy::limits_of_hold() const noexcept {
 [[gnu::noinline]] policy_path drop_policy::choose_path(subscription& by,
                                                        const protocol::batch_item& shown,
                                                        instant now) {
-  if (values_ != nullptr && has_interval_for(by, shown.subject)) {
-    if (shown.reply.empty()) return policy_path::interval;
-    release_value_of(by, shown.subject, now);  // so that the subject keeps its order
+  if (values_ != nullptr) {
+    if (flow_.batch.role != table_role::none) return policy_path::interval;
+    const value_reader* const reader =
+        is_value_subject(held_.rule(), shown.subject) ? values_->find(by) : nullptr;
+    if (reader != nullptr && shown.reply.empty() && !reader->table->is_shared())
+      return policy_path::interval;
+    if (reader != nullptr) values_->flush_subject(by, shown.subject, now);  // to keep its order
+    values_->retire_if_complete(by);
     if (by.retired) return policy_path::none;
   }
   if (must_hold()) return policy_path::held;
@@ -107,6 +133,24 @@ hold_limits drop_policy::limits_of_hold() const noexcept {
   const bool may_change =
       (shown.has_headers() && owner_.terms().headers) || losses->due(by.sid()) != 0;
   return may_change ? policy_path::held : policy_path::direct;
+}
+
+void drop_policy::conflate(subscription& by, std::string_view subject, const value_view& value,
+                           instant now) {
+  const open_batch& batch = flow_.batch;
+  if (batch.role == table_role::watches) return;
+  flow_.flushes.note_output();
+  value_table& table = *values_->find(by)->table;
+  table.store(subject, value, now);
+  if (batch.from.is_watched()) table.most_current().by->owner->show_pace(batch.from, now);
+}
+
+[[gnu::noinline]] void drop_policy::release_values(instant now) {
+  if (values_ != nullptr) values_->flush(now);
+}
+
+void drop_policy::release_value_of(subscription& by, std::string_view subject, instant now) {
+  if (values_ != nullptr) values_->flush_subject(by, subject, now);
 }
 
 void drop_policy::hold_message(const offered_message& message, instant now) {
@@ -205,7 +249,7 @@ bool drop_policy::write_entry(const held_messages::entry& one) {
 }
 
 [[gnu::noinline]] void drop_policy::on_unsubscribed(const subscription& by, instant now) {
-  release_values_of(by, now);
+  if (values_ != nullptr) values_->leave(by, now);
   if (loss_ledger* const losses = held_.losses()) losses->on_unsubscribed(by.sid());
 }
 
@@ -248,14 +292,14 @@ bool drop_policy::write_held(std::uint64_t output_max, instant now) {
 
 void drop_policy::write_all_held(std::uint64_t bytes_max, instant now) {
   const std::uint64_t output_max = output().size() + bytes_max;
-  if (values_ != nullptr) release_values(output().end_position() + bytes_max, now);
+  if (values_ != nullptr) values_->flush(bytes_max, now);
   static_cast<void>(write_held(output_max, now));
   while (!held_.empty())
     if (!drop_first_held(now)) held_.pop_front();
 }
 
 void drop_policy::follow_policy(instant now) {
-  if (values_ != nullptr) write_ready_values(now);
+  if (values_ != nullptr) values_->resume();
   if (!held_.empty()) watch_burst(now);
   if (!held_.empty() && !write_held(policy_window(), now))
     owner_.follow_policy_at(now + memory_budget::retry_time);
@@ -265,7 +309,7 @@ void drop_policy::follow_policy(instant now) {
 /// Our own TCP stack reports only acknowledgements, but a short output has to be refilled as soon
 /// as it is sent. A paced connection sends it a little later.
 [[gnu::noinline]] void drop_policy::on_flushed(instant now) {
-  const bool has_more = !held_.empty() || (values_ != nullptr && values_->first_ready() != nullptr);
+  const bool has_more = !held_.empty() || (values_ != nullptr && values_->is_behind());
   if (held_.rule().max_unsent == 0 || !has_more) return set_policy_marks();
   follow_policy(now);
   if (owner_.transport()->sent_bytes() != 0) owner_.follow_policy_at(now + timer_wheel::tick);

@@ -12,8 +12,7 @@
 
 namespace wirebird::broker {
 
-class interval_values;
-struct interval_entry;
+class interval_client;
 struct value_view;
 
 /// How a message reaches a client that has a slow-consumer policy.
@@ -30,10 +29,11 @@ enum class policy_path : std::uint8_t {
 class drop_policy {
  public:
   /// lifetime: all arguments outlive this. set_rule() has to follow.
-  drop_policy(subscriber& owner, policy_totals& totals, const subject_hash& hash) noexcept;
+  drop_policy(subscriber& owner, policy_totals& totals, subscriptions& interest) noexcept;
   ~drop_policy();
 
-  void set_rule(const auth::slow_consumer_rule&, instant now);
+  /// returns: whether an interval has begun, which the subscriptions have yet to join.
+  [[nodiscard]] bool set_rule(const auth::slow_consumer_rule&, instant now);
   [[nodiscard]] const held_messages& held() const noexcept { return held_; }
   [[nodiscard]] bool must_hold() const noexcept {
     return !held_.empty() || output().size() > owner_.own_marks().backlog;
@@ -57,24 +57,20 @@ class drop_policy {
   /// The subscription is about to end.
   void on_unsubscribed(const subscription&, instant now);
 
-  // Intervals, in drop_policy_interval.cc.
-  /// The memory of the held messages and the waiting values.
+  /// returns: null without an `interval`.
+  [[nodiscard]] interval_client* values() const noexcept { return values_.get(); }
+  /// The memory of the held messages, and interval_client::table_memory().
   [[nodiscard]] std::size_t waiting_bytes() const noexcept;
-  /// Writes the value, or keeps it until the interval of its subject has passed.
+  /// Gives the value to the table of the subscription.
   void conflate(subscription&, std::string_view subject, const value_view&, instant now);
   /// Passes on all waiting values, in front of any later reply.
   void release_values(instant now);
-  /// The same for one subscription, whose intervals end.
-  void release_values_of(const subscription&, instant now);
   /// Passes on the waiting value of one subject, which a later message would overtake.
   void release_value_of(subscription&, std::string_view subject, instant now);
 
  private:
-  struct interval_timer final : timer {
-    explicit interval_timer(drop_policy& of) noexcept : owner(of) {}
-    void on_timer(instant now) override { owner.on_interval(now); }
-    drop_policy& owner;
-  };
+  friend class interval_client;
+  friend class value_writer;
 
   [[nodiscard]] const stream::send_queue& output() const noexcept {
     return std::as_const(owner_).output();
@@ -85,6 +81,7 @@ class drop_policy {
   [[nodiscard]] std::uint64_t pending_max() const noexcept;
   /// Makes would_lag() say whether a message needs choose_path().
   void set_policy_marks() noexcept;
+  [[nodiscard]] bool has_heap_for(std::size_t used_bytes) const noexcept;
   [[nodiscard]] bool may_grow_heap(std::size_t used_bytes) const noexcept;
   [[nodiscard]] hold_limits limits_of_hold() const noexcept;
   void add_held(const offered_message&, instant now);
@@ -101,34 +98,18 @@ class drop_policy {
   /// Writes held messages until the output exceeds this size. returns: false if memory ran out.
   [[nodiscard]] bool write_held(std::uint64_t output_max, instant now);
 
-  void begin_interval();
-  void end_interval() noexcept;
-  [[nodiscard]] bool has_interval_for(const subscription&, std::string_view subject) const noexcept;
-  [[nodiscard]] std::uint64_t unsent_value_bytes() const noexcept;
-  [[nodiscard]] bool has_room_for_value(const interval_entry*, std::string_view subject,
-                                        const value_view&) const noexcept;
-  [[nodiscard]] bool write_value(interval_entry&, instant now);
-  void rest(interval_entry&, instant now) noexcept;
-  void on_value_left(interval_entry&, instant now);
-  void retire_if_complete(subscription&);
-  void write_ready_values(instant now);
-  void on_interval(instant now);
-  /// returns: the position in the output from which released values are held instead.
-  [[nodiscard]] std::uint64_t end_of_release() noexcept;
-  void release_value(interval_entry&, std::uint64_t output_end, instant now);
-  void release_values(std::uint64_t output_end, instant now);
-
   subscriber& owner_;
   flow_control& flow_;
   policy_totals& totals_;
-  const subject_hash& hash_;
-  held_messages held_{hash_};
+  subscriptions& interest_;
+  held_messages held_;
   burst_watch burst_;
-  std::unique_ptr<interval_values> values_;  ///< null: the policy has no interval
-  interval_timer interval_timer_{*this};
-  held_messages::entry value_entry_;  ///< of the last written value, for its memory
-  std::uint64_t values_end_ = 0;      ///< the output position behind that value
-  std::uint64_t value_bytes_ = 0;     ///< unsent_value_bytes() when it had been written
+  std::unique_ptr<interval_client> values_;
 };
+
+/// returns: null unless the subscriber's policy has an `interval`.
+[[nodiscard]] inline interval_client* interval_of(const subscriber& one) noexcept {
+  return one.has_policy() ? one.dropping().values() : nullptr;
+}
 
 }  // namespace wirebird::broker

@@ -2,6 +2,7 @@
 
 #include "dataplane/base/check.hh"
 #include "protocol/subject.hh"
+#include "protocol/subject_sets.hh"
 #include "protocol/writer.hh"
 
 #include <algorithm>
@@ -26,14 +27,23 @@ void write_held_text(std::string& text, const offered_message& message) {
   std::ranges::copy(message.tail, protocol::write(text.data(), message.line));
 }
 
-}  // namespace
-
-bool is_value_subject(const auth::slow_consumer_rule& rule, std::string_view subject) noexcept {
+bool has_pattern_for(const auth::slow_consumer_rule& rule, std::string_view subject,
+                     const auto& relation) noexcept {
   constexpr std::string_view inbox = "_INBOX.";
   const bool is_inbox = subject.starts_with(inbox);
   return std::ranges::any_of(rule.subjects, [&](const std::string& pattern) {
-    return (!is_inbox || pattern.starts_with(inbox)) && protocol::matches(pattern, subject);
+    return (!is_inbox || pattern.starts_with(inbox)) && relation(pattern, subject);
   });
+}
+
+}  // namespace
+
+bool is_value_subject(const auth::slow_consumer_rule& rule, std::string_view subject) noexcept {
+  return has_pattern_for(rule, subject, protocol::matches);
+}
+
+bool may_match_value(const auth::slow_consumer_rule& rule, std::string_view subscription) noexcept {
+  return has_pattern_for(rule, subscription, protocol::overlap);
 }
 
 void held_messages::entry::assign(const offered_message& message) {

@@ -24,6 +24,9 @@ namespace wirebird::broker {
 /// inbox and are no values, so only a pattern that begins with `_INBOX.` names such a subject.
 [[nodiscard]] bool is_value_subject(const auth::slow_consumer_rule&,
                                     std::string_view subject) noexcept;
+/// Whether that may hold for a message that reaches a subscription to this pattern.
+[[nodiscard]] bool may_match_value(const auth::slow_consumer_rule&,
+                                   std::string_view subscription) noexcept;
 
 /// One message for one subscription, as a delivery offers it.
 struct offered_message {
