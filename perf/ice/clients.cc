@@ -18,6 +18,13 @@ constexpr std::time_t stall_seconds = 30;
 /// The quiet client pauses for one to two times this long.
 constexpr std::uint64_t probe_pause_ns = 300'000;
 
+std::string json_list_of(const std::vector<nanoseconds>& times) {
+  std::string list;
+  for (const nanoseconds each : times)
+    list.append(list.empty() ? "" : ",").append(std::to_string(each.count()));
+  return "[" + list + "]";
+}
+
 }  // namespace
 
 clients::clients(const settings& chosen)
@@ -92,6 +99,8 @@ std::optional<std::uint32_t> clients::next_to_send() {
       turns_ >= delivered_bytes_ * plan_.turns.size() / cycle_bytes_ + plan_.turns_ahead)
     return std::nullopt;
   ++turns_;
+  published_at_ = now_;
+  spread_deliveries_ = 0;
   stream& own = streams_[plan_.turns[turn]];
   own.unsent += own.write_bytes;
   return plan_.turns[turn];
@@ -135,9 +144,17 @@ void clients::on_delivered(std::uint32_t client, std::size_t bytes, nanoseconds 
     return;
   }
   delivered_bytes_ += messages * own.message_bytes;
+  if (plan_.is_spread_timed) time_spread(now);
   if (!own.responds) return;
   own.unsent += messages * own.write_bytes;
   ready_.push_back(client);
+}
+
+void clients::time_spread(nanoseconds now) {
+  ++spread_deliveries_;
+  if (phase_ != phase::measurement) return;
+  if (spread_deliveries_ == 1) first_deliveries_.push_back(now - published_at_);
+  if (spread_deliveries_ == settings_.readers) last_deliveries_.push_back(now - published_at_);
 }
 
 double clients::delivered_cycles() const noexcept {
@@ -162,6 +179,7 @@ bool clients::is_phase_over(nanoseconds now) const noexcept {
 
 bool clients::advance(nanoseconds now) {
   constexpr std::uint64_t calls_per_check = 1024;
+  now_ = now;
   if (++calls_ % calls_per_check == 0) check_progress();
   if (!is_phase_over(now)) return false;
   phase_ = static_cast<phase>(static_cast<int>(phase_) + 1);
@@ -208,13 +226,12 @@ void clients::check_counts() const {
 }
 
 std::string clients::report() const {
-  std::string samples;
-  for (const nanoseconds each : round_trips_)
-    samples.append(samples.empty() ? "" : ",").append(std::to_string(each.count()));
   return R"("deliveries": )" +
          std::to_string(std::llround(measured_cycles_ * static_cast<double>(plan_.deliveries))) +
-         R"(, "ns": )" + std::to_string(measured_time_.count()) + R"(, "round_trips_ns": [)" +
-         samples + "]";
+         R"(, "ns": )" + std::to_string(measured_time_.count()) + R"(, "round_trips_ns": )" +
+         json_list_of(round_trips_) + R"(, "first_deliveries_ns": )" +
+         json_list_of(first_deliveries_) + R"(, "last_deliveries_ns": )" +
+         json_list_of(last_deliveries_);
 }
 
 }  // namespace wirebird::ice

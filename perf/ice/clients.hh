@@ -85,6 +85,7 @@ class clients {
   [[nodiscard]] double delivered_cycles() const noexcept;
   [[nodiscard]] std::uint64_t expected_bytes(std::uint32_t client) const noexcept;
   [[nodiscard]] bool has_missing_bytes() const noexcept;
+  void time_spread(nanoseconds now);
   void check_progress();
   void check_counts() const;
 
@@ -109,6 +110,12 @@ class clients {
   std::uint64_t calls_ = 0;
   std::uint64_t progress_ = 0;
   std::time_t progress_time_ = std::time(nullptr);
+
+  nanoseconds now_{};           ///< of the last advance()
+  nanoseconds published_at_{};  ///< this and the next: of the last write
+  std::uint64_t spread_deliveries_ = 0;
+  std::vector<nanoseconds> first_deliveries_;
+  std::vector<nanoseconds> last_deliveries_;
 
   random dice_{1};
   nanoseconds probe_due_ = nanoseconds::max();

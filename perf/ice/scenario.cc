@@ -8,6 +8,7 @@
 #include <charconv>
 #include <cstdio>
 #include <cstdlib>
+#include <span>
 #include <sstream>
 #include <utility>
 
@@ -74,6 +75,21 @@ void add_single_messages(scenario& plan, const settings& chosen) {
   }
 }
 
+void add_fan_out(scenario& plan, const settings& chosen) {
+  plan.scripts.resize(chosen.senders + chosen.readers);
+  for (std::uint32_t client = 0; client < chosen.senders; ++client) {
+    for (script& reader : std::span(plan.scripts).subspan(chosen.senders)) {
+      reader.subscriptions = "SUB wide 1\r\n";
+      plan.scripts[client].text.clear();
+      add_message(plan.scripts[client], reader, "wide", chosen.size);
+      ++plan.deliveries;
+    }
+    plan.turns.push_back(client);
+  }
+  plan.turns_ahead = chosen.window;
+  plan.is_spread_timed = chosen.window == 1 && chosen.bare == 0;
+}
+
 void add_pairs(scenario& plan, const settings& chosen) {
   plan.scripts.resize(2 * chosen.senders);
   for (std::uint32_t client = 0; client < chosen.senders; ++client) {
@@ -138,6 +154,8 @@ void fail(const std::string& cause) {
 settings::settings(const std::string& text) {
   using named = std::pair<std::string_view, std::uint32_t*>;
   const auto members = std::to_array<named>({{"senders=", &senders},
+                                             {"readers=", &readers},
+                                             {"window=", &window},
                                              {"size=", &size},
                                              {"tls=", &tls},
                                              {"quiet=", &quiet},
@@ -157,12 +175,16 @@ settings::settings(const std::string& text) {
     if (std::ranges::none_of(members, reads)) fail("unknown name or bad number: " + word);
   }
   if (senders == 0 || senders > senders_max) fail("the number of senders is out of range");
+  if (readers == 0 || readers > senders_max) fail("the number of readers is out of range");
+  if (window == 0) fail("the window must not be 0");
   if (bare != 0) tls = 0;
 }
 
 scenario::scenario(const settings& chosen) : turns_ahead(writes_ahead * chosen.senders) {
   if (chosen.kind == "relay" || chosen.kind == "fan-in" || chosen.kind == "requests")
     add_single_messages(*this, chosen);
+  else if (chosen.kind == "fan-out")
+    add_fan_out(*this, chosen);
   else if (chosen.kind == "pairs")
     add_pairs(*this, chosen);
   else if (chosen.kind == "ticks")

@@ -16,8 +16,10 @@ struct settings {
   /// `text`: the kind, followed by any of the other members as NAME=NUMBER.
   explicit settings(const std::string& text);
 
-  std::string kind;               ///< relay, fan-in, requests, ticks or pairs
+  std::string kind;               ///< relay, fan-in, fan-out, requests, ticks or pairs
   std::uint32_t senders = 1;      ///< clients that publish or request
+  std::uint32_t readers = 1;      ///< subscribers of a fan-out
+  std::uint32_t window = 1;       ///< messages of a fan-out that may be under way
   std::uint32_t size = 64;        ///< of a payload
   std::uint32_t tls = 0;          ///< 1: the server requires TLS 1.3
   std::uint32_t quiet = 0;        ///< 1: a further client measures its round trip
@@ -46,6 +48,7 @@ struct scenario {
   std::size_t deliveries = 0;
   std::size_t turns_ahead = 0;  ///< how many may be undelivered
   std::optional<std::uint32_t> quiet_client;
+  bool is_spread_timed = false;  ///< one message is under way, and its deliveries are timed
 };
 
 }  // namespace wirebird::ice

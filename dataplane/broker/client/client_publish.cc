@@ -91,6 +91,7 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
       on_fanout(next, now);
     } else {
       const char* const end = at + item.count * item.stride;
+      next.ends_input = end == input.data() + input.size();
       at = take_item(next, plan, at, now);
       if (at != end) break;
     }

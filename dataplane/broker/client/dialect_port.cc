@@ -282,6 +282,7 @@ class dialect_port final : public session_port {
         "\r\n");
   }
   item.body = bodies;
+  next.ends_input = input.size() == packet_size;
   const std::size_t stride = item.stride;
   return static_cast<std::size_t>(
              owner_.take_item(next, *next.match(host_.with.interest), bodies, now()) - bodies) /

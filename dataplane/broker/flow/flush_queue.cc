@@ -44,6 +44,10 @@ void flush_queue::add_wide(subscriber& one, instant now) noexcept {
   if (one.place_ == place::narrow) narrow_.on_grown(one, now);
 }
 
+void flush_queue::flush_wide(instant now) {
+  while (has_wide()) static_cast<subscriber&>(wide_.members.pop_front()).flush(now);
+}
+
 void flush_queue::add_interest(subscriber& one) noexcept {
   note_output();
   if (one.is_queued() && one.place_ != place::narrow) return;
@@ -93,12 +97,25 @@ inline bool flush_queue::line::is_front_due(instant now) noexcept {
   return grown_in != owner.tasks_.iteration() || bytes >= policy::wide_gathering.bytes;
 }
 
+/// The state of the first member has been requested by the previous call, and names its transport.
+inline void flush_queue::line::prefetch_next() noexcept {
+  if (members.empty()) return;
+  auto& first = static_cast<subscriber&>(members.pop_front());
+  if (!members.empty()) static_cast<subscriber&>(members.front()).subscriber::prefetch_state();
+  if (first.is_open()) first.transport()->prefetch_output();
+  stream::task_list all;
+  all.push_back(first);
+  all.splice_back(members);
+  members.splice_back(all);
+}
+
 void flush_queue::line::step(instant now) {
   stream::scheduler& tasks = owner.tasks_;
   for (bool is_first = true; !members.empty(); is_first = false) {
     if (!is_front_due(now)) return tasks.defer(*this, stream::work_class::flush);
     if (!is_first && !tasks.has_time()) return tasks.wake(*this, stream::work_class::flush);
     auto& next = static_cast<subscriber&>(members.pop_front());
+    if (name == place::wide) prefetch_next();
     if (next.unflushed_bytes() >= stream::policy::large_output_bytes) tasks.mark_urgent();
     next.flush(now);
   }

@@ -49,6 +49,9 @@ class flush_queue {
   void note_output() noexcept { has_new_output_ = true; }
   void forget_output() noexcept { has_new_output_ = false; }
   [[nodiscard]] bool has_new_output() const noexcept { return has_new_output_; }
+  [[nodiscard]] bool has_wide() const noexcept { return !wide_.members.empty(); }
+  /// Flushes the output of wide fan-outs now. requires: a task, and no open batch.
+  void flush_wide(instant now);
   /// Whether wide fan-outs, which mostly share their text, have outrun the flushes.
   [[nodiscard]] bool is_behind() noexcept;
   /// Between bursts of input, a connection that gets many messages waits for the last burst, so
@@ -75,6 +78,7 @@ class flush_queue {
     void step(instant now) override;
     void join(subscriber&, instant now) noexcept;
     void on_grown(subscriber&, instant now) noexcept;
+    void prefetch_next() noexcept;
     [[nodiscard]] bool is_front_due(instant now) noexcept;
 
     flush_queue& owner;

@@ -5,9 +5,13 @@
 
 #include <algorithm>
 #include <bit>
+#include <utility>
 
 namespace wirebird::broker {
 namespace {
+
+/// The state of fewer subscribers stays in the CPU's cache from one message to the next.
+constexpr std::size_t cold_width_min = 256;
 
 /// returns: the number of reports that show that a request has no responder. A worker sends one for
 /// all its plain subscriptions and links together, and one for each group.
@@ -77,6 +81,7 @@ fanout::~fanout() {
     send_repeats(at, message, now);
   const match_ref listed =
       plan.has_sets() && is_for_plain ? serve_tables(at, message, now) : match_ref();
+  if (at.steps > narrow_steps) begin_wide(at, message, now);
   was_taken_ = !run(at, message, to_, now) || at.is_taken;
   return was_taken_;
 }
@@ -84,7 +89,7 @@ fanout::~fanout() {
 [[gnu::noinline]] void fanout::send_repeats(cursor& at, publication& message, instant now) {
   enter(at, message, now);
   if (!holds(*message.from.here) && with_.output.lanes.reserve(message, to_))
-    at.is_taken = with_.output.lanes.send(message, to_, 0);
+    at.is_taken = with_.output.lanes.send(message, to_, 0) || at.is_taken;
   else
     message.item.count = 1;
 }
@@ -155,12 +160,57 @@ fanout::~fanout() {
   return listed;
 }
 
+[[gnu::noinline]] void fanout::begin_wide(cursor& at, publication& message, instant now) {
+  if (at.waits != waiter::connection || !message.suits_outlets()) return;
+  // A request may need reports, and the line for a queue group also serves plain subscriptions.
+  if ((to_.workers != 0 || !to_.elsewhere.empty()) && at.plan->groups() == 0 &&
+      message.item.reply.empty())
+    send_repeats(at, message, now);
+  at.flushes_strides = at.steps >= cold_width_min && message.ends_input && !message.from.is_busy &&
+                       !has_unfinished() && !with_.flushes.has_wide() &&
+                       !with_.tasks.has(stream::work_class::input);
+}
+
+[[gnu::noinline]] void fanout::serve_cold(cursor& at, publication& message, std::size_t begin,
+                                          std::size_t end) {
+  constexpr std::size_t part = 2;
+  const auto plain = at.plan->plain();
+  for (std::size_t step = begin; step < end; step += part) {
+    const auto ahead = [&](std::size_t parts) {
+      const auto rest = plain.subspan(std::min(step + parts * part, plain.size()));
+      return rest.first(std::min(part, rest.size()));
+    };
+    // Each stage reads what the one above it has requested in the previous round.
+    for (const subscription* const one : ahead(4)) prefetch_bytes<prefetch_stride>(one);
+    for (const subscription* const one : ahead(3))
+      if (!one->retired) one->owner->subscriber::prefetch_state();
+    for (const subscription* const one : ahead(2)) {
+      if (one->retired || !one->owner->is_open()) continue;
+      __builtin_prefetch(one->owner->transport());
+      prefetch_bytes<sizeof(stream::send_queue)>(&std::as_const(*one->owner).output());
+    }
+    for (const subscription* const one : ahead(1)) {
+      if (one->retired || !one->owner->is_open()) continue;
+      if (at.flushes_strides)
+        one->owner->transport()->prefetch_output();
+      else
+        std::as_const(*one->owner).output().prefetch_entries();
+    }
+    if (with_.output.clients.to_each(plain.subspan(step, std::min(part, end - step)), message))
+      at.is_taken = true;
+  }
+}
+
 void fanout::advance(cursor& at, publication& message, destinations& to, std::size_t end) {
   const auto plain = at.plan->plain();
   std::size_t step = std::exchange(at.done, end);
   if (step < plain.size()) {
-    if (with_.output.clients.to_each(plain.subspan(step, std::min(end, plain.size()) - step),
-                                     message))
+    const std::size_t last = std::min(end, plain.size());
+    // An open outlet shows that an earlier item of the batch has just been here.
+    if (plain.size() >= cold_width_min && message.suits_outlets() && !plain[step]->retired &&
+        plain[step]->owner->cursor().begin == nullptr)
+      serve_cold(at, message, step, last);
+    else if (with_.output.clients.to_each(plain.subspan(step, last - step), message))
       at.is_taken = true;
     step = plain.size();
   }

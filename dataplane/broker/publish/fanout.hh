@@ -60,7 +60,11 @@ class no_responders_sink {
 /// order. A client that subscribes meanwhile does not get the message; a subscription that is
 /// retired meanwhile is skipped. A message for a full lane waits in the same way. So does a wide
 /// message from another worker, and its lane waits with it. A narrow fan-out is never split, but
-/// its publisher or lane waits for an empty one if the step is overdue. One worker.
+/// its publisher or lane waits for an empty one if the step is overdue.
+///
+/// A lone message to hundreds of subscribers finds each of them cold, and would find it cold again
+/// for the flush. So the task flushes it stride by stride. That ends as soon as anything waits for
+/// the fan-out, because a further message can share the packets that are left. One worker.
 class fanout final : private stream::task {
  public:
   struct collaborators {
@@ -154,6 +158,7 @@ class fanout final : private stream::task {
     bool has_remote_link = false;  ///< a link of another worker gets it
     bool yields_lanes = false;     ///< an older fan-out without a waiter uses the lanes first
     bool precedes_values = false;  ///< see confirmed_fanouts::entry
+    bool flushes_strides = false;
 
     /// Whether the steps include queue groups, which may add destinations.
     [[nodiscard]] bool chooses_members() const noexcept {
@@ -215,12 +220,16 @@ class fanout final : private stream::task {
                       instant now);
   /// Sends it to the destinations in `to_`, which outlets could not serve.
   void publish_to_rest(publication&, match_result& plan, bool is_taken, instant now);
-  /// Sends repeated messages to the other workers before any subscriber here can confirm them. If
-  /// a lane lacks room, the item is reduced to its first message.
+  /// Sends the item to the other workers before any subscriber here can confirm repeated messages.
+  /// If a lane lacks room, the item is reduced to its first message.
   void send_repeats(cursor&, publication&, instant now);
   /// Gives a value to the tables of the plan. If the item is none for some of them, the cursor gets
   /// a plan that lists their readers. returns: that plan, or nothing.
   [[nodiscard]] match_ref serve_tables(cursor&, publication&, instant now);
+  /// Sends a single message to the other workers first, and decides about `flushes_strides`.
+  void begin_wide(cursor&, publication&, instant now);
+  /// Serves plain subscriptions whose state has left the CPU's cache.
+  void serve_cold(cursor&, publication&, std::size_t begin, std::size_t end);
   /// Takes the steps up to `end`.
   void advance(cursor&, publication&, destinations&, std::size_t end);
 
@@ -235,6 +244,8 @@ class fanout final : private stream::task {
   /// returns: whether the fan-out is finished, and its lane may continue.
   bool run(cursor&, publication&, destinations&, instant now);
   void step(instant now) override;
+  /// returns: false if the task has to give way before it continues with this.
+  [[nodiscard]] bool flush_strides(unfinished&, instant now);
   void retry_blocked(instant now);
   /// returns: whether the fan-out is finished, and has been deleted.
   bool resume(unfinished&, instant now);

@@ -10,6 +10,9 @@
 namespace wirebird::broker {
 namespace {
 
+/// The subscribers of a stride that is flushed at once, which still fit the first-level cache.
+constexpr std::size_t flushed_steps = 16;
+
 /// Whether so much output of a wide fan-out waits for the NIC that its publisher has to wait too.
 /// Thousands of subscribers would fill the memory for output before any one of them lags.
 bool outruns_nic(std::span<subscription* const> targets, const memory_budget& memory) noexcept {
@@ -55,7 +58,9 @@ bool fanout::admits_unattended(const publication& message) noexcept {
     untimed_ -= static_cast<std::ptrdiff_t>(
         (1 + at.steps + to.own_links.size()) *
         (1 + message.item.bodies_bytes() / stream::policy::bytes_per_delivery));
-  const bool must_wait = is_behind || (!may_append() && follows_confirmed(at, to));
+  // Only the task may flush, because the publisher's transport is still offering its input.
+  const bool must_wait =
+      at.flushes_strides || is_behind || (!may_append() && follows_confirmed(at, to));
   if ((must_wait && message.store(with_.messages)) || !take_turn(at, message, to, now))
     return !defer(at, message, to);
   if (!at.is_taken) on_not_taken(at, message, now);
@@ -137,6 +142,7 @@ void fanout::unfinished::keep_names(std::size_t own_links, std::size_t elsewhere
     with_.counts.worker_messages_no_memory.add(message.item.count);
     return false;
   }
+  if (!runnable_.empty()) runnable_.front().at.flushes_strides = false;
   auto* const kept = new unfinished;
   unfinished_.push_back(*kept);
   kept->message = message.view();
@@ -176,11 +182,33 @@ void fanout::enqueue(unfinished& one) noexcept {
 
 void fanout::step(instant now) {
   while (!runnable_.empty()) {
+    if (runnable_.front().at.flushes_strides && !flush_strides(runnable_.front(), now))
+      return with_.tasks.wake(*this, stream::work_class::input);
     if (unfinished& one = runnable_.front(); !resume(one, now) && !one.needs_time())
       enqueue(runnable_.pop_front());
     if (!runnable_.empty() && !with_.tasks.has_time())
       return with_.tasks.wake(*this, stream::work_class::input);
   }
+}
+
+[[gnu::noinline]] bool fanout::flush_strides(unfinished& one, instant now) {
+  cursor& at = one.at;
+  const std::size_t end = at.plan->plain().size();
+  const publisher* const from = one.message.from.here;
+  const bool is_awaited =
+      with_.flushes.has_wide() ||
+      (at.done > 0 && from != nullptr && from->is_open() && from->transport()->pending().bytes > 0);
+  while (!is_awaited && at.done < end) {
+    const bool is_first = at.done == 0;
+    enter(at, one.message, now);
+    advance(at, one.message, one.to, std::min(end, at.done + flushed_steps));
+    with_.output.end();
+    with_.flushes.flush_wide(now);
+    if (is_first) with_.tasks.preempt();  // so that the first packets leave
+    if (is_first || !with_.tasks.has_time()) return false;
+  }
+  at.flushes_strides = false;
+  return true;
 }
 
 void fanout::retry_blocked(instant now) {
