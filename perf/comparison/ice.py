@@ -14,13 +14,14 @@ from tests.nics.bench import Bench
 Figures = dict[str, float]
 QUICK_ACKS = 18  # The warm-up passes the first segments, each of which gets an ACK.
 COUNTED_MS = 60  # on the stepped clock
+SAMPLES = {'round_trip_ns': 'round_trips_ns', 'first_ns': 'first_deliveries_ns',
+           'last_ns': 'last_deliveries_ns'}
 
 
 def figures_of(output: str, **totals: float) -> Figures:
     report = json.loads(output.partition('result ')[2].splitlines()[0]) | totals
-    round_trips = report.pop('round_trips_ns')
-    return {key: total / report['deliveries'] for key, total in report.items()} | {
-        'round_trip_ns': percentiles.of(round_trips, 0.5)}
+    medians = {key: percentiles.of(report.pop(name), 0.5) for key, name in SAMPLES.items()}
+    return {key: total / report['deliveries'] for key, total in report.items()} | medians
 
 
 def timed(options: Options, load: str) -> str:

@@ -8,7 +8,8 @@ counts   Instructions and misses of a 1 MiB cache for each delivery, from Callgr
 latency  The latency between two real processes, on sockets, virtio-user and memif.
 
 With --before, the first two compare both builds on the rings, and judge the targets. Those for
-time refer to release 0.3.0. Against any other version, a row may take 1.1 times as long.
+time refer to release 0.3.0, or to 0.5.0 for a fan-out. Against any other version, a row may take
+1.1 times as long.
 """
 
 import functools
@@ -23,7 +24,7 @@ from comparison import ice, paths, runs, summary
 from comparison.workloads import WORKLOADS
 
 PARTS = ('times', 'counts', 'latency')
-TARGET_RELEASE, RATIO_MAX = '0.3.0', 1.1
+RATIO_MAX = 1.1
 PATHS = {paths.LOOPBACK: 'Kernel sockets', paths.VIRTIO: 'virtio-user', paths.MEMIF: 'memif'}
 PACKETS = 'Packets in / out'
 
@@ -33,6 +34,7 @@ class Load(NamedTuple):
     ratio_max: float = RATIO_MAX
     instructions_max: int | None = None
     key: str = 'ns'
+    release: str = '0.3.0'  # to which ratio_max refers
 
 
 ROWS = {
@@ -44,6 +46,14 @@ ROWS = {
     'requests with TLS, 1,000 clients': Load('requests senders=1000 tls=1'),
     'ticks': Load('ticks senders=8', 1.05),
     'one subscriber, 1 KiB': Load('pairs size=1024'),
+    'fan-out, until the first of 1,000 has a message':
+        Load('fan-out readers=1000 ms=1000', 0.2, key='first_ns', release='0.5.0'),
+    'fan-out, until the last of 1,000 has it':
+        Load('fan-out readers=1000 ms=1000', 0.8, key='last_ns', release='0.5.0'),
+    'fan-out, until the first of 10,000 has a message':
+        Load('fan-out readers=10000 ms=1000', 0.2, key='first_ns', release='0.5.0'),
+    'fan-out, until the last of 10,000 has it':
+        Load('fan-out readers=10000 ms=1000', 0.65, key='last_ns', release='0.5.0'),
     "a quiet client's median round trip beside 32 publishers":
         Load('pairs senders=32 size=16 quiet=1', key='round_trip_ns')}
 
@@ -87,7 +97,7 @@ def times(options: Options, title: str) -> Row:
     if options.before:
         ratio = rounds.median(now[load.key] / before[load.key]
                               for before, now in zip(results[BEFORE], results[WIREBIRD]))
-        most = load.ratio_max if machine.version_of(options.before) == TARGET_RELEASE else RATIO_MAX
+        most = load.ratio_max if machine.version_of(options.before) == load.release else RATIO_MAX
         cells += [f'{ratio:.2f}', f'{most}: {options.check(ratio <= most, title)}']
     return title, *cells, ' → '.join(map(packets, results if options.before else [WIREBIRD]))
 
