@@ -22,8 +22,8 @@ struct publication {
   instant received{};  ///< when the last byte arrived from the publisher
   /// The batch that it has entered (batch_output.hh). A change of `from` must reset this to 0.
   std::uint64_t batch = 0;
-  bool ends_input =
-      false;  ///< a client has sent nothing behind it so far; views do not inherit this
+  /// A client has sent nothing behind this item so far. A view does not inherit the flag.
+  bool ends_input = false;
 
   /// The hash is valid on all workers, and travels with the item.
   void hash_subject(const subscriptions& interest) noexcept {

@@ -52,8 +52,7 @@ struct screen_model {
         EXPECT_EQ(number, state.newest) << subject;
         EXPECT_GE(now, state.next_at) << subject;
       }
-      const bool is_in_phase = is_on_time && (state.got != 0 || interval < 200ms);
-      state.next_at = is_in_phase ? now + interval : duration::min();
+      state.next_at = is_on_time && state.got != 0 ? now + interval : duration::min();
       state.got = number;
       state.behind_since = state.newest_at;
       requests_due -= rest.find("inbox") == std::string::npos ? 0U : 1U;
@@ -134,9 +133,7 @@ class market_story {
       if (each.member.on_wire().stalled) continue;
       each.read(now_, interval_, !is_request);
       if (!is_due) continue;
-      const screen_model::subject_state& state = each.subjects[subject];
-      const bool is_first = state.first == published_ && interval_ > 250ms;
-      EXPECT_TRUE(state.got == published_ || !(is_quiet || is_request || is_first)) << subject;
+      EXPECT_TRUE(each.subjects[subject].got == published_ || !(is_quiet || is_request)) << subject;
     }
   }
 
@@ -147,10 +144,13 @@ class market_story {
       for (screen_model& each : screens_) {
         if (each.member.on_wire().stalled) continue;
         each.read(now_, interval_, true);
-        for (const auto& [subject, state] : each.subjects)
+        for (const auto& [subject, state] : each.subjects) {
+          const duration wait_max =
+              state.got == 0 ? std::min<duration>(interval_, 250ms) : interval_ * 10 / 8;
           EXPECT_TRUE(state.got == state.newest ||
-                      now_ - std::max(state.behind_since, each.resumed_at) <= interval_ * 10 / 8)
+                      now_ - std::max(state.behind_since, each.resumed_at) <= wait_max)
               << subject << " is overdue";
+        }
       }
     }
   }

@@ -15,7 +15,7 @@ constexpr int interval_turns = 8;
 constexpr duration turn_time_per_client = std::chrono::microseconds(100);
 /// Rows and readers that one call of the timer visits.
 constexpr std::size_t turn_visits_max = 4096;
-/// The first value of a new reader waits for this long at most.
+/// The first value of a new reader waits for this long at most, or for one interval.
 constexpr duration first_value_wait_max = std::chrono::milliseconds(250);
 
 }  // namespace
@@ -39,8 +39,8 @@ duration interval_group::turn_time() const noexcept {
   return std::clamp(all_.clients * turn_time_per_client, interval_ / interval_turns, interval_);
 }
 
-bool interval_group::is_long() const noexcept {
-  return interval_ + turn_time() > first_value_wait_max;
+bool interval_group::rests_long(const value_row& row, instant now) const noexcept {
+  return row.due + turn_time() > now + std::min(interval_, first_value_wait_max);
 }
 
 void interval_group::join(value_reader& reader, const table_key& key) {

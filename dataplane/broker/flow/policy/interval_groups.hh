@@ -37,8 +37,8 @@ class interval_group final : private timer {
   [[nodiscard]] flow_control& flow() const noexcept;
   [[nodiscard]] subscriptions& interest() const noexcept;
   [[nodiscard]] std::uint64_t pending_max() const noexcept;
-  /// Whether a rest lasts too long for the first value of a new reader to wait for its end.
-  [[nodiscard]] bool is_long() const noexcept;
+  /// Whether the row rests for too long for the first value of a new reader to wait.
+  [[nodiscard]] bool rests_long(const value_row&, instant now) const noexcept;
 
   /// Adds the reader to the table with this key, which may be new.
   void join(value_reader&, const table_key&);

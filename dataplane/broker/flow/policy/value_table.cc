@@ -120,7 +120,7 @@ void value_table::store(std::string_view subject, const value_view& value, insta
   pay(row, std::max(row.paid_bytes, bytes));
   if (leaves) {
     release_row(row, now);
-  } else if (group_.is_long()) {
+  } else if (by_seen_.back()->seen >= previous && group_.rests_long(row, now)) {
     // For the readers that have joined since the previous tick, this is the first value.
     row.waiting.known_from = previous;
     for_each_since(previous, [&](value_reader& each) {
