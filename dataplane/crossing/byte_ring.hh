@@ -3,7 +3,9 @@
 #include "dataplane/base/bytes.hh"
 #include "dataplane/base/cache_line.hh"
 #include "dataplane/base/check.hh"
+#include "dataplane/base/prefetch.hh"
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -49,6 +51,18 @@ class byte_ring {
   }
 
   // Consumer.
+  /// Starts to load the producer's position, which prefetch_arrived() and front() read.
+  [[gnu::always_inline]] void prefetch_position() const noexcept {
+    __builtin_prefetch(&tail_);
+    __builtin_prefetch(bytes_ + offset(head_here_));
+  }
+  /// Starts to load the oldest records, up to this size.
+  [[gnu::always_inline]] void prefetch_arrived(std::size_t bytes_max) const noexcept {
+    const std::uint64_t end = std::min(arrived(), head_here_ + bytes_max);
+    for (std::uint64_t at = head_here_ - head_here_ % prefetch_stride; at < end;
+         at += prefetch_stride)
+      __builtin_prefetch(bytes_ + offset(at));
+  }
   /// returns: the oldest record, or an empty span when there is none. Stays valid until pop().
   [[nodiscard]] byte_view front() noexcept;
   /// requires: front() gave a record.

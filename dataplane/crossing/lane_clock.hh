@@ -23,6 +23,9 @@ class lane_clock {
   [[nodiscard]] std::uint64_t released(unsigned worker) const noexcept {
     return released_[worker].value.load();
   }
+  [[gnu::always_inline]] void prefetch_released(unsigned worker) const noexcept {
+    __builtin_prefetch(&released_[worker]);
+  }
 
  private:
   struct alignas(cache_line_bytes) shared_stamp {

@@ -36,6 +36,7 @@ class worker_set {
   constexpr void remove(unsigned worker) noexcept { bits_ &= ~bit(worker); }
 
   [[nodiscard]] constexpr bool empty() const noexcept { return bits_ == 0; }
+  [[nodiscard]] constexpr int size() const noexcept { return std::popcount(bits_); }
   /// returns: the members whose number is less than `limit`, which may be 64.
   [[nodiscard]] constexpr worker_set below(unsigned limit) const noexcept {
     return worker_set(limit < 64 ? bits_ & (bit(limit) - 1) : bits_);

@@ -21,6 +21,7 @@ class lane_merge {
     const std::uint64_t horizon = lanes_.clock->now();
     lanes_.unread.add(lanes_.senders->take());
     count_ = 0;
+    if (lanes_.unread.size() >= prefetched_lanes_min) prefetch_lanes();
     for (const unsigned worker : lanes_.unread) {
       head& next = heads_[worker];
       next.lane = &lanes_[worker];
@@ -52,6 +53,9 @@ class lane_merge {
   }
 
  private:
+  /// With fewer lanes, each one holds more records, and prefetching gains nothing.
+  static constexpr int prefetched_lanes_min = 16;
+
   /// The first record of a lane.
   struct head {
     worker_link* lane = nullptr;
@@ -59,6 +63,17 @@ class lane_merge {
     std::uint64_t stamp = 0;
     byte_view record;
   };
+
+  /// Each lane's lines come from another core, and so they can all move at the same time.
+  [[gnu::always_inline]] void prefetch_lanes() const noexcept {
+    constexpr std::size_t bytes_per_lane = 1024;
+    for (const unsigned worker : lanes_.unread) {
+      lanes_[worker].to.in->ring.prefetch_position();
+      lanes_.clock->prefetch_released(worker);
+    }
+    for (const unsigned worker : lanes_.unread)
+      lanes_[worker].to.in->ring.prefetch_arrived(bytes_per_lane);
+  }
 
   void insert(head& next) noexcept {
     WIREBIRD_ASSERT(count_ < sorted_.size());
