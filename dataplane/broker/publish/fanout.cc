@@ -10,9 +10,6 @@
 namespace wirebird::broker {
 namespace {
 
-/// The state of fewer subscribers stays in the CPU's cache from one message to the next.
-constexpr std::size_t cold_width_min = 256;
-
 /// returns: the number of reports that show that a request has no responder. A worker sends one for
 /// all its plain subscriptions and links together, and one for each group.
 std::size_t count_reporters(const destinations& to) noexcept {

@@ -148,6 +148,9 @@ class fanout final : private stream::task {
   }
 
  private:
+  /// The state of fewer subscribers stays in the CPU's cache from one message to the next.
+  static constexpr std::size_t cold_width_min = 256;
+
   /// How far the subscribers of an item have been served.
   struct cursor : selection {
     waiter waits = waiter::connection;

@@ -194,12 +194,12 @@ TEST_F(reader_policy, a_reload_loses_no_value_and_lets_none_go_backwards) {
   auto reader = subscribed();
   auto writer = cluster.connect("A");
   stall(reader, writer);
-  writer.publish("px.a", "1");
+  writer.publish("px.a", "0");
+  writer.publish("px.a", "1", "inbox");
   use(prices());
   writer.publish("px.a", "2");
   resume(reader);
-  cluster.advance(101ms);
-  EXPECT_EQ(got(reader), "ffff 1 2");
+  EXPECT_EQ(got(reader), "ffff 0 1 2");
   writer.publish("px.a", "3");
   use(prices());
   EXPECT_EQ(got(reader), "") << "the rule is the same";
