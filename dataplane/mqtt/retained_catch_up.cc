@@ -75,7 +75,7 @@ void retained_catch_up::load(std::uint64_t last, instant checked_at) {
         known_.contains(sequence) || known_.contains(std::hash<std::string>()(found.subject)))
       return true;
     // A consumer with a backlog may still deliver the message.
-    if (!has_backlog || to->second.qos == 0 || found.flags.qos == 0)
+    if (!has_backlog || to->second.has_failed || to->second.qos == 0 || found.flags.qos == 0)
       session_.deliveries.send_retained(to->first, to->second.qos, found);
     return true;
   };
@@ -91,8 +91,10 @@ void retained_catch_up::load(std::uint64_t last, instant checked_at) {
 
 void retained_catch_up::finish(std::uint64_t last, instant checked_at) {
   for (auto& [sid, each] : filters_) {
-    if (was_added_before(each, checked_at, store_.rules()))
+    if (was_added_before(each, checked_at, store_.rules())) {
       each.covered = std::max(each.covered, last);
+      each.has_failed = false;
+    }
     if (each.until <= checked_at) client_->subscriber.settle(sid);
   }
   std::erase_if(filters_, [=](const auto& each) { return each.second.until <= checked_at; });

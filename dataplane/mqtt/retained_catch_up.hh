@@ -16,6 +16,7 @@ class retained_catch_up : session_part {
     std::string subject;
     std::uint8_t qos = 0;
     std::uint64_t covered = 0;  ///< the last sequence that has been looked up
+    bool has_failed = false;    ///< its lookup, so messages from before its consumer are missing
     instant until{};
   };
 

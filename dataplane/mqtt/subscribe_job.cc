@@ -226,7 +226,8 @@ void subscribe_job::load_retained() {
     if (outcome.failed()) client_->report("load retained messages", outcome);
     for (const filter_part& part : granted_)
       if (part.wants_retained && session_.catch_up != nullptr)
-        session_.catch_up->add(part.sid, {part.subject, part.qos, outcome.sequence});
+        session_.catch_up->add(part.sid,
+                               {part.subject, part.qos, outcome.sequence, outcome.failed()});
     session_.when_saved([this] { finish(); });
   };
   // Otherwise SUBACK waits for the first match, so that the client's next message is not found.

@@ -89,6 +89,28 @@ TEST_P(mqtt_cluster, subscribers_end_with_the_newest_values) {
   recover();
 }
 
+TEST_P(mqtt_cluster, a_failed_lookup_is_repeated_for_a_subscriber_with_a_backlog) {
+  mqtt_client& door = log_in(0);
+  mqtt_client& reader = log_in(1 + below(2));
+  reader.acknowledges = false;
+  reader.subscribe("other", 1);
+  sim.run(2s);
+  door.publish("other", 1);
+  for (unsigned qos = 0; qos < 3; ++qos) door.publish("house/" + std::to_string(qos), qos, true);
+  sim.run(10s);
+  engine.fault = [](const engine_message& request) {
+    return request.subject.ends_with("STREAM.INFO.$MQTT_rmsgs") ? storage_fault::lost_request
+                                                                : storage_fault::none;
+  };
+  reader.subscribe("house/+", 1);
+  sim.run(2s);
+  engine.fault = nullptr;
+  sim.run(12s);
+  EXPECT_EQ(std::ranges::count_if(reader.received, &mqtt_delivery::is_retained), 3);
+  reader.reset();
+  recover();
+}
+
 TEST_P(mqtt_cluster, a_session_gets_its_unacknowledged_messages_first) {
   const mqtt_options session{"lamp", false};
   mqtt_client* lamp = &log_in(below(3), session);
