@@ -76,8 +76,7 @@ endif
 # library's headers. Names in anonymous namespaces must therefore differ within a room.
 in_groups = get_option('group_size') == 1 ? [] \
   : ['unity=on', 'unity_size=@0@'.format(get_option('group_size'))]
-# A release build compiles some modules as one unit, which parses their headers only once. That
-# saves little for the broker, where GCC would spend the time on more inlining.
+# A release build compiles some modules as one unit, which parses their headers only once.
 is_release = get_option('optimization') in ['2', '3'] and not is_checking
 as_one_unit = in_groups
 if is_release and get_option('group_size') > 1
@@ -85,6 +84,9 @@ if is_release and get_option('group_size') > 1
   # It would report the names of unrelated files. The other builds keep the warning.
   add_project_arguments('-Wno-shadow', language: 'cpp')
 endif
+# A release build spends little time on optimising code that no load depends on: control/, and the
+# cold lists of the broker and MQTT. A new file of those two belongs in their first list.
+cold_args = ['-O1']
 
 root_include = include_directories('.')
 threads_dep = dependency('threads')

@@ -2,7 +2,7 @@ asio_dep = dependency('boost', version: '>=1.81', include_type: 'system')
 cap_ng_dep = dependency('libcap-ng')
 
 # No worker runs this code, and it is much of a first build, so a release build compiles it at -O1.
-control_args = off_path_args + (is_release ? ['-O1'] : [])
+control_args = off_path_args + (is_release ? cold_args : [])
 control_groups = as_one_unit
 
 # Modules in the order in which they may include each other.
