@@ -11,7 +11,7 @@ from .runner import Skipped
 from .waits import Failure
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-WIREBIRD = os.environ.get('WIREBIRD_BINARY', str(ROOT / 'build/test/control/wirebird'))
+WIREBIRD = os.environ.get('WIREBIRD_BINARY', str(ROOT / 'build/release/control/wirebird'))
 PEERS = pathlib.Path(os.environ.get('WIREBIRD_PEERS', ROOT / 'build/peers'))
 OLDEST = os.environ.get('WIREBIRD_ORACLE', '/usr/sbin/nats-server')
 

@@ -1,14 +1,16 @@
 # The rules of the house as tests, and tests that the lints catch what they are meant to catch.
-foreach lint : ['format', 'rooms', 'tidy']
+needs_linters = ['lint', 'linters']
+test('format', find_program('../../tools/format'), suite: needs_linters, timeout: 180)
+foreach lint : ['rooms', 'tidy']
   test(lint, find_program('../../tools' / lint), suite: 'lint', timeout: 180)
 endforeach
 foreach linter : ['flake8', 'mypy', 'shellcheck', 'eslint']
-  test(linter, find_program('../../tools/lint'), args: linter, suite: 'lint', timeout: 180,
+  test(linter, find_program('../../tools/lint'), args: linter, suite: needs_linters, timeout: 180,
     workdir: meson.project_source_root())  # tools/check adds relative paths
 endforeach
 foreach slow : ['lint', 'scripts']
-  test(slow + '_judges', find_program('python3'), args: files(slow + '_test.py'), suite: 'lint',
-    timeout: 120)
+  test(slow + '_judges', find_program('python3'), args: files(slow + '_test.py'),
+    suite: slow == 'lint' ? needs_linters : 'lint', timeout: 120)
 endforeach
 foreach judge : ['rooms', 'tidy', 'summary', 'passed', 'harness',
   'advisories', 'compatibility']

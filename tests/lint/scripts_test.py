@@ -38,7 +38,8 @@ def run_script(script, schedule, failing=(), arguments=()):
         (root / 'tools/lib/schedule.txt').write_text(schedule)
         (root / 'bin').mkdir()
         # chrt fails so that nothing is built at idle priority, which a busy machine would starve.
-        for path, body in {'tools/setup': '[ "$1" != peers ]' if 'peers' in failing else 'true',
+        for path, body in {'tools/setup': '[ "$1" = "${1%peers}" ]' if 'peers' in failing
+                           else 'true',
                            'tools/lint': 'false' if 'lint' in failing else 'true',
                            'bin/npm': 'true', 'bin/chrt': 'false'}.items():
             (root / path).write_text(f'#!/bin/sh\n{body}\n')
@@ -54,7 +55,14 @@ class ScriptsTest(unittest.TestCase):
     def test_tools_test_runs_its_stage(self):
         code, lines = run_script('tools/test', SCHEDULE)
         self.assertEqual((code, lines[-1]), (0, '3 passed, 0 failed'), lines)
-        self.assertRegex(lines[-2], r'\d+ s \(CPU: +\d+ s\)  test-scripts: \w+')
+        self.assertRegex(lines[-4], r'\d+ s \(CPU: +\d+ s\)  test-scripts: \w+')
+        self.assertRegex(lines[-3], 'left out: .*tools/test --all')
+
+    def test_tools_test_builds_for_release_and_its_option_adds_tests(self):
+        schedule = 'only_good_in_release test release\npeer all sanitised\n* test release\n'
+        self.assertEqual(run_script('tools/test', schedule)[1][-1], '4 passed, 0 failed')
+        code, lines = run_script('tools/test', schedule, arguments=['--all'])
+        self.assertEqual((code, lines[-1]), (1, '4 passed, 1 failed'), lines)
 
     def test_failed_download_is_named_but_fails_only_in_ci(self):
         code, lines = run_script('tools/test', SCHEDULE, failing=('peers',))
@@ -65,7 +73,7 @@ class ScriptsTest(unittest.TestCase):
         code, lines = run_script('tools/test', 'renamed test release\n' + SCHEDULE)
         self.assertEqual(code, 1, lines)
         self.assertIn('FAILED  step test server build', lines)
-        self.assertIn('schedule.txt: renamed matches no test of build/test', lines)
+        self.assertIn('schedule.txt: renamed matches no test of build/release', lines)
 
     def test_row_that_ci_would_not_run_fails(self):
         code, lines = run_script('tools/test', 'server test\n' + SCHEDULE)

@@ -16,13 +16,16 @@ ISOLATE = '''for file in $(type -ap nats-server) /usr/sbin/nats-server; do
 done
 PATH=$PWD/bin:$PATH exec setpriv --bounding-set=-net_admin tools/run "$@"'''
 
+STEPS = 'jobs=1; configure_release() { :; }; locked() { "${@:2}"; }; show_progress() { cat; }'
+
 
 def clone():
     if not is_privileged() or not os.path.exists(OLDEST):
         raise Skipped('important: needs nats-server 2.9, and root for a mount namespace')
     root = folder()
-    for path, body in {'bin/ninja': '', 'bin/dpkg-query': 'shift 2; printf "%s installed\\n" "$@"',
-                       'tools/lib/steps.sh': 'jobs=1; configure() { :; }; show_progress() { cat; }',
+    for path, body in {'bin/ninja': 'echo "$*" >>builds',
+                       'bin/dpkg-query': 'shift 2; printf "%s installed\\n" "$@"',
+                       'tools/lib/steps.sh': STEPS,
                        'tools/lib/peers': f'echo once >>downloads; echo "{newest()}"',
                        'build/release/control/wirebird': f'exec "{os.path.abspath(WIREBIRD)}" "$@"',
                        }.items():
@@ -70,6 +73,26 @@ def test_nothing_is_fetched_without_need():
     shutil.copy(OLDEST, root / 'bin/nats-server')
     assert f'({root}/bin/nats-server)' in log_of(root, '-js', '-sd', 'two')
     assert not (root / 'downloads').exists()
+
+
+def test_wirebird_control_is_built_first_only_if_the_server_starts_it():
+    port = str(free_port())
+    (config := folder() / 'nats.conf').write_text('')
+    plain = [[], ['-js', '-sd', 'store', '--jetstream_engine', newest()], ['--user=a', '--pass=b']]
+    needing = [['-m', port], [f'--http_port={port}'], ['--cluster', f'nats://127.0.0.1:{port}'],
+               ['--control_socket', 'socket'], ['--catalogue'], ['-c', str(config)],
+               ['--http_gateway', f'127.0.0.1:{port}']]
+    for flags in plain + needing:
+        root = clone()
+        with start(root, *flags) as run:
+            wait_for('both builds', lambda: (root / 'builds').exists() and
+                     'wirebird-bench' in (root / 'builds').read_text())
+            if flags in plain:
+                program = wait_for('the start', lambda: re.search(r'\[(\d+)\]', run.read_log()))
+                assert 'wirebird-control' not in subprocess.check_output(
+                    ['ps', '-o', 'args=', '--sid', program[1]], text=True)
+        first, later = (root / 'builds').read_text().splitlines()
+        expect(('wirebird-control' in first, 'wirebird-control' in later), (flags in needing, True))
 
 
 def test_an_existing_store_gets_no_engine_unasked():

@@ -14,7 +14,7 @@ from tests.harness.programs import ROOT
 from tests.released.library import symbols_of
 
 HERE = pathlib.Path(__file__).parent
-LIBRARIES = pathlib.Path(os.environ.get('WIREBIRD_LIBRARIES', ROOT / 'build/test/client/api'))
+LIBRARIES = pathlib.Path(os.environ.get('WIREBIRD_LIBRARIES', ROOT / 'build/release/client/api'))
 HEADERS = ROOT / 'client/include'
 
 

@@ -15,6 +15,7 @@ short_tests = {
   'ends': ['ends/clients', 'kernel_sockets_and_shared_memory', 'the_own_stack'],
   'shared_memory': ['local/listener', 'messages_cross_all_transports_and_connz_names_them'],
   'ocsp': ['tls/ocsp_peers', 'status_and_options_decide'],
+  'websocket': ['websocket/clients', 'node', 'live_page_has_no_client_without_the_listener'],
   'json_log': ['control/json_log', 'each_line_is_an_object_whatever_a_client_says'],
   'traffic': ['control/insight/tier', 'one_node_shows_the_traffic_and_the_endpoints_of_all'],
   'host': ['control/commands/host', 'setup_does_what_the_dry_run_prints_and_undo_restores_it'],

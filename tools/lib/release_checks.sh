@@ -24,7 +24,7 @@ fresh_root() {
     echo '$3 ALL=(ALL) NOPASSWD: ALL' >/etc/sudoers.d/$3"
 }
 
-# The tests come last, because their packages would hide what the other commands fail to install.
+# The commands run in a newcomer's order, so that no step finds the packages of a later one.
 # A root is kept only if a step has failed in it. With --cache, the roots also have ccache, and
 # share that directory as their compiler cache.
 fresh() {
@@ -34,7 +34,7 @@ fresh() {
   for name in "${names[@]}"; do
     [[ $name =~ ^[a-z]+-(root|user)$ ]] || usage
     root=build/fresh/$name login=${name#*-} failed_before=$failed
-    parts=(build serve package setup test)
+    parts=(first build serve setup test package)
     [[ $name != trixie-root ]] || parts+=(rings)
     [[ $name != sid-root ]] || parts=(drivers)
     step "$name bootstrap" fresh_root "${name%-*}" "$root" "$login" || exit 1

@@ -18,6 +18,16 @@ flag_value() {
   printf '%s' "$value"
 }
 
+# Whether the flags start a server that never starts wirebird-control. Flags that only print
+# something count as a request for a complete build.
+can_start_without_control() {
+  local word needing='c|config|ms?|https?_.*|monitor_.*|routes|cluster.*|discovery_.*|control.*'
+  local printing='t|effective|topology|sl|signal|h|help.*|v|version'
+  for word in "${flags[@]}"; do
+    [[ ! $word =~ ^--?($needing|catalogue|profile|$printing)(=|$) ]] || return 1
+  done
+}
+
 # run_in DIRECTORY COMMAND...: replaces this shell, which must be a subshell.
 run_in() { cd "$1" && shift && exec "$@"; }
 

@@ -108,6 +108,20 @@ configure() {
   meson setup "$dir" . -Dwerror=$werror "$@" && printf '%s\n' "$wanted" >"$dir/.options"
 }
 
+# configure_release: sets up build/release, which tools/run and tools/test share. Meson looks for
+# optional libraries, such as DPDK and GoogleTest, only while it configures.
+configure_release() {
+  configure build/release -Dbuildtype=release -Dwerror=false || return
+  [[ ! /var/lib/dpkg/status -nt build/release/build.ninja ]] ||
+    meson setup --reconfigure build/release .
+}
+
+# locked DIR COMMAND...: waits until no other command builds in this directory. tools/run goes on
+# building while its server runs.
+locked() (
+  exec 8>"$1.ninja.lock" && flock 8 && "${@:2}"
+)
+
 # build NAME DIR OPTION...: one step that configures and builds everything.
 build() {
   local name=$1 dir=$2
@@ -128,7 +142,7 @@ build_suite() {
 # build_stage DIR STAGE [PART]: builds what a stage of tools/lib/schedule.txt, or one part of the
 # stage, needs.
 build_stage() {
-  build_listed "$1" tools/lib/schedule "$@" --targets
+  locked "$1" build_listed "$1" tools/lib/schedule "$@" --targets
 }
 
 # build_listed DIR COMMAND...: builds the targets that the command prints.
@@ -175,8 +189,11 @@ run_part() {
 # stage. Scripts wait for most of their time, each in a network of its own, so several of them run
 # while the test programs are compiled. They start after the jobs in `downloads`.
 run_stage() {
+  step "$1 setup" configure "${@:2}" && run_configured_stage "$1" "$2"
+}
+
+run_configured_stage() {
   local stage=$1 dir=$2 scripts is_built=
-  step "$stage setup" configure "${@:2}" || return
   if ! step "$stage server build" build_stage "$dir" "$stage" scripts; then
     run_tests lint "$dir" --suite lint
     return 1
