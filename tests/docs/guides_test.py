@@ -1,4 +1,4 @@
-"""Runs the tutorial, the backup guide, the client examples, the guide to resizing and recipes."""
+"""Runs the tutorial, the guide to backups and resizing, the client examples and recipes."""
 
 import json
 import re
@@ -38,10 +38,12 @@ def test_the_tutorial_the_restore_and_the_clients_print_what_the_manual_shows():
     shell = Shell(GO111MODULE='off', GOPATH='/usr/share/gocode')
     # tests/packaging installs the package, and Debian has no nats CLI.
     shell.follow(guide('tutorial.md', without='Install'))
-    shell.follow(guide('backup.md', without='Back up one stream without downtime'))
+    backup, resizing = guide('backup.md', without='Back up one stream without downtime').split(
+        '\n## Add and remove JetStream nodes\n')
+    shell.follow(backup)
     assert (shell.home / 'backup.tar.gz').exists()
     run_client_examples(shell)
-    shell.follow(guide('resizing.md'))
+    shell.follow(resizing)
 
 
 def test_the_example_of_a_sticky_group_prints_what_the_manual_shows():
