@@ -48,7 +48,7 @@ class LinksTest(unittest.TestCase):
         self.assertEqual(reachable_from(manual.README), set(manual.pages()))
 
     def test_the_index_links_every_page_of_the_manual(self):
-        index = manual.ROOT / 'docs/index.md'
+        index = manual.ROOT / 'docs/README.md'
         linked = {index} | {target for target, _ in targets(index)}
         self.assertEqual(set((manual.ROOT / 'docs').glob('*.md')) - linked, set())
 
