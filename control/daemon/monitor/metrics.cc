@@ -229,6 +229,17 @@ void add_stall_metrics(metrics_text& out, const snapshot& from) {
             static_cast<double>(each.stalled_ms) / 1000);
 }
 
+void add_silent_ip_gateways(metrics_text& out, const snapshot& from) {
+  if (from.network.devices.empty()) return;
+  std::uint64_t silent = 0;
+  for (const device_view& nic : from.network.devices)
+    for (const protocol::plane::network_entry& gateway : nic.gateways)
+      if (gateway.state == protocol::plane::entry_state::unreachable) ++silent;
+  out.begin("silent_ip_gateways", metric_type::gauge,
+            "IP gateways of the NICs that do not answer; /netz names them");
+  out.add({}, silent);
+}
+
 page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t accounts_max,
                     std::uint64_t streams_max, std::uint64_t top, bool with_auth,
                     const engine_query& engine) {
@@ -236,6 +247,7 @@ page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t
   add_server(out, from, engine);
   add_workers(out, from);
   add_nic_metrics(out, from.nic_metrics);
+  add_silent_ip_gateways(out, from);
   add_routes(out, from);
   add_gateway_metrics(out, from);
   if (from.cluster.leaf.is_on) {
@@ -273,10 +285,12 @@ page_plan plan_metrics(const query& asked) {
   const auto render = [=, with_auth = asked.boolean("auth")](const snapshot& from) {
     return render_metrics(from, paths_max, accounts_max, streams_max, top, with_auth, *engine);
   };
-  return {{.open = paths_max > 0, .paths = paths_max > 0, .accounts = true, .traffic = true},
-          render,
-          false,
-          engine};
+  const rows_wanted wanted{.open = paths_max > 0,
+                           .paths = paths_max > 0,
+                           .accounts = true,
+                           .traffic = true,
+                           .network = true};
+  return {wanted, render, false, engine};
 }
 
 }  // namespace wirebird::control

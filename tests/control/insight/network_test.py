@@ -112,9 +112,11 @@ def check_gateway_and_node_view(page, server):
         save(page, f'node-{width}')
     page.open('overview', 'Overview')
     page.wait_for_text('#findings', f'Gateway {SPARE_ROUTER} of tap has not answered on wire')
+    expect(server.samples('silent_ip_gateways'), [1])
     shell(f'ip address add {SPARE_ROUTER}/24 dev wire')
     server.wait_for_line(f'wire: gateway {SPARE_ROUTER} answers again')
     page.wait('all("#findings")[0].textContent', lambda text: SPARE_ROUTER not in text)
+    wait_for('the metric', lambda: server.samples('silent_ip_gateways') == [0])
     expect(server.read_log().count(f'gateway {SPARE_ROUTER} '), 2)
 
 
