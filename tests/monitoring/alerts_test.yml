@@ -32,6 +32,22 @@ tests:
           - exp_labels: {severity: critical, instance: a}
             exp_annotations: {summary: "a started 3 times in 15 minutes."}
 
+  # A reload that the operator corrects within five minutes is not reported.
+  - interval: 1m
+    input_series:
+      - series: wirebird_last_reload_failed{instance="a"}
+        values: 0 1x6 0
+      - series: wirebird_last_reload_failed{instance="b"}
+        values: 0 1 1 1 0x4
+    alert_rule_test:
+      - {alertname: WirebirdReloadFailed, eval_time: 3m}
+      - alertname: WirebirdReloadFailed
+        eval_time: 6m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations: {summary: "The latest reload of a has failed."}
+      - {alertname: WirebirdReloadFailed, eval_time: 8m}
+
   # An engine that is back within two minutes, or restarts once, is not reported.
   - interval: 1m
     input_series:
@@ -305,6 +321,38 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, instance: a, reason: receive_queue_full}
             exp_annotations: {summary: "The NIC of a drops frames: receive_queue_full."}
+
+  # One member of a bond loses its link for a moment, and the other for three minutes.
+  - interval: 1m
+    input_series:
+      - series: wirebird_nic_link_up{instance="a",device="first"}
+        values: 1 0 1 1 1
+      - series: wirebird_nic_link_up{instance="a",device="second"}
+        values: 1 0 0 0 1
+    alert_rule_test:
+      - {alertname: WirebirdNicLinkDown, eval_time: 1m}
+      - alertname: WirebirdNicLinkDown
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a, device: second}
+            exp_annotations: {summary: "NIC second of a has no link."}
+      - {alertname: WirebirdNicLinkDown, eval_time: 4m}
+
+  # An IP gateway is silent for a moment at one server, and for three minutes at another.
+  - interval: 1m
+    input_series:
+      - series: wirebird_silent_ip_gateways{instance="a"}
+        values: 0 1 2 1 0
+      - series: wirebird_silent_ip_gateways{instance="b"}
+        values: 0 1 0 0 0
+    alert_rule_test:
+      - {alertname: WirebirdIpGatewaySilent, eval_time: 1m}
+      - alertname: WirebirdIpGatewaySilent
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations: {summary: "An IP gateway of a does not answer. /netz names it."}
+      - {alertname: WirebirdIpGatewaySilent, eval_time: 4m}
 
   # The second member joins after three minutes.
   - interval: 1m

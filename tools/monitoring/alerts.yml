@@ -16,6 +16,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} started {{ $value }} times in 15 minutes."
 
+      - alert: WirebirdReloadFailed
+        expr: wirebird_last_reload_failed == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The latest reload of {{ $labels.instance }} has failed."
+
       - alert: WirebirdRouteLost
         expr: wirebird_routes < max_over_time(wirebird_routes[30m])
         for: 5m
@@ -171,6 +178,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The NIC of {{ $labels.instance }} drops frames: {{ $labels.reason }}."
+
+      - alert: WirebirdNicLinkDown
+        expr: max by (instance, device) (wirebird_nic_link_up) == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "NIC {{ $labels.device }} of {{ $labels.instance }} has no link."
+
+      - alert: WirebirdIpGatewaySilent
+        expr: wirebird_silent_ip_gateways > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "An IP gateway of {{ $labels.instance }} does not answer. /netz names it."
 
       - alert: WirebirdBondMemberNotJoined
         expr: max by (instance, device) (wirebird_nic_link_unjoined) > 0
