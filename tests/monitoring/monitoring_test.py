@@ -65,6 +65,14 @@ def test_the_dashboard_queries_are_valid():
         promtool('check', 'rules', file.name)
 
 
+def test_the_dashboard_shows_each_jetstream_metric_that_has_an_alert() -> None:
+    of_jetstream = re.compile(r'\bwirebird_(?:engine|jetstream|stream|consumer)_\w+')
+    alerted = set(of_jetstream.findall(ALERTS.read_text()))
+    assert 'wirebird_consumer_behind' in alerted
+    missing = alerted - set(of_jetstream.findall('\n'.join(dashboard_queries())))
+    assert not missing, sorted(missing)
+
+
 def test_every_metric_and_label_value_exists():
     missing = set(required_samples('\n'.join([ALERTS.read_text(), *dashboard_queries()])))
     missing.remove('^wirebird_subscriber_stall_seconds[{ ]')  # links_back_pressure causes a stall
