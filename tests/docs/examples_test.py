@@ -88,13 +88,15 @@ class ExamplesTest(unittest.TestCase):
 
     def test_the_quick_start_delivers_its_message(self):
         text = section(manual.README, 'Quick start')
-        run, _, subscribe, publish = [shlex.split(line, comments=True) for block in
-                                      manual.blocks(text, 'sh') for line in block.splitlines()]
+        run, _, subscribe, publish, with_dashboard = [
+            shlex.split(line, comments=True) for block in manual.blocks(text, 'sh')
+            for line in block.splitlines()]
         # tools/run would install packages and make a release build. It passes its flags on.
-        self.assertEqual(run[0], 'tools/run')
-        address = re.search(r'^device_broker=([\d.]+)', (manual.ROOT / run[0]).read_text(), re.M)[1]
-        self.assertIn(f'http://{address}:{run[run.index("-m") + 1]}/', text)
-        clients, monitor = self.start_server(*run[1:])
+        script, *flags = with_dashboard
+        self.assertEqual((run, script), (['tools/run'], 'tools/run'))
+        address = re.search(r'^device_broker=([\d.]+)', (manual.ROOT / script).read_text(), re.M)[1]
+        self.assertIn(f'http://{address}:{flags[flags.index("-m") + 1]}/', text)
+        clients, monitor = self.start_server(*flags)
         for command in subscribe, publish:
             command[command.index(f'{address}:4222')] = clients
 
