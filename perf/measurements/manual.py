@@ -1,61 +1,72 @@
-"""Regenerates every table and plot of docs/performance.md.
+"""Regenerates every table and plot of docs/performance.md, perf/CHECKS.md and the README.
 
-The page names its own measurements. Each block between these comments is replaced with the tables
-of that command, followed by the versions and the hardware:
+The pages name their own measurements. Each block between these comments is replaced with the tables
+of that command:
 
     <!-- perf/run jetstream bulk -->
     <!-- end -->
 
-Several commands, on consecutive lines, share one table. Plots go into plots/ beside the page. If a
-measurement fails, its block stays as it is, and the exit code is 1. ROW selects blocks by their
-commands. Figures get two significant digits, and a median needs three rounds.
+Several commands, on consecutive lines, share one table. Blocks with the same commands share one
+run, even on different pages. Rules on the lines below the commands select from its tables, so that
+each load has one figure. They name a row by its first cell, and may use wildcards:
 
-A brief run writes to a copy in build/results/perf/, unless --page names another copy.
+    <!-- rows: NAME; NAME = TITLE -->       only these rows, in this order, perhaps with new titles
+    <!-- columns: NAME; NAME = TITLE -->    the same for the columns behind the first
+    <!-- omit: NAME; NAME -->               all rows but these
+    <!-- above: ROW; ROW | COLUMN -->       these cells refer to an earlier table with the same load
+
+The block that begins with <!-- setup --> has the versions and the hardware of the whole page. A
+table that was measured with others names its own. A page without that block only quotes figures,
+and gets no captions.
+
+Plots go into plots/ beside the page. If a measurement fails, its blocks stay as they are, and the
+exit code is 1. ROW selects blocks by their commands. Figures get two significant digits, and a
+median needs three rounds.
+
+A brief run writes to copies in build/results/perf/, unless --page names another copy.
 """
 
 import pathlib
-import re
 import shlex
 import shutil
 import sys
 import textwrap
 import time
 import traceback
+from collections.abc import Iterable
 
-from common import cli, machine, processes
+from common import blocks, cli, machine, processes
 from common.options import NATS_SERVER, ROOT, Options, Parser
 from common.plots import Picture, Plot
 from common.processes import Failure
 from common.tables import Output, Table, lines_of, two_digits
 
-PAGE = ROOT / 'docs/performance.md'
-BRIEF_PAGE = ROOT / 'build/results/perf/performance.md'
-COMMAND = re.compile(r'<!-- perf/run (.+) -->\n')
-BLOCK = re.compile(rf'(?P<head>(?:{COMMAND.pattern})+)(?:(?!<!--).*\n)*<!-- end -->')
+PAGE, CHECKS, README = ROOT / 'docs/performance.md', ROOT / 'perf/CHECKS.md', ROOT / 'README.md'
+PAGES = (PAGE, CHECKS, README)
+BRIEF_FOLDER = ROOT / 'build/results/perf'
 PAGE_COLUMNS = 120
 ROUNDS_MIN = 3
+
+Places = list[tuple[pathlib.Path, blocks.Block]]  # that show the results of the same commands
 
 
 def add_options(parser: Parser) -> None:
     parser.servers(before=False)
     parser.program('--core-round-trip', 'perf/core_round_trip')
-    parser.add_argument('--page', type=pathlib.Path, default=PAGE, help='a copy of the page')
+    parser.add_argument('--page', type=pathlib.Path, help='only this page, or a copy of one')
     parser.rows()
     parser.epilog = 'rows, one for each block:\n' + '\n'.join(
-        textwrap.fill(', '.join(commands), 100, initial_indent='  ', subsequent_indent='      ',
-                      break_on_hyphens=False) for commands in blocks_of(PAGE.read_text('utf-8')))
+        textwrap.fill(name, 100, initial_indent='  ', subsequent_indent='      ',
+                      break_on_hyphens=False) for name in places_in(PAGES))
 
 
-def blocks_of(text: str) -> list[list[str]]:
-    """Returns the commands of each block."""
-    if stray := COMMAND.search(BLOCK.sub('', text)):
-        raise Failure(f'the block of "{stray[1]}" has no <!-- end -->')
-    return [COMMAND.findall(block['head']) for block in BLOCK.finditer(text)]
-
-
-def replace_block(text: str, commands: list[str], body: str) -> str:
-    return BLOCK.sub(lambda block: f'{block["head"]}\n{body}\n\n<!-- end -->'
-                     if COMMAND.findall(block['head']) == commands else block[0], text)
+def places_in(pages: Iterable[pathlib.Path]) -> dict[str, Places]:
+    """Returns the blocks of these pages, by their commands."""
+    places: dict[str, Places] = {}
+    for page in pages:
+        for block in blocks.blocks_of(page.read_text('utf-8')):
+            places.setdefault(', '.join(block.commands), []).append((page, block))
+    return places
 
 
 def run(options: Options, command: str) -> tuple[list[Table], list[Plot | Picture]]:
@@ -88,48 +99,64 @@ def join(tables: list[tuple[str, Table]]) -> Table:
                   for command, table in tables for index, row in enumerate(table.rows)])
 
 
-def caption(options: Options, commands: list[str], round_trips: list[float]) -> str:
+def setup_of(options: Options) -> str:
     versions = f'Wirebird {machine.version_of(options.path_of("binary"))}'
-    if any(cli.parser_of(each.split()[0]).get_default('nats_server') for each in commands):
-        versions += f', {NATS_SERVER} {machine.version_of(options.peer())}'
-    command = f'`perf/run {commands[0]}`: ' if len(commands) == 1 else ''
+    if options.nats_server:
+        versions += f' and {NATS_SERVER} {machine.version_of(options.peer())}'
+    return textwrap.fill(f'{blocks.SETUP_START}{versions} on {machine.hardware()}.*',
+                         PAGE_COLUMNS, break_on_hyphens=False)
+
+
+def caption(options: Options, commands: list[str], round_trips: list[float]) -> str:
+    start = f'`perf/run {commands[0]}`; core' if len(commands) == 1 else 'Core'
     times = ' to '.join(dict.fromkeys(f'{each:.2f}' for each in sorted(round_trips)))
     warning = ' This was a brief run, whose figures mean nothing.' if options.brief else ''
-    return textwrap.fill(
-        f'*{command}{versions}; {machine.hardware()}; core round trip {times} µs.{warning}*',
-        PAGE_COLUMNS, break_on_hyphens=False)
+    return textwrap.fill(f'*{start} round trip {times} µs.{warning}*', PAGE_COLUMNS,
+                         break_on_hyphens=False)
 
 
-def regenerate(options: Options, page: pathlib.Path, commands: list[str]) -> str:
-    """Changes files only after all measurements and plots of the block have succeeded."""
+def regenerate(options: Options, places: Places) -> str:
+    """Changes files only after all measurements, plots and rules of the blocks have succeeded."""
+    commands, setup = places[0][1].commands, setup_of(options)
     round_trip = machine.core_round_trip_us(options)
     outputs = {command: run(options, command) for command in commands}
-    tables = [(command, table) for command, (found, _) in outputs.items() for table in found]
+    below = caption(options, commands, [round_trip, machine.core_round_trip_us(options)])
+    found = [(command, table) for command, (tables, _) in outputs.items() for table in tables]
+    tables = [join(found)] if len(commands) > 1 else [table for _, table in found]
     images = {plot.name: plot.svg() for _, plots in outputs.values() for plot in plots}
-    lines = lines_of([join(tables)] if len(commands) > 1 else [table for _, table in tables])
     links = [f'![{plot.description}](plots/{plot.name}.svg)\n' for _, plots in outputs.values()
              for plot in plots if isinstance(plot, Picture)]
-    body = '\n'.join([*links, *lines, caption(options, commands,
-                                              [round_trip, machine.core_round_trip_us(options)])])
-    for name, image in images.items():
-        (page.parent / 'plots').mkdir(exist_ok=True)
-        (page.parent / f'plots/{name}.svg').write_bytes(image)
-    page.write_text(replace_block(page.read_text('utf-8'), commands, body), 'utf-8')
-    return body
+    texts = {page: blocks.with_setup(page.read_text('utf-8'), setup) for page, _ in places}
+    for page, block in places:
+        # A brief run lacks some rows.
+        lines = lines_of(block.excerpt(table, is_strict=not options.brief) for table in tables)
+        body = '\n'.join([*links, *lines, below if blocks.SETUP_BLOCK.search(texts[page]) else ''])
+        texts[page] = blocks.with_body(texts[page], block, body.rstrip())
+    for page, text in texts.items():
+        for name, image in images.items():
+            (page.parent / 'plots').mkdir(exist_ok=True)
+            (page.parent / f'plots/{name}.svg').write_bytes(image)
+        page.write_text(text, 'utf-8')
+    return '\n'.join([*lines_of(tables), below])
+
+
+def target_of(options: Options, page: pathlib.Path) -> pathlib.Path:
+    """A brief run must change neither a published page nor the plots beside it."""
+    if not options.brief or page.resolve().parent not in [each.parent for each in PAGES]:
+        return page
+    BRIEF_FOLDER.mkdir(parents=True, exist_ok=True)
+    return shutil.copyfile(page, BRIEF_FOLDER / page.name)
 
 
 def measure(options: Options) -> Output:
-    page = options.page
-    if options.brief and page.resolve().parent == PAGE.parent:  # whose plots are published too
-        BRIEF_PAGE.parent.mkdir(parents=True, exist_ok=True)
-        page = shutil.copyfile(page, BRIEF_PAGE)
-    blocks = {', '.join(commands): commands for commands in blocks_of(page.read_text('utf-8'))}
-    if not blocks:
-        raise Failure(f'{page} names no measurement')
+    pages = [target_of(options, page) for page in ([options.page] if options.page else PAGES)]
+    places = places_in(pages)
+    if not places:
+        raise Failure(f'{pages[0]} names no measurement')
     failed = []
-    for name in options.select(blocks):
+    for name in options.select(places):
         try:
-            yield regenerate(options, page, blocks[name])
+            yield regenerate(options, places[name])
         except Exception as error:  # The test helpers also report faults through assertions.
             if not isinstance(error, processes.ERRORS):
                 traceback.print_exc()
@@ -137,4 +164,5 @@ def measure(options: Options) -> Output:
             failed.append(name)
     if failed:
         raise Failure('these blocks keep their earlier figures: ' + '; '.join(failed))
-    yield f'{page} is regenerated. Check the text around its tables, and the figures of the README.'
+    yield (f'Regenerated: {", ".join(map(str, pages))}. Check the text around the tables, and the '
+           "figures in the README's section Limits.")

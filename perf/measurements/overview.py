@@ -22,7 +22,7 @@ from comparison.workloads import MIXED, PAYLOADS, PAYLOADS_BESIDE_QUIET, QUIET, 
 TITLES = {
     'ticks, 1 worker': 'ticks', '1→1000 128 B': '1000 subscribers, 128 B',
     '1000 req / 4 resp': 'requests of 1000 clients to 4 responders',
-    '1→1 8 KiB, 4 workers': 'the same on four workers',
+    '1→1 8 KiB, 4 workers': 'one subscriber, 8 KiB, on four workers',
     **{name: name.replace('1→1', 'one subscriber,') for name in PAYLOADS},
     **{name: f'{size} KiB beside a quiet client' for name, size in PAYLOADS_BESIDE_QUIET.items()},
     **dict(zip(QUIET, ('none', 'one saturating publisher', 'one with 200,000 subjects',

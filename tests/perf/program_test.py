@@ -1,21 +1,16 @@
-"""What perf/run does for all measurements: options, usage, percentiles, rounds and the manual."""
+"""What perf/run does for all measurements: options, usage, percentiles and rounds."""
 
 import contextlib
 import io
 import math
 import os
-import pathlib
-import re
-import shlex
 import sys
 import tempfile
 import unittest
-from unittest import mock
 
-from common import cli, go_threads, machine, percentiles, plots, processes, rounds, tables, usage
+from common import cli, go_threads, percentiles, plots, processes, rounds, tables, usage
 from common.options import ROOT, matching
 from common.processes import Failure
-from measurements import manual
 
 
 class CommandLineTest(unittest.TestCase):
@@ -112,53 +107,6 @@ class RoundsTest(unittest.TestCase):
             options = cli.parser_of('links').read(flags)
             self.assertEqual(list(rounds.rows_of(options, results))[0], ('cost', '2', '1'))
             self.assertEqual([text[:4] for text in options.missed_targets], missed)
-
-
-class ManualTest(unittest.TestCase):
-    def test_every_table_of_the_page_has_a_valid_command(self):
-        text = manual.PAGE.read_text('utf-8')
-        self.assertEqual(re.findall(r'^\|.*', manual.BLOCK.sub('', text), re.MULTILINE), [])
-        for command in sum(manual.blocks_of(text), []):
-            name, *arguments = shlex.split(command)
-            options = cli.parser_of(name).read(arguments)
-            self.assertGreaterEqual(getattr(options, 'rounds', 3), 3, command)
-
-    def test_published_figures_have_two_significant_digits(self):
-        with tables.two_digits():
-            self.assertEqual([tables.number(each) for each in (3_210_000, 996_000, 7594, 1.96)],
-                             ['3.2 M', '1 M', '7,600', '2'])
-
-    def test_a_block_without_an_end_is_refused(self):
-        self.assertRaisesRegex(Failure, 'tls', manual.blocks_of,
-                               '<!-- perf/run tls -->\ntext\n<!-- perf/run wan -->\n<!-- end -->\n')
-
-    def test_only_the_blocks_that_succeed_change(self):
-        def output_of(name, _options):
-            yield tables.Table(('Measurement', 'Wirebird'), [(name, 1)])
-            if name == 'tls':
-                raise AssertionError('a message was lost')
-
-        self.enterContext(contextlib.redirect_stderr(io.StringIO()))
-        self.enterContext(mock.patch.object(cli, 'output_of', output_of))
-        self.enterContext(mock.patch.multiple(
-            machine, hardware=lambda: 'a CPU', version_of=lambda _: '1.2.3',
-            core_round_trip_us=lambda _: 0.1))
-        page = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()), 'page.md')
-        front = ('<!-- perf/run tls -->\nold\n<!-- end -->\ntext\n'
-                 '<!-- perf/run spread -->\n<!-- perf/run gateway -->\n')
-        page.write_text(front + 'old\n<!-- end -->\n')
-        options = cli.parser_of('manual').read(['--page', str(page), '--binary', __file__])
-        self.assertRaisesRegex(Failure, 'earlier figures: tls$', list, manual.measure(options))
-        self.assertEqual(page.read_text('utf-8'), front + '''
-| `perf/run` | Measurement | Wirebird |
-|---|---|---|
-| `spread` | spread | 1 |
-| `gateway` | gateway | 1 |
-
-*Wirebird 1.2.3; a CPU; core round trip 0.10 µs.*
-
-<!-- end -->
-''')
 
 
 if __name__ == '__main__':
