@@ -147,7 +147,9 @@ class server_process final : public managed_server {
   /// returns: the first record that `is_wanted` accepts. `delay`: what a timeout means.
   state_record await(clock::time_point end, const char* delay, auto is_wanted) const {
     for (;; std::this_thread::sleep_for(record_poll_interval)) {
-      const bool has_ended = access(path_.c_str(), F_OK) != 0;
+      // access() would ignore the capabilities that let a unit's commands see its server.
+      struct stat about {};
+      const bool has_ended = stat(path_.c_str(), &about) != 0;
       const bool is_late = clock::now() >= end;
       state_record now;
       if (protocol::plane::read_locked(memory_.get(), &now, sizeof now) && is_wanted(now) &&

@@ -12,7 +12,9 @@ from tests.control.commands.invoking import (FAILED, NO_RESPONDERS, TIMEOUT, USA
                                              start)
 from tests.control.notify_test import frozen_thread
 from tests.engine import engines
-from tests.harness import PATIENCE, WIREBIRD, Server, cleanup, expect, folder, main, newest, nodes
+from tests.harness import (PATIENCE, WIREBIRD, Server, Skipped, cleanup, expect, folder,
+                           is_privileged, main, newest, nodes)
+from tests.harness.processes import status_of
 from tests.harness.programs import ROOT
 
 CONFIG = f"""server_name: one, max_payload: 1000, no_auth_user: app, system_account: SYS
@@ -118,8 +120,9 @@ def test_they_wait_for_a_storage_engine_that_recovers():
     assert server.is_ready()
 
 
-def test_the_reload_command_of_the_unit_fails_for_a_refused_change():
-    """As root, the server and the command get the unit's unprivileged user and capability."""
+def start_like_the_unit(capabilities, *flags):
+    """As root, the server and the command get the unit's unprivileged user and these capabilities.
+    Returns the server, its file and the unit's reload command."""
     unit = (ROOT / 'tools/packaging/wirebird.service.in').read_text()
     line, = re.findall('^ExecReload=(.*)', unit, re.M)
     place, prefix = folder(), []
@@ -128,17 +131,34 @@ def test_the_reload_command_of_the_unit_fails_for_a_refused_change():
         shutil.copy(os.path.join(os.path.dirname(WIREBIRD), name), place)
     if os.geteuid() == 0:
         prefix = ['setpriv', '--reuid=65534', '--regid=65534', '--clear-groups', '--no-new-privs',
-                  '--inh-caps=+net_bind_service', '--ambient-caps=+net_bind_service']
+                  f'--inh-caps={capabilities}', f'--ambient-caps={capabilities}']
     file = place / 'server.conf'
     file.write_text('')
     file.chmod(0o644)
-    server = Server(*prefix, str(place / 'wirebird'), '-c', file, '-a', '127.0.0.1', '-p', '-1',
-                    '--workers', '1', listen=False, wait='ready')
+    server = Server(*prefix, str(place / 'wirebird'), '-c', file, '-p', '-1', '--workers', '1',
+                    *flags, listen=False, wait='ready')
     words = line.replace('@bindir@', str(place)).replace('${MAINPID}', str(server.child.pid))
+    return server, file, [*prefix, *words.split()]
+
+
+def test_the_reload_command_of_the_unit_fails_for_a_refused_change():
+    _, file, command = start_like_the_unit('+net_bind_service', '-a', '127.0.0.1')
     for text, code in ('max_payload: 9', 0), (NEEDS_RESTART, FAILED), ('port: {', FAILED):
         file.write_text(text)
-        done = subprocess.run([*prefix, *words.split()], capture_output=True, timeout=PATIENCE)
+        done = subprocess.run(command, capture_output=True, timeout=PATIENCE)
         assert done.returncode == code and (code == 0 or b'has failed' in done.stderr), done
+
+
+def test_the_reload_command_of_the_unit_waits_for_a_server_that_keeps_a_capability():
+    if not is_privileged():
+        raise Skipped('important: a TAP device needs root')
+    server, _, command = start_like_the_unit('+net_admin,+dac_override', '--nic', 'tap:unit',
+                                             '--ip', '10.229.0.2/24', '--no-huge')
+    assert int(status_of(server.child.pid)['CapPrm'][0], 16) != 0
+    server.signal(signal.SIGSTOP)
+    done = subprocess.run([*command, '--timeout', '100ms'], capture_output=True, timeout=PATIENCE)
+    server.signal(signal.SIGCONT)
+    assert done.returncode == TIMEOUT, done
 
 
 def test_errors_do_not_quote_a_file_of_the_wrong_kind():
