@@ -17,7 +17,7 @@ protocol_sources = files(
   'consumer_request.cc')
 protocol_lib = static_library('protocol', protocol_sources,
   include_directories: root_include, cpp_args: march_args, dependencies: boost_json_dep,
-  override_options: as_one_unit)
+  override_options: in_groups)
 protocol_dep = declare_dependency(link_with: protocol_lib, include_directories: root_include,
   dependencies: boost_json_dep)
 

@@ -60,6 +60,10 @@ broker_target = {
 broker_args = packet_path_args + ['-fno-plt']
 cold_objects = not is_release ? [] : static_library('broker_cold', broker_cold_sources,
   cpp_args: broker_args + cold_args, kwargs: broker_target).extract_all_objects(recursive: false)
+# With its usual limit for a whole unit, GCC would leave calls even of std::string_view's members.
+if is_release
+  broker_args += cpp.get_supported_arguments('--param=inline-unit-growth=70')
+endif
 broker_lib = static_library('broker', broker_sources, is_release ? [] : broker_cold_sources,
   objects: cold_objects, cpp_args: broker_args, kwargs: broker_target)
 broker_dep = declare_dependency(link_with: broker_lib,

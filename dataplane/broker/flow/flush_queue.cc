@@ -110,13 +110,15 @@ inline void flush_queue::line::prefetch_next() noexcept {
 }
 
 void flush_queue::line::step(instant now) {
+  constexpr std::size_t prefetched_output_bytes_max = 2048;  // beyond it, the bytes cost more
   stream::scheduler& tasks = owner.tasks_;
   for (bool is_first = true; !members.empty(); is_first = false) {
     if (!is_front_due(now)) return tasks.defer(*this, stream::work_class::flush);
     if (!is_first && !tasks.has_time()) return tasks.wake(*this, stream::work_class::flush);
     auto& next = static_cast<subscriber&>(members.pop_front());
-    if (name == place::wide) prefetch_next();
-    if (next.unflushed_bytes() >= stream::policy::large_output_bytes) tasks.mark_urgent();
+    const auto bytes = next.unflushed_bytes();
+    if (bytes < prefetched_output_bytes_max && name == place::wide) prefetch_next();
+    if (bytes >= stream::policy::large_output_bytes) tasks.mark_urgent();
     next.flush(now);
   }
 }

@@ -21,8 +21,9 @@ struct prefixed_reply final : reply_entry {
 
 }  // namespace
 
-void routed_replies::remember(const account_state& account, std::uint64_t connection,
-                              std::string_view reply, instant now) {
+[[gnu::noinline]] void routed_replies::remember(const account_state& account,
+                                                std::uint64_t connection, std::string_view reply,
+                                                instant now) {
   constexpr reply_kind kind = reply_kind::gateway_prefix;
   const std::uint64_t key = store_.key_of(connection, protocol::bare_reply(reply));
   auto added = std::make_unique<prefixed_reply>(reply, count_);

@@ -297,7 +297,7 @@ void subscriber::close(close_reason reason, instant now) {
   connection_->close(now);
 }
 
-void subscriber::close_as_slow(counter& count, close_reason reason, instant now) {
+[[gnu::noinline]] void subscriber::close_as_slow(counter& count, close_reason reason, instant now) {
   if (!is_open()) return;
   close_outlet();
   count.add();

@@ -119,8 +119,8 @@ inline std::uint32_t client_delivery::append_repeats(subscription& by, const pub
   return done;
 }
 
-[[gnu::noinline]] bool client_delivery::deliver_to_each(std::span<subscription* const> targets,
-                                                        publication& message) {
+[[gnu::noinline, gnu::flatten]] bool client_delivery::deliver_to_each(
+    std::span<subscription* const> targets, publication& message) {
   const bool is_copied = !message.is_shared() && !message.from.needs_checks;
   const subscription* last = nullptr;
   bool is_taken = false;

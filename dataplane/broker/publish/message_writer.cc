@@ -101,7 +101,8 @@ bool message_writer::write_one(subscriber& target, const publication& message) {
   return true;
 }
 
-void message_writer::throttle(subscriber& target, std::size_t messages, std::size_t bytes) const {
+[[gnu::noinline]] void message_writer::throttle(subscriber& target, std::size_t messages,
+                                                std::size_t bytes) const {
   const open_batch& batch = with_.batch;
   target.overflow().throttle(batch.from, bytes + messages * usual_line_bytes, batch.now);
 }

@@ -122,7 +122,7 @@ void local_accounts::find_system() {
                                 each.rule.subject.find('*') != std::string::npos});
 }
 
-account_state& local_accounts::make(account_id id) {
+[[gnu::noinline]] account_state& local_accounts::make(account_id id) {
   if (id == nameless_.id) return nameless_;
   if (id >= by_id_.size()) by_id_.resize(std::size_t{id} + 1);
   by_id_[id] = std::make_unique<account_state>();
@@ -133,7 +133,7 @@ account_state& local_accounts::make(account_id id) {
   return state;
 }
 
-account_state* local_accounts::find(std::string_view name) {
+[[gnu::noinline]] account_state* local_accounts::find(std::string_view name) {
   const std::optional<account_id> id = table_->id_of(name);
   if (!id) demand(name);
   return id ? &(*this)[*id] : nullptr;
