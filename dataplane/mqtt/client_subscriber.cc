@@ -102,7 +102,7 @@ std::string_view client_subscriber::response_subject_of(std::string_view reply,
 }
 
 std::optional<std::uint64_t> client_subscriber::encoding_of(std::string_view sid) const {
-  if (sid == broker::inbox_sid) return std::nullopt;
+  if (sid == broker::inbox_sid || client_.session->deliveries.awaits_quota()) return std::nullopt;
   const filter_options options = client_.session->options_of(sid);
   if (options.is_no_local) return std::nullopt;
   // An identifier has 28 bits.
@@ -237,6 +237,11 @@ void client_subscriber::send_withheld() {
 
 void client_subscriber::settle(std::string_view sid) noexcept {
   port_.set_hook(sid, broker::delivery_hook::withhold, withheld_ && withheld_->sids.contains(sid));
+}
+
+void client_subscriber::settle_all() {
+  for (const auto& [subject, qos] : client_.session->record.filters)
+    for (const filter_part& part : parts_of({subject, qos})) settle(part.sid);
 }
 
 bool client_subscriber::has_newer_message(std::string_view subject) const {

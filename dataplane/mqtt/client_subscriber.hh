@@ -53,6 +53,8 @@ class client_subscriber : client_part {
   void send_withheld();
   /// The live messages of the subscription bypass withhold(), unless they are being withheld.
   void settle(std::string_view sid) noexcept;
+  /// The same for all subscriptions, after encoding_of() has changed for them.
+  void settle_all();
   /// Whether a live message has overtaken the retained message of this subject.
   [[nodiscard]] bool has_newer_message(std::string_view subject) const;
 

@@ -151,6 +151,7 @@ void stored_deliveries::send_retained(std::string_view sid, std::uint8_t qos,
   quota_->retained.emplace(std::move(topic),
                            waiting_retained{std::string(sid), qos, message, bytes});
   queued_bytes_ += bytes;
+  if (!std::exchange(quota_->has_retained, true)) client_->subscriber.settle_all();
 }
 
 void stored_deliveries::drop_waiting_retained(std::string_view topic) {
@@ -224,6 +225,10 @@ void stored_deliveries::send_queued() {
         std::move(quota_->retained.extract(quota_->retained.begin()).mapped());
     queued_bytes_ -= next.bytes;
     write_retained(next.sid, next.qos, next.message);
+  }
+  if (awaits_quota() && quota_->retained.empty()) {
+    quota_->has_retained = false;
+    session_.soon([this] { client_->subscriber.settle_all(); });
   }
   for (; !is_held_ && !queue_.empty() && queue_.front().is_recorded && in_flight_ < window &&
          client_ != nullptr && (quota_ == nullptr || (has_quota() && quota_->unsent_retained == 0));

@@ -23,6 +23,8 @@ class stored_deliveries : session_part {
   void send_retained(std::string_view sid, std::uint8_t qos, const mqtt::message&);
   /// A live message of this topic is sent, so a retained one that still waits is outdated.
   void drop_waiting_retained(std::string_view topic);
+  /// Whether a live message may have to call that function.
+  [[nodiscard]] bool awaits_quota() const noexcept { return quota_ && quota_->has_retained; }
   /// The messages of consumers wait from hold() until release().
   void hold() noexcept { is_held_ = true; }
   void release();
@@ -71,6 +73,7 @@ class stored_deliveries : session_part {
     std::set<std::uint16_t> used;  ///< until PUBACK or PUBCOMP
     std::multimap<std::string, waiting_retained, std::less<>> retained;  ///< by topic
     std::size_t unsent_retained = 0;  ///< with QoS 2, which wait for the ledger
+    bool has_retained = false;        ///< until send_queued() finds `retained` empty
   };
   struct recovery;
 

@@ -8,7 +8,8 @@ import socket
 import struct
 import termios
 
-from tests.harness import Server, certificates, expect, folder, free_port, local, main, wait_for
+from tests.harness import (Server, certificates, expect, folder, free_port, local, main, mqtt,
+                           wait_for)
 from tests.harness.client import connect, drain
 from tests.mqtt.brokers import Broker
 from tests.websocket import peer
@@ -121,6 +122,24 @@ def test_mqtt_readers_of_one_pattern_get_the_packets_of_their_own_version():
         expect([int(one.body) for one in each.unsubscribe('px/+').messages], [0, 9])
     for each in devices[1::2]:
         expect([dict(one.properties['user'])['Key'] for one in each.messages], 2 * ['value'])
+
+
+def test_a_live_value_cancels_the_waiting_retained_message_of_each_mqtt_reader():
+    node = Broker(more=USERS, workers=1)
+    feed = node.device5('feed', 'feed')
+    for topic in 'abc':
+        feed.publish(f'px/{topic}', 'stale', qos=1, retain=True)
+    screens = [node.device5(f's{number}', 'screen', receive=1) for number in range(3)]
+    for each in screens:
+        each.acknowledges = False
+        each.subscribe('px/+', qos=1).flush()
+    feed.publish('px/c', 'fresh').flush()
+    for each in screens:
+        first, live = each.take(), each.take()
+        each.answer(mqtt.PUBACK, first.id)
+        each.answer(mqtt.PUBACK, (second := each.take()).id)
+        expect([one.topic for one in (first, live, second)], ['px/a', 'px/c', 'px/b'])
+        expect(each.flush().messages, [])
 
 
 def test_a_planned_stop_delivers_the_waiting_values():
