@@ -10,6 +10,9 @@
 namespace wirebird::broker {
 namespace {
 
+/// The state of fewer subscribers stays in the CPU's cache from one message to the next.
+constexpr std::size_t cold_width_min = 256;
+
 /// returns: the number of reports that show that a request has no responder. A worker sends one for
 /// all its plain subscriptions and links together, and one for each group.
 std::size_t count_reporters(const destinations& to) noexcept {
@@ -160,12 +163,13 @@ fanout::~fanout() {
 [[gnu::noinline]] void fanout::begin_wide(cursor& at, publication& message, instant now) {
   if (at.waits != waiter::connection || !message.suits_outlets()) return;
   // A request may need reports, and the line for a queue group also serves plain subscriptions.
-  if ((to_.workers != 0 || !to_.elsewhere.empty()) && at.plan->groups() == 0 &&
-      message.item.reply.empty())
-    send_repeats(at, message, now);
+  const bool crosses_first = (to_.workers != 0 || !to_.elsewhere.empty()) &&
+                             at.plan->groups() == 0 && message.item.reply.empty();
+  if (crosses_first) send_repeats(at, message, now);
   at.flushes_strides = at.steps >= cold_width_min && message.ends_input && !message.from.is_busy &&
                        !has_unfinished() && !with_.flushes.has_wide() &&
                        !with_.tasks.has(stream::work_class::input);
+  at.leaves_early = crosses_first || at.flushes_strides;
 }
 
 [[gnu::noinline]] void fanout::serve_cold(cursor& at, publication& message, std::size_t begin,

@@ -148,9 +148,6 @@ class fanout final : private stream::task {
   }
 
  private:
-  /// The state of fewer subscribers stays in the CPU's cache from one message to the next.
-  static constexpr std::size_t cold_width_min = 256;
-
   /// How far the subscribers of an item have been served.
   struct cursor : selection {
     waiter waits = waiter::connection;
@@ -162,6 +159,7 @@ class fanout final : private stream::task {
     bool yields_lanes = false;     ///< an older fan-out without a waiter uses the lanes first
     bool precedes_values = false;  ///< see confirmed_fanouts::entry
     bool flushes_strides = false;
+    bool leaves_early = false;  ///< so a subscriber's reaction may arrive before the last step
 
     /// Whether the steps include queue groups, which may add destinations.
     [[nodiscard]] bool chooses_members() const noexcept {
@@ -263,7 +261,7 @@ class fanout final : private stream::task {
   [[nodiscard]] bool admits_unattended(const publication&) noexcept;
   [[nodiscard]] static bool may_be_confirmed(const cursor& at,
                                              const publication& message) noexcept {
-    return at.waits != waiter::connection || message.item.count > 1;
+    return at.waits != waiter::connection || message.item.count > 1 || at.leaves_early;
   }
   /// Whether the item could overtake one of `confirmed_`.
   [[nodiscard]] bool follows_confirmed(const cursor&, const destinations&) noexcept;

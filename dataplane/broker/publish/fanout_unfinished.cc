@@ -58,13 +58,9 @@ bool fanout::admits_unattended(const publication& message) noexcept {
     untimed_ -= static_cast<std::ptrdiff_t>(
         (1 + at.steps + to.own_links.size()) *
         (1 + message.item.bodies_bytes() / stream::policy::bytes_per_delivery));
-  // Only the task may flush, because the publisher's transport is still offering its input. Such a
-  // fan-out starts late, and the next wide one must not overtake it.
-  const bool waits_for_task =
-      at.steps >= cold_width_min &&
-      (at.flushes_strides || (!runnable_.empty() && runnable_.front().at.flushes_strides));
+  // Only the task may flush, because the publisher's transport is still offering its input.
   const bool must_wait =
-      waits_for_task || is_behind || (!may_append() && follows_confirmed(at, to));
+      at.flushes_strides || is_behind || (!may_append() && follows_confirmed(at, to));
   if ((must_wait && message.store(with_.messages)) || !take_turn(at, message, to, now))
     return !defer(at, message, to);
   if (!at.is_taken) on_not_taken(at, message, now);
