@@ -23,8 +23,10 @@ void client_session::apply_flow_rules(instant now) {
 }
 
 void client_session::rejoin_tables() {
-  if (subscriptions_.size() == 0) return;
-  if (login_ != nullptr) return login_->begin_review();
+  // A client has no interval until its review, which may wait for those of many other clients.
+  constexpr std::size_t rejoined_at_once_max = 256;
+  if (login_ != nullptr && subscriptions_.size() > rejoined_at_once_max)
+    return login_->begin_review();
   subscriptions_.index().for_each(
       [this](subscription& one) { subscriptions_.follow_imports(one); });
 }

@@ -258,6 +258,37 @@ TEST_F(reader_policy, a_stalled_reader_loses_old_rows_and_takes_no_room_from_the
   EXPECT_EQ(shown().pending_bytes, 0U);
 }
 
+TEST_F(reader_policy, a_stalled_reader_keeps_one_max_pending_in_all_its_shared_tables) {
+  use(prices(10'000));
+  const auto& charged = cluster.table().record(*cluster.table().id_of("A")).heap_bytes;
+  std::string operations;
+  for (int i = 0; i < 20; ++i)
+    operations += "SUB px." + std::to_string(i) + ".* " + std::to_string(i) + "\r\n";
+  auto stalled = subscribed(operations);
+  auto prompt = subscribed(operations);
+  auto writer = cluster.connect("A");
+  stalled.on_wire().stalled = true;
+  const std::size_t before = charged;
+  for (int i = 0; i < 400; ++i) {
+    writer.publish("px." + std::to_string(i % 20) + "." + std::to_string(i), std::string(100, 'x'));
+    cluster.advance(20ms);
+  }
+  cluster.advance(1s);
+  EXPECT_EQ(prompt.messages().size(), 400U);
+  EXPECT_LE(charged - before, 10'000U);
+  resume(stalled);
+  EXPECT_EQ(stalled.messages().size() + shown().flow.dropped.messages, 400U);
+}
+
+TEST_F(reader_policy, first_values_precede_a_later_message_of_the_same_read) {
+  use(prices());
+  auto reader = subscribed();
+  auto other = subscribed();
+  cluster.connect("A").send("PUB px.a 1\r\na\r\nPUB px.b 1\r\nb\r\nPUB end 1\r\nc\r\n");
+  EXPECT_EQ(got(reader), "a b c");
+  EXPECT_EQ(got(other), "a b c");
+}
+
 TEST_F(reader_policy, a_stalled_reader_keeps_few_large_values) {
   use(prices(100'000));
   auto stalled = subscribed();

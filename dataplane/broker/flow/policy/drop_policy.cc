@@ -121,6 +121,7 @@ hold_limits drop_policy::limits_of_hold() const noexcept {
         is_value_subject(held_.rule(), shown.subject) ? values_->find(by) : nullptr;
     if (reader != nullptr && shown.reply.empty() && !reader->table->is_shared())
       return policy_path::interval;
+    values_->serve(now, flow_.batch.is_bulk);  // values that have been released come first
     if (reader != nullptr) values_->flush_subject(by, shown.subject, now);  // to keep its order
     values_->retire_if_complete(by);
     if (by.retired) return policy_path::none;

@@ -111,11 +111,11 @@ std::uint64_t interval_client::unsent_bytes() const noexcept {
   return std::min(value_bytes_, values_end_ - std::min(values_end_, sent_to));
 }
 
-bool interval_client::serve(instant now) {
+bool interval_client::serve(instant now, bool is_bulk) {
   if (!is_behind()) return false;
   const std::uint64_t most = policy_.unsent_max() / 2;
-  value_writer out(*this, most - std::min(most, unsent_bytes()), value_writer::excess::refused,
-                   now);
+  value_writer out(*this, most - std::min(most, unsent_bytes()), value_writer::excess::refused, now,
+                   is_bulk);
   while (is_behind()) {
     value_reader& reader = behind_.pop_front();
     if (!reader.table->serve(reader, out, now)) {

@@ -35,7 +35,7 @@ class interval_client : public list_hook<ready_tag> {
   [[nodiscard]] bool stop_sharing() noexcept { return std::exchange(may_share_, false); }
 
   /// Writes released values while there is room. returns: whether it has written any.
-  bool serve(instant now);
+  bool serve(instant now, bool is_bulk = false);
   [[nodiscard]] bool is_behind() const noexcept { return !behind_.empty(); }
   /// The output may have room again.
   void resume() noexcept {
@@ -64,7 +64,8 @@ class interval_client : public list_hook<ready_tag> {
   void count_lost(const value_reader&, std::uint32_t size, instant now);
   [[nodiscard]] bool may_grow_table(std::size_t bytes) const noexcept;
 
-  table_bytes own_tables;  ///< of those that have no other reader
+  table_bytes own_tables;        ///< of those that have no other reader
+  std::size_t pinned_bytes = 0;  ///< of the shared tables whose oldest row stays for this client
 
  private:
   friend class value_writer;

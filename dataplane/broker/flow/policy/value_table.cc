@@ -69,13 +69,14 @@ void value_table::add(value_reader& reader) {
 
 void value_table::remove(value_reader& reader, instant now) {
   report_replaced(reader);
+  pin(nullptr);
   taken_ -= reader.taken.size();
   by_seen_.erase(reader.by_seen);
   by_cursor_.erase(reader.by_cursor);
   for (std::size_t i = 0; i < sets_.size(); ++i)
     group_.interest().move_out_of(*sets_[i], i == 0 ? *reader.by : *reader.shadows[i - 1]);
   find_sole_client();
-  if (!empty()) expire(now);
+  if (!empty()) expire(now, reader.client);
 }
 
 void value_table::report_replaced(value_reader& reader) const noexcept {
@@ -282,6 +283,21 @@ bool value_table::has_room(const value_row* row, std::string_view subject, std::
   return most_current().client->may_grow_table(bytes_.kept + bytes_.released + bytes);
 }
 
+value_reader* value_table::first_behind(const value_row& row) const noexcept {
+  for (value_reader* const each : by_cursor_) {
+    if (each->caught_up >= row.position) break;
+    if (each->cursor < row.position) return each;
+  }
+  return nullptr;
+}
+
+void value_table::skip(value_reader& reader, const value_row& row, instant now) {
+  const bool is_lost = needs(reader, row);
+  if (is_lost) reader.client->count_lost(reader, row.released.size, now);
+  forget_taken(reader, row);
+  move_cursor(reader, row.position, is_lost ? 1 : 0);
+}
+
 bool value_table::pass_oldest(bool drops, instant now) {
   while (passed_ < log_.size() && !log_[passed_].is_last()) ++passed_;
   if (passed_ == log_.size()) return false;
@@ -290,10 +306,7 @@ bool value_table::pass_oldest(bool drops, instant now) {
     if (each->caught_up >= row.position) break;
     if (each->cursor >= row.position) continue;
     if (!drops) return false;
-    const bool is_lost = needs(*each, row);
-    if (is_lost) each->client->count_lost(*each, row.released.size, now);
-    forget_taken(*each, row);
-    move_cursor(*each, row.position, is_lost ? 1 : 0);
+    skip(*each, row, now);
   }
   count(&table_bytes::released, text_bytes_of(row.released), 0);
   std::string().swap(row.released.text);
@@ -314,13 +327,31 @@ bool value_table::erase_oldest(bool drops, instant now) {
   return true;
 }
 
-void value_table::expire(instant now) {
-  while (pass_oldest(false, now)) {
-  }
-  while (erase_oldest(false, now)) {
+void value_table::expire(instant now, const interval_client* leaving) {
+  for (;;) {
+    while (pass_oldest(false, now)) {
+    }
+    while (erase_oldest(false, now)) {
+    }
+    const value_row* const oldest = passed_ < log_.size() ? log_[passed_].row : nullptr;
+    const bool is_pinned = oldest != nullptr && sole_client_ == nullptr && oldest->is_quiet(now);
+    value_reader* const slowest = is_pinned ? first_behind(*oldest) : nullptr;
+    pin(slowest != nullptr ? slowest->client : nullptr);
+    // A single table has its own limit.
+    if (slowest == nullptr || slowest->client == leaving ||
+        slowest->client->pinned_bytes <= std::max<std::size_t>(group_.pending_max(), bytes()))
+      break;
+    skip(*slowest, *oldest, now);
   }
   if (rows_.empty()) compact_log();
   charge();
+}
+
+void value_table::pin(interval_client* by) noexcept {
+  if (pinned_by_ != nullptr) pinned_by_->pinned_bytes -= pinned_bytes_;
+  pinned_by_ = by;
+  pinned_bytes_ = bytes();
+  if (by != nullptr) by->pinned_bytes += pinned_bytes_;
 }
 
 void value_table::compact_log() {

@@ -159,11 +159,19 @@ class value_table {
   /// `row` may be null.
   [[nodiscard]] bool has_room(const value_row* row, std::string_view subject, std::size_t bytes,
                               instant now) const noexcept;
+  /// returns: the first reader that has not passed the last release of this row, or null.
+  [[nodiscard]] value_reader* first_behind(const value_row&) const noexcept;
+  /// The reader passes that release without getting it. requires: it has passed all older ones.
+  void skip(value_reader&, const value_row&, instant now);
   /// Frees the oldest release that has a text. With `drops`, readers that need it lose it.
   /// returns: false if it stays. So does the next function, which ends the oldest row.
   bool pass_oldest(bool drops, instant now);
   bool erase_oldest(bool drops, instant now);
-  void expire(instant now);
+  /// Ends the rows that nobody needs, and those that a reader keeps beyond its client's limit.
+  /// A client that is `leaving` may be half destroyed, so it loses nothing.
+  void expire(instant now, const interval_client* leaving = nullptr);
+  /// Counts the table in interval_client::pinned_bytes of this client, which may be null.
+  void pin(interval_client*) noexcept;
   void compact_log();
   /// Replaces `before` by `after` in one of the sums.
   void count(std::size_t table_bytes::*sum, std::size_t before, std::size_t after) noexcept;
@@ -187,6 +195,8 @@ class value_table {
   std::size_t taken_ = 0;  ///< entries of all value_reader::taken
   table_bytes bytes_;
   interval_client* sole_client_ = nullptr;  ///< of the only reader; null if there are several
+  interval_client* pinned_by_ = nullptr;
+  std::size_t pinned_bytes_ = 0;
   heap_charge charge_;
 };
 
