@@ -1,17 +1,15 @@
 gmock_dep = dependency('gmock')
 # Tests may throw and may use RTTI; they keep our -march so that inline code agrees with the rooms.
-# They wait more than they compute: -O1 takes half of -O3's time to compile.
-test_args = off_path_args + (get_option('optimization') in ['2', '3', 's'] ? ['-O1'] : [])
-# A cross build runs its tests once, so their compile time counts most.
-if meson.is_cross_build()
-  test_args += '-O0'
-endif
+# They wait more than they compute, so their compile time counts most.
+test_args = off_path_args + (get_option('optimization') in ['2', '3', 's'] ? ['-O0'] : [])
 # GCC warns of shadowed names. clang also means names that lie in another file of the same group.
 if cpp.get_id() == 'clang'
   test_args += '-Wno-shadow'
 endif
-# Smaller groups than a room's, so that a change of one test compiles soon.
-in_test_groups = get_option('group_size') == 1 ? [] : ['unity=on', 'unity_size=4']
+# Smaller groups than a room's, so that a change of one test compiles soon. A release build is
+# mostly compiled whole, and GCC needs only half as much time again for three times the files.
+test_group_size = is_release ? 'unity_size=24' : 'unity_size=4'
+in_test_groups = get_option('group_size') == 1 ? [] : ['unity=on', test_group_size]
 
 # GoogleTest with a main() that fails if a filter selects nothing.
 gtest_without_main_dep = dependency('gtest', main: false)

@@ -27,7 +27,7 @@ if system_binary
     '../../dataplane/base/check.cc', '../../dataplane/tcp/segments/segment.cc',
     dependencies: [process_faults_dep, threads_dep],
     include_directories: root_include,
-    cpp_args: test_args,
+    cpp_args: test_args + (is_release ? ['-O1'] : []),  # it has to outrun the server
     override_options: ['b_sanitize=none'] + in_test_groups)
 
   faults_environment = environment()
