@@ -75,11 +75,12 @@ TEST_F(wide, a_lone_message_leaves_stride_by_stride_until_the_next_one_arrives) 
 TEST_F(wide, a_reaction_to_the_first_stride_does_not_overtake_the_message) {
   subscribe(300);
   client writer = around.connect_quiet();
-  readers.back().send("SUB reaction 2\r\n");
+  client recorder = around.connect_quiet();
+  recorder.send("SUB * 1\r\n");
   writer.on_wire().send("PUB wide 1\r\n1\r\n");
   while (around.counts().out_msgs.value() == 0) around.step();
   readers.front().send("PUB reaction 1\r\n2\r\n");
-  EXPECT_EQ(readers.back().take(), "MSG wide 1 1\r\n1\r\nMSG reaction 2 1\r\n2\r\n");
+  EXPECT_EQ(recorder.take(), "MSG wide 1 1\r\n1\r\nMSG reaction 1 1\r\n2\r\n");
 }
 
 TEST_F(wide, readers_and_the_publisher_may_end_between_two_flushed_strides) {
