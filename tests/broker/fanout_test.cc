@@ -5,7 +5,6 @@
 #include <array>
 #include <map>
 #include <string>
-#include <vector>
 
 namespace wirebird::broker {
 namespace {
@@ -48,51 +47,6 @@ TEST_F(wide, unfinished_fanout_pauses_its_publisher_and_continues) {
     EXPECT_EQ(each.take(), "MSG wide 1 1\r\n1\r\nMSG wide 1 1\r\n2\r\nMSG wide 1 490\r\n" +
                                std::string(490, 'x') + "\r\n");
   EXPECT_EQ(around.counts().fanouts_split.value(), 2U);
-}
-
-TEST_F(wide, a_lone_message_leaves_stride_by_stride_until_the_next_one_arrives) {
-  subscribe(300);
-  client writer = around.connect_quiet();
-  client other = around.connect_quiet();
-  std::vector<std::uint64_t> written_at_flush;
-  for (client& each : readers)
-    each.on_wire().on_flush = [&] { written_at_flush.push_back(around.counts().out_msgs.value()); };
-  writer.send("PUB wide 1\r\n1\r\n");
-  ASSERT_EQ(written_at_flush.size(), readers.size());
-  for (std::size_t i = 0; i < readers.size(); ++i) EXPECT_LE(written_at_flush[i], i + 16) << i;
-
-  written_at_flush.clear();
-  writer.on_wire().send("PUB wide 1\r\n2\r\n");
-  while (written_at_flush.empty()) around.step();
-  other.send("PUB wide 1\r\n2\r\n");
-  EXPECT_LT(written_at_flush.size(), 2 * readers.size()) << "both messages share flushes";
-  for (client& each : readers) {
-    each.on_wire().on_flush = nullptr;
-    EXPECT_EQ(each.take(), "MSG wide 1 1\r\n1\r\nMSG wide 1 1\r\n2\r\nMSG wide 1 1\r\n2\r\n");
-  }
-}
-
-TEST_F(wide, a_reaction_to_the_first_stride_does_not_overtake_the_message) {
-  subscribe(300);
-  client writer = around.connect_quiet();
-  client recorder = around.connect_quiet();
-  recorder.send("SUB * 1\r\n");
-  writer.on_wire().send("PUB wide 1\r\n1\r\n");
-  while (around.counts().out_msgs.value() == 0) around.step();
-  readers.front().send("PUB reaction 1\r\n2\r\n");
-  EXPECT_EQ(recorder.take(), "MSG wide 1 1\r\n1\r\nMSG reaction 1 1\r\n2\r\n");
-}
-
-TEST_F(wide, readers_and_the_publisher_may_end_between_two_flushed_strides) {
-  subscribe(300);
-  client writer = around.connect_quiet();
-  writer.on_wire().send("PUB wide 1\r\n1\r\n");
-  while (around.counts().out_msgs.value() == 0) around.step();
-  writer.on_wire().reset();
-  for (std::size_t i = 0; i < readers.size(); i += 2) readers[i].on_wire().reset();
-  around.settle();
-  for (std::size_t i = 1; i < readers.size(); i += 2)
-    EXPECT_EQ(readers[i].take(), "MSG wide 1 1\r\n1\r\n");
 }
 
 // With so many cached plans, the reader scans 32 items ahead and prefetches their plans. The

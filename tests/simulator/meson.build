@@ -38,6 +38,7 @@ foreach name : [
   'bursts',
   'latency',
   'mqtt',
+  'mqtt_timers',
   'mqtt_workers',
   'random',
   'storage',

@@ -167,7 +167,7 @@ class value_table {
   /// returns: false if it stays. So does the next function, which ends the oldest row.
   bool pass_oldest(bool drops, instant now);
   bool erase_oldest(bool drops, instant now);
-  /// Ends the rows that nobody needs, and those that a reader keeps beyond its client's limit.
+  /// Ends the rows that no reader needs, and those that a reader keeps beyond its client's limit.
   /// A client that is `leaving` may be half destroyed, so it loses nothing.
   void expire(instant now, const interval_client* leaving = nullptr);
   /// Counts the table in interval_client::pinned_bytes of this client, which may be null.
