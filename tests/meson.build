@@ -8,8 +8,11 @@ if cpp.get_id() == 'clang'
 endif
 # Smaller groups than a room's, so that a change of one test compiles soon. A release build is
 # mostly compiled whole, and GCC needs only half as much time again for three times the files.
-test_group_size = is_release ? 'unity_size=24' : 'unity_size=4'
-in_test_groups = get_option('group_size') == 1 ? [] : ['unity=on', test_group_size]
+in_small_groups = get_option('group_size') == 1 ? [] : ['unity=on', 'unity_size=4']
+in_test_groups = in_small_groups
+if is_release and get_option('group_size') > 1
+  in_test_groups = ['unity=on', 'unity_size=24']
+endif
 
 # GoogleTest with a main() that fails if a filter selects nothing.
 gtest_without_main_dep = dependency('gtest', main: false)

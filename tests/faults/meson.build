@@ -28,7 +28,7 @@ if system_binary
     dependencies: [process_faults_dep, threads_dep],
     include_directories: root_include,
     cpp_args: test_args + (is_release ? ['-O1'] : []),  # it has to outrun the server
-    override_options: ['b_sanitize=none'] + in_test_groups)
+    override_options: ['b_sanitize=none'] + in_small_groups)
 
   faults_environment = environment()
   faults_environment.set('WIREBIRD_BINARY', wirebird_exe.full_path())
