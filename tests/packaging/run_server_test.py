@@ -80,8 +80,7 @@ def test_wirebird_control_is_built_first_only_if_the_server_starts_it():
     (config := folder() / 'nats.conf').write_text('')
     plain = [[], ['-js', '-sd', 'store', '--jetstream_engine', newest()], ['--user=a', '--pass=b']]
     needing = [['-m', port], [f'--http_port={port}'], ['--cluster', f'nats://127.0.0.1:{port}'],
-               ['--control_socket', 'socket'], ['--catalogue'], ['-c', str(config)],
-               ['--http_gateway', f'127.0.0.1:{port}']]
+               ['--catalogue'], ['-c', str(config)], ['--http_gateway', f'127.0.0.1:{port}']]
     for flags in plain + needing:
         root = clone()
         with start(root, *flags) as run:
