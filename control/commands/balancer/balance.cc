@@ -12,7 +12,6 @@
 #include <cerrno>
 #include <chrono>
 #include <cstdio>
-#include <cstdlib>
 #include <cstring>
 #include <fstream>
 #include <iterator>
@@ -22,7 +21,9 @@
 #include <utility>
 
 #include <fcntl.h>
+#include <spawn.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 namespace wirebird::commands {
@@ -120,9 +121,19 @@ void replace_file(const std::string& path, const std::string& text) {
   check(is_safe && rename(next.c_str(), path.c_str()) == 0);
 }
 
+/// Unlike std::system(), this does not ignore SIGINT while the command runs.
+bool succeeds_in_shell(std::string command) {
+  std::string shell = "/bin/sh", flag = "-c";
+  char* const arguments[] = {shell.data(), flag.data(), command.data(), nullptr};
+  pid_t id = 0;
+  int status = 0;
+  return posix_spawn(&id, shell.c_str(), nullptr, nullptr, arguments, environ) == 0 &&
+         TEMP_FAILURE_RETRY(waitpid(id, &status, 0)) == id && status == 0;
+}
+
 /// returns: whether it ended well.
 bool run_command(const std::string& command) {
-  if (command.empty() || std::system(command.c_str()) == 0) return true;
+  if (command.empty() || succeeds_in_shell(command)) return true;
   std::fprintf(stderr, "wirebird lb: failed, to be repeated: %s\n", command.c_str());
   return false;
 }

@@ -174,6 +174,17 @@ def test_server_in_lame_duck_mode_is_left_out():
             server.close_all(server.started)
 
 
+def test_interrupt_ends_the_watcher_while_its_command_runs():
+    with tempfile.TemporaryDirectory() as folder, Etcd(folder) as etcd:
+        announce(etcd, 1)
+        with subprocess.Popen([BINARY, 'lb', 'render', 'haproxy', '--etcd', etcd.url, '--watch',
+                               '--output', f'{folder}/file', '--exec', 'echo running; exec cat'],
+                              stdin=subprocess.PIPE, stdout=subprocess.PIPE) as watcher:
+            assert watcher.stdout.readline() == b'running\n'
+            watcher.close()
+            assert watcher.returncode == -signal.SIGINT
+
+
 def test_haproxy_follows_the_servers_without_losing_a_connection():
     follow_servers('haproxy', lambda file: ('-W', '-db', '-f', file), 'USR2')
 
