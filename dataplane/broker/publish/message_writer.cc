@@ -28,7 +28,8 @@ void write_wide(char* at, std::string_view front, const char* body,
   const std::size_t body_bytes = item.body_bytes;
   const std::size_t stride = item.stride;
   const std::size_t size = front.size() + body_bytes;
-  for (const char* const end = at + count * size; at != end; at += size, body += stride) {
+#pragma GCC unroll 2
+  for (; count > 0; --count, at += size, body += stride) {
     std::memcpy(at, wide_front.data(), FrontBytes);
     std::memcpy(at + front.size(), body, BodyBytes == 0 ? body_bytes : BodyBytes);
   }
