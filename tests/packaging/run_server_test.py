@@ -90,6 +90,7 @@ def test_wirebird_control_is_built_first_only_if_the_server_starts_it():
                 program = wait_for('the start', lambda: re.search(r'\[(\d+)\]', run.read_log()))
                 assert 'wirebird-control' not in subprocess.check_output(
                     ['ps', '-o', 'args=', '--sid', program[1]], text=True)
+            assert 'being built in the background' in run.read_log()
         first, later = (root / 'builds').read_text().splitlines()
         expect(('wirebird-control' in first, 'wirebird-control' in later), (flags in needing, True))
 

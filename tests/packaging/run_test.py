@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """tools/run and tools/setup on a small Meson project, with a stand-in for apt."""
 
+import fcntl
 import os
 import pathlib
 import shutil
@@ -78,6 +79,22 @@ def test_sigint_stops_the_build_and_a_nic_needs_dpdk():
     root = small_project()
     interrupt_build(root, signal.SIGINT, '--nic', 'tap:test')
     assert 'libdpdk-dev' in (root / 'build/setup.log').read_text()
+
+
+def test_waiting_for_another_build_is_announced():
+    root = small_project()
+    (root / 'installed').touch()
+    (root / 'build').mkdir()
+    with (root / 'build/release.ninja.lock').open('w') as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        with shipped.running(shutil.which('bash'), root / 'tools/run', stderr=subprocess.PIPE,
+                             env={**os.environ, 'PATH': f'{root}/bin:{os.environ["PATH"]}'}) as run:
+            assert 'waiting for another build in build/release\n' in run.stderr
+            assert not (root / 'steps').exists()
+            lock.close()
+            server.wait_for('the build', (root / 'steps').exists)
+            run.terminate()
+            run.wait(server.PATIENCE)
 
 
 def test_setup_goes_on_without_an_optional_package_but_not_in_ci():

@@ -119,7 +119,9 @@ configure_release() {
 # locked DIR COMMAND...: waits until no other command builds in this directory. tools/run goes on
 # building while its server runs.
 locked() (
-  exec 8>"$1.ninja.lock" && flock 8 && "${@:2}"
+  exec 8>"$1.ninja.lock" || exit
+  flock --nonblock 8 || { echo "waiting for another build in $1" >&2 && flock 8; } || exit
+  "${@:2}"
 )
 
 # build NAME DIR OPTION...: one step that configures and builds everything.
