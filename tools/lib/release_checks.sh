@@ -53,7 +53,7 @@ fresh() {
 # clone and its build are kept, so a second run only compiles today's changes.
 clone_release() {
   commit=$(git rev-parse --verify "${names[0]:-$last_release}^{commit}") || exit 2
-  clone=build/released/${commit:0:8}
+  clone=$(realpath -m "build/released/${commit:0:8}") # npm and Meson fail behind a symbolic link
   [[ -d $clone ]] || git clone --quiet --shared --no-checkout . "$clone" || exit 1
   git -C "$clone" checkout --quiet --detach "$commit" && mkdir -p "$clone/build" &&
     step 'download peers' tools/setup peers && ln -sfn "$PWD/build/peers" "$clone/build/peers" ||
