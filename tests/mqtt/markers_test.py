@@ -113,6 +113,14 @@ def may_see(reader, copies):
     return any(each[:2] == reader[:2] and reader.rules.permit(subject_of(each)) for each in copies)
 
 
+def await_settled_consumer(witness, client):
+    """The hub's mapping gives one topic both stored and unstored messages. Just after a SUBSCRIBE,
+    a stored message discards the unstored ones in front of it, which may be older than the
+    subscription. The server holds this unstored message until that time is over."""
+    client.publish('settled', 'now', headers={'Nmqtt-Pub': '1'})
+    assert witness.client.wait(lambda: b'settled' in witness.client.socket.bytes)
+
+
 def await_permitted(model, readers, messages):
     """A server that delivered nothing would leak nothing."""
     for reader in readers:
@@ -158,6 +166,8 @@ def play(seed):
                for each in subscribe_devices(model, draw, servers[at[0]], *at)]
     readers += [each for at in places for each in subscribe_clients(model, servers[at[0]], *at)]
     settle_all()
+    if model.mappings[HUB, 'APP']:
+        await_settled_consumer(readers[0], probes[0][HUB])
     messages = [(*at, topic, qos, qos != 1 and draw.random() < 0.3)
                 for at in sources for topic in TOPICS for qos in (1, 1, draw.choice([0, 2]))]
     draw.shuffle(messages)
