@@ -8,6 +8,7 @@ from typing import TypeVar
 
 from common import go_threads
 from common.options import BEFORE, NATS_SERVER, WIREBIRD, Options
+from common.processes import Failure
 from common.tables import Row, Table, number
 
 Key = TypeVar('Key')
@@ -45,8 +46,11 @@ def alternate_columns(rounds: int, columns: Mapping[str, Subject],
                       measure: Callable[[Subject], Result]) -> dict[str, list[Result]]:
     """As alternate(), but nats-server's column is measured with one Go thread and with two."""
     def measure_column(name: str) -> Result:
-        with go_threads.of_column(name):
-            return measure(subjects[name])
+        try:
+            with go_threads.of_column(name):
+                return measure(subjects[name])
+        except TimeoutError as error:  # The error of a socket does not name the server.
+            raise Failure(f'{name}: {error}') from error
 
     subjects = go_threads.with_second_peer(columns)
     return alternate(rounds, {name: name for name in subjects}, measure_column)
