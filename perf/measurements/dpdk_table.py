@@ -50,10 +50,11 @@ ROWS = {
         Load('fan-out readers=1000 ms=1000', 0.2, key='first_ns', release='0.5.0'),
     'fan-out, until the last of 1,000 has it':
         Load('fan-out readers=1000 ms=1000', 0.8, key='last_ns', release='0.5.0'),
+    # nats-server needs about a quarter of a second for one message, and a median needs 20 of them.
     'fan-out, until the first of 10,000 has a message':
-        Load('fan-out readers=10000 ms=1000', 0.2, key='first_ns', release='0.5.0'),
+        Load('fan-out readers=10000 ms=7000', 0.2, key='first_ns', release='0.5.0'),
     'fan-out, until the last of 10,000 has it':
-        Load('fan-out readers=10000 ms=1000', 0.65, key='last_ns', release='0.5.0'),
+        Load('fan-out readers=10000 ms=7000', 0.65, key='last_ns', release='0.5.0'),
     "a quiet client's median round trip beside 32 publishers":
         Load('pairs senders=32 size=16 quiet=1', key='round_trip_ns')}
 
