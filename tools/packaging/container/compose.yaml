@@ -8,7 +8,7 @@ version: "3.8"
 
 services:
   nats:
-    image: ${WIREBIRD_IMAGE:-wirebird:0.6.0}
+    image: ${WIREBIRD_IMAGE:-wirebird:0.7.0}
     command: ["--config", "/etc/nats/node.conf"]
     configs:
       - source: node
