@@ -8,10 +8,10 @@ namespace wirebird::broker {
 
 /// What one broker has done and refused. Raised by its worker, read by any thread.
 struct counters {
-  counter in_msgs;           ///< messages that clients published, refused ones too
-  counter in_bytes;          ///< headers and payload that clients published
-  counter out_msgs;          ///< messages written for subscribers
-  counter out_bytes;         ///< headers and payload written for subscribers
+  counter in_msgs;           ///< messages from clients, links and the engine, refused ones too
+  counter in_bytes;          ///< headers and payload from clients, links and the engine
+  counter out_msgs;          ///< messages written to clients, links and the engine
+  counter out_bytes;         ///< headers and payload written to clients, links and the engine
   counter system_in_msgs;    ///< published messages that belong to the system account
   counter system_in_bytes;   ///< headers and payload of messages published in the system account
   counter system_out_msgs;   ///< written messages that belong to the system account
