@@ -2,7 +2,9 @@
 
 import dataclasses
 import subprocess
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+BAR_COLOURS = ('#0072b2', '#d55e00')  # as on the page of `wirebird bench compare`
 
 
 @dataclasses.dataclass(frozen=True)
@@ -14,13 +16,21 @@ class Curve:
 
 
 @dataclasses.dataclass(frozen=True)
+class Bar:
+    length: float
+    label: str
+
+
+@dataclasses.dataclass(frozen=True)
 class Plot:
     name: str  # of its file, without the suffix
     commands: Sequence[str]
     height: int = 520
+    font_size: int = 13
 
     def svg(self) -> bytes:
-        script = [f'set terminal svg size 900,{self.height} font "sans,13" background "white"',
+        script = [f'set terminal svg size 900,{self.height} font "sans,{self.font_size}" '
+                  'background "white"',
                   'set grid', 'set style data linespoints', *self.commands, '']
         return subprocess.check_output(['gnuplot'], input='\n'.join(script).encode())
 
@@ -46,3 +56,23 @@ def panel(title: str, x_label: str, y_label: str, curves: Iterable[Curve]) -> It
             yield from (f'$curve{index} << END', *points, 'END')
             drawn.append(f'$curve{index} lt {curve.colour} dt {curve.dash} title "{curve.title}"')
     yield 'plot ' + (', '.join(drawn) or '[1:10] [1:10] NaN title "too few samples"')
+
+
+def paired_bars(title: str, legend: tuple[str, str],
+                pairs: Mapping[str, tuple[Bar, Bar]]) -> Iterator[str]:
+    """Yields the commands for two horizontal bars beside each name. Labels replace the axis."""
+    longest = max(1, *(bar.length for pair in pairs.values() for bar in pair))
+    names = ', '.join(f'"{name}" {row}' for row, name in enumerate(pairs))
+    yield f'set title "{title}"; set key below Left reverse samplen 1; set style fill solid'
+    yield f'unset grid; unset border; unset xtics; set ytics scale 0 ({names})'
+    yield f'set xrange [0:{1.4 * longest:g}]; set yrange [{len(pairs) - 0.5}:-0.5]'
+    drawn = []
+    for side, (name, colour) in enumerate(zip(legend, BAR_COLOURS)):
+        yield f'$bars{side} << END'
+        for row, pair in enumerate(pairs.values()):
+            yield f'{pair[side].length:g} {row - 0.19 + 0.38 * side:g} "{pair[side].label}"'
+        yield 'END'
+        drawn += [f'$bars{side} using 1:2:(0):1:($2 - 0.17):($2 + 0.17) with boxxyerror '
+                  f'lc "{colour}" title "{name}"',
+                  f'$bars{side} with labels left offset 0.5, 0 notitle']
+    yield 'plot ' + ', '.join(drawn)

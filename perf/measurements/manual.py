@@ -164,5 +164,5 @@ def measure(options: Options) -> Output:
             failed.append(name)
     if failed:
         raise Failure('these blocks keep their earlier figures: ' + '; '.join(failed))
-    yield (f'Regenerated: {", ".join(map(str, pages))}. Check the text around the tables, and the '
-           "figures in the README's section Limits.")
+    yield (f'Regenerated: {", ".join(map(str, pages))}. Check the text around the tables, the '
+           "list of cases in which nats-server is ahead, and the README's claim and limits.")

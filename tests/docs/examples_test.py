@@ -88,17 +88,21 @@ class ExamplesTest(unittest.TestCase):
 
     def test_the_quick_start_delivers_its_message(self):
         text = section(manual.README, 'Quick start')
-        run, _, subscribe, publish, with_dashboard = [
+        run, _, check, with_dashboard = [
             shlex.split(line, comments=True) for block in manual.blocks(text, 'sh')
             for line in block.splitlines()]
         # tools/run would install packages and make a release build. It passes its flags on.
         script, *flags = with_dashboard
         self.assertEqual((run, script), (['tools/run'], 'tools/run'))
-        address = re.search(r'^device_broker=([\d.]+)', (manual.ROOT / script).read_text(), re.M)[1]
-        self.assertIn(f'http://{address}:{flags[flags.index("-m") + 1]}/', text)
+        self.assertIn(f'open port {flags[flags.index("-m") + 1]} ', text)
         clients, monitor = self.start_server(*flags)
-        for command in subscribe, publish:
-            command[command.index(f'{address}:4222')] = clients
+        subscribe, publish = (
+            [self.wirebird, *words.replace('$url', f'nats://{clients}').split()]
+            for words in re.findall(r'"  \$program ([ps]ub [^"]+)"',
+                                    (manual.ROOT / script).read_text()))
+
+        (self.folder / 'nats-server.conf').write_text(f'listen: "{clients}"\n')
+        self.run_program(*(word.removeprefix('/etc/') for word in check))
 
         output = self.folder / 'output'
         self.start(*subscribe, stdout=self.enterContext(output.open('w')))
@@ -107,7 +111,7 @@ class ExamplesTest(unittest.TestCase):
             for client in json.loads(get(f'http://{monitor}/connz?subs=1'))['connections']))
         self.run_program(*publish)
         wait_for('the message', lambda: output.read_text().endswith('\n'))
-        self.assertIn(f'prints `{output.read_text().strip()}`', text)
+        self.assertIn(f'prints `{output.read_text().strip()}`', ' '.join(text.split()))
         self.assertIn('<html', get(f'http://{monitor}/'))
 
     def test_the_endpoints_and_metrics_of_the_manual_exist(self):

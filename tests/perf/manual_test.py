@@ -13,7 +13,7 @@ from unittest import mock
 from common import blocks, cli, machine, plots, tables
 from common.options import Options
 from common.processes import Failure
-from measurements import dpdk_table, manual
+from measurements import bench_compare, dpdk_table, manual
 
 TABLE = tables.Table(('Load', 'A', 'B'), [('one', 1, 2), ('two, small', 3, 4), ('two, large', 5)])
 OLD_SETUP = '*Measured with Wirebird 1.0.0 on another CPU.*\n\n'
@@ -28,6 +28,14 @@ def excerpt(*rules: str) -> list[str]:
     found, = blocks.blocks_of(block('perf/run tls', *rules))
     header, _, *rows = found.excerpt(TABLE).lines()
     return [header, *rows]
+
+
+def published_table(commands: list[str]) -> tables.Table:
+    source, = (each for each in blocks.BLOCK.finditer(manual.PAGE.read_text('utf-8'))
+               if blocks.Block(each['head']).commands == commands)
+    header, *rows = ([cell.strip() for cell in line[1:-1].split('|')]
+                     for line in source['body'].splitlines() if line.startswith('| '))
+    return tables.Table(header, rows)
 
 
 class PublishedPagesTest(unittest.TestCase):
@@ -48,12 +56,23 @@ class PublishedPagesTest(unittest.TestCase):
     def test_the_readme_quotes_one_table_of_the_manual(self) -> None:
         quote, = blocks.BLOCK.finditer(manual.README.read_text('utf-8'))
         rules = blocks.Block(quote['head'])
-        source, = (each for each in blocks.BLOCK.finditer(manual.PAGE.read_text('utf-8'))
-                   if blocks.Block(each['head']).commands == rules.commands)
-        header, *rows = ([cell.strip() for cell in line[1:-1].split('|')]
-                         for line in source['body'].splitlines() if line.startswith('| '))
         self.assertEqual(quote['body'].strip().splitlines(),
-                         list(rules.excerpt(tables.Table(header, rows)).lines()))
+                         list(rules.excerpt(published_table(rules.commands)).lines()))
+
+    def test_the_chart_of_the_readme_has_the_figures_of_the_manual(self) -> None:
+        chart = bench_compare.readme_chart(published_table(['bench_compare']))
+        path = f'docs/plots/{chart.name}.svg'
+        self.assertIn(f'src="{path}"', manual.README.read_text('utf-8'))
+        drawn = re.findall(r'>([^<>]+/s\)?)<', (manual.README.parent / path).read_text('utf-8'))
+        self.assertEqual(len(drawn), 2 * len(bench_compare.README_LOADS))
+        self.assertEqual(drawn, re.findall(r'"([^"]+/s\)?)"', '\n'.join(chart.commands)))
+
+    def test_a_bar_shows_a_ratio_only_if_the_cells_give_one(self) -> None:
+        self.assertEqual(bench_compare.bars_of('at least 1.2 M', '3,000'),
+                         (plots.Bar(400, 'at least 400 × (1.2 M/s)'), plots.Bar(1, '3,000/s')))
+        for own, peer in ('2 M', 'at least 1 M'), ('2 M', 'failed'), ('skipped', '1 M'):
+            self.assertEqual(bench_compare.bars_of(own, peer),
+                             (plots.Bar(0, own), plots.Bar(0, peer)))
 
     def test_the_rules_for_the_dpdk_path_name_rows_that_it_measures(self) -> None:
         self.enterContext(mock.patch.object(dpdk_table, 'times', lambda _, title: (title,)))
