@@ -80,6 +80,7 @@ void client_subscriptions::follow_imports(subscription& one, std::string_view su
 }
 
 void client_subscriptions::remove(subscription& leaving) {
+  WIREBIRD_ASSERT(!leaving.retired);
   if (leaving.owner->has_policy()) [[unlikely]]
     leaving.owner->dropping().on_unsubscribed(leaving, with_.tasks.now());
   by_sid_.erase(hash_of(leaving.sid()), leaving);

@@ -122,6 +122,7 @@ hold_limits drop_policy::limits_of_hold() const noexcept {
     if (reader != nullptr && shown.reply.empty() && !reader->table->is_shared())
       return policy_path::interval;
     values_->serve(now, flow_.batch.is_bulk);  // values that have been released come first
+    if (by.retired) return policy_path::none;   // its last message was one of those values
     if (reader != nullptr) values_->flush_subject(by, shown.subject, now);  // to keep its order
     values_->retire_if_complete(by);
     if (by.retired) return policy_path::none;

@@ -101,6 +101,7 @@ void interval_client::on_behind(value_reader& reader) noexcept {
 }
 
 void interval_client::retire_if_complete(subscription& by) {
+  WIREBIRD_ASSERT(!by.retired);
   if (has_got_its_maximum(by)) owner_.retire(by);
 }
 
@@ -139,8 +140,9 @@ void interval_client::flush(std::uint64_t bytes_max, instant now) {
   serve(now);  // these values have only waited for the client's turn
   value_writer out(*this, end - std::min(end, owner_.output().end_position()),
                    value_writer::excess::held, now);
-  while (!unflushed_.empty()) {
-    value_reader& reader = unflushed_.front();
+  // A reader can also be behind only because serve() has yet to end its subscription.
+  while (!unflushed_.empty() || is_behind()) {
+    value_reader& reader = unflushed_.empty() ? behind_.front() : unflushed_.front();
     reader.table->flush(reader, out, now);
     retire_if_complete(*reader.by);
   }

@@ -34,7 +34,8 @@ class interval_client : public list_hook<ready_tag> {
   /// The client refuses its own messages. returns: whether its subscriptions have to join anew.
   [[nodiscard]] bool stop_sharing() noexcept { return std::exchange(may_share_, false); }
 
-  /// Writes released values while there is room. returns: whether it has written any.
+  /// Writes released values while there is room. This ends each subscription that reaches its
+  /// maximum, and so does flush(). returns: whether it has written any.
   bool serve(instant now, bool is_bulk = false);
   [[nodiscard]] bool is_behind() const noexcept { return !behind_.empty(); }
   /// The output may have room again.
@@ -45,7 +46,7 @@ class interval_client : public list_hook<ready_tag> {
   void flush(std::uint64_t bytes_max, instant now);
   void flush(instant now) { flush(flush_room(), now); }
   void flush_subject(const subscription&, std::string_view subject, instant now);
-  /// Ends the subscription if it has got the maximum of its UNSUB.
+  /// Ends the subscription if it has got the maximum of its UNSUB. requires: it has not ended.
   void retire_if_complete(subscription&);
   /// An upper bound, because other output may lie between the values.
   [[nodiscard]] std::uint64_t unsent_bytes() const noexcept;
