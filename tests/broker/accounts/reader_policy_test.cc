@@ -1,6 +1,8 @@
 // The keys `interval` and `max_unsent` of a slow-consumer policy.
 #include "tests/broker/accounts/reader_policy.hh"
 
+#include <algorithm>
+#include <array>
 #include <string>
 #include <vector>
 
@@ -169,6 +171,45 @@ TEST_F(reader_policy, the_maximum_of_an_unsub_counts_only_what_the_client_gets) 
   cluster.advance(101ms);
   EXPECT_EQ(got(reader), "1000 1001 1018");
   EXPECT_EQ(shown().subscriptions, 0U);
+}
+
+TEST_F(reader_policy, a_subscription_ends_once_whichever_message_is_its_last) {
+  use(prices());
+  auto writer = cluster.connect("A");
+  const std::array<std::string, 4> kinds{"PUB px.a 1\r\nv\r\n", "PUB px.b 1\r\nv\r\n",
+                                         "PUB px.a inbox 1\r\nr\r\n", "PUB trade 1\r\nt\r\n"};
+  // Every series of three messages in one read, with every maximum that it can reach.
+  for (std::size_t series = 0; series < 64; ++series) {
+    for (const std::size_t maximum : {1U, 2U, 3U}) {
+      const std::string operations = "SUB > 1\r\nUNSUB 1 " + std::to_string(maximum) + "\r\n";
+      std::array readers{subscribed(operations), subscribed(operations)};
+      writer.send(kinds.at(series % 4) + kinds.at(series / 4 % 4) + kinds.at(series / 16));
+      writer.send(kinds[3] + kinds[3] + kinds[3]);
+      cluster.advance(101ms);
+      EXPECT_EQ(cluster.statistics("A").subscriptions, 0U) << series;
+      for (tenancy::member& each : readers) {
+        EXPECT_EQ(each.messages().size(), maximum) << series;
+        each.on_wire().reset();
+      }
+    }
+  }
+}
+
+TEST_F(reader_policy, the_end_of_an_interval_ends_a_stalled_subscription_with_its_maximum) {
+  use(prices());
+  auto reader = subscribed("SUB px.big 1\r\nSUB px.a 2\r\nUNSUB 2 2\r\n");
+  auto writer = cluster.connect("A");
+  writer.publish("px.a", "a1");
+  reader.on_wire().stalled = true;
+  writer.publish("px.big", std::string(2000, 'b'));
+  writer.publish("px.big", "b2");
+  cluster.advance(101ms);
+  for (const char* const each : {"a2", "a3"}) writer.publish("px.a", each);
+  reader.send("CONNECT {\"echo\":false}\r\n");  // both subscriptions move to other tables
+  use({});
+  writer.publish("px.a", "a4");
+  resume(reader);
+  EXPECT_EQ(std::ranges::count(reader.messages(), "px.a", &received::subject), 2);
 }
 
 TEST_F(reader_policy, max_pending_bounds_the_values_and_the_rest_is_counted_and_reported) {
