@@ -47,13 +47,6 @@ struct outlet {
   std::uint64_t tally = 0;
 };
 
-/// What a checked delivery does for a reader that shares its value table.
-enum class table_role : std::uint8_t {
-  none,     ///< the message is for this subscription, and is no value of the table
-  stores,   ///< the table takes it for all readers
-  watches,  ///< the table has taken it, and only traces and taps are left
-};
-
 /// What the messages in the open outlets of one worker have in common.
 struct open_batch {
   publisher_ref from;
@@ -61,7 +54,6 @@ struct open_batch {
   instant now{};
   bool is_bulk = false;    ///< the output of wide fan-outs need not be flushed at once
   bool has_links = false;  ///< among `opened`
-  table_role role = table_role::none;
   fanout_guard guard;
   std::vector<subscriber*> opened;  ///< may list a connection twice
   subscriber* asked = nullptr;      ///< a list of those that have got requests through an outlet

@@ -3,7 +3,6 @@
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/flow/output_trace.hh"
 #include "dataplane/broker/flow/policy/drop_policy.hh"
-#include "dataplane/broker/flow/policy/value_table.hh"
 #include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/publish/copy_rules.hh"
@@ -52,12 +51,6 @@ bool is_denied(const subscription& by, const publication& message, std::string_v
          !auth::may_deliver(*rules, subject, by.group == nullptr ? "" : by.group->text());
 }
 
-bool passes_import(const subscription& shadow, const publication& message,
-                   std::string_view renamed) {
-  return !may_be_guarded(message.item.subject) ||
-         stream_import_takes_copy(message, *shadow.owner->terms().account, renamed);
-}
-
 protocol::message_op line_for(const subscription& by, const protocol::batch_item& shown) noexcept {
   const bool has_headers = shown.has_headers() && by.owner->terms().headers;
   return {.subject = shown.subject,
@@ -66,12 +59,6 @@ protocol::message_op line_for(const subscription& by, const protocol::batch_item
           .header_size = shown.header_size,
           .total_size = shown.total_size - (has_headers ? 0 : shown.header_size),
           .has_headers = has_headers};
-}
-
-/// requires: the message is not shared.
-value_view value_in(const protocol::batch_item& item) noexcept {
-  const std::size_t bytes = item.total_size - item.header_size + 2;
-  return {item.headers(), {item.body + item.body_bytes - bytes, bytes}, item.total_size};
 }
 
 }  // namespace
@@ -149,16 +136,23 @@ inline std::uint32_t client_delivery::append_repeats(subscription& by, const pub
   return is_taken;
 }
 
+std::string_view client_delivery::imported_subject(const subscription& shadow,
+                                                   const publication& message) const {
+  if (message.from.is_imported) return {};
+  const std::string_view subject =
+      source_of(shadow).rule->to_importer.apply(message.item.subject, with_.subject_buffer);
+  if (may_be_guarded(message.item.subject) &&
+      !stream_import_takes_copy(message, *shadow.owner->terms().account, subject))
+    return {};
+  if (subject.empty() && message.from.trace == nullptr)
+    with_.counts.import_messages_lost.add(message.item.count);
+  return subject;
+}
+
 bool client_delivery::deliver_imported(const subscription& shadow, const publication& message) {
-  if (message.from.is_imported) return false;
-  const shadow_source source = source_of(shadow);
   publication imported = message.view();
-  imported.item.subject =
-      source.rule->to_importer.apply(message.item.subject, with_.subject_buffer);
-  if (!passes_import(shadow, message, imported.item.subject)) return false;
-  if (!imported.item.subject.empty()) return to_each({&source.original, 1}, imported);
-  with_.counts.import_messages_lost.add(message.item.count);
-  return false;
+  imported.item.subject = imported_subject(shadow, message);
+  return !imported.item.subject.empty() && to(*source_of(shadow).original, imported);
 }
 
 bool client_delivery::deliver_traced(subscription& found, publication& traced) {
@@ -169,11 +163,9 @@ bool client_delivery::deliver_traced(subscription& found, publication& traced) {
   bool is_listed = !found.owner->terms().is_control;
   if (found.is_shadow) {
     const shadow_source source = source_of(found);
-    std::string_view& subject = message.item.subject;
-    subject = source.rule->to_importer.apply(subject, with_.subject_buffer);
-    if (message.from.is_imported || subject.empty() || !passes_import(found, traced, subject))
-      return false;
-    trace.add_stream_export(account.name, subject);
+    message.item.subject = imported_subject(found, traced);
+    if (message.item.subject.empty()) return false;
+    trace.add_stream_export(account.name, message.item.subject);
     by = source.original;
     is_listed = is_listed && source.rule->allows_trace;
   }
@@ -230,7 +222,7 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
   bool is_held = false;
   if (target.has_policy()) [[unlikely]] {
     const policy_path path = target.dropping().choose_path(by, shown, now);
-    if (path == policy_path::interval) conflate(by, message, shown);
+    if (path == policy_path::interval) to_own_table(by, message, shown);
     if (path == policy_path::interval || path == policy_path::none)
       return path != policy_path::none;
     is_held = path == policy_path::held;
@@ -303,54 +295,6 @@ bool client_delivery::make_room_and_write(subscription& by, const publication& m
     offer.tail = {message.item.body + skipped, bytes};
   }
   by.owner->dropping().hold_message(offer, with_.batch.now);
-}
-
-[[gnu::noinline]] void client_delivery::conflate(subscription& by, const publication& message,
-                                                 const protocol::batch_item& shown) {
-  subscriber& target = *by.owner;
-  if (with_.taps.is_any) [[unlikely]]
-    show_to_taps(by, message, shown);
-  value_view value;
-  std::string headers;
-  std::string payload;
-  if (message.is_shared()) {
-    value.headers = headers_of(message, headers);
-    static_cast<void>(payload_of(message, payload));
-    value.payload = payload.append("\r\n");
-    value.size = message.item.total_size;
-  } else {
-    value = value_in(message.item);
-  }
-  target.dropping().conflate(by, shown.subject, value, with_.batch.now);
-}
-
-bool client_delivery::is_value_for(const reader_set& readers, const publication& message) const {
-  if (!message.item.reply.empty()) return false;
-  const subscription* by = readers.members().front();
-  std::string_view subject = message.item.subject;
-  if (by->is_shadow) {
-    const shadow_source source = source_of(*by);
-    subject = source.rule->to_importer.apply(subject, with_.subject_buffer);
-    by = source.original;
-  }
-  // The permissions of each reader decide about a guarded copy.
-  if (message.from.needs_checks && may_be_guarded(subject)) return false;
-  if (std::string buffer; by->is_offered && protocol::mqtt::qos_in(headers_of(message, buffer)) > 0)
-    return false;
-  return is_value_subject(by->owner->dropping().held().rule(), subject);
-}
-
-bool client_delivery::to_table(const reader_set& readers, publication& message) {
-  const bool is_watched = with_.taps.is_any || message.from.trace != nullptr;
-  bool is_taken = false;
-  with_.batch.role = table_role::stores;
-  for (subscription* const each : is_watched ? readers.members() : readers.members().first(1)) {
-    mqtt_.forget_item();
-    if (deliver(*each, message)) is_taken = true;
-    with_.batch.role = table_role::watches;
-  }
-  with_.batch.role = table_role::none;
-  return is_taken;
 }
 
 void client_delivery::permit_reply(const subscriber& target, std::string_view reply,

@@ -18,6 +18,8 @@
 
 namespace wirebird::broker {
 
+struct value_reader;
+
 /// Writes the items of the open batch to subscriptions of this worker's clients, as final bytes.
 /// Nearly all deliveries go through an outlet, and only that path is in this file. One worker.
 class client_delivery {
@@ -35,8 +37,8 @@ class client_delivery {
   bool to_each(std::span<subscription* const>, publication&);
   /// Whether the message is a value for the table of these readers. requires: a member.
   [[nodiscard]] bool is_value_for(const reader_set&, const publication&) const;
-  /// Gives such a value to the table, through one delivery to its first reader. returns: as to().
-  [[nodiscard]] bool to_table(const reader_set&, publication&);
+  /// Stores such a value in that table, once for all readers. returns: as to().
+  [[nodiscard]] bool to_table(const reader_set&, const publication&);
   /// Lets a subscriber with `allow_responses` publish to the reply subject of its message.
   void permit_reply(const subscriber&, std::string_view reply, std::string_view headers,
                     instant now) const;
@@ -136,6 +138,10 @@ class client_delivery {
   [[nodiscard]] bool deliver_to_each(std::span<subscription* const>, publication&);
   /// Makes any kind of delivery, beginning with the message at `first`.
   [[nodiscard]] bool deliver(subscription&, publication&, std::uint32_t first = 0);
+  /// returns: the subject in the importer's account, or nothing if the import of this shadow does
+  /// not take the message. lifetime: until the next call.
+  [[nodiscard]] std::string_view imported_subject(const subscription& shadow,
+                                                  const publication&) const;
   /// Delivers to the subscription that a shadow stands for.
   [[nodiscard]] bool deliver_imported(const subscription& shadow, const publication&);
   /// Notes the outcome in the trace of the message.
@@ -149,8 +155,16 @@ class client_delivery {
                                          const protocol::batch_item& shown);
   /// Leaves the message to the slow-consumer policy of the subscriber.
   void hold(const subscription&, publication&, const protocol::message_op&);
-  /// Leaves a value to the interval of that policy.
-  void conflate(subscription&, const publication&, const protocol::batch_item& shown);
+
+  // These functions, is_value_for() and to_table() are in client_delivery_values.cc.
+  /// Stores a value for a subscription that cannot share a table.
+  void to_own_table(subscription&, const publication&, const protocol::batch_item& shown);
+  /// Stores one message in the table of `readers`, of which `first` is one. The message has the
+  /// subject that the clients see. returns: false if their protocol cannot carry it.
+  [[nodiscard]] bool store_value(const reader_set& readers, const value_reader& first,
+                                 const publication&);
+  /// Notes in the trace of a value that it has reached each of the readers, or has failed to.
+  static void trace_value(const reader_set& readers, const publication&, bool is_taken);
 
   delivery_collaborators with_;
   message_writer writer_;

@@ -4,7 +4,7 @@
 #include "dataplane/broker/api/session_port.hh"
 #include "dataplane/broker/flow/output_trace.hh"
 #include "dataplane/broker/flow/policy/drop_policy.hh"
-#include "dataplane/broker/flow/policy/value_table.hh"
+#include "dataplane/broker/flow/policy/interval_client.hh"
 #include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/publish/special_headers.hh"
 #include "protocol/mqtt/records.hh"
@@ -93,6 +93,19 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
     if (deliver_one(by, message, shown, packet)) is_taken = true;
   }
   return is_taken;
+}
+
+[[gnu::noinline]] std::string_view mqtt_delivery::encode_value(const subscription& by,
+                                                               const publication& message) {
+  WIREBIRD_ASSERT(message.item.count == 1);
+  if (mqtt::is_hidden_from(by.sid(), message.item.subject)) return {};
+  if (by.is_encoded)
+    encode_for(by, message, message.item);
+  else
+    encode(message, message.item.subject);
+  if (packets_.empty() && !by.is_encoded) with_.counts.deliveries_refused.add();
+  forget_item();
+  return packets_;
 }
 
 inline bool mqtt_delivery::prepare(const publication& message, std::string_view subject) {
@@ -184,7 +197,8 @@ bool mqtt_delivery::deliver_one(subscription& by, const publication& message,
       target.has_policy() ? target.dropping().choose_path(by, shown, now) : policy_path::direct;
   if (path == policy_path::interval) [[unlikely]] {
     if (with_.rules.trace) trace_reply(target, packet);
-    target.dropping().conflate(by, subject_, {{}, packet, size}, now);
+    interval_client& client = *interval_of(target);
+    client.store(*client.find(by), subject_, {{}, packet, size}, now);
     return true;
   }
   const bool has_room =

@@ -18,6 +18,9 @@ class mqtt_delivery {
   /// returns: whether the subscriber has taken a message. requires: an open subscriber with the
   /// permission for `shown`, which is the item with the names that it sees.
   [[nodiscard]] bool deliver(subscription&, const publication&, const protocol::batch_item& shown);
+  /// returns: the packet of a single message for this subscription and those that share its value
+  /// table, or nothing if they cannot get the message. lifetime: until the next call.
+  [[nodiscard]] std::string_view encode_value(const subscription&, const publication&);
 
   bool is_for_subgroup = false;  ///< during a delivery; see live_message
 

@@ -116,7 +116,6 @@ hold_limits drop_policy::limits_of_hold() const noexcept {
                                                        const protocol::batch_item& shown,
                                                        instant now) {
   if (values_ != nullptr) {
-    if (flow_.batch.role != table_role::none) return policy_path::interval;
     const value_reader* const reader =
         is_value_subject(held_.rule(), shown.subject) ? values_->find(by) : nullptr;
     if (reader != nullptr && shown.reply.empty() && !reader->table->is_shared())
@@ -135,16 +134,6 @@ hold_limits drop_policy::limits_of_hold() const noexcept {
   const bool may_change =
       (shown.has_headers() && owner_.terms().headers) || losses->due(by.sid()) != 0;
   return may_change ? policy_path::held : policy_path::direct;
-}
-
-void drop_policy::conflate(subscription& by, std::string_view subject, const value_view& value,
-                           instant now) {
-  const open_batch& batch = flow_.batch;
-  if (batch.role == table_role::watches) return;
-  flow_.flushes.note_output();
-  value_table& table = *values_->find(by)->table;
-  table.store(subject, value, now);
-  if (batch.from.is_watched()) table.most_current().by->owner->show_pace(batch.from, now);
 }
 
 [[gnu::noinline]] void drop_policy::release_values(instant now) {

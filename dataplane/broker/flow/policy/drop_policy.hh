@@ -13,13 +13,12 @@
 namespace wirebird::broker {
 
 class interval_client;
-struct value_view;
 
 /// How a message reaches a client that has a slow-consumer policy.
 enum class policy_path : std::uint8_t {
   direct,    ///< it is written at once, if there is memory
   held,      ///< hold_message()
-  interval,  ///< conflate()
+  interval,  ///< interval_client::store(), because the subscription has a table of its own
   none,      ///< the subscription has just got its last message
 };
 
@@ -61,8 +60,6 @@ class drop_policy {
   [[nodiscard]] interval_client* values() const noexcept { return values_.get(); }
   /// The memory of the held messages, and interval_client::table_memory().
   [[nodiscard]] std::size_t waiting_bytes() const noexcept;
-  /// Gives the value to the table of the subscription.
-  void conflate(subscription&, std::string_view subject, const value_view&, instant now);
   /// Passes on all waiting values, in front of any later reply.
   void release_values(instant now);
   /// Passes on the waiting value of one subject, which a later message would overtake.

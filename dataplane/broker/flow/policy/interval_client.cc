@@ -112,6 +112,15 @@ std::uint64_t interval_client::unsent_bytes() const noexcept {
   return std::min(value_bytes_, values_end_ - std::min(values_end_, sent_to));
 }
 
+void interval_client::store(const value_reader& reader, std::string_view subject,
+                            const value_view& value, instant now) {
+  flow_control& flow = owner_.flow();
+  flow.flushes.note_output();
+  reader.table->store(subject, value, now);
+  if (flow.batch.from.is_watched())
+    reader.table->most_current().by->owner->show_pace(flow.batch.from, now);
+}
+
 bool interval_client::serve(instant now, bool is_bulk) {
   if (!is_behind()) return false;
   const std::uint64_t most = policy_.unsent_max() / 2;

@@ -34,6 +34,8 @@ class interval_client : public list_hook<ready_tag> {
   /// The client refuses its own messages. returns: whether its subscriptions have to join anew.
   [[nodiscard]] bool stop_sharing() noexcept { return std::exchange(may_share_, false); }
 
+  /// Stores a value for all readers of this reader's table.
+  void store(const value_reader&, std::string_view subject, const value_view&, instant now);
   /// Writes released values while there is room. This ends each subscription that reaches its
   /// maximum, and so does flush(). returns: whether it has written any.
   bool serve(instant now, bool is_bulk = false);
