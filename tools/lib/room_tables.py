@@ -9,6 +9,7 @@ OUTSIDE = (
     ('boost.asio', r'boost/asio(/.*)?(\.hpp)?'),
     ('boost.beast', r'boost/beast(/.*)?(\.hpp)?'),
     ('boost.crc', r'boost/crc\.hpp'),
+    ('boost.intrusive', r'boost/intrusive/.*'),
     ('boost.program_options', r'boost/program_options(/.*)?\.hpp'),
     ('boost', r'boost/.*'),
     ('tbb', r'(oneapi/)?tbb/.*'),
@@ -90,6 +91,8 @@ FILES = (
     (r'dataplane/auth/(password|proven_passwords)\.cc', ('crypto',)),
     (r'protocol/credentials/.*', ('boost.json', 'crypto', 'posix')),
     (r'control/os/curl_library\.hh', ('curl',)),
+    # lists that a value table walks from both ends
+    (r'dataplane/broker/flow/policy/value_reader\.hh', ('boost.intrusive',)),
     # these headers are slow to compile, so the server includes each in one file
     (r'control/os/event_loop\.cc', ('boost.asio',)),
     (r'control/server/engine/token_server\.cc', ('boost.beast',)),

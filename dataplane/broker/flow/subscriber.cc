@@ -105,7 +105,7 @@ void subscriber::on_progress(instant now) {
   progress_at_ = now;
   if (charged_bytes_ != 0) charge_output();
   if (has_policy()) [[unlikely]]
-    dropping_->follow_policy(now);
+    dropping_->refill_output(now);
   if (overflow_ != nullptr) [[unlikely]]
     overflow_->on_progress(now);
   if (output_->empty()) list_hook<waiting_tag>::unlink();
@@ -271,7 +271,7 @@ duration subscriber::silence_max() const noexcept {
 void subscriber::on_write_watch(instant now) {
   const bool was_stalled = flow_.stalls.was_stalled_at(write_watch_.deadline());
   if (has_policy()) {
-    dropping_->follow_policy(now);
+    dropping_->refill_output(now);
     if (!dropping_->held().rule().has_write_deadline) return;
   }
   if (is_engine()) return;  // only unanswered PINGs end its link

@@ -182,7 +182,7 @@ class subscriber : public stream::handler,
   // For its drop_policy.
   [[nodiscard]] const backlog_marks& own_marks() const noexcept { return own_marks_; }
   void set_own_marks(const backlog_marks& marks) noexcept { marks_ = &(own_marks_ = marks); }
-  /// drop_policy::follow_policy() is called then, even if the peer takes nothing.
+  /// drop_policy::refill_output() is called then, even if the peer takes nothing.
   void follow_policy_at(instant time) noexcept { flow_.timers.arm(write_watch_, time); }
   void count_dropped(const drop_totals&, instant now);
   /// Counts the memory of its output against its account, and sets its marks by what is left.

@@ -84,10 +84,10 @@ bool client_delivery::to_table(const reader_set& readers, const publication& mes
 bool client_delivery::store_value(const reader_set& readers, const value_reader& first,
                                   const publication& message) {
   const protocol::batch_item& item = message.item;
-  subscriber& target = *first.by->owner;
+  subscriber& target = first.client->owner();
   const instant now = with_.batch.now;
   if (target.terms().is_mqtt) {
-    const std::string_view packet = mqtt_.encode_value(*first.by, message);
+    const std::string_view packet = mqtt_.encode_value(*first.target, message);
     if (packet.empty()) return false;
     if (with_.rules.trace)
       for (const subscription* const each : readers.members()) trace_reply(*each->owner, packet);

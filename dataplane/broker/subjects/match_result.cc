@@ -60,10 +60,10 @@ void match_result::add(const subject_entry& matching) {
   found_groups_.insert(found_groups_.end(), groups.begin(), groups.end());
 }
 
-[[gnu::noinline]] void match_result::add_sets(const reader_set& first) {
+[[gnu::noinline]] void match_result::add_sets(reader_set& first) {
   has_sets_ = true;
-  for (const reader_set* set = &first; set != nullptr; set = set->next()) {
-    sets_.push_back(set->shared_from_this());
+  for (reader_set* set = &first; set != nullptr; set = set->next()) {
+    sets_.push_back(set->share());
     readers_ += set->members().size();
   }
 }

@@ -70,9 +70,7 @@ class match_result {
     return std::span(targets_).first(plain_);
   }
   /// The plain subscriptions that share value tables, which plain() and steps() leave out.
-  [[nodiscard]] std::span<const std::shared_ptr<const reader_set>> sets() const noexcept {
-    return sets_;
-  }
+  [[nodiscard]] std::span<const reader_set_handle> sets() const noexcept { return sets_; }
   [[nodiscard]] bool has_sets() const noexcept { return has_sets_; }
   /// returns: a copy without sets, to which list() can add their members. requires: it is pooled.
   [[nodiscard]] match_ref without_sets() const;
@@ -230,7 +228,7 @@ class match_result {
     bool is_ordinary = true;
   };
 
-  void add_sets(const reader_set& first);
+  void add_sets(reader_set& first);
   [[nodiscard]] std::size_t search_group(std::string_view name) const noexcept;
   void add_links(std::span<queue_group* const> unnamed, bool with_cluster);
   void add_link_members(std::span<queue_group* const> of_one_name, bool with_cluster);
@@ -264,7 +262,7 @@ class match_result {
   class match_pool* home_ = nullptr;
   std::vector<subscription*> links_;
   std::vector<subscription*> link_members_;
-  std::vector<std::shared_ptr<const reader_set>> sets_;
+  std::vector<reader_set_handle> sets_;
   std::size_t readers_ = 0;  ///< their members
 };
 

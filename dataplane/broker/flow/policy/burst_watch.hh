@@ -23,34 +23,34 @@ class burst_watch {
   void on_held(bool is_first, instant now) noexcept {
     if (is_first && (!is_behind_ || now >= held_at_ + age_max)) {
       is_behind_ = false;
-      moved_at_ = sampled_at_ = now;
-      ahead_ = 1;
+      written_at_ = sampled_at_ = now;
+      sampled_entries_ = 1;
     }
     held_at_ = now;
   }
   /// So many entries have been written, and `left` remain.
   void on_written(std::size_t entries, std::size_t left, instant now) noexcept {
-    moved_at_ = now;
-    if (entries < ahead_) {
-      ahead_ -= entries;
+    written_at_ = now;
+    if (entries < sampled_entries_) {
+      sampled_entries_ -= entries;
       return;
     }
-    ahead_ = left;
+    sampled_entries_ = left;
     sampled_at_ = now;
   }
   /// `round_trip()` may cost a system call. requires: a backlog.
   [[nodiscard]] bool has_waited_too_long(instant now, const auto& round_trip) noexcept {
     if (now - sampled_at_ > age_max) return true;
-    if (now - moved_at_ <= pause_max + 2 * round_trip_) return false;
+    if (now - written_at_ <= pause_max + 2 * round_trip_) return false;
     round_trip_ = round_trip();
-    return now - moved_at_ > pause_max + 2 * round_trip_;
+    return now - written_at_ > pause_max + 2 * round_trip_;
   }
 
  private:
   instant held_at_ = instant::min();
-  instant moved_at_{};
-  instant sampled_at_{};  ///< the first `ahead_` entries have waited at least since then
-  std::size_t ahead_ = 0;
+  instant written_at_{};
+  instant sampled_at_{};  ///< the first `sampled_entries_` entries have waited at least since then
+  std::size_t sampled_entries_ = 0;
   duration round_trip_{};
   bool is_behind_ = true;  ///< a backlog from before a reload is no burst
 };

@@ -17,12 +17,12 @@ namespace {
 /// A backlog shrinks only when its reader gets another message. So messages that could be replaced
 /// must stop piling up well before may_grow_heap() refuses the values of other readers: at
 /// half of the heap, and earlier if one reader or account holds much of that.
-bool is_heap_short_for_spared(const subscriber& reader, std::size_t held_bytes) noexcept {
+bool is_heap_short_for_deferred(const subscriber& reader, std::size_t held_bytes) noexcept {
   constexpr std::size_t free_per_held = 4;
   const flow_control& flow = reader.flow();
   const std::size_t of_account = flow.tenants.charged_heap_bytes(*reader.terms().account);
-  const std::size_t owed = free_per_held * std::max(held_bytes, of_account);
-  return !flow.heap.may_take(std::max(owed, committed_heap_bytes()), 0);
+  const std::size_t required = free_per_held * std::max(held_bytes, of_account);
+  return !flow.heap.may_take(std::max(required, committed_heap_bytes()), 0);
 }
 
 }  // namespace
@@ -58,7 +58,7 @@ bool drop_policy::set_rule(const auth::slow_consumer_rule& rule, instant now) {
 }
 
 std::size_t drop_policy::waiting_bytes() const noexcept {
-  return held_.bytes() + (values_ == nullptr ? 0 : values_->table_memory());
+  return held_.bytes() + (values_ == nullptr ? 0 : values_->pending_value_bytes());
 }
 
 bool drop_policy::is_over_limit() const noexcept {
@@ -92,16 +92,16 @@ void drop_policy::set_policy_marks() noexcept {
 
 bool drop_policy::has_heap_for(std::size_t used_bytes) const noexcept {
   // Counted twice, so that the account can still subscribe when its held messages stop growing.
-  const std::size_t owed =
+  const std::size_t required =
       2 * std::max(used_bytes, flow_.tenants.charged_heap_bytes(*owner_.terms().account));
-  return flow_.heap.may_take(owed, 0);
+  return flow_.heap.may_take(required, 0);
 }
 
 bool drop_policy::may_grow_heap(std::size_t used_bytes) const noexcept {
   return used_bytes < backlog_bytes_min || has_heap_for(used_bytes);
 }
 
-hold_limits drop_policy::limits_of_hold() const noexcept {
+held_limits drop_policy::backlog_limits() const noexcept {
   const std::size_t heap = held_.heap_bytes();
   const memory_budget& budget = flow_.memory_use;
   const std::size_t unused = budget.free_output_bytes();
@@ -118,10 +118,10 @@ hold_limits drop_policy::limits_of_hold() const noexcept {
   if (values_ != nullptr) {
     const value_reader* const reader =
         is_value_subject(held_.rule(), shown.subject) ? values_->find(by) : nullptr;
-    if (reader != nullptr && shown.reply.empty() && !reader->table->is_shared())
+    if (reader != nullptr && shown.reply.empty() && !reader->readers->is_shared())
       return policy_path::interval;
     values_->serve(now, flow_.batch.is_bulk);  // values that have been released come first
-    if (by.retired) return policy_path::none;   // its last message was one of those values
+    if (by.retired) return policy_path::none;  // its last message was one of those values
     if (reader != nullptr) values_->flush_subject(by, shown.subject, now);  // to keep its order
     values_->retire_if_complete(by);
     if (by.retired) return policy_path::none;
@@ -146,7 +146,7 @@ void drop_policy::release_value_of(subscription& by, std::string_view subject, i
 
 void drop_policy::hold_message(const offered_message& message, instant now) {
   add_held(message, now);
-  if (held_.losses() != nullptr && held_.size() == 1) follow_policy(now);
+  if (held_.losses() != nullptr && held_.size() == 1) refill_output(now);
   if (flow_.batch.from.is_watched()) owner_.show_pace(flow_.batch.from, now);
 }
 
@@ -157,13 +157,13 @@ void drop_policy::add_held(const offered_message& message, instant now) {
     burst_.on_held(was_empty, now);
     watch_burst(now);
   }
-  const hold_limits most = limits_of_hold();
+  const held_limits most = backlog_limits();
   // With `subjects`, only values are replaced as long as everything fits.
   const bool names_values = !held_.rule().subjects.empty();
-  const bool replaces = names_values ? message.is_released : !spares_burst();
+  const bool replaces = names_values ? message.is_released : !defers_replacements();
   count_dropped(held_.add(message, most, replaces), now);
-  if (((names_values || spares_burst()) && held_.exceeds(most)) ||
-      (names_values && is_heap_short_for_spared(owner_, held_.heap_bytes())))
+  if (((names_values || defers_replacements()) && held_.exceeds(most)) ||
+      (names_values && is_heap_short_for_deferred(owner_, held_.heap_bytes())))
     end_burst(now);
   if (held_.rule().policy != protocol::slow_consumer_policy::drop_newest)
     while (held_.exceeds(most) && drop_first_held(now)) {
@@ -171,11 +171,11 @@ void drop_policy::add_held(const offered_message& message, instant now) {
   held_.charge_to(owner_.terms().account->record);
   if (message.shared != nullptr) owner_.charge_output();
   set_policy_marks();
-  // It is held because the arena has no room, so no progress may follow.
+  // The message is held because the arena is full, so no progress may follow.
   if (was_empty && output().empty()) owner_.follow_policy_at(now + memory_budget::retry_time);
 }
 
-bool drop_policy::spares_burst() const noexcept {
+bool drop_policy::defers_replacements() const noexcept {
   const auth::slow_consumer_rule& rule = held_.rule();
   return rule.max_unsent != 0 && rule.policy == protocol::slow_consumer_policy::keep_last &&
          rule.subjects.empty() && !burst_.is_behind();
@@ -183,7 +183,7 @@ bool drop_policy::spares_burst() const noexcept {
 
 void drop_policy::watch_burst(instant now) {
   const auto round_trip = [this] { return owner_.transport()->facts().round_trip; };
-  if (spares_burst() && burst_.has_waited_too_long(now, round_trip)) end_burst(now);
+  if (defers_replacements() && burst_.has_waited_too_long(now, round_trip)) end_burst(now);
 }
 
 void drop_policy::end_burst(instant now) {
@@ -262,23 +262,23 @@ bool drop_policy::write_held(std::uint64_t output_max, instant now) {
   session_traffic written;
   const std::uint64_t end = output().end_position();
   const std::size_t entries = held_.size();
-  bool has_room = true;
+  bool has_memory = true;
   while (!held_.empty() && output().size() <= output_max) {
     const held_messages::entry& first = held_.front();
-    has_room = write_entry(first);
-    if (!has_room) break;
+    has_memory = write_entry(first);
+    if (!has_memory) break;
     written.out_msgs += first.is_reply() ? 0U : 1U;
     written.out_bytes += first.size;
     held_.pop_front();
   }
-  if (output().end_position() == end) return has_room;
+  if (output().end_position() == end) return has_memory;
   burst_.on_written(entries - held_.size(), held_.size(), now);
   held_.charge_to(owner_.terms().account->record);
   count_output(flow_.counts, *owner_.terms().account, link_class::none, written.out_msgs,
                written.out_bytes);
   owner_.on_delivered(written.out_msgs, written.out_bytes, false, now, now);
   if (flow_.memory_use.output_is_full()) flow_.replies_lack_room = true;
-  return has_room;
+  return has_memory;
 }
 
 void drop_policy::write_all_held(std::uint64_t bytes_max, instant now) {
@@ -289,7 +289,7 @@ void drop_policy::write_all_held(std::uint64_t bytes_max, instant now) {
     if (!drop_first_held(now)) held_.pop_front();
 }
 
-void drop_policy::follow_policy(instant now) {
+void drop_policy::refill_output(instant now) {
   if (values_ != nullptr) values_->resume();
   if (!held_.empty()) watch_burst(now);
   if (!held_.empty() && !write_held(policy_window(), now))
@@ -302,7 +302,7 @@ void drop_policy::follow_policy(instant now) {
 [[gnu::noinline]] void drop_policy::on_flushed(instant now) {
   const bool has_more = !held_.empty() || (values_ != nullptr && values_->is_behind());
   if (held_.rule().max_unsent == 0 || !has_more) return set_policy_marks();
-  follow_policy(now);
+  refill_output(now);
   if (owner_.transport()->sent_bytes() != 0) owner_.follow_policy_at(now + timer_wheel::tick);
 }
 

@@ -47,7 +47,7 @@ class drop_policy {
   /// Puts a reply behind the held messages. returns: false if there are none.
   [[nodiscard]] bool hold_reply(std::string_view bytes, instant now);
   /// Refills the output after the peer has taken some.
-  void follow_policy(instant now);
+  void refill_output(instant now);
   /// The transport has been offered the output, and has not taken all of it.
   void on_flushed(instant now);
   /// Writes so many bytes of the waiting values and held messages, and all replies, and drops the
@@ -58,40 +58,43 @@ class drop_policy {
 
   /// returns: null without an `interval`.
   [[nodiscard]] interval_client* values() const noexcept { return values_.get(); }
-  /// The memory of the held messages, and interval_client::table_memory().
+  /// The memory of the held messages, and interval_client::pending_value_bytes().
   [[nodiscard]] std::size_t waiting_bytes() const noexcept;
   /// Passes on all waiting values, in front of any later reply.
   void release_values(instant now);
   /// Passes on the waiting value of one subject, which a later message would overtake.
   void release_value_of(subscription&, std::string_view subject, instant now);
 
- private:
-  friend class interval_client;
-  friend class value_writer;
+  // The remaining functions are for the values of an interval, which share the backlog's limits.
+  [[nodiscard]] std::uint64_t unsent_max() const noexcept;
+  [[nodiscard]] std::uint64_t pending_max() const noexcept;
+  /// Whether the client's account may keep so many bytes on the heap.
+  [[nodiscard]] bool has_heap_for(std::size_t used_bytes) const noexcept;
+  /// Appends a message to the backlog, and drops what the policy says.
+  void add_held(const offered_message&, instant now);
+  /// Writes a message, with a notice of loss if one is due. returns: false if the arena is full.
+  [[nodiscard]] bool write_entry(const held_messages::entry&);
+  void count_dropped(const drop_outcome&, instant now);
+  /// Makes subscriber::would_lag() say whether a message needs choose_path().
+  void set_policy_marks() noexcept;
 
+ private:
   [[nodiscard]] const stream::send_queue& output() const noexcept {
     return std::as_const(owner_).output();
   }
   /// returns: the size of the output beyond which messages are held.
   [[nodiscard]] std::uint64_t policy_window() const noexcept;
-  [[nodiscard]] std::uint64_t unsent_max() const noexcept;
-  [[nodiscard]] std::uint64_t pending_max() const noexcept;
-  /// Makes would_lag() say whether a message needs choose_path().
-  void set_policy_marks() noexcept;
-  [[nodiscard]] bool has_heap_for(std::size_t used_bytes) const noexcept;
   [[nodiscard]] bool may_grow_heap(std::size_t used_bytes) const noexcept;
-  [[nodiscard]] hold_limits limits_of_hold() const noexcept;
-  void add_held(const offered_message&, instant now);
+  [[nodiscard]] held_limits backlog_limits() const noexcept;
   /// Whether `keep_last` waits with its replacements, because the reader keeps up.
-  [[nodiscard]] bool spares_burst() const noexcept;
-  /// Ends that once the backlog has waited for too long.
+  [[nodiscard]] bool defers_replacements() const noexcept;
+  /// Calls end_burst() once the backlog has waited for too long.
   void watch_burst(instant now);
+  /// Makes the deferred replacements, and defers no further ones.
   void end_burst(instant now);
-  /// With a notice of loss, if one is due. returns: false if the arena has no room.
-  [[nodiscard]] bool write_entry(const held_messages::entry&);
-  /// Replies are written instead. returns: false if there is no memory for that.
+  /// Drops the oldest message. Replies are written instead. returns: false if there is no memory
+  /// for that.
   [[nodiscard]] bool drop_first_held(instant now);
-  void count_dropped(const drop_outcome&, instant now);
   /// Writes held messages until the output exceeds this size. returns: false if memory ran out.
   [[nodiscard]] bool write_held(std::uint64_t output_max, instant now);
 

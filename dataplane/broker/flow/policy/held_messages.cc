@@ -111,13 +111,13 @@ void held_messages::set_rule(const auth::slow_consumer_rule& next) {
     // meanwhile.
     if (!keeps_last || begins_interval) {
       unindex(each);
-      each.is_spared = begins_interval;
+      each.is_deferred = begins_interval;
     }
   }
   for (entry& each : entries_) {
     if (each.is_reply()) continue;
     classify(each);
-    if (begins_interval) index(each, find_same(each));  // for has_message()
+    if (begins_interval) index(each, find_same_key(each));  // for has_message()
     if (begins_reports) each.gap = losses_->on_held(each.sid());
   }
 }
@@ -127,7 +127,7 @@ void held_messages::classify(entry& one) const noexcept {
     one.is_value = is_value_subject(rule_, one.key().substr(0, one.key().find(' ')));
 }
 
-bool held_messages::exceeds(const hold_limits& most) const noexcept {
+bool held_messages::exceeds(const held_limits& most) const noexcept {
   return entries_.size() > 1 && (bytes() > most.bytes || heap_bytes_ > most.heap_bytes ||
                                  shared_bytes_ > most.shared_bytes);
 }
@@ -137,14 +137,14 @@ std::uint32_t held_messages::hash_of(std::string_view subject,
   return static_cast<std::uint32_t>(hash_(subject, hash_(sid)));
 }
 
-held_messages::entry* held_messages::find_same(entry& one) const noexcept {
+held_messages::entry* held_messages::find_same_key(entry& one) const noexcept {
   const std::string_view key = one.key();
   const std::size_t space = key.find(' ');
   one.hash = hash_of(key.substr(0, space), key.substr(space + 1));
   const auto is_same = [key](const entry& other) { return other.key() == key; };
-  const auto is_spared = [&](const entry& other) { return other.is_spared && is_same(other); };
-  entry* const spared = has_spared() ? by_key_.find(one.hash, is_spared) : nullptr;
-  return spared != nullptr ? spared : by_key_.find(one.hash, is_same);
+  const auto is_deferred = [&](const entry& other) { return other.is_deferred && is_same(other); };
+  entry* const deferred = has_deferred() ? by_key_.find(one.hash, is_deferred) : nullptr;
+  return deferred != nullptr ? deferred : by_key_.find(one.hash, is_same);
 }
 
 bool held_messages::has_message(std::string_view subject, std::string_view sid) const noexcept {
@@ -155,7 +155,7 @@ bool held_messages::has_message(std::string_view subject, std::string_view sid) 
 }
 
 void held_messages::index(entry& one, entry* earlier) {
-  if (earlier != nullptr && earlier->is_spared == one.is_spared) unindex(*earlier);
+  if (earlier != nullptr && earlier->is_deferred == one.is_deferred) unindex(*earlier);
   one.is_indexed = true;
   by_key_.insert(one.hash, one);
 }
@@ -165,7 +165,7 @@ void held_messages::unindex(entry& one) noexcept {
   one.is_indexed = false;
 }
 
-drop_outcome held_messages::add(const offered_message& message, const hold_limits& most,
+drop_outcome held_messages::add(const offered_message& message, const held_limits& most,
                                 bool replaces) {
   // The last message may exceed the limits. Otherwise small ones would pass where large ones fail.
   if (rule_.policy == protocol::slow_consumer_policy::drop_newest && exceeds(most)) {
@@ -173,30 +173,30 @@ drop_outcome held_messages::add(const offered_message& message, const hold_limit
     return {{1, message.line.total_size}};
   }
   entry new_entry;
-  new_entry.text = std::move(spare_);
+  new_entry.text = std::move(reusable_text_);
   new_entry.assign(message);
   classify(new_entry);
-  count_in(new_entry);
+  add_to_sums(new_entry);
   if (losses_ != nullptr) new_entry.gap = losses_->on_held(new_entry.sid());
   drop_outcome outcome;
   if (rule_.policy == protocol::slow_consumer_policy::keep_last)
-    place(std::move(new_entry), replaces, outcome);
+    append_or_replace(std::move(new_entry), replaces, outcome);
   else
     entries_.push_back(std::move(new_entry));
-  if (losses_ != nullptr) pass_on_front_gap();
+  if (losses_ != nullptr) move_front_gap_to_ledger();
   return outcome;
 }
 
-void held_messages::place(entry&& next, bool replaces, drop_outcome& outcome) {
-  entry* const earlier = find_same(next);
+void held_messages::append_or_replace(entry&& next, bool replaces, drop_outcome& outcome) {
+  entry* const earlier = find_same_key(next);
   if (earlier == nullptr || !replaces || (next.is_released && !earlier->is_value)) {
-    next.is_spared = has_spared() || (earlier != nullptr && !replaces);
+    next.is_deferred = has_deferred() || (earlier != nullptr && !replaces);
     return index(entries_.emplace_back(std::move(next)), earlier);
   }
   ++outcome.dropped.messages;
   outcome.dropped.bytes += earlier->size;
   outcome.replaced += earlier->is_value ? 1U : 0U;
-  count_out(*earlier);
+  subtract_from_sums(*earlier);
   if (losses_ != nullptr) {
     const std::uint64_t gap =
         std::uint64_t{next.gap} + earlier->gap + (earlier->is_value ? 0U : 1U);
@@ -205,43 +205,43 @@ void held_messages::place(entry&& next, bool replaces, drop_outcome& outcome) {
     losses_->on_left(next.sid());
   }
   next.is_indexed = true;
-  next.is_spared = earlier->is_spared;
-  spare_ = std::move(earlier->text);
+  next.is_deferred = earlier->is_deferred;
+  reusable_text_ = std::move(earlier->text);
   *earlier = std::move(next);
 }
 
 drop_outcome held_messages::replace_outdated() {
-  std::vector<entry> spared;
-  for (; has_spared(); entries_.pop_back()) {
+  std::vector<entry> deferred;
+  for (; has_deferred(); entries_.pop_back()) {
     unindex(entries_.back());
-    spared.push_back(std::move(entries_.back()));
+    deferred.push_back(std::move(entries_.back()));
   }
-  std::ranges::reverse(spared);
+  std::ranges::reverse(deferred);
   drop_outcome outcome;
-  for (entry& each : spared) {
-    each.is_spared = false;
+  for (entry& each : deferred) {
+    each.is_deferred = false;
     if (each.is_reply())
       entries_.push_back(std::move(each));
     else
-      place(std::move(each), true, outcome);
+      append_or_replace(std::move(each), true, outcome);
   }
-  if (losses_ != nullptr) pass_on_front_gap();
+  if (losses_ != nullptr) move_front_gap_to_ledger();
   return outcome;
 }
 
-void held_messages::pass_on_front_gap() {
+void held_messages::move_front_gap_to_ledger() {
   if (!entries_.empty() && entries_.front().gap != 0)
     losses_->add_before(entries_.front().sid(), std::exchange(entries_.front().gap, 0));
 }
 
 void held_messages::add_reply(std::string_view reply) {
-  const bool is_spared = has_spared();
+  const bool is_deferred = has_deferred();
   if (!entries_.empty() && entries_.back().is_reply())
-    count_out(entries_.back());
+    subtract_from_sums(entries_.back());
   else
-    entries_.emplace_back().is_spared = is_spared;
+    entries_.emplace_back().is_deferred = is_deferred;
   entries_.back().text.append(reply);
-  count_in(entries_.back());
+  add_to_sums(entries_.back());
 }
 
 void held_messages::pop_front(bool is_lost) {
@@ -252,19 +252,19 @@ void held_messages::pop_front(bool is_lost) {
     if (is_lost) losses_->add_before(first.sid(), 1);
     losses_->on_left(first.sid());
   }
-  count_out(first);
-  if (!first.is_reply()) spare_ = std::move(first.text);
+  subtract_from_sums(first);
+  if (!first.is_reply()) reusable_text_ = std::move(first.text);
   entries_.pop_front();
-  if (losses_ != nullptr) pass_on_front_gap();
+  if (losses_ != nullptr) move_front_gap_to_ledger();
 }
 
-void held_messages::count_in(const entry& one) noexcept {
+void held_messages::add_to_sums(const entry& one) noexcept {
   heap_bytes_ += held_entry_bytes + one.text.size();
   if (one.shared != nullptr) shared_bytes_ += one.shared->block_bytes();
   if (one.is_reply()) reply_bytes_ += one.text.size();
 }
 
-void held_messages::count_out(const entry& one) noexcept {
+void held_messages::subtract_from_sums(const entry& one) noexcept {
   WIREBIRD_ASSERT(heap_bytes_ >= held_entry_bytes + one.text.size());
   WIREBIRD_ASSERT(!one.is_reply() || reply_bytes_ >= one.text.size());
   heap_bytes_ -= held_entry_bytes + one.text.size();
@@ -272,8 +272,8 @@ void held_messages::count_out(const entry& one) noexcept {
   if (one.is_reply()) reply_bytes_ -= one.text.size();
 }
 
-void held_messages::charge_to(const std::shared_ptr<accounts::account_record>& payer) noexcept {
-  charge_.set(payer, heap_bytes_ - heap_bytes_ % held_charge_step_bytes);
+void held_messages::charge_to(const std::shared_ptr<accounts::account_record>& account) noexcept {
+  charge_.set(account, heap_bytes_ - heap_bytes_ % held_charge_step_bytes);
 }
 
 }  // namespace wirebird::broker

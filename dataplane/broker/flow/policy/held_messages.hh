@@ -46,7 +46,7 @@ struct drop_outcome {
 };
 
 /// Bytes that the messages of one client may take.
-struct hold_limits {
+struct held_limits {
   std::size_t bytes = 0;         ///< in all
   std::size_t heap_bytes = 0;    ///< copies and entries
   std::size_t shared_bytes = 0;  ///< arena blocks of large messages
@@ -65,10 +65,10 @@ class held_messages {
     std::uint32_t size = 0;  ///< headers and payload
     std::uint32_t hash = 0;  ///< of the key
     std::uint16_t key_size = 0;
-    std::uint8_t key_begin = 0;   ///< of subject and sid in `text`; 0: it holds replies
-    bool is_indexed : 1 = false;  ///< see by_key_
-    bool is_spared : 1 = false;   ///< see replace_outdated()
-    bool is_value : 1 = false;    ///< this and the next one are those of offered_message
+    std::uint8_t key_begin = 0;    ///< of subject and sid in `text`; 0: it holds replies
+    bool is_indexed : 1 = false;   ///< see by_key_
+    bool is_deferred : 1 = false;  ///< see replace_outdated()
+    bool is_value : 1 = false;     ///< this and the next one are those of offered_message
     bool is_released : 1 = false;
     std::uint32_t gap = 0;     ///< lost messages of its sid just in front of it; see loss_ledger
     std::uint32_t hidden = 0;  ///< bytes at the front of `text` that are not sent
@@ -106,15 +106,15 @@ class held_messages {
   [[nodiscard]] std::size_t shared_bytes() const noexcept { return shared_bytes_; }
   [[nodiscard]] std::size_t reply_bytes() const noexcept { return reply_bytes_; }
   /// A single entry always stays, however large it is.
-  [[nodiscard]] bool exceeds(const hold_limits&) const noexcept;
+  [[nodiscard]] bool exceeds(const held_limits&) const noexcept;
 
   /// Adds the message at the back. With `keep_last`, it takes the place of an earlier one with its
   /// subject and sid instead, so that a busy subject cannot fall behind the others for ever.
   /// `replaces` can turn that off. returns: what this has dropped: that one, or with `drop_newest`
   /// the message itself.
-  [[nodiscard]] drop_outcome add(const offered_message&, const hold_limits&, bool replaces);
-  /// Makes the replacements that add() has left out. It visits only the *spared* entries, which are
-  /// the first one that has left out a replacement and all behind it. requires: `keep_last`.
+  [[nodiscard]] drop_outcome add(const offered_message&, const held_limits&, bool replaces);
+  /// Makes the replacements that add() has left out. This visits only the *deferred* entries: the
+  /// first one that has left out a replacement, and all behind that one. requires: `keep_last`.
   [[nodiscard]] drop_outcome replace_outdated();
   /// requires: an `interval`.
   [[nodiscard]] bool has_message(std::string_view subject, std::string_view sid) const noexcept;
@@ -133,26 +133,27 @@ class held_messages {
   [[nodiscard]] std::uint32_t hash_of(std::string_view subject,
                                       std::string_view sid) const noexcept;
   /// Sets the hash of the entry. returns: the last one with the same key, or null.
-  [[nodiscard]] entry* find_same(entry&) const noexcept;
-  /// `earlier`: the result of find_same().
+  [[nodiscard]] entry* find_same_key(entry&) const noexcept;
+  /// `earlier`: the result of find_same_key().
   void index(entry&, entry* earlier);
   void unindex(entry&) noexcept;
-  [[nodiscard]] bool has_spared() const noexcept {
-    return !entries_.empty() && entries_.back().is_spared;
+  [[nodiscard]] bool has_deferred() const noexcept {
+    return !entries_.empty() && entries_.back().is_deferred;
   }
   /// Clears `is_value` if the rule has `subjects` that do not name the entry.
   void classify(entry&) const noexcept;
   /// The entry of `keep_last` joins the backlog or replaces another one.
-  void place(entry&&, bool replaces, drop_outcome&);
-  void pass_on_front_gap();
-  void count_in(const entry&) noexcept;
-  void count_out(const entry&) noexcept;
+  void append_or_replace(entry&&, bool replaces, drop_outcome&);
+  void move_front_gap_to_ledger();
+  void add_to_sums(const entry&) noexcept;
+  void subtract_from_sums(const entry&) noexcept;
 
   const subject_hash& hash_;
   auth::slow_consumer_rule rule_;
   std::deque<entry> entries_;
-  hash_index<entry> by_key_;  ///< of each key, the last spared entry and the last other one
-  std::string spare_;  ///< of the last entry that went, so that steady drops allocate no text
+  hash_index<entry> by_key_;  ///< of each key, the last deferred entry and the last other one
+  std::string
+      reusable_text_;  ///< of the last entry that went, so that steady drops allocate no text
   std::size_t heap_bytes_ = 0;
   std::size_t shared_bytes_ = 0;
   std::size_t reply_bytes_ = 0;

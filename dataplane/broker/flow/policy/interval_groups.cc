@@ -1,5 +1,6 @@
 #include "dataplane/broker/flow/policy/interval_groups.hh"
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/flow/policy/interval_client.hh"
 
 #include <algorithm>
@@ -27,7 +28,7 @@ interval_group::interval_group(interval_groups& all, const auth::slow_consumer_r
       max_pending_(rule.max_pending) {}
 
 interval_group::~interval_group() {
-  WIREBIRD_ASSERT(tables_.empty());
+  WIREBIRD_ASSERT(rows_in_interval_.empty());
   all_.forget(rule_);
 }
 
@@ -35,43 +36,39 @@ std::uint64_t interval_group::pending_max() const noexcept {
   return max_pending_ != 0 ? max_pending_ : flow().rules.max_pending;
 }
 
+std::uint64_t interval_group::released_bytes_max() const noexcept {
+  return pending_max() + flow().limits.max_payload + policy_window_bytes;
+}
+
 duration interval_group::turn_time() const noexcept {
-  return std::clamp(all_.clients * turn_time_per_client, interval_ / interval_turns, interval_);
+  return std::clamp(all_.client_count() * turn_time_per_client, interval_ / interval_turns,
+                    interval_);
 }
 
-bool interval_group::rests_long(const value_row& row, instant now) const noexcept {
-  return row.due + turn_time() > now + std::min(interval_, first_value_wait_max);
+bool interval_group::would_delay_first_value(const value_row& row, instant now) const noexcept {
+  return row.interval_end + turn_time() > now + std::min(interval_, first_value_wait_max);
 }
 
-void interval_group::join(value_reader& reader, const table_key& key) {
-  tables_.try_emplace(key, *this, key).first->second.add(reader);
-}
-
-void interval_group::leave(value_reader& reader, instant now) {
-  value_table& table = *reader.table;
-  table.remove(reader, now);
-  if (table.empty()) tables_.erase(tables_.find(table.key()));
-}
-
-void interval_group::rest(value_row& row, instant now) noexcept {
+void interval_group::begin_interval(value_row& row, instant now) noexcept {
   row.unlink();
-  row.due = now + interval_;
-  resting_.push_back(row);
-  if (!is_armed()) flow().timers.arm(*this, row.due);
+  row.interval_end = now + interval_;
+  rows_in_interval_.push_back(row);
+  if (!is_armed()) flow().timers.arm(*this, row.interval_end);
 }
 
 void interval_group::on_timer(instant now) {
-  for (std::size_t visits = 0; !resting_.empty() && resting_.front().due <= now; ++visits) {
+  for (std::size_t visits = 0;
+       !rows_in_interval_.empty() && rows_in_interval_.front().interval_end <= now; ++visits) {
     if (visits >= turn_visits_max) return flow().timers.arm(*this, now);
-    value_row& row = resting_.pop_front();
-    visits += row.table->on_rest_over(row, now);
+    value_row& row = rows_in_interval_.pop_front();
+    visits += row.readers->on_interval_end(row, now);
   }
-  if (!resting_.empty())
-    flow().timers.arm(*this, std::max(resting_.front().due, now + turn_time()));
+  if (!rows_in_interval_.empty())
+    flow().timers.arm(*this, std::max(rows_in_interval_.front().interval_end, now + turn_time()));
 }
 
-interval_groups::interval_groups(flow_control& of_worker, subscriptions& its_interest) noexcept
-    : flow(of_worker), interest(its_interest) {}
+interval_groups::interval_groups(flow_control& flow, subscriptions& interest) noexcept
+    : flow_(flow), interest_(interest) {}
 
 interval_groups::~interval_groups() = default;
 
@@ -85,13 +82,13 @@ std::shared_ptr<interval_group> interval_groups::group_for(const auth::slow_cons
 void interval_groups::wake(interval_client& client) noexcept {
   if (client.is_linked()) return;
   ready_.push_back(client);
-  flow.tasks.wake(*this, stream::work_class::flush);
+  flow_.tasks.wake(*this, stream::work_class::flush);
 }
 
 void interval_groups::step(instant now) {
   if (ready_.empty()) return;
   interval_client& client = ready_.pop_front();
-  if (!ready_.empty()) flow.tasks.wake(*this, stream::work_class::flush);
+  if (!ready_.empty()) flow_.tasks.wake(*this, stream::work_class::flush);
   if (!client.serve(now)) return;
   subscriber& served = client.owner();
   served.dequeue();

@@ -2,7 +2,7 @@
 
 #include "dataplane/auth/flow_rules.hh"
 #include "dataplane/broker/flow/flow_control.hh"
-#include "dataplane/broker/flow/policy/value_table.hh"
+#include "dataplane/broker/flow/policy/value_row.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
 
 #include <cstddef>
@@ -15,6 +15,7 @@
 
 namespace wirebird::broker {
 
+class interval_client;
 class interval_groups;
 struct ready_tag;
 
@@ -25,8 +26,8 @@ using interval_rule = std::tuple<duration, std::uint64_t, std::vector<std::strin
   return {rule.interval, rule.max_pending, rule.subjects};
 }
 
-/// The tables of all clients of a worker with one interval_rule, and the timer that ends the rests
-/// of their rows. These clients own it together.
+/// The limits of the tables of all clients of a worker with one interval_rule, and the timer that
+/// ends the intervals of their rows. These clients own the group together.
 class interval_group final : private timer {
  public:
   /// lifetime: `all` outlives this.
@@ -36,15 +37,14 @@ class interval_group final : private timer {
   [[nodiscard]] interval_groups& all() const noexcept { return all_; }
   [[nodiscard]] flow_control& flow() const noexcept;
   [[nodiscard]] subscriptions& interest() const noexcept;
+  /// The limit of table_bytes::rows.
   [[nodiscard]] std::uint64_t pending_max() const noexcept;
-  /// Whether the row rests for too long for the first value of a new reader to wait.
-  [[nodiscard]] bool rests_long(const value_row&, instant now) const noexcept;
-
-  /// Adds the reader to the table with this key, which may be new.
-  void join(value_reader&, const table_key&);
-  /// The table ends with its last reader.
-  void leave(value_reader&, instant now);
-  void rest(value_row&, instant now) noexcept;
+  /// The limit of table_bytes::released.
+  [[nodiscard]] std::uint64_t released_bytes_max() const noexcept;
+  /// Whether the row's interval lasts for too long for the first value of a new reader to wait.
+  [[nodiscard]] bool would_delay_first_value(const value_row&, instant now) const noexcept;
+  /// The row has released a value.
+  void begin_interval(value_row&, instant now) noexcept;
 
  private:
   void on_timer(instant now) override;
@@ -55,8 +55,7 @@ class interval_group final : private timer {
   interval_rule rule_;
   duration interval_;
   std::uint64_t max_pending_;
-  intrusive_list<value_row, resting_tag> resting_;  ///< by `due`
-  std::map<table_key, value_table> tables_;
+  intrusive_list<value_row, interval_tag> rows_in_interval_;  ///< by `interval_end`
 };
 
 /// All interval_group objects of a worker, and the task that writes their values. It serves one
@@ -70,26 +69,32 @@ class interval_groups final : private stream::task {
 
   [[nodiscard]] std::shared_ptr<interval_group> group_for(const auth::slow_consumer_rule&);
   void forget(const interval_rule& ended) { by_rule_.erase(ended); }
-  /// The client has values to write, and may have room for them.
+  /// The client has values to write, and its output may have space for them.
   void wake(interval_client&) noexcept;
 
-  flow_control& flow;
-  subscriptions& interest;
-  std::int64_t clients = 0;  ///< the instances of interval_client, which count themselves
+  [[nodiscard]] flow_control& flow() const noexcept { return flow_; }
+  [[nodiscard]] subscriptions& interest() const noexcept { return interest_; }
+  /// The instances of interval_client on this worker.
+  [[nodiscard]] std::int64_t client_count() const noexcept { return client_count_; }
+  void on_client_added() noexcept { ++client_count_; }
+  void on_client_removed() noexcept { --client_count_; }
 
  private:
   void step(instant now) override;
 
+  flow_control& flow_;
+  subscriptions& interest_;
+  std::int64_t client_count_ = 0;
   std::map<interval_rule, std::weak_ptr<interval_group>> by_rule_;
   intrusive_list<interval_client, ready_tag> ready_;
 };
 
 inline flow_control& interval_group::flow() const noexcept {
-  return all_.flow;
+  return all_.flow();
 }
 
 inline subscriptions& interval_group::interest() const noexcept {
-  return all_.interest;
+  return all_.interest();
 }
 
 }  // namespace wirebird::broker

@@ -12,11 +12,11 @@ loss_ledger::record& loss_ledger::record_of(std::string_view sid) {
   return (known != by_sid_.end() ? known : by_sid_.emplace(sid, record{}).first)->second;
 }
 
-void loss_ledger::settle(table::iterator place) {
-  record& one = place->second;
+void loss_ledger::merge_or_erase(table::iterator position) {
+  record& one = position->second;
   if (one.held != 0) return;
   one.before += std::exchange(one.behind, 0);
-  if (one.before == 0 || one.has_ended) by_sid_.erase(place);
+  if (one.before == 0 || one.has_ended) by_sid_.erase(position);
 }
 
 std::uint32_t loss_ledger::on_held(std::string_view sid) {
@@ -32,7 +32,7 @@ void loss_ledger::on_left(std::string_view sid) {
   const auto known = by_sid_.find(sid);
   WIREBIRD_ASSERT(known != by_sid_.end() && known->second.held > 0);
   --known->second.held;
-  settle(known);
+  merge_or_erase(known);
 }
 
 void loss_ledger::add_before(std::string_view sid, std::uint64_t count) {
@@ -53,14 +53,14 @@ void loss_ledger::on_reported(std::string_view sid) {
   const auto known = by_sid_.find(sid);
   WIREBIRD_ASSERT(known != by_sid_.end());
   known->second.before = 0;
-  settle(known);
+  merge_or_erase(known);
 }
 
 void loss_ledger::on_unsubscribed(std::string_view sid) {
   const auto known = by_sid_.find(sid);
   if (known == by_sid_.end()) return;
   known->second.has_ended = true;
-  settle(known);
+  merge_or_erase(known);
 }
 
 }  // namespace wirebird::broker

@@ -38,7 +38,7 @@ class loss_ledger {
   using table = std::map<std::string, record, std::less<>>;
 
   [[nodiscard]] record& record_of(std::string_view sid);
-  void settle(table::iterator);
+  void merge_or_erase(table::iterator);
 
   table by_sid_;
 };

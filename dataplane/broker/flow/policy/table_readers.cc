@@ -1,0 +1,102 @@
+#include "dataplane/broker/flow/policy/table_readers.hh"
+
+#include "dataplane/broker/flow/policy/drop_policy.hh"
+#include "dataplane/broker/flow/policy/interval_client.hh"
+#include "dataplane/broker/flow/policy/interval_groups.hh"
+#include "dataplane/broker/subjects/shadow.hh"
+
+#include <algorithm>
+
+namespace wirebird::broker {
+
+table_readers::table_readers(interval_group& group, const std::optional<table_format>& format,
+                             std::size_t shadows)
+    : group_(group) {
+  if (!format) return;
+  set_ = reader_set::make();
+  if (*format == table_format() && shadows == 0) return;
+  extension_ = std::make_unique<extension>();
+  extension_->format = *format;
+  extension_->shadow_sets.resize(shadows);
+  std::ranges::generate(extension_->shadow_sets, reader_set::make);
+}
+
+std::optional<table_format> table_readers::format() const noexcept {
+  if (!is_shared()) return std::nullopt;
+  return extension_ != nullptr ? extension_->format : table_format();
+}
+
+std::span<const reader_set_handle> table_readers::shadow_sets() const noexcept {
+  if (extension_ == nullptr) return {};
+  return extension_->shadow_sets;
+}
+
+/// Each message for the subject visits these sets too, so they need no index.
+table_readers* table_readers::find(const subscription& target, const interval_group& group,
+                                   const table_format& format,
+                                   std::span<subscription* const> shadows) noexcept {
+  const auto has_same_import = [](const reader_set_handle& set, const subscription* shadow) {
+    return source_of(*set->members().front()).rule == source_of(*shadow).rule;
+  };
+  for (const reader_set* set = target.subject->sets; set != nullptr; set = set->next()) {
+    const subscription& member = *set->members().front();
+    if (member.is_shadow) continue;
+    table_readers& each = *interval_of(*member.owner)->find(member)->readers;
+    if (&each.group_ == &group && each.format() == format &&
+        std::ranges::equal(each.shadow_sets(), shadows, has_same_import))
+      return &each;
+  }
+  return nullptr;
+}
+
+void table_readers::join(value_reader& reader, interval_group& group,
+                         const std::optional<table_format>& format,
+                         std::span<subscription* const> shadows) {
+  reader.readers = format ? find(*reader.target, group, *format, shadows) : nullptr;
+  if (reader.readers == nullptr) reader.readers = new table_readers(group, format, shadows.size());
+  table_readers& all = *reader.readers;
+  if (all.table_ == nullptr)
+    all.table_ = std::make_unique<value_table>(group, all, all.by_catch_up_);
+  all.by_catch_up_.push_back(reader);
+  if (all.is_shared()) group.interest().move_into(*all.set_, *reader.target);
+  for (std::size_t i = 0; i < all.shadow_sets().size(); ++i)
+    group.interest().move_into(*all.shadow_sets()[i], *shadows[i]);
+  all.table_->add(reader);
+}
+
+void table_readers::leave(value_reader& reader, instant now) {
+  table_readers& all = *reader.readers;
+  subscriptions& interest = all.group_.interest();
+  all.by_catch_up_.erase(all.by_catch_up_.iterator_to(reader));
+  for (const reader_set_handle& set : all.shadow_sets()) {
+    subscription& shadow = *set->members()[reader.target->position];
+    WIREBIRD_ASSERT(source_of(shadow).original == reader.target);
+    interest.move_out_of(*set, shadow);
+  }
+  if (all.is_shared()) interest.move_out_of(*all.set_, *reader.target);
+  all.table_->remove(reader, now);
+  if (all.by_catch_up_.empty()) delete &all;
+}
+
+void table_readers::store(std::string_view subject, const value_view& value, instant now) {
+  table_->store(subject, value, now);
+}
+
+std::size_t table_readers::on_interval_end(value_row& row, instant now) {
+  return table_->on_interval_end(row, now);
+}
+
+bool table_readers::serve(value_reader& reader, value_writer& out, instant now) {
+  return table_->serve(reader, out, now);
+}
+
+void table_readers::flush(value_reader& reader, value_writer& out, instant now) {
+  table_->flush(reader, out, now);
+}
+
+void table_readers::flush_subject(value_reader& reader, std::string_view subject, value_writer& out,
+                                  instant now) {
+  table_->flush_subject(reader, subject, out, now);
+}
+
+}  // namespace wirebird::broker
