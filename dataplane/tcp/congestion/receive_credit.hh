@@ -17,6 +17,19 @@ namespace wirebird::tcp {
 /// That only sustains the rate, and only if no round trip takes longer, so the peer gets headroom
 /// in addition. Headroom grows while the worker has time to spare or the peer has less of the input
 /// than the other senders, and otherwise decays, because it would then only fill the ring.
+///
+/// The *credit* belongs to the worker, a `share` is the state of one connection, and its *part* is
+/// the number of bytes of the credit that it currently gets. For example, a receive ring of 1,024
+/// frames gives a credit of 482 KiB. Two nearby peers have sent three quarters and one quarter of
+/// the recent input. Each also gets four segments, or 6 KiB, and the few bytes on its path:
+///
+///                      part      window    window while a quiet client is active
+///     first peer       361 KiB   367 KiB   96 KiB, because only a quarter of the credit is used
+///     second peer      120 KiB   126 KiB   36 KiB
+///     a new peer       0         8 KiB     8 KiB, which is the minimum
+///
+/// If the second peer were 1 ms away and sent 100 MB/s, its window would also cover the 98 KiB on
+/// its path, and headroom of up to nearly three times as much.
 class receive_credit {
  public:
   /// One connection's part.
