@@ -1,4 +1,5 @@
 // Readers with an `interval` that share a table of last values.
+#include "dataplane/base/heap.hh"
 #include "protocol/subject.hh"
 #include "tests/broker/accounts/reader_policy.hh"
 #include "tests/support/seeds.hh"
@@ -275,9 +276,64 @@ TEST_F(reader_policy, a_stalled_reader_keeps_one_max_pending_in_all_its_shared_t
   }
   cluster.advance(1s);
   EXPECT_EQ(prompt.messages().size(), 400U);
-  EXPECT_LE(charged - before, 10'000U);
+  // As for a reader that is alone, the limit is for the rows, and their released values add to it.
+  constexpr std::size_t rows_max = 10'000 / (320 + 100);
+  EXPECT_LE(charged - before, 10'000 + rows_max * 110);
   resume(stalled);
   EXPECT_EQ(stalled.messages().size() + shown().flow.dropped.messages, 400U);
+}
+
+/// returns: subscriptions to `px.FIRST` and the following subjects, with these numbers as sids.
+std::string watchlist(std::size_t first, std::size_t count) {
+  std::string operations;
+  for (std::size_t i = first; i < first + count; ++i)
+    operations += "SUB px." + std::to_string(i) + " " + std::to_string(i) + "\r\n";
+  return operations;
+}
+
+TEST_F(reader_policy, a_stalled_reader_gets_as_many_last_values_beside_another_reader_as_alone) {
+  constexpr std::size_t symbols = 200;
+  auto writer = cluster.connect("A");
+  for (const std::size_t size : {10U, 400U, 3000U}) {
+    use(prices(symbols * (350 + size)));  // the manual's formula
+    for (const std::size_t others : {0U, 1U, 2U}) {
+      std::vector<tenancy::member> readers;
+      for (std::size_t i = 0; i <= others; ++i)
+        readers.push_back(subscribed(watchlist(0, symbols)));
+      readers.front().on_wire().stalled = true;
+      for (std::size_t i = 0; i < symbols; ++i)
+        writer.publish("px." + std::to_string(i), std::string(size, 'x'));
+      cluster.advance(1s);
+      for (tenancy::member& each : readers) {
+        resume(each);
+        EXPECT_EQ(each.messages().size(), symbols) << size << " bytes, others: " << others;
+      }
+      for (tenancy::member& each : readers) each.on_wire().reset();
+    }
+  }
+}
+
+TEST_F(reader_policy, a_hundred_stalled_readers_stay_within_the_heap) {
+  constexpr std::size_t symbols = 100;
+  use(prices());
+  auto writer = cluster.connect("A");
+  auto prompt = subscribed(watchlist(0, 100 * symbols));
+  std::vector<tenancy::member> readers;
+  for (std::size_t i = 0; i < 100; ++i) {
+    readers.push_back(subscribed(watchlist(i * symbols, symbols)));
+    readers.back().on_wire().stalled = true;
+  }
+  // The stalled readers would keep 40 MB.
+  cluster.rules.heap_bytes_max = heap_bytes() + 24'000'000;
+  cluster.reload();
+  std::size_t received = 0;
+  for (std::size_t i = 0; i < 100 * symbols; ++i) {
+    writer.publish("px." + std::to_string(i), std::string(3000, 'x'));
+    received += prompt.messages().size();
+    if (i % 1000 == 0) cluster.advance(101ms);
+    ASSERT_LT(heap_bytes(), cluster.rules.heap_bytes_max) << i;
+  }
+  EXPECT_EQ(received, 100 * symbols);
 }
 
 TEST_F(reader_policy, first_values_precede_a_later_message_of_the_same_read) {

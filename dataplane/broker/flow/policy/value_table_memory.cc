@@ -82,9 +82,11 @@ void value_table::expire(instant now, const interval_client* leaving) {
     value_reader* const slowest = is_retained ? first_behind(*oldest) : nullptr;
     set_retainer(slowest != nullptr ? slowest->client : nullptr);
     if (slowest == nullptr || slowest->client == leaving) break;
-    // A single table has its own limit.
-    if (slowest->client->retained_bytes().total() <=
-        std::max<std::size_t>(group_.pending_max(), bytes()))
+    // The client has the same two limits as if it read these tables alone. A single table is
+    // bounded by its own limits.
+    const table_bytes& retained = slowest->client->retained_bytes();
+    if (retained.rows <= std::max<std::size_t>(group_.pending_max(), bytes_.rows) &&
+        retained.released <= std::max<std::size_t>(group_.released_bytes_max(), bytes_.released))
       break;
     skip(*slowest, *oldest, now);
   }
