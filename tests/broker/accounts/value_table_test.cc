@@ -313,6 +313,26 @@ TEST_F(reader_policy, a_stalled_reader_gets_as_many_last_values_beside_another_r
   }
 }
 
+TEST_F(reader_policy, pending_bytes_do_not_include_the_backlog_of_another_reader) {
+  use(prices());
+  auto observed = subscribed();
+  auto stalled = subscribed();
+  auto writer = cluster.connect("A");
+  stalled.on_wire().stalled = true;
+  burst(writer, 1000, 1000);
+  cluster.advance(1s);
+  const broker& server = *cluster.worker(0).broker_;
+  EXPECT_GT(server.summary(1).value_or(session_summary()).pending_bytes, 900 * 320U);
+  EXPECT_EQ(shown().pending_bytes, 0U);
+  for (int i = 0; i < 2; ++i) writer.publish("px.new", std::string(100, 'x'));
+  EXPECT_THAT(shown().pending_bytes, testing::AllOf(testing::Ge(100U), testing::Lt(200U)))
+      << "one value waits for its interval";
+  stall(observed, writer);
+  for (int i = 0; i < 10; ++i) writer.publish("px.big" + std::to_string(i), std::string(1000, 'x'));
+  EXPECT_THAT(shown().pending_bytes, testing::AllOf(testing::Gt(12'000U), testing::Lt(16'000U)))
+      << "a reader that is a little behind counts only what it lacks";
+}
+
 TEST_F(reader_policy, a_hundred_stalled_readers_stay_within_the_heap) {
   constexpr std::size_t symbols = 100;
   use(prices());

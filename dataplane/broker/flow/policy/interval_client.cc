@@ -179,7 +179,7 @@ void interval_client::update_statistics() noexcept {
   readers_.for_each([&](const value_reader& each) {
     const value_table* const table = each.readers->table();
     replaced += table->replaced_values();
-    pending_value_bytes_ += table->bytes();
+    pending_value_bytes_ += table->pending_bytes(each);
   });
   totals_.conflated += replaced - std::exchange(excluded_replacements_, replaced);
 }

@@ -63,7 +63,7 @@ class interval_client : public list_hook<ready_tag> {
 
   /// Collects the counts that tables keep for all their readers. This visits each reader.
   void update_statistics() noexcept;
-  /// The memory of the client's tables at that time, with each shared one counted in full.
+  /// The sum of value_table::pending_bytes() at that time.
   [[nodiscard]] std::size_t pending_value_bytes() const noexcept { return pending_value_bytes_; }
 
   // The remaining functions are for the tables.

@@ -117,7 +117,9 @@ void value_table::store(std::string_view subject, const value_view& value, insta
   if (!row.waiting.empty()) count_replaced(row.waiting);
   for_each_flushed_since(last_sequence_,
                          [](value_reader& each) { each.client->on_unflushed(each); });
+  waiting_bytes_ -= row.waiting.text_bytes();
   copy_value(row.waiting, value);
+  waiting_bytes_ += row.waiting.text_bytes();
   row.waiting.sequence = row.waiting.join_limit = ++last_sequence_;
   const std::uint64_t previous = std::exchange(row.last_sequence, last_sequence_);
   rows_.splice(rows_.end(), rows_, row.node);
@@ -150,6 +152,7 @@ void value_table::count_replaced(const table_value& value) {
 void value_table::drop(value_row* row, const value_view& value, instant now) {
   if (row != nullptr && !row->waiting.empty()) {
     count_replaced(row->waiting);
+    waiting_bytes_ -= row->waiting.text_bytes();
     clear_value(row->waiting);
     reserve(*row, std::min(row->reserved_bytes, kept_reservation_max));
   }
@@ -166,6 +169,7 @@ std::size_t value_table::on_interval_end(value_row& row, instant now) {
 std::size_t value_table::release(value_row& row, instant now) {
   WIREBIRD_ASSERT(!row.waiting.empty());
   account({.released = row.released.text_bytes()}, {.released = row.waiting.text_bytes()});
+  waiting_bytes_ -= row.waiting.text_bytes();
   std::swap(row.released, row.waiting);
   clear_value(row.waiting);
   reserve(row, std::min(row.reserved_bytes, kept_reservation_max));
@@ -179,7 +183,8 @@ std::size_t value_table::release(value_row& row, instant now) {
     at->client->on_behind(*at);
   row.position = ++last_position_;
   if (log_.size() >= 2 * rows_.size() + 8) compact_log();
-  log_.push_back({row.position, &row});
+  log_.push_back({row.position, &row, logged_bytes_});
+  logged_bytes_ += row_bytes + row.subject.size() + row.released.text_bytes();
   group_.begin_interval(row, now);
   // A large value that leaves at once needs no capacity, but slow readers must not keep many.
   while (limited_bytes().released > group_.released_bytes_max() &&

@@ -44,7 +44,8 @@ class value_writer;
 ///  4. Each row has exactly one current entry, at or behind `first_live_`. Its released value has
 ///     a text exactly if that entry is at or behind `first_unread_`. Otherwise every cursor has
 ///     passed the entry.
-///  5. `bytes_` is the sum over the rows, and each waiting value fits its row's reservation.
+///  5. `bytes_` and `waiting_bytes_` are the sums over the rows. Each waiting value fits its row's
+///     reservation, and its row is in an interval.
 ///
 /// Each value that is offered to a reader is finally delivered, conflated or lost. A value is
 /// conflated if a newer one replaces it while it waits, or if the cursor skips its outdated entry.
@@ -71,7 +72,9 @@ class value_table {
   value_table(const value_table&) = delete;
   value_table& operator=(const value_table&) = delete;
 
-  [[nodiscard]] std::size_t bytes() const noexcept { return bytes_.total(); }
+  /// The memory that waits for this reader. In a shared table, that is the waiting values and the
+  /// releases beyond the reader's cursor, and not what the table keeps for other readers.
+  [[nodiscard]] std::size_t pending_bytes(const value_reader&) const noexcept;
   /// The waiting values that newer ones have replaced. See interval_client::exclude_replaced().
   [[nodiscard]] std::uint64_t replaced_values() const noexcept { return replaced_values_; }
 
@@ -96,6 +99,7 @@ class value_table {
   struct log_entry {
     std::uint64_t position = 0;
     value_row* row = nullptr;
+    std::uint64_t logged_bytes = 0;  ///< the table's `logged_bytes_` before this release
     [[nodiscard]] bool is_current() const noexcept { return row->position == position; }
   };
   /// What happens to a reader that still needs a release that is about to be freed.
@@ -172,6 +176,8 @@ class value_table {
   std::uint64_t last_sequence_ = 0;
   std::uint64_t last_position_ = 0;
   std::uint64_t replaced_values_ = 0;
+  std::uint64_t logged_bytes_ = 0;  ///< the rows and texts of all releases so far
+  std::size_t waiting_bytes_ = 0;   ///< the texts of the waiting values
   /// The positions of the releases that flush_subject() has written ahead of a reader's cursor.
   std::map<std::pair<const value_reader*, const value_row*>, std::uint64_t> early_deliveries_;
   table_bytes bytes_;

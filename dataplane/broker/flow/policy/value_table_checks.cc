@@ -67,6 +67,7 @@ void value_table::verify_rows() const noexcept {
   WIREBIRD_ASSERT(current_entries == rows_.size());
   // 3 and 5
   table_bytes sum;
+  std::size_t waiting = 0;
   std::uint64_t previous = 0;
   for (const value_row& row : rows_) {
     WIREBIRD_ASSERT(previous < row.last_sequence && row.last_sequence <= last_sequence_);
@@ -75,8 +76,9 @@ void value_table::verify_rows() const noexcept {
     WIREBIRD_ASSERT(row.waiting.empty() ||
                     (row.waiting.sequence == row.last_sequence && row.is_linked()));
     sum.replace({}, {.rows = bytes_of(row), .released = row.released.text_bytes()});
+    waiting += row.waiting.text_bytes();
   }
-  WIREBIRD_ASSERT(sum == bytes_);
+  WIREBIRD_ASSERT(sum == bytes_ && waiting == waiting_bytes_);
 }
 
 }  // namespace wirebird::broker

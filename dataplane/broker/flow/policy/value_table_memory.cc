@@ -4,9 +4,19 @@
 #include "dataplane/broker/flow/policy/value_table.hh"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
 namespace wirebird::broker {
+
+std::size_t value_table::pending_bytes(const value_reader& reader) const noexcept {
+  if (sole_client_ != nullptr) return bytes_.total();
+  const auto log = std::span(log_).subspan(first_unread_);
+  const auto next = std::ranges::upper_bound(log, reader.progress.cursor, {}, &log_entry::position);
+  // Outdated releases are in this difference too, so the table's size has to bound it.
+  const std::uint64_t unread = next == log.end() ? 0 : logged_bytes_ - next->logged_bytes;
+  return std::min<std::size_t>(waiting_bytes_ + unread, bytes_.total());
+}
 
 const table_bytes& value_table::limited_bytes() const noexcept {
   return sole_client_ != nullptr ? sole_client_->unshared_bytes() : bytes_;
@@ -133,7 +143,7 @@ void value_table::finish_call() noexcept {
   constexpr std::size_t early_delivery_bytes = 64;
   constexpr std::size_t empty_table_bytes = 368;
   constexpr std::size_t reader_bytes = 320;
-  const std::size_t all = empty_table_bytes + reader_count_ * reader_bytes + bytes() +
+  const std::size_t all = empty_table_bytes + reader_count_ * reader_bytes + bytes_.total() +
                           early_deliveries_.size() * early_delivery_bytes;
   if (all != charge_.bytes())
     charge_.set(by_catch_up_.back().client->owner().terms().account->record, all);
