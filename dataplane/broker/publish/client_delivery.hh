@@ -13,6 +13,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <optional>
 #include <span>
 #include <string_view>
 
@@ -37,8 +38,9 @@ class client_delivery {
   bool to_each(std::span<subscription* const>, publication&);
   /// Whether the message is a value for the table of these readers. requires: a member.
   [[nodiscard]] bool is_value_for(const reader_set&, const publication&) const;
-  /// Stores such a value in that table, once for all readers. returns: as to().
-  [[nodiscard]] bool to_table(const reader_set&, const publication&);
+  /// Stores such a value in that table, once for all readers. returns: as to(), or nothing if the
+  /// heap is too full to create the table. The caller then has to deliver to each reader.
+  [[nodiscard]] std::optional<bool> to_table(const reader_set&, const publication&);
   /// Lets a subscriber with `allow_responses` publish to the reply subject of its message.
   void permit_reply(const subscriber&, std::string_view reply, std::string_view headers,
                     instant now) const;

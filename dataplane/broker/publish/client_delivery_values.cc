@@ -62,12 +62,15 @@ bool client_delivery::is_value_for(const reader_set& readers, const publication&
   return is_value_subject(by.owner->dropping().held().rule(), subject);
 }
 
-bool client_delivery::to_table(const reader_set& readers, const publication& message) {
+std::optional<bool> client_delivery::to_table(const reader_set& readers,
+                                              const publication& message) {
   subscription& first = *readers.members().front();
   publication value = message.view();
   if (first.is_shadow) value.item.subject = imported_subject(first, message);
   if (value.item.subject.empty()) return false;
   const value_reader& reader = *interval_of(*first.owner)->find(original_of(first));
+  if (!reader.readers->has_memory_for(value.item.subject.size() + value.item.total_size))
+    return std::nullopt;
   const message_trace* const trace = message.from.trace;
   const bool is_trace_only = trace != nullptr && trace->is_trace_only();
   bool is_taken = is_trace_only;

@@ -142,13 +142,16 @@ fanout::~fanout() {
   enter(at, message, now);
   client_delivery& clients = with_.output.clients;
   const bool is_held_up = !may_append() && confirmed_.holds_up_values(message);
+  bool has_direct_value = is_held_up;
   match_ref listed;
   for (const auto& set : at.plan->sets()) {
     if (set->members().empty()) continue;
     if (!is_held_up && clients.is_value_for(*set, message)) {
-      if (clients.to_table(*set, message)) at.is_taken = true;
+      const std::optional<bool> is_taken = clients.to_table(*set, message);
+      if (is_taken.value_or(false)) at.is_taken = true;
       untimed_ -= deliveries_per_tick * message.item.count;
-      continue;
+      if (is_taken.has_value()) continue;
+      has_direct_value = true;
     }
     if (!listed) listed = at.plan->without_sets();
     listed->list(*set);
@@ -156,7 +159,7 @@ fanout::~fanout() {
   }
   if (!listed) return listed;
   at.plan = &*listed;
-  at.precedes_values = is_held_up || !message.item.reply.empty();
+  at.precedes_values = has_direct_value || !message.item.reply.empty();
   return listed;
 }
 

@@ -356,6 +356,57 @@ TEST_F(reader_policy, a_hundred_stalled_readers_stay_within_the_heap) {
   EXPECT_EQ(received, 100 * symbols);
 }
 
+TEST_F(reader_policy, an_interval_at_most_doubles_the_memory_of_a_quiet_subscription) {
+  constexpr std::size_t symbols = 10'000;
+  use({});
+  auto writer = cluster.connect("A");
+  auto reader = subscribed("");
+  const std::size_t before = heap_bytes();
+  reader.send(watchlist(0, symbols));
+  const std::size_t plain = heap_bytes() - before;
+  use(prices());
+  const std::size_t with_interval = heap_bytes() - before;
+  EXPECT_GT(with_interval, plain + symbols * 128) << "the subscriptions have readers";
+  EXPECT_LT(with_interval, plain + symbols * 260);
+  const auto& charged = cluster.table().record(*cluster.table().id_of("A")).heap_bytes;
+  const std::size_t quiet = charged;
+  burst(writer, 1000, 1000);
+  EXPECT_GT(charged, quiet);
+  for (int i = 0; i < 2; ++i) cluster.advance(101ms);
+  EXPECT_EQ(charged, quiet) << "the tables have ended";
+}
+
+TEST_F(reader_policy, every_subscription_that_a_full_heap_has_admitted_gets_its_last_value) {
+  constexpr std::size_t each_reader = 500;
+  for (const char* const options : {"{}", R"({"echo":false})"}) {  // shared tables, and own ones
+    cluster.rules.heap_bytes_max = heap_bytes() + 6'000'000;
+    use(prices());
+    auto writer = cluster.connect("A");
+    std::vector<tenancy::member> readers;
+    do {
+      readers.push_back(subscribed("CONNECT " + std::string(options) + "\r\n"));
+      readers.back().send(watchlist((readers.size() - 1) * each_reader, each_reader));
+    } while (readers.back().take().find("-ERR") == std::string::npos);
+    const std::size_t admitted = cluster.statistics("A").subscriptions;
+    ASSERT_GT(admitted, 4 * each_reader);
+    std::size_t last_values = 0;
+    for (std::size_t i = 0; i < readers.size() * each_reader; ++i) {
+      for (const char digit : {'1', '2'})
+        writer.publish("px." + std::to_string(i), std::string(200, digit));
+      for (const received& one : readers[i / each_reader].messages())
+        last_values += one.payload.front() == '2' ? 1U : 0U;
+    }
+    EXPECT_LT(heap_bytes(), cluster.rules.heap_bytes_max);
+    cluster.advance(101ms);
+    for (tenancy::member& each : readers) {
+      last_values += each.messages().size();
+      each.on_wire().reset();
+    }
+    EXPECT_EQ(last_values, admitted) << options;
+    cluster.settle();
+  }
+}
+
 TEST_F(reader_policy, first_values_precede_a_later_message_of_the_same_read) {
   use(prices());
   auto reader = subscribed();

@@ -118,7 +118,8 @@ held_limits drop_policy::backlog_limits() const noexcept {
   if (values_ != nullptr) {
     const value_reader* const reader =
         is_value_subject(held_.rule(), shown.subject) ? values_->find(by) : nullptr;
-    if (reader != nullptr && shown.reply.empty() && !reader->readers->is_shared())
+    if (reader != nullptr && shown.reply.empty() && !reader->readers->is_shared() &&
+        reader->readers->has_memory_for(shown.subject.size() + shown.total_size))
       return policy_path::interval;
     values_->serve(now, flow_.batch.is_bulk);  // values that have been released come first
     if (by.retired) return policy_path::none;  // its last message was one of those values

@@ -178,6 +178,7 @@ void interval_client::update_statistics() noexcept {
   pending_value_bytes_ = 0;
   readers_.for_each([&](const value_reader& each) {
     const value_table* const table = each.readers->table();
+    if (table == nullptr) return;
     replaced += table->replaced_values();
     pending_value_bytes_ += table->pending_bytes(each);
   });

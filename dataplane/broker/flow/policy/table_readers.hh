@@ -28,6 +28,8 @@ struct table_format {
 ///
 /// Invariants:
 ///  - There is at least one reader. A table that cannot be shared has exactly one, and no sets.
+///  - The table exists only while it has a row, so that a quiet subject takes little memory.
+///    Without a table, the progress of each reader is zero, and no reader is unflushed.
 ///  - The subscriptions of a shared table form a reader_set, and so do their shadows for each
 ///    import. All these sets have the same order, so a shadow is found by its original's position.
 class table_readers {
@@ -41,9 +43,13 @@ class table_readers {
   /// returns: nothing if the table cannot be shared.
   [[nodiscard]] std::optional<table_format> format() const noexcept;
   [[nodiscard]] bool is_shared() const noexcept { return set_ != nullptr; }
+  /// returns: null while all subjects are quiet.
   [[nodiscard]] const value_table* table() const noexcept { return table_.get(); }
   /// returns: the reader that has most recently got all releases.
   [[nodiscard]] const value_reader& most_current() const noexcept { return by_catch_up_.back(); }
+  /// Whether the table exists, or the heap allows it to begin with a message of so many bytes. If
+  /// not, no value waits, and the message has to be delivered as if there were no interval.
+  [[nodiscard]] bool has_memory_for(std::size_t message_bytes) const noexcept;
 
   // See the functions of value_table with these names.
   void store(std::string_view subject, const value_view&, instant now);
@@ -65,6 +71,9 @@ class table_readers {
                                            const table_format&,
                                            std::span<subscription* const> shadows) noexcept;
   [[nodiscard]] std::span<const reader_set_handle> shadow_sets() const noexcept;
+  /// returns: the heap memory of this object and its sets.
+  [[nodiscard]] std::size_t own_bytes() const noexcept;
+  void end_table_if_empty();
 
   interval_group& group_;
   reader_list<catch_up_order_tag> by_catch_up_;

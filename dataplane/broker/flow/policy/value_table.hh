@@ -72,6 +72,12 @@ class value_table {
   value_table(const value_table&) = delete;
   value_table& operator=(const value_table&) = delete;
 
+  /// returns: about the memory of a table with a single message, including its subject.
+  [[nodiscard]] static constexpr std::size_t bytes_with_one_row(std::size_t bytes) noexcept {
+    return sizeof(value_table) + row_bytes + bytes;
+  }
+
+  [[nodiscard]] bool empty() const noexcept { return rows_.empty(); }
   /// The memory that waits for this reader. In a shared table, that is the waiting values and the
   /// releases beyond the reader's cursor, and not what the table keeps for other readers.
   [[nodiscard]] std::size_t pending_bytes(const value_reader&) const noexcept;

@@ -100,7 +100,6 @@ void value_table::expire(instant now, const interval_client* leaving) {
       break;
     skip(*slowest, *oldest, now);
   }
-  if (rows_.empty()) compact_log();
 }
 
 void value_table::set_retainer(interval_client* client) noexcept {
@@ -141,10 +140,8 @@ void value_table::update_sole_client() noexcept {
 
 void value_table::finish_call() noexcept {
   constexpr std::size_t early_delivery_bytes = 64;
-  constexpr std::size_t empty_table_bytes = 368;
-  constexpr std::size_t reader_bytes = 320;
-  const std::size_t all = empty_table_bytes + reader_count_ * reader_bytes + bytes_.total() +
-                          early_deliveries_.size() * early_delivery_bytes;
+  const std::size_t all =
+      sizeof *this + bytes_.total() + early_deliveries_.size() * early_delivery_bytes;
   if (all != charge_.bytes())
     charge_.set(by_catch_up_.back().client->owner().terms().account->record, all);
   if constexpr (is_checking_build) verify();
