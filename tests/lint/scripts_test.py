@@ -25,16 +25,25 @@ everywhere test sanitised release
 only_good_in_release sanitised release
 * test release
 '''
+# As on a busy machine, the build of `late` stalls at a lowered priority, and its test fails if such
+# a build has reached its end. The script runs until the first build has begun.
+STARVED = f'''
+late = custom_target('late', output: 'late', command: ['sh', '-c',
+  'touch begun; [ $(nice) = {os.nice(0)} ] || {{ sleep 100; touch starved; }}; touch late'])
+test('late', find_program('sh'), args: ['-c', '[ -e late ] && [ ! -e starved ]'], depends: late,
+  is_parallel: false)
+test('script', find_program('sh'), args: ['-c', 'until [ -e begun ]; do sleep 0.1; done'])
+'''
 
 
-def run_script(script, schedule, failing=(), arguments=()):
+def run_script(script, schedule, failing=(), arguments=(), project=PROJECT):
     """Returns the exit code and the lines of output; the tools named in `failing` fail."""
     with tempfile.TemporaryDirectory() as folder:
         root = pathlib.Path(folder)
         for path in COPIED:
             (root / path).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(ROOT / path, root / path)
-        (root / 'meson.build').write_text(PROJECT)
+        (root / 'meson.build').write_text(project)
         (root / 'tools/lib/schedule.txt').write_text(schedule)
         (root / 'bin').mkdir()
         # chrt fails so that nothing is built at idle priority, which a busy machine would starve.
@@ -63,6 +72,10 @@ class ScriptsTest(unittest.TestCase):
         self.assertEqual(run_script('tools/test', schedule)[1][-1], '4 passed, 0 failed')
         code, lines = run_script('tools/test', schedule, arguments=['--all'])
         self.assertEqual((code, lines[-1]), (1, '4 passed, 1 failed'), lines)
+
+    def test_a_test_build_that_starves_beside_the_scripts_goes_on_after_them(self):
+        code, lines = run_script('tools/test', SCHEDULE, project=PROJECT + STARVED)
+        self.assertEqual((code, lines[-1]), (0, '5 passed, 0 failed'), lines)
 
     def test_failed_download_is_named_but_fails_only_in_ci(self):
         code, lines = run_script('tools/test', SCHEDULE, failing=('peers',))

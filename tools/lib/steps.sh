@@ -195,7 +195,7 @@ run_stage() {
 }
 
 run_configured_stage() {
-  local stage=$1 dir=$2 scripts is_built=
+  local stage=$1 dir=$2 scripts ahead
   if ! step "$stage server build" build_stage "$dir" "$stage" scripts; then
     run_tests lint "$dir" --suite lint
     return 1
@@ -205,10 +205,14 @@ run_configured_stage() {
   set -m
   run_part "$dir" "$stage" scripts $((2 * jobs)) </dev/null &
   scripts=$!
+  # This build takes only the CPU time that the scripts leave, which is none on a busy machine.
+  # Only root can raise a priority again, so a second build at normal priority does the rest.
+  niceness=19 timed "$stage test build ahead" build_stage "$dir" "$stage" </dev/null &>/dev/null &
+  ahead=$!
   set +m
-  niceness=19 step "$stage test build" build_stage "$dir" "$stage" && is_built=yes
   wait "$scripts"
-  [[ -n $is_built ]] || return
+  if jobs -pr | grep -qx "$ahead"; then kill -- "-$ahead" 2>/dev/null; fi
+  step "$stage test build" build_stage "$dir" "$stage" || return
   run_part "$dir" "$stage" programs $((jobs + 1))
   run_part "$dir" "$stage" alone 1
 }
