@@ -123,9 +123,11 @@ def test_relative_paths_belong_to_the_callers_directory():
     (project / 'nats.conf').write_text('include "part.conf"\njetstream { store_dir: data }')
     (project / 'part.conf').write_text('server_name: of_project, log_file: log')
     with launch(root, project, '-c', 'nats.conf', '-p', str(free_port())) as run:
+        # With a log file, tools/run announces the port before the storage engine is ready.
+        wait_for('the log line', lambda: (
+            (log := project / 'log').exists() and 'Server is ready' in log.read_text()))
         expect(connect(run).info['server_name'], 'of_project')
     assert (project / 'data/jetstream').exists() and not (root / 'data').exists()
-    assert 'Server is ready' in (project / 'log').read_text()
     with launch(root, folder(), '-c', 'nats.conf', '-p', '-1') as run:
         expect(connect(run).info['server_name'], 'of_clone')
     assert 'so the broker runs there' in run.log
