@@ -2,6 +2,7 @@
 """The container image under an OCI runtime, and the files that deploy it."""
 
 import contextlib
+import json
 import signal
 import socket
 import sys
@@ -35,7 +36,12 @@ def test_size_and_settings():
     assert set(container.settings()['ExposedPorts']) == {'4222/tcp', '6222/tcp', '8222/tcp'}
     # A new volume takes these permissions, and the server's user must be able to write to it.
     assert (container.unpacked() / 'bundle/rootfs/data').stat().st_mode & 0o777 == 0o777
+
+
+def test_both_indexes_and_the_deployment_files_name_the_image():
     name, = container.manifest()['RepoTags']
+    image, = json.loads((container.unpacked() / 'layout/index.json').read_text())['manifests']
+    assert image['annotations']['io.containerd.image.name'] == f'docker.io/library/{name}'
     assert f':-{name}}}' in (FILES / 'compose.yaml').read_text()
     assert f'tag: {name.partition(":")[2]}\n' in (FILES / 'helm-values.yaml').read_text()
 

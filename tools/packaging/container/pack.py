@@ -4,6 +4,9 @@
 Usage: pack.py ROOT DOCKERFILE NAME:TAG COMMIT ARCHIVE [ARCHITECTURE]
 
 The image has the settings of the Dockerfile's last stage. Files have the time SOURCE_DATE_EPOCH.
+
+index.json describes the image in the OCI format, and manifest.json in Docker's. podman reads the
+health check only through the latter, and umoci refuses Docker's media types in the former.
 """
 
 import gzip
@@ -101,7 +104,10 @@ def main(root: str, dockerfile: str, name: str, commit: str, output: str,
     manifest = add_blob('manifest.v1+json', json.dumps({
         'schemaVersion': 2, 'mediaType': MEDIA_TYPE + 'manifest.v1+json',
         'config': configuration, 'layers': [layer]}).encode())
-    manifest['annotations'] = {'org.opencontainers.image.ref.name': tag}
+    # umoci and skopeo select the image by its tag. podman and containerd need the whole name, in
+    # the form to which Docker and the kubelet expand NAME:TAG.
+    manifest['annotations'] = {'org.opencontainers.image.ref.name': tag,
+                               'io.containerd.image.name': f'docker.io/library/{name}'}
     files['oci-layout'] = json.dumps({'imageLayoutVersion': '1.0.0'}).encode()
     files['index.json'] = json.dumps({'schemaVersion': 2, 'manifests': [manifest]}).encode()
     files['manifest.json'] = json.dumps([{'Config': path_of(configuration), 'RepoTags': [name],
