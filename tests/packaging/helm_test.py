@@ -5,8 +5,11 @@ import contextlib
 import dataclasses
 import json
 import os
+import re
+import subprocess
 import urllib.request
 
+from tests.docs import manual
 from tests.engine import engines
 from tests.harness import PATIENCE, cleanup, connect, expect, main, wait_for
 from tests.packaging import container, shipped
@@ -30,10 +33,10 @@ class Revision:
     container_security: dict
 
 
-def our_values():
+def our_values(name='helm-values.yaml'):
     """Only Debian's own Python is sure to see the package python3-yaml."""
     script = 'import json, sys, yaml; print(json.dumps(yaml.safe_load(open(sys.argv[1]))))'
-    return json.loads(output('/usr/bin/python3', '-c', script, FILES / 'helm-values.yaml'))
+    return json.loads(output('/usr/bin/python3', '-c', script, FILES / name))
 
 
 def member(values, path):
@@ -177,6 +180,38 @@ def test_pods_start_without_a_volume_and_pin_no_thread():
     start_without_volume(revision(True, each, has_volume=False) for each in (
         {'store_dir': '/data', 'max_memory_store': 0},
         {'max_file_store': 0, 'max_memory_store': 1 << 30}))
+
+
+def test_the_further_values_confine_every_container_as_a_restricted_namespace_demands():
+    usual, further = our_values(), our_values('helm-values-restricted.yaml')
+    for name in 'container', 'reloader', 'promExporter':
+        security = {key: value for part in ('podTemplate.merge.spec', f'{name}.merge')
+                    for values in (usual, further)
+                    for key, value in member(values, f'{part}.securityContext').items()}
+        demanded = {'runAsNonRoot': True, 'runAsUser': 10001, 'allowPrivilegeEscalation': False,
+                    'capabilities': {'drop': ['ALL']}, 'seccompProfile': {'type': 'RuntimeDefault'}}
+        expect({key: security.get(key) for key in demanded}, demanded)
+    expect((usual.get('natsBox'), further['natsBox']), (None, {'enabled': False}))
+
+
+def adapted(values):
+    """What the command in the manual makes of the values of an existing release."""
+    shipped.require('jq')
+    page = (manual.ROOT / 'docs/kubernetes.md').read_text()
+    program = re.search(r"helm get values .*\| jq '([^']+)'", page)[1]
+    return json.loads(subprocess.check_output(['jq', program], input=json.dumps(values), text=True))
+
+
+def test_the_manual_adapts_the_values_of_an_existing_release():
+    flags, own = our_values()['container']['patch'], {'op': 'add', 'path': '/args/-', 'value': '-D'}
+    expect(adapted(None), {'config': {'cluster': {'enabled': False}},
+                           'container': {'patch': flags}})
+    cluster = {'cluster': {'enabled': True, 'replicas': 5}}
+    security = {'fsGroup': 1000, 'fsGroupChangePolicy': 'OnRootMismatch'}
+    expect(adapted({'config': cluster, 'container': {'image': {'digest': 'old'}, 'patch': [own]},
+                    'podTemplate': {'merge': {'spec': {'securityContext': security}}}}),
+           {'config': cluster, 'container': {'patch': [own, *flags]},
+            'podTemplate': {'merge': {'spec': {'securityContext': {'fsGroup': 1000}}}}})
 
 
 if __name__ == '__main__':
