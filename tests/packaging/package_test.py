@@ -10,6 +10,7 @@ import subprocess
 import sys
 
 from tests import harness as server
+from tests.docs import links_test, manual
 from tests.packaging import cmake_projects, shipped
 from tests.packaging.shipped import output, require
 
@@ -45,6 +46,33 @@ def test_lintian_finds_no_error_or_warning():
     require('lintian')
     output('lintian', '--allow-root', '--fail-on', 'error,warning',
            *package().parent.glob('*.deb'))
+
+
+def test_the_manual_has_no_dead_link():
+    folder = files() / 'usr/share/doc/wirebird'
+    pages = sorted(folder.rglob('*.md'))
+    server.expect(len(pages), len([manual.README, *(manual.ROOT / 'docs').rglob('*.md')]))
+    for page in pages:
+        server.expect(links_test.broken_links(page), [])
+        for picture in re.findall(r'<img src="([^":]+)"', page.read_text()):
+            assert (page.parent / picture).exists(), (page, picture)
+    server.expect(links_test.reachable_from(folder / 'README.md'), set(pages))
+
+
+def test_a_link_into_the_source_tree_becomes_its_path():
+    folder = server.folder()
+    (folder / 'docs').mkdir()
+    kept = ('[a](a.md#a) [up](../README.md) [here](#a) [web](https://nats.example/) `[x](../y)`\n'
+            '```cpp\nhandlers[0](argument);\n```\n')
+    page = folder / 'docs/a.md'
+    page.write_text(kept + '[two\nlines](../tests/README.md#seeds), [`a[0]`](../a.hh), '
+                    '![a plot](../perf/a.svg), [`tools/setup`](../tools/setup)')
+    (folder / 'README.md').write_text('[manual](docs) [tools](tools/)')
+    output(shipped.ROOT / 'tools/packaging/manual/source_links.py', folder, 'README.md', 'docs')
+    server.expect(page.read_text(), kept + (
+        'two\nlines (source: `tests/README.md`), `a[0]` (source: `a.hh`), '
+        'a plot (source: `perf/a.svg`), `tools/setup`'))
+    server.expect((folder / 'README.md').read_text(), '[manual](docs) tools (source: `tools`)')
 
 
 @functools.cache
