@@ -4,6 +4,7 @@
 import functools
 import os
 import re
+import shlex
 import subprocess
 import sys
 
@@ -97,13 +98,24 @@ def test_server_runs_on_the_oldest_x86_64_v2_cpu():
                                              '-s', f'127.0.0.1:{port}')
 
 
+@functools.cache
 def man_page(name):
     require('man')
     done = subprocess.run(['man', '--warnings', '-M', prefix() / 'share/man', name], check=True,
                           capture_output=True, text=True,
                           env={**os.environ, 'MANWIDTH': '200', 'LC_ALL': 'C.UTF-8'})
     assert not done.stderr, (name, done.stderr)
-    return set(re.findall(r'[\w-]+', done.stdout))
+    return done.stdout
+
+
+def words_of(page):
+    return set(re.findall(r'[\w-]+', man_page(page)))
+
+
+def example_code(page):
+    """The code is what the section indents further than its sentences."""
+    section = man_page(page).partition('\nEXAMPLES\n')[2].partition('\nSEE ALSO\n')[0]
+    return ''.join(re.findall(r'^ {8,}(.*\n)', section, re.MULTILINE))
 
 
 def bash_completion(*words):
@@ -115,9 +127,27 @@ def test_man_pages_and_completion_have_every_flag():
     for command in [], *([name] for name in shipped.commands_of(wirebird())):
         flags = flags_of(*command)
         assert '--help' in flags
-        assert not flags - man_page('-'.join(['wirebird', *command])), command
+        assert not flags - words_of('-'.join(['wirebird', *command])), command
         assert bash_completion(*command, '-') == flags, command
-    assert {'lame_duck_duration', 'cert_file', 'workers'} <= man_page('wirebird.conf')
+    assert {'lame_duck_duration', 'cert_file', 'workers'} <= words_of('wirebird.conf')
+
+
+def test_each_man_page_has_examples_whose_flags_exist():
+    for command in [], *([name] for name in shipped.commands_of(wirebird())):
+        page, flags = '-'.join(['wirebird', *command]), flags_of(*command)
+        lines = example_code(page).replace('\\\n', '').splitlines()
+        assert lines, page
+        for line in lines:
+            assert re.match('(sudo )?' + page.replace('-', '[ -]'), line), line
+            words = shlex.split(line.partition(' -- ')[0])
+            assert {word for word in words if word.startswith('-')} <= flags, line
+
+
+def test_the_configuration_in_the_man_page_is_valid():
+    file = server.folder() / 'example.conf'
+    file.write_text(example_code('wirebird.conf'))
+    assert 'production' in output(wirebird(), '-c', file, '--effective', env=os.environ | {
+        'APP_PASSWORD': 'a', 'ROUTE_PASSWORD': 'b', 'ROUTE_URL': 'nats://route:b@127.0.0.1:6223'})
 
 
 def test_bash_completes_commands_and_their_words():

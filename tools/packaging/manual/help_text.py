@@ -26,6 +26,7 @@ class Command:
     usage: str = ''
     description: list[str] = dataclasses.field(default_factory=list)
     sections: dict[str, list[Entry]] = dataclasses.field(default_factory=dict)
+    examples: list[str] = dataclasses.field(default_factory=list)
 
     def names(self) -> list[str]:
         """The name, and the alias that the summary gives."""
@@ -79,8 +80,10 @@ def read_command(program: list[str], name: str, summary: str) -> Command:
     for line in output_of(*program, '--help'):
         if found := re.fullmatch(rf'usage: wirebird[ -]{name} ?(.*)', line, re.IGNORECASE):
             command.usage = found[1]
-        elif re.fullmatch(r'\w+( \w+){0,2}:|modes', line):
+        elif re.fullmatch(r'\w+( \w+){0,2}:|modes|examples', line):
             title = line.rstrip(':')
+        elif title == 'examples' and line.startswith(' '):
+            command.examples.append(line.strip())
         elif title and (found := COMMAND_FLAG.fullmatch(line)):
             last = Entry([each for each in found.groups()[:3] if each], found[4] or '', found[5])
             command.sections.setdefault(title, []).append(last)

@@ -2,6 +2,7 @@
 
 import re
 
+import examples
 from help_text import Command, Entry
 
 SERVER_DESCRIPTION = [
@@ -69,11 +70,21 @@ def paragraphs(lines: list[str]) -> list[str]:
     return made[1:]
 
 
+def examples_section(shown: list[examples.Example]) -> list[str]:
+    lines = [heading('Examples')]
+    for sentence, *code in shown:
+        lines += ['.PP', escaped(sentence), '.IP', '.EX']
+        lines += [line[:len(line) - len(line.lstrip())] + escaped(line) for line in code] + ['.EE']
+    return lines
+
+
 def command_page(command: Command, release: tuple[str, str]) -> list[str]:
+    further = [('Further examples:', *command.examples)] if command.examples else []
     return [*head(f'wirebird-{command.name}', 1, command.summary, release),
             heading('Synopsis'), f'{bold("wirebird " + command.name)} {escaped(command.usage)}',
             heading('Description'), *paragraphs(command.description),
-            *sections_of(command), *see_also(('wirebird', 1))]
+            *sections_of(command), *examples_section(examples.COMMANDS[command.name] + further),
+            *see_also(('wirebird', 1))]
 
 
 def server_page(server: Command, commands: list[Command], release: tuple[str, str]) -> list[str]:
@@ -85,6 +96,7 @@ def server_page(server: Command, commands: list[Command], release: tuple[str, st
     for title, rows in SERVER_APPENDIX.items():
         lines.append(heading(title))
         lines += [line for name, text in rows for line in item(Entry([name], '', text))]
+    lines += examples_section(examples.SERVER)
     return lines + see_also(('wirebird.conf', 5),
                             *((f'wirebird-{each.name}', 1) for each in commands))
 
@@ -120,4 +132,4 @@ def configuration_page(markdown: str, release: tuple[str, str]) -> list[str]:
             lines += option_item(dict(zip(columns, cells)))
         elif line and not cells:
             lines.append(escaped(line))
-    return lines + see_also(('wirebird', 1))
+    return lines + examples_section(examples.CONFIGURATION) + see_also(('wirebird', 1))
