@@ -47,7 +47,7 @@ COMMANDS: dict[str, list[Example]] = {
          'NATS_PASSWORD:', 'wirebird reload -s nats.example --user admin')],
     'status': [
         ('Check the only server on this machine:', 'sudo wirebird status'),
-        ('Wait up to a minute until a server is ready, by asking its monitoring port:',
+        ('Ask the monitoring port of a running server, and allow a minute until it is ready:',
          'wirebird status -s http://nats.example:8222 --timeout 1m')],
     'top': [
         ('Watch a cluster through the monitoring port of one server:',
