@@ -102,6 +102,15 @@ struct client_options {
   std::size_t machine = 0;           ///< from simulation::add_machine()
   bool has_echo = true;
   bool sends_connect = true;
+  bool has_headers = true;  ///< and gets a 503 for a request without a responder
+  bool is_verbose = false;
+  std::string connect_fields{};  ///< further members of CONNECT, each behind a comma
+};
+
+/// A computer of clients.
+struct machine_options {
+  std::uint32_t connections_max = 1024;
+  std::uint32_t receive_buffer_bytes = 256 * 1024;  ///< of each connection
 };
 
 inline constexpr std::uint16_t client_port = 4222;

@@ -27,10 +27,10 @@ void add_leaf_peers(std::vector<endpoint>& peers, const broker::broker& of) {
 }  // namespace
 
 simulation::simulation(std::uint64_t seed_value, const std::vector<node_options>& first_nodes,
-                       account_options given)
+                       account_options given, const machine_options& first_machine)
     : seed(seed_value), accounts(std::move(given)), time(seed) {
   for (const node_options& each : first_nodes) add_node(each);
-  add_machine();
+  add_machine({}, first_machine.connections_max, first_machine.receive_buffer_bytes);
   if (nodes.empty()) return;
   run_until([this] { return has_all_data_connections(); });
   settle();

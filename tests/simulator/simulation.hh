@@ -13,7 +13,7 @@ class simulation {
  public:
   /// Starts the nodes and waits for their links.
   explicit simulation(std::uint64_t seed_value, const std::vector<node_options>& = {},
-                      account_options = {});
+                      account_options = {}, const machine_options& first_machine = {});
   /// Drops the scenario's callbacks, settles, stops the nodes and checks for leftovers.
   ~simulation();
   simulation(const simulation&) = delete;

@@ -32,6 +32,11 @@ void checker::add(std::string name, std::unique_ptr<rule> added) {
   rules_.emplace_back(std::move(name), std::move(added));
 }
 
+void checker::waive(const std::string& rule_name) {
+  std::erase_if(rules_, [&rule_name](const auto& each) { return each.first == rule_name; });
+  violated_.push_back(rule_name);
+}
+
 bool checker::is_violated(std::string_view rule_name) const {
   return std::ranges::find(violated_, rule_name) != violated_.end();
 }

@@ -28,6 +28,8 @@ class checker {
   explicit checker(simulation&);
 
   void add(std::string name, std::unique_ptr<rule>);
+  /// The scenario does something that this rule does not model, so the rule is not applied.
+  void waive(const std::string& rule_name);
   /// Fails the test, unless expected_failures.cc lists this rule for it.
   void fail(const std::string& rule_name, const std::string& description);
   [[nodiscard]] bool has_failed() const { return has_failed_; }

@@ -44,7 +44,8 @@ class intact_rule final : public rule {
     if (sent.inbox != nullptr && sent.publisher->account != got.to.owner->account) return "";
     if (sent.inbox != nullptr && got.reply != sent.inbox->subject)
       return "has the reply subject " + std::string(got.reply);
-    return without_loss_notice(got.headers) == (sent.has_headers ? message_headers : "")
+    const bool keeps_headers = sent.has_headers && got.to.owner->options.has_headers;
+    return without_loss_notice(got.headers) == (keeps_headers ? message_headers : "")
                ? ""
                : "has other headers";
   }

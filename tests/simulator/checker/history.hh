@@ -30,6 +30,7 @@ struct message {
   message* response_to = nullptr;
   std::optional<unsigned> qos{};  ///< set if an MQTT client has published it
   bool is_retained = false;
+  std::string alias{};                    ///< if set, it is sent on this subject, which is mapped
   std::size_t number = 0;                 ///< its index in the history
   std::uint64_t stream_end = UINT64_MAX;  ///< the offset of its end in the publisher's output
   moment sent{};
@@ -55,10 +56,13 @@ struct subscription {
   std::optional<duration> response_delay{};
   moment sent{};
   moment confirmed{};  ///< by a PONG
-  moment ended{};      ///< by UNSUB, or with the connection
+  moment ended{};      ///< by UNSUB with or without a maximum, or with the connection
   moment end_confirmed{};
+  std::size_t max = 0;  ///< of its UNSUB; 0: none
+  moment max_confirmed{};
   std::size_t received = 0;
-  std::vector<bool> seen{};  ///< by the number of the message
+  std::size_t received_unrecorded = 0;  ///< messages that the history does not have
+  std::vector<bool> seen{};             ///< by the number of the message
 };
 
 /// One message as a client has read it. The views are valid during the call only.

@@ -63,7 +63,8 @@ class loss_notice_rule final : public rule {
   std::string on_delivery(const simulation& world, const delivery& got) override {
     const auth::slow_consumer_rule& policy = got.to.owner->policy;
     const std::size_t named = reported_loss(got.headers);
-    if (!policy.report_loss) return named == 0 ? "" : "has a notice without report_loss";
+    if (!policy.report_loss || !got.to.owner->options.has_headers)
+      return named == 0 ? "" : "has a notice without report_loss";
     if (policy.policy == protocol::slow_consumer_policy::keep_last || !got.to.queue.empty())
       return "";
     const message* const previous = std::exchange(previous_[got.to.sid], &got.what);

@@ -58,11 +58,13 @@ class client : protected actor, private stream::handler {
   const std::size_t number;
   const std::string user;
   const std::string account;
-  const auth::slow_consumer_rule policy;  ///< of its user, when it connects
-  std::uint64_t bytes_per_second = 0;     ///< at which it reads; 0: unlimited
-  bool blocks_in_writes = false;          ///< it reads nothing while its send buffer is full
-  bool may_be_closed = false;  ///< otherwise an error or a close by the server is a failure
-  std::string input;           ///< read and not parsed yet
+  auth::slow_consumer_rule policy;     ///< of its user, when it connects
+  std::uint64_t bytes_per_second = 0;  ///< at which it reads; 0: unlimited
+  bool blocks_in_writes = false;       ///< it reads nothing while its send buffer is full
+  bool may_be_closed = false;          ///< otherwise an error or a close by the server is a failure
+  /// Otherwise each message that it gets must be in the history.
+  bool accepts_unrecorded = false;
+  std::string input;  ///< read and not parsed yet
 
  protected:
   static constexpr std::size_t send_buffer_bytes = std::size_t{128} * 1024;

@@ -24,6 +24,22 @@ std::string with_length(const std::string& text) {
   return two_bytes(text.size()) + text;
 }
 
+std::string with_variable_length(const std::string& text) {
+  std::string length;
+  std::size_t left = text.size();
+  for (; left >= 128; left /= 128) length += static_cast<char>(left % 128 + 128);
+  return length + static_cast<char>(left) + text;
+}
+
+void skip_properties(std::string_view& body) {
+  std::size_t size = 0;
+  for (unsigned shift = 0, next = 128; next >= 128; shift += 7, body.remove_prefix(1)) {
+    next = static_cast<std::uint8_t>(body.at(0));
+    size |= std::size_t{next % 128} << shift;
+  }
+  body = body.substr(size);
+}
+
 std::uint16_t take_two_bytes(std::string_view& body) {
   check(body.size() >= 2, "an MQTT packet is complete");
   return load_be16(as_bytes(std::exchange(body, body.substr(2))).data());
@@ -41,21 +57,25 @@ std::string subject_of(std::string topic) {
 mqtt_client::mqtt_client(simulation& world, node& server, const client_options& given,
                          const mqtt_options& session)
     : client(world, server, given, mqtt_port), login(session) {
-  const auto flags = static_cast<char>((session.is_clean ? 0x02 : 0) | (user.empty() ? 0 : 0xc0));
+  const bool has_will = !session.will_topic.empty();
+  const auto flags = static_cast<char>((session.is_clean ? 0x02U : 0) | (user.empty() ? 0 : 0xc0U) |
+                                       (has_will ? 0x04U | session.will_qos << 3U : 0));
   const bool is_version_5 = session.receive_maximum != 0;
   std::string body = with_length("MQTT") + (is_version_5 ? '\5' : '\4') + flags + two_bytes(0);
-  if (is_version_5) body += "\3\x21" + two_bytes(session.receive_maximum);
+  body += property_block('\x21' + two_bytes(session.receive_maximum) + session.connect_properties);
   body += with_length(session.client_id.empty() ? "device" + std::to_string(number)
                                                 : session.client_id);
+  if (has_will) body += property_block() + with_length(session.will_topic) + with_length("will");
   if (!user.empty()) body += with_length(user) + with_length("secret");
   send_packet(first_byte_of(packet_type::connect), body);
 }
 
 void mqtt_client::send_packet(unsigned first_byte, const std::string& body) {
-  std::string header(1, static_cast<char>(first_byte));
-  std::size_t left = body.size();
-  for (; left >= 128; left /= 128) header += static_cast<char>(left % 128 + 128);
-  send(header + static_cast<char>(left) + body);
+  send(static_cast<char>(first_byte) + with_variable_length(body));
+}
+
+std::string mqtt_client::property_block(const std::string& properties) const {
+  return login.receive_maximum != 0 ? with_variable_length(properties) : "";
 }
 
 std::string mqtt_client::expect(moment& confirmed) {
@@ -69,10 +89,10 @@ subscription& mqtt_client::subscribe(const std::string& filter, unsigned qos) {
       world_.record.add(subscription{.owner = this, .subject = subject_of(filter), .qos = qos});
   if (subscription* const replaced = std::exchange(filters_[filter], &made))
     replaced->ended = made.sent;
-  const std::string no_properties(login.receive_maximum != 0 ? 1 : 0, '\0');
+  if (!login.is_checked) made.ended = made.sent;
   send_packet(
       first_byte_of(packet_type::subscribe, 2),
-      expect(made.confirmed) + no_properties + with_length(filter) + static_cast<char>(qos));
+      expect(made.confirmed) + property_block() + with_length(filter) + static_cast<char>(qos));
   return made;
 }
 
@@ -80,7 +100,7 @@ void mqtt_client::unsubscribe(const std::string& filter) {
   subscription& gone = *filters_.at(filter);
   gone.ended = world_.record.stamp();
   send_packet(first_byte_of(packet_type::unsubscribe, 2),
-              expect(gone.end_confirmed) + with_length(filter));
+              expect(gone.end_confirmed) + property_block() + with_length(filter));
 }
 
 message& mqtt_client::publish(const std::string& topic, unsigned qos, bool retains,
@@ -91,9 +111,17 @@ message& mqtt_client::publish(const std::string& topic, unsigned qos, bool retai
                                             .qos = qos,
                                             .is_retained = retains});
   send_packet(first_byte_of(packet_type::publish, qos << 1U | (retains ? 1U : 0U)),
-              with_length(topic) + (qos > 0 ? expect(made.confirmed) : "") + payload_of(made));
+              with_length(topic) + (qos > 0 ? expect(made.confirmed) : "") + property_block() +
+                  payload_of(made));
   if (is_open() && qos < 2) made.stream_end = sent_bytes();
   return made;
+}
+
+void mqtt_client::publish_unrecorded(const std::string& topic, unsigned qos, bool retains,
+                                     const std::string& payload, const std::string& properties) {
+  send_packet(first_byte_of(packet_type::publish, qos << 1U | (retains ? 1U : 0U)),
+              with_length(topic) + (qos > 0 ? expect(unrecorded_confirmed_) : "") +
+                  property_block(properties) + payload);
 }
 
 void mqtt_client::acknowledge(const mqtt_delivery& got) {
@@ -140,16 +168,19 @@ void mqtt_client::on_packet(unsigned first_byte, std::string_view body) {
   if (type == packet_type::pingresp)
     return world_.expect(pings_-- > 0, "protocol", "a PINGRESP without a PINGREQ");
   const std::uint16_t id = take_two_bytes(body);
+  // The reason code follows the properties in a SUBACK, and precedes them elsewhere.
+  const bool is_refusal =
+      !body.empty() && (type == packet_type::suback ? body.back() : body.front()) < 0;
   if (type == packet_type::connack) {
     connack = id % 256U;
     has_session = id >= 256;
-  } else if (type == packet_type::pubrec) {
+  } else if (type == packet_type::pubrec && !is_refusal) {
     send_packet(first_byte_of(packet_type::pubrel, 2), two_bytes(id));
   } else if (type == packet_type::pubrel) {
     send_packet(first_byte_of(packet_type::pubcomp), two_bytes(id));
   } else if (const auto answered = unconfirmed_.extract(id)) {
     *answered.mapped() = world_.record.stamp();
-    if (body != "\x80") return;
+    if (!is_refusal) return;
     world_.expect(may_be_closed, "isolation", "a filter of " + describe(*this) + " was refused");
     for (const auto& [filter, each] : filters_)
       if (&each->confirmed == answered.mapped()) each->ended = each->confirmed;
@@ -167,12 +198,12 @@ void mqtt_client::on_publish(unsigned flags, std::string_view body) {
   const std::size_t topic_bytes = take_two_bytes(body);
   got.topic = std::exchange(body, body.substr(topic_bytes)).substr(0, topic_bytes);
   if (got.qos > 0) got.id = take_two_bytes(body);
-  if (login.receive_maximum != 0) body.remove_prefix(1U + as_bytes(body)[0]);  // the properties
+  if (login.receive_maximum != 0) skip_properties(body);
   message* const what = world_.record.find_message(body);
   got.what = what;
-  if (body != (what != nullptr ? payload_of(*what) : ""))
+  if (what != nullptr ? body != payload_of(*what) : !body.empty() && !accepts_unrecorded)
     return world_.checks.fail("intact", describe(*this) + " got a changed payload on " + got.topic);
-  if (what != nullptr && !got.is_retained) report(got, *what, body);
+  if (what != nullptr && !got.is_retained && login.is_checked) report(got, *what, body);
   received.push_back(got);
   if (acknowledges) acknowledge(got);
   if (on_message) on_message(got);

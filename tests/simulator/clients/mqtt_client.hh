@@ -8,7 +8,11 @@ namespace wirebird::simulator {
 struct mqtt_options {
   std::string client_id{};  ///< empty: one of its own
   bool is_clean = true;
-  std::uint16_t receive_maximum = 0;  ///< unless 0, it uses MQTT 5, and can only subscribe
+  std::uint16_t receive_maximum = 0;  ///< unless 0, it uses MQTT 5
+  std::string connect_properties{};   ///< further ones, encoded; only with MQTT 5
+  std::string will_topic{};           ///< empty: it has no will
+  unsigned will_qos = 0;
+  bool is_checked = true;  ///< false: the checker does not see what it receives
 };
 
 struct mqtt_delivery {
@@ -22,7 +26,7 @@ struct mqtt_delivery {
   bool is_acknowledged = false;
 };
 
-/// An MQTT 3.1.1 client, made by simulation::connect_as(). The checker sees its messages, and what
+/// An MQTT client, made by simulation::connect_as(). The checker sees its messages, and what
 /// arrives for the filters of this connection without the retain flag. Topics need no escaping.
 class mqtt_client final : public client {
  public:
@@ -31,9 +35,15 @@ class mqtt_client final : public client {
   /// SUBACK confirms the subscription.
   subscription& subscribe(const std::string& filter, unsigned qos = 0);
   void unsubscribe(const std::string& filter);
+  [[nodiscard]] bool has_filter(const std::string& filter) const {
+    return filters_.contains(filter);
+  }
   /// PUBACK or PUBCOMP confirms the message.
   message& publish(const std::string& topic, unsigned qos = 0, bool retains = false,
                    std::size_t bytes = 0);
+  /// The history does not get this message. `properties` are encoded, and only MQTT 5 sends them.
+  void publish_unrecorded(const std::string& topic, unsigned qos, bool retains,
+                          const std::string& payload, const std::string& properties);
   void acknowledge(const mqtt_delivery&);
   /// Sends DISCONNECT and closes.
   void disconnect();
@@ -56,11 +66,14 @@ class mqtt_client final : public client {
   void on_publish(unsigned flags, std::string_view body);
   void report(const mqtt_delivery&, message&, std::string_view payload);
   void send_packet(unsigned first_byte, const std::string& body);
+  /// returns: the properties with their length; nothing for MQTT 3.1.1.
+  [[nodiscard]] std::string property_block(const std::string& properties = "") const;
   /// returns: a new packet identifier, whose acknowledgement sets the moment.
   std::string expect(moment& confirmed);
 
   std::map<std::string, subscription*> filters_;
   std::map<std::uint16_t, moment*> unconfirmed_;
+  moment unrecorded_confirmed_;
   std::uint16_t last_id_ = 0;
   std::size_t pings_ = 0;
 };

@@ -8,6 +8,8 @@ namespace wirebird::simulator {
 
 namespace {
 
+constexpr std::string_view inbox_prefix = "inbox.";
+
 /// returns: the number at the front of the text, or SIZE_MAX.
 std::size_t leading_number(std::string_view text) {
   std::size_t value = SIZE_MAX;
@@ -20,10 +22,12 @@ std::size_t leading_number(std::string_view text) {
 nats_client::nats_client(simulation& world, node& server, const client_options& given)
     : client(world, server, given, client_port) {
   if (!options.sends_connect) return;
-  send(R"(CONNECT {"verbose":false,"protocol":1,"headers":true,"no_responders":true)");
+  send(options.is_verbose ? R"(CONNECT {"verbose":true)" : R"(CONNECT {"verbose":false)");
+  send(R"(,"protocol":1)");
+  if (options.has_headers) send(R"(,"headers":true,"no_responders":true)");
   if (!options.has_echo) send(R"(,"echo":false)");
   if (!user.empty()) send(R"(,"pass":"secret","user":")" + user + "\"");
-  send("}\r\n");
+  send(options.connect_fields + "}\r\n");
 }
 
 subscription& nats_client::subscribe(const std::string& subject, const std::string& queue) {
@@ -43,10 +47,18 @@ subscription& nats_client::serve(const std::string& subject, const std::string& 
 }
 
 void nats_client::unsubscribe(subscription& gone) {
-  if (gone.ended) return;
-  gone.ended = world_.record.stamp();
+  if (gone.ended && (gone.max == 0 || gone.end_confirmed)) return;
+  if (!gone.ended) gone.ended = world_.record.stamp();
   send("UNSUB " + std::to_string(gone.sid) + "\r\n");
   unconfirmed_.push_back(&gone.end_confirmed);
+}
+
+void nats_client::unsubscribe_after(subscription& limited, std::size_t max) {
+  if (limited.ended) return;
+  limited.ended = world_.record.stamp();
+  limited.max = max;
+  send("UNSUB " + std::to_string(limited.sid) + " " + std::to_string(max) + "\r\n");
+  unconfirmed_.push_back(&limited.max_confirmed);
 }
 
 message& nats_client::send_message(message content) {
@@ -54,7 +66,8 @@ message& nats_client::send_message(message content) {
   message& made = world_.record.add(std::move(content));
   const std::string payload = payload_of(made);
   const std::string_view headers = made.has_headers ? message_headers : "";
-  std::string line = (made.has_headers ? "HPUB " : "PUB ") + made.subject + " ";
+  std::string line = made.has_headers ? "HPUB " : "PUB ";
+  line += (made.alias.empty() ? made.subject : made.alias) + " ";
   if (made.inbox != nullptr) line += made.inbox->subject + " ";
   if (made.has_headers) line += std::to_string(headers.size()) + " ";
   send(line.append(std::to_string(headers.size() + payload.size()))
@@ -72,7 +85,8 @@ message& nats_client::publish(const std::string& subject, std::size_t bytes, boo
 }
 
 message& nats_client::request(const std::string& subject, std::size_t bytes) {
-  subscription& inbox = subscribe("inbox." + std::to_string(world_.record.subscriptions.size()));
+  subscription& inbox =
+      subscribe(std::string(inbox_prefix) + std::to_string(world_.record.subscriptions.size()));
   inbox.request = &send_message({.subject = subject, .bytes = bytes, .inbox = &inbox});
   return *inbox.request;
 }
@@ -128,6 +142,22 @@ void nats_client::on_pong() {
   if (answered.on_pong) answered.on_pong();
 }
 
+/// Any subscription of this client that matches the inbox may get the 503.
+void nats_client::on_no_responders(std::string_view inbox) {
+  history& record = world_.record;
+  const std::size_t sid = inbox.starts_with(inbox_prefix)
+                              ? leading_number(inbox.substr(inbox_prefix.size()))
+                              : SIZE_MAX;
+  message* const request =
+      sid < record.subscriptions.size() ? record.subscriptions[sid].request : nullptr;
+  if (request != nullptr && request->publisher == this) {
+    ++request->no_responders;
+    request->refused = record.stamp();
+  } else if (!accepts_unrecorded) {
+    world_.checks.fail("intact", describe(*this) + " got a 503 on " + std::string(inbox));
+  }
+}
+
 std::size_t nats_client::parse(std::string_view unparsed) {
   const std::size_t end = unparsed.find("\r\n");
   if (end == std::string_view::npos) return 0;
@@ -142,7 +172,7 @@ std::size_t nats_client::parse(std::string_view unparsed) {
     has_seen_lame_duck = line.find(R"("ldm":true)") != std::string_view::npos;
   } else if (line.starts_with("-ERR ") && may_be_closed) {
     errors.emplace_back(line);
-  } else {
+  } else if (line != "+OK" || !options.is_verbose) {
     world_.checks.fail("protocol", describe(*this) + " got " + std::string(line.substr(0, 80)));
   }
   return end + 2;
@@ -167,24 +197,32 @@ std::size_t nats_client::parse_message(std::string_view line, std::string_view b
   history& record = world_.record;
   subscription* const to = sid < record.subscriptions.size() ? &record.subscriptions[sid] : nullptr;
   const bool is_valid = to != nullptr && to->owner == this && behind.substr(total, 2) == "\r\n";
-  if (is_valid && to->request != nullptr && headers.starts_with("NATS/1.0 503")) {
-    ++to->request->no_responders;
-    to->request->refused = record.stamp();
+  if (is_valid && headers.starts_with("NATS/1.0 503")) {
+    on_no_responders(words[1]);
     return length;
   }
-  message* const what = record.find_message(payload);
-  if (!is_valid || what == nullptr) {
+  const std::string_view reply = count > 3 ? words[3] : "";
+  // The server's copies of MQTT messages have the payloads of their originals.
+  message* const what =
+      accepts_unrecorded && words[1].starts_with('$') ? nullptr : record.find_message(payload);
+  if (!is_valid || (what == nullptr && !accepts_unrecorded)) {
     world_.checks.fail("intact", describe(*this) + " got an unknown " + std::string(line));
     return length;
   }
-  const delivery arrived{*what,   *to,     words[1],      count > 3 ? words[3] : "",
-                         headers, payload, record.stamp()};
+  // Messages in front of the PONG may have left before the server read the UNSUB.
+  if (to->max_confirmed && to->received + to->received_unrecorded >= to->max)
+    world_.checks.fail("maximum", describe(*this) + " got one more " + std::string(line));
+  if (what == nullptr) {
+    ++to->received_unrecorded;
+    if (on_unrecorded) on_unrecorded(*to, words[1], reply, payload);
+    return length;
+  }
+  const delivery arrived{*what, *to, words[1], reply, headers, payload, record.stamp()};
   world_.checks.on_delivery(arrived);
   ++received;
   if (to->response_delay && !arrived.reply.empty())
-    world_.responses.after(*to->response_delay, [this, what, reply = std::string(arrived.reply)] {
-      respond(*what, reply);
-    });
+    world_.responses.after(*to->response_delay,
+                           [this, what, inbox = std::string(reply)] { respond(*what, inbox); });
   if (on_message) on_message(arrived);
   return length;
 }

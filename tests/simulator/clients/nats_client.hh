@@ -16,6 +16,10 @@ class nats_client final : public client {
   subscription& serve(const std::string& subject, const std::string& queue = "",
                       duration delay = {});
   void unsubscribe(subscription&);
+  /// Ends the subscription with its message number `max`. requires: it has no maximum yet.
+  void unsubscribe_after(subscription&, std::size_t max);
+  /// Publishes a message whose subject, size and other properties are filled in.
+  message& send_message(message);
   /// The payload has `bytes`, or more if the number of the message needs more.
   message& publish(const std::string& subject, std::size_t bytes = 0, bool has_headers = false);
   /// Subscribes to a new inbox, and publishes right behind that.
@@ -33,6 +37,9 @@ class nats_client final : public client {
   void drop_callbacks() override;
 
   std::function<void(const delivery&)> on_message;
+  /// Gets the subject, the reply subject and the payload. It outlasts drop_callbacks().
+  std::function<void(subscription&, std::string_view, std::string_view, std::string_view)>
+      on_unrecorded;
   std::vector<subscription*> subscriptions;
   std::size_t received = 0;
   std::vector<std::string> errors;  ///< its -ERR lines
@@ -51,7 +58,7 @@ class nats_client final : public client {
   void on_pong();
   void on_writable() override;
   void on_end() override;
-  message& send_message(message);
+  void on_no_responders(std::string_view inbox);
 
   std::vector<moment*> unconfirmed_;
   std::deque<open_ping> pings_;
