@@ -14,7 +14,7 @@ mqtt_cold_sources = [
 ]
 mqtt_target = {'include_directories': root_include, 'dependencies': [accounts_dep, login_dep],
   'override_options': as_one_unit}
-mqtt_args = packet_path_args + ['-fno-plt']
+mqtt_args = packet_path_args + ['-fno-plt'] + fuzzer_guide_args
 cold_objects = not is_release ? [] : static_library('mqtt_cold', mqtt_cold_sources,
   cpp_args: mqtt_args + cold_args, kwargs: mqtt_target).extract_all_objects(recursive: false)
 mqtt_lib = static_library('mqtt', mqtt_sources, is_release ? [] : mqtt_cold_sources,

@@ -32,3 +32,6 @@ broker_test = executable('broker_test',
   dependencies: [broker_dep, engine_dep, lame_duck_dep, gtest_dep],
   link_whole: engine_backlog_test, override_options: in_test_groups)
 test('broker', broker_test, suite: 'unit', timeout: 300)
+# For `tools/soak coverage`, which needs none of the other tests.
+executable('random_dialogue_test', 'random_dialogue_test.cc', 'world.cc', cpp_args: test_args,
+  dependencies: [broker_dep, gtest_dep], override_options: in_test_groups, build_by_default: false)

@@ -88,3 +88,8 @@ foreach name, seeds : fuzz_seeds + fuzz_path_seeds
            '-seed_inputs=' + ','.join(paths),
            '-artifact_prefix=' + meson.current_build_dir() + '/'])
 endforeach
+
+# Only `tools/soak fuzz` builds this target, which saves CI another compilation of the broker. The
+# test simulated_fuzzer_corpus replays its corpus in the sanitised build.
+executable('workers_fuzz', 'workers_fuzz.cc', cpp_args: test_args, link_args: '-fsanitize=fuzzer',
+  dependencies: fuzzed_run_dep)

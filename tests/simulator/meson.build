@@ -82,3 +82,5 @@ test('simulated_full_link', executable('link_test', 'scenarios/link_test.cc', cp
   link_with: link_load_lib, dependencies: simulator_dep), suite: simulator_suites, timeout: 300)
 test('simulated_tier', executable('tier_test', 'scenarios/tier_test.cc', cpp_args: test_args,
   link_with: link_load_lib, dependencies: simulator_dep), suite: simulator_suites, timeout: 300)
+
+subdir('fuzzer')

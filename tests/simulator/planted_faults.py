@@ -22,7 +22,8 @@ PRESSURE_TESTS = 'tests/simulator/pressure_test.p/scenarios_pressure_test.cc.o'
 PRESSURE_FAULTS = {'no_light_publishers', 'lost_release'}
 ARRIVALS = 'broker/arrivals/arrived_messages.cc'
 # The file below dataplane/, the function, its new first statement, and the rules that may find it.
-FAULTS = {
+Faults = dict[str, tuple[str, str, str, str]]
+FAULTS: Faults = {
     'discarded_input': ('broker/flow/input_drain.cc', 'publisher::on_peer_gone', 'return false;',
                         'no loss|queue groups'),
     'early_pong': ('broker/flow/barrier.cc', 'barrier::passes',
@@ -50,10 +51,10 @@ FAULTS = {
 }
 
 
-def with_faults(source: pathlib.Path) -> str:
+def with_faults(source: pathlib.Path, faults: Faults) -> str:
     """Returns the text of a source with its faults. A unity source gets those of its members."""
     text = source.read_text()
-    for name, (path, function, statement, _) in FAULTS.items():
+    for name, (path, function, statement, _) in faults.items():
         target = ROOT / 'dataplane' / path
         if source.resolve() == target:
             switch = f'if (static const bool on = std::getenv("{name}"); on) {{ {statement} }}'
@@ -61,26 +62,29 @@ def with_faults(source: pathlib.Path) -> str:
             if count != 1:
                 sys.exit(f'{path} does not define {function} once')
         elif include := re.search(f'#include *<.*dataplane/{path}>', text):
-            text = text.replace(include[0], with_faults(target))
+            text = text.replace(include[0], with_faults(target, faults))
     return text
 
 
-def link_with_faults(build: pathlib.Path, folder: pathlib.Path) -> pathlib.Path:
+def link_with_faults(build: pathlib.Path, program: str, faults: Faults,
+                     *more_objects: str) -> pathlib.Path:
     """The changed objects precede the libraries, so the linker leaves out the originals."""
-    lines = subprocess.check_output(['ninja', '-C', build, '-t', 'commands', PROGRAM], text=True)
+    folder = build / 'planted'
+    folder.mkdir(exist_ok=True)
+    lines = subprocess.check_output(['ninja', '-C', build, '-t', 'commands', program], text=True)
     *steps, link = [shlex.split(line) for line in lines.splitlines()]
     objects: list[str] = []
     for step in steps:
         source = build / step[-1]
-        if step[-2] != '-c' or with_faults(source) == source.read_text():
+        if step[-2] != '-c' or with_faults(source, faults) == source.read_text():
             continue
         copy = folder / f'{len(objects)}.cc'
-        copy.write_text('#include <cstdlib>\n' + with_faults(source))
+        copy.write_text('#include <cstdlib>\n' + with_faults(source, faults))
         objects.append(f'{copy}.o')
         subprocess.run([*step[:step.index('-MD')], '-O0', '-g0', '-w', '-c', str(copy), '-o',
                         objects[-1]], cwd=build, check=True)
     output = link.index('-o') + 1
-    link[output:output + 1] = [str(folder / 'planted'), PRESSURE_TESTS, *objects]
+    link[output:output + 1] = [str(folder / 'planted'), *more_objects, *objects]
     subprocess.run(link, cwd=build, check=True)
     return folder / 'planted'
 
@@ -102,8 +106,7 @@ def main() -> int:
         sys.exit(__doc__)
     missed = 0
     build = pathlib.Path(sys.argv[1]).resolve()
-    (build / 'planted').mkdir(exist_ok=True)
-    program = link_with_faults(build, build / 'planted')
+    program = link_with_faults(build, PROGRAM, FAULTS, PRESSURE_TESTS)
     for name in sys.argv[2:] or FAULTS:
         finding = first_finding(program, name)
         print(f'{name}: {finding or "NOT FOUND"}', flush=True)

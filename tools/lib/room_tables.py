@@ -168,7 +168,8 @@ TEST_ROOMS: dict[str, tuple[Names, Names]] = {
                ROOMS['broker'][1]),
     'proxy': (('base', 'protocol', 'stream', 'proxy', 'broker', 'tests/broker'), ()),
     'sim': (DATAPLANE + ('protocol',), ('posix',)),
-    'fuzz': (DATAPLANE + CONTROL + ('protocol', 'tests/protocol', 'tests/sim', 'tests/tls'),
+    'fuzz': (DATAPLANE + CONTROL + ('protocol', 'tests/protocol', 'tests/sim', 'tests/simulator',
+                                    'tests/tls'),
              ('posix', 'boost.asio')),
 }
 DPDK_ROOM = 'port'

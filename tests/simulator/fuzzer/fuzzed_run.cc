@@ -1,0 +1,177 @@
+#include "tests/simulator/fuzzer/fuzzed_run.hh"
+
+#include "dataplane/broker/options.hh"
+#include "tests/simulator/storage/storage_engine.hh"
+
+#include <algorithm>
+#include <cstdlib>
+#include <cstring>
+#include <iostream>
+
+namespace wirebird::simulator::fuzzer {
+
+namespace {
+
+// These bound the real time of an input.
+constexpr std::size_t sent_bytes_max = std::size_t{3} << 20U;
+constexpr std::size_t sent_messages_max = 1500;
+constexpr std::uint64_t iterations_max = 20'000;
+
+/// The longest time for which a server remembers the way back for a response.
+constexpr duration reply_lifetime = 2min + 10s;
+/// The MQTT module keeps and charges some memory for this long. A stop does not release it.
+constexpr duration mqtt_cache_lifetime = 35s;
+
+}  // namespace
+
+void play(std::span<const std::uint8_t> input) {
+  std::vector<std::uint64_t> records(std::min<std::size_t>(input.size() / 8, records_max));
+  if (!records.empty()) std::memcpy(records.data(), input.data(), records.size() * 8);
+  fuzzed_run run(records);
+  for (std::size_t i = first_operation_record; i < records.size(); ++i) run.perform(records[i]);
+  run.finish();
+}
+
+fuzzed_run::fuzzed_run(std::span<const std::uint64_t> records)
+    : setup_(records), sim_(setup_.seed, setup_.nodes, setup_.accounts, setup_.machine) {
+  for (const auto& each : sim_.nodes) heap_.add(*each->rules().account_table);
+  waive_rules();
+  if (setup_.has_engine()) engine_ = &sim_.keep<storage_engine>(sim_, 0U);
+  gauges_at_start_ = read_gauges(true);
+}
+
+/// The weights add up to at most 256.
+std::span<const fuzzed_run::operation> fuzzed_run::operations() {
+  using run = fuzzed_run;
+  static constexpr std::array all{
+      operation{"publish", 44, feature::always, &run::publish},
+      operation{"subscribe", 36, feature::always, &run::subscribe},
+      operation{"unsubscribe", 8, feature::always, &run::unsubscribe},
+      operation{"ping", 8, feature::always, &run::ping},
+      operation{"pause", 8, feature::always, &run::pause},
+      operation{"settle", 3, feature::always, &run::settle},
+      operation{"set a maximum", 8, feature::maximums, &run::set_maximum},
+      operation{"request", 16, feature::requests, &run::request},
+      operation{"publish a special message", 18, feature::special_messages, &run::publish_special},
+      operation{"publish on many subjects", 3, feature::bursts, &run::publish_many_subjects},
+      operation{"publish in parts", 4, feature::large_payloads, &run::publish_in_parts},
+      operation{"subscribe many times", 4, feature::crowds, &run::subscribe_many},
+      operation{"connect many clients", 1, feature::crowds, &run::connect_many},
+      operation{"connect", 6, feature::connect_options, &run::connect},
+      operation{"send another verb", 4, feature::connect_options, &run::send_other_verb},
+      operation{"send bad input", 3, feature::bad_input, &run::send_bad_input},
+      operation{"change the reading", 10, feature::stalls, &run::change_reading},
+      operation{"leave", 6, feature::departures, &run::leave},
+      operation{"call JetStream", 8, feature::jetstream, &run::call_jetstream},
+      operation{"MQTT: connect", 5, feature::mqtt, &run::mqtt_connect},
+      operation{"MQTT: subscribe", 12, feature::mqtt, &run::mqtt_subscribe},
+      operation{"MQTT: publish", 14, feature::mqtt, &run::mqtt_publish},
+      operation{"MQTT: misbehave", 4, feature::mqtt, &run::mqtt_misbehave},
+      operation{"reload", 6, feature::reloads, &run::reload},
+      operation{"stop a node", 2, feature::stops, &run::stop_node},
+      operation{"inject a fault", 5, feature::faults, &run::inject_fault},
+      operation{"fill the heap", 5, feature::small_memory, &run::fill_heap},
+      operation{"monitor", 5, feature::monitoring, &run::monitor}};
+  return all;
+}
+
+void fuzzed_run::perform(std::uint64_t record) {
+  static const bool prints = std::getenv("WIREBIRD_TRACE") != nullptr;
+  choices draw(record);
+  unsigned kind = draw.byte();
+  const auto pause = draw.among<duration>({0us, 0us, 0us, 0us, 0us, 20us, 200us, 3ms});
+  for (const operation& each : operations()) {
+    if (std::exchange(kind, kind - each.weight) >= each.weight) continue;
+    if (!has(each.needs) || sim_.checks.has_failed()) return;
+    if (prints) std::cout << (sim_.now() - timeline::start) / 1.0s << ' ' << each.name << '\n';
+    (this->*each.perform)(draw);
+    return pass_time(pause);
+  }
+}
+
+/// The rules about single deliveries hold for every input. Those about what must arrive, and when,
+/// apply only if the input has no feature that the rule does not model.
+void fuzzed_run::waive_rules() {
+  using enum feature;
+  const auto waive = [this](const char* rule_name, std::initializer_list<feature> reasons) {
+    if (std::ranges::any_of(reasons, [this](feature each) { return has(each); }))
+      sim_.checks.waive(rule_name);
+  };
+  waive("isolation", {always});
+  waive("planned stop", {always});
+  waive("light publishers", {always});
+  waive("no standstill", {always});
+  waive("no loss", {small_limits, small_memory, reloads, permissions, export_options});
+  for (const char* const each : {"queue groups", "no responders"})
+    waive(each, {small_limits, small_memory, reloads, permissions, export_options, policies});
+  waive("no responders", {mqtt});
+  waive("interval", {requests});
+  for (const char* const each : {"interval", "loss notice"})
+    waive(each, {small_limits, small_memory, reloads, permissions, special_messages, mqtt});
+  for (const char* const each : {"newest value", "redelivery order", "no loss in a session"})
+    waive(each, {always});
+}
+
+void fuzzed_run::pass_time(duration length) {
+  const instant begin = sim_.now();
+  for (duration step = 1ms; sim_.now() - begin < length; step += step / 2) {
+    sim_.run(std::min(step, begin + length - sim_.now()));
+    if (iterations() > iterations_max) return;
+  }
+}
+
+bool fuzzed_run::may_send(std::size_t bytes) {
+  sent_bytes_ += bytes;
+  return ++sent_messages_ <= sent_messages_max && sent_bytes_ <= sent_bytes_max;
+}
+
+std::size_t fuzzed_run::node_for(unsigned slot) const {
+  const std::size_t count = sim_.nodes.size();
+  for (std::size_t i = 0; i < count; ++i)
+    if (!sim_[(slot + i) % count].is_leaving()) return (slot + i) % count;
+  return 0;
+}
+
+client_options fuzzed_run::options_for(unsigned slot, std::size_t node) const {
+  return {.user = setup_.user_name(slot % user_count),
+          .worker = slot / 2 % sim_[node].options.workers};
+}
+
+void fuzzed_run::adopt(client& added, unsigned user) {
+  added.may_be_closed = added.accepts_unrecorded = true;
+  added.policy = setup_.policy_of(user);
+  // The checker must expect no order between subjects, because a reload may set this policy.
+  if (has(feature::reloads) && has(feature::policies))
+    added.policy.policy = protocol::slow_consumer_policy::keep_last;
+  all_clients_.push_back(&added);
+}
+
+void fuzzed_run::finish() {
+  if (sim_.checks.has_failed()) return;
+  choices none(0);
+  settle(none);
+  for (client* const each : all_clients_) each->number % 2 == 0 ? each->close() : each->reset();
+  sim_.settle();
+  // A server keeps its own subscriptions for responses, and those of the MQTT module.
+  expect_gauges(gauges_at_start_, sim_.nodes.size() == 1 && engine_ == nullptr, "last client");
+  if (has(feature::mqtt)) sim_.run(mqtt_cache_lifetime);
+  for (const auto& each : sim_.nodes) each->stop();
+  sim_.run_until([this] { return std::ranges::all_of(sim_.nodes, &node::has_stopped); }, 10min);
+  expect_gauges({}, !has(feature::mqtt) || !has(feature::stops), "stop");
+}
+
+void fuzzed_run::expect_gauges(gauges highest, bool has_interest, const std::string& event) {
+  const instant limit = sim_.now() + reply_lifetime;
+  for (duration step = 5ms;; step *= 2) {
+    const gauges present = read_gauges(has_interest);
+    const auto high = std::ranges::find_if(
+        present, [&highest](const auto& each) { return each.second > highest[each.first]; });
+    if (high == present.end()) return;
+    if (sim_.now() > limit)
+      return sim_.checks.fail(
+          "gauges", high->first + " is " + std::to_string(high->second) + " after the " + event);
+    sim_.run(step);
+  }
+}
+
+}  // namespace wirebird::simulator::fuzzer

@@ -1,0 +1,67 @@
+"""Shows that the fuzzer finds planted faults from an empty corpus, each in ten minutes of CPU time.
+
+    python3 -m tests.simulator.fuzzer.planted_faults BUILD [FAULT...]
+
+BUILD must have tests/fuzz/workers_fuzz.
+"""
+
+import os
+import pathlib
+import re
+import resource
+import subprocess
+import sys
+import tempfile
+
+from tests.simulator.planted_faults import Faults, link_with_faults
+
+CPU_SECONDS_MAX = 600
+FAULTS: Faults = {
+    # A queue member of an importing account leaves its entries in the exporter's account behind.
+    'dangling_import': ('broker/client/stream_shadows.cc', 'stream_shadows::remove',
+                        'if (original.group != nullptr) return;',
+                        'heap-use-after-free|violates "gauges"'),
+    # A PONG behind the backlog of a slow-consumer policy is lost.
+    'lost_pong': ('broker/flow/policy/drop_policy.cc', 'drop_policy::hold_reply',
+                  'if (!held_.empty()) return true;', 'violates "progress"'),
+    # An imported message does not count towards a maximum of two.
+    'exceeded_maximum': ('broker/publish/client_delivery.cc', 'client_delivery::deliver_imported',
+                         'if (auto& max = source_of(shadow).original->max; max == 2) ++max;',
+                         'violates "maximum"'),
+}
+
+
+def limit_cpu_time() -> None:
+    resource.setrlimit(resource.RLIMIT_CPU, (CPU_SECONDS_MAX, CPU_SECONDS_MAX))
+
+
+def search(program: pathlib.Path, name: str) -> bool:
+    began = os.times()
+    with tempfile.TemporaryDirectory() as folder:
+        output = subprocess.run([program, '-seed=1', '-print_final_stats=1'], cwd=folder,
+                                env={**os.environ, name: '1'}, preexec_fn=limit_cpu_time,
+                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
+                                errors='replace', check=False).stdout
+    ended = os.times()
+    seconds = (ended.children_user + ended.children_system
+               - began.children_user - began.children_system)
+    found = re.search(f'({FAULTS[name][3]}).*', output)
+    inputs = re.search(r'number_of_executed_units: *(\d+)', output)
+    if found and inputs:
+        print(f'{name}: after {inputs[1]} inputs and {seconds:.0f} s: {found[0]}', flush=True)
+        return True
+    print(f'{name}: NOT FOUND in {seconds:.0f} s\n{output[-4000:]}', flush=True)
+    return False
+
+
+def main() -> int:
+    if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(FAULTS):
+        sys.exit(__doc__)
+    program = link_with_faults(pathlib.Path(sys.argv[1]).resolve(), 'tests/fuzz/workers_fuzz',
+                               FAULTS)
+    found = [search(program, name) for name in sys.argv[2:] or FAULTS]
+    return 0 if all(found) else 1
+
+
+if __name__ == '__main__':
+    sys.exit(main())

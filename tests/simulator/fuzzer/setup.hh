@@ -1,0 +1,52 @@
+#pragma once
+
+#include "dataplane/auth/flow_rules.hh"
+#include "tests/simulator/fuzzer/input.hh"
+#include "tests/simulator/options.hh"
+
+#include <array>
+#include <span>
+
+namespace wirebird::simulator::fuzzer {
+
+/// The configuration that the first records of an input describe. The options that this class
+/// returns refer to it, so a reload applies the records that have been replaced since.
+class setup {
+ public:
+  /// Missing records are 0.
+  explicit setup(std::span<const std::uint64_t> input);
+
+  [[nodiscard]] bool has(feature one) const {
+    return one == feature::always ||
+           (records[features_record] >> static_cast<unsigned>(one) & 1U) != 0;
+  }
+  [[nodiscard]] bool has_engine() const { return has(feature::mqtt) || has(feature::jetstream); }
+  /// Whether the checker can tell where a message goes. It cannot if both ends of a leaf connection
+  /// apply an import.
+  [[nodiscard]] bool is_predictable() const { return !has(feature::imports) || !nodes.back().hub; }
+
+  /// returns: empty if clients need no login.
+  [[nodiscard]] std::string user_name(unsigned user) const;
+  void configure(broker::options&) const;
+  void configure(unsigned user, auth::user&) const;
+  /// returns: the policy of the user, or else that of its account.
+  [[nodiscard]] auth::slow_consumer_rule policy_of(unsigned user) const;
+
+  std::array<std::uint64_t, first_operation_record> records{};
+  std::uint64_t seed = 1;
+  std::vector<node_options> nodes;
+  account_options accounts;
+  machine_options machine;
+
+ private:
+  void add_nodes(choices&);
+  void add_accounts();
+  void configure(accounts::account&) const;
+  void configure_imports(accounts::account&, choices&) const;
+  [[nodiscard]] auth::flow_rules flow_rules_of(choices&) const;
+};
+
+/// With the feature `small_memory`, the limit of the heap.
+inline constexpr std::size_t small_heap_bytes = std::size_t{2} << 20U;
+
+}  // namespace wirebird::simulator::fuzzer
