@@ -6,10 +6,10 @@ import json
 import random
 import subprocess
 
-from tests.harness import WIREBIRD, expect, folder, main, newest, retry
+from tests.harness import WIREBIRD, Server, expect, folder, main, newest, retry
 from tests.topology.previous import __main__ as command
-from tests.topology.previous import judge, network, story as stories, trial
-from tests.topology.previous.differences import DIFFERENCES
+from tests.topology.previous import capacity, judge, network, story as stories, totals, trial
+from tests.topology.previous.differences import CAPACITIES, DIFFERENCES, LOST_JOBS
 from tests.topology.previous.stage import receiver
 
 SENT = 20
@@ -60,6 +60,22 @@ def test_only_what_the_release_always_delivers_can_be_lost():
     expect(verdicts(record(member(ALL), member([0])), record(member(ALL), member())), ['duplicate'])
 
 
+def test_where_the_release_loses_too_a_loss_needs_twice_as_many_and_a_quarter_of_the_flow():
+    def losing(count):
+        return record(member(ALL[count:]))
+
+    def unanswered(count):
+        return record(member(ALL) | {'answered': list(ALL[count:])})
+
+    for make, verdict in (losing, 'loss'), (unanswered, 'lost answer'):
+        expect(verdicts(make(7), make(1)), [])
+        expect(verdicts(make(8), make(1)), [verdict])
+        expect(verdicts(make(11), make(1), make(3), make(0)), [])
+        expect(verdicts(make(12), make(1), make(3), make(0)), [verdict])
+    expect(outcome([losing(1)], [losing(SENT)]), (['loss'], [], 6, 4))
+    expect(outcome([losing(1)], [losing(SENT), losing(SENT), losing(2)]), ([], ['loss'], 3, 3))
+
+
 def test_links_that_close_or_carry_over_twice_the_messages_fail():
     expect(verdicts(record(closed=['leaf a-b']), record(closed=['leaf a-c'])), ['closed link'])
     expect(verdicts(record(closed=['leaf a-b']), record(closed=['leaf a-b'])), [])
@@ -91,6 +107,40 @@ def test_a_finding_fails_only_if_it_is_repeatable():
     expect(outcome([good] * 5 + [bad], [bad]), ([], [], 6, 4))
     expect(outcome([broken, good], [broken]), (['error'], [], 6, 4))
     expect(outcome([good], [good | {'error': 'process 7 has crashed'}]), (['crash'], [], 1, 1))
+
+
+def leaking(*receivers):
+    """These ones of two forbidden subscribers get a message."""
+    return record(*(receiver([0] * (each in receivers), is_permitted=False) for each in (0, 1)))
+
+
+def doubling(*receivers):
+    """These ones of two subscribers get a message twice."""
+    return record(*(receiver([*ALL] + [0] * (each in receivers)) for each in (0, 1)))
+
+
+def test_a_leak_or_duplicate_fails_if_it_recurs_in_its_flow_and_the_release_has_none():
+    for make, verdict in (leaking, 'leak'), (doubling, 'duplicate'):
+        good, first, second = make(), make(0), make(1)
+        expect(outcome([good], [first, good]), ([], [verdict], 11, 11))
+        expect(outcome([good], [first, *9 * [good], first]), ([verdict], [], 11, 11))
+        expect(outcome([good], [first, good, second, good]), (2 * [verdict], [], 11, 11))
+        expect(outcome([*10 * [good], first], [first]), ([], [], 11, 10))
+        # Where the release has one for another receiver, all four plays must show it.
+        expect(outcome([second], [first, first, good]), ([], [verdict], 3, 3))
+        expect(outcome([second], [first]), ([verdict], [], 6, 4))
+
+
+def test_a_duplicate_that_only_a_repetition_shows_is_pursued_too():
+    lossy = record(receiver(), receiver(ALL))
+    expect(outcome([doubling()], [lossy, doubling(1), doubling(), doubling(1), doubling()]),
+           (['duplicate'], ['loss'], 11, 11))
+
+
+def test_a_leak_in_all_plays_in_three_quarters_in_half_or_in_a_quarter_fails():
+    for pattern in 'x', 'xxx-', 'x-xx', 'x-', 'x--x', 'x---':
+        plays = [leaking(0) if each == 'x' else leaking() for each in 11 * pattern]
+        expect(outcome([leaking()], plays), (['leak'], [], 11, 11))
 
 
 def test_each_ordered_difference_permits_its_case_but_not_a_similar_one():
@@ -136,6 +186,39 @@ def test_only_jobs_with_a_permitted_member_count_as_lost():
         expect(judge.lost_jobs(record(unfit), record(unfit)), (0, 0))
 
 
+def test_a_run_may_lose_one_and_a_half_times_the_jobs_of_the_release_and_twenty_more():
+    def passes(ours, theirs, commit='', stories=500):
+        def records(lost):
+            return [record(member(ALL[max(0, lost - SENT * each):])) for each in range(stories)]
+        return totals.compare_lost_jobs(commit, [*zip(records(theirs), records(ours))]).has_passed
+
+    expect([passes(20, 0), passes(21, 0), passes(170, 100), passes(171, 100)], 2 * [True, False])
+    for known in LOST_JOBS:
+        most = int(1.5 * 500 * SENT * known.percent / 100) + 20
+        expect([passes(most - 1, 0, known.release), passes(most + 1, 0, known.release),
+                passes(most - 1, 0, '74c2d7dc')], [True, False, False])
+
+
+def test_the_capacity_may_not_fall_below_nine_tenths_of_the_release_or_of_a_known_figure():
+    def passes(count, commit='', policy='disconnect', load='clients'):
+        [result] = totals.compare_capacity(commit, policy, {'admitted': {load: 1000}},
+                                           {'admitted': {load: count}})
+        return result.has_passed
+
+    expect([passes(2000), passes(900), passes(899)], [True, True, False])
+    for known in CAPACITIES:
+        assert known.policy in (None, *capacity.POLICIES) and known.load in capacity.LOADS, known
+        least, case = 9 * known.percent, (known.policy or 'disconnect', known.load)
+        expect([passes(least, known.release, *case), passes(least - 1, known.release, *case),
+                passes(least, '74c2d7dc', *case), passes(least, known.release)],
+               [True, False, False, False])
+    counted, broken, refusing = {'admitted': {'clients': 1}}, {'error': 'x'}, {'refusal': 'x'}
+    for release, ours, wanted in ((counted, broken, False), (broken, counted, False),
+                                  (refusing, refusing, False), (refusing, counted, True)):
+        expect([each.has_passed for each in totals.compare_capacity('', 'p', release, ours)],
+               [wanted])
+
+
 def test_the_server_accepts_the_files_of_each_theme():
     drawn = {each['theme']: each for each in map(stories.draw, range(1, 9))}
     expect(len(drawn), len(set(stories.THEMES)))
@@ -144,6 +227,21 @@ def test_the_server_accepts_the_files_of_each_theme():
         command.write_files(story, written := folder())
         subprocess.run([WIREBIRD, '-t', '-c', 'n0.conf', '--jetstream_engine', newest()],
                        cwd=written, check=True, capture_output=True)
+
+
+def test_the_server_accepts_the_file_of_each_policy():
+    for policy in capacity.POLICIES:
+        (file := folder() / 'server.conf').write_text(capacity.configuration(policy))
+        subprocess.run([WIREBIRD, '-t', '-c', file], check=True, capture_output=True)
+
+
+def test_the_capacity_counts_what_the_server_has_admitted_until_it_refuses():
+    def admitted(limit, count):
+        server = Server(config=json.dumps(json.loads(capacity.configuration('interval')) | limit))
+        return capacity.admitted(server, lambda client: capacity.distinct_subjects(client, count))
+
+    expect(admitted({'max_connections': 3}, 5), 15)
+    expect(admitted({'max_subscriptions': 4}, 5), 4)
 
 
 def short_story(rule, has_reply=False):

@@ -13,7 +13,7 @@ import subprocess
 import sys
 import time
 
-from tests.topology.previous import judge, story as stories, trial
+from tests.topology.previous import capacity, judge, story as stories, totals, trial
 from tests.topology.previous.configuration import configuration
 
 SEEDS, MINUTES, PLAY_SECONDS_MAX = 32, 14.5, 300
@@ -28,7 +28,8 @@ def read_arguments(arguments):
     parser.add_argument('--commit', default='', help="the release's commit, which selects the "
                         'ordered differences (default: none applies)')
     parser.add_argument('--from', dest='first', type=int, default=1, help='the first seed')
-    parser.add_argument('--seeds', type=int, default=SEEDS, help='the number of stories')
+    parser.add_argument('--seeds', type=int, default=SEEDS,
+                        help='the number of stories; with 0, only the capacity is compared')
     parser.add_argument('--minutes', type=float, help='after this time, unfinished stories fail '
                         f'(default: {MINUTES} for {SEEDS} seeds or fewer, and more in proportion)')
     parser.add_argument('--parallel', type=int, default=2 * len(os.sched_getaffinity(0)),
@@ -39,8 +40,8 @@ def read_arguments(arguments):
     for program in wanted.release, wanted.tree:
         if not os.path.isfile(program) or not os.access(program, os.X_OK):
             parser.error(f'{program} is not a program')
-    if wanted.seeds < 1 or wanted.parallel < 1:
-        parser.error('--seeds and --parallel must be at least 1')
+    if wanted.seeds < 0 or wanted.parallel < 1:
+        parser.error('--seeds must be at least 0, and --parallel at least 1')
     wanted.minutes = wanted.minutes or MINUTES * max(1, wanted.seeds / SEEDS)
     return wanted
 
@@ -70,16 +71,19 @@ class Run:
                 str(self.folder_of(seed) / 'story.json'), binary, str(folder)]
 
     def play(self, seed, binary, folder):
-        """Each play is a process group with a network namespace of its own."""
-        folder.mkdir(exist_ok=True)
+        return self.record_of(self.command(seed, binary, folder), folder)
+
+    def record_of(self, command, folder):
+        """The command runs as a process group with a network namespace of its own."""
+        folder.mkdir(parents=True, exist_ok=True)
         (record := folder / 'record.json').unlink(missing_ok=True)
         environment = {name: value for name, value in os.environ.items()
                        if name != 'WIREBIRD_TEST_NETWORK'}
         end = time.monotonic() + PLAY_SECONDS_MAX
         if time.monotonic() < self.end:
             with (folder / 'output').open('w') as output, subprocess.Popen(
-                    self.command(seed, binary, folder), stdout=output, stderr=subprocess.STDOUT,
-                    env=environment, start_new_session=True) as child:
+                    command, stdout=output, stderr=subprocess.STDOUT, env=environment,
+                    start_new_session=True) as child:
                 while child.poll() is None and time.monotonic() < min(end, self.end):
                     with contextlib.suppress(subprocess.TimeoutExpired):
                         child.wait(1)
@@ -90,6 +94,18 @@ class Run:
         if time.monotonic() >= self.end:
             raise trial.Undecided('the time is up')
         return {'error': f'the play does not end with a record; see {folder}/output'}
+
+    def compare_capacity(self, policy):
+        def measure(side):
+            folder = self.wanted.results / f'capacity-{policy}' / side
+            return self.record_of([sys.executable, '-m', capacity.__name__, policy,
+                                   getattr(self.wanted, side), str(folder)], folder)
+
+        try:
+            records = measure('release'), measure('tree')
+        except trial.Undecided as why:
+            records = 2 * [{'error': str(why)}]
+        return list(totals.compare_capacity(self.wanted.commit, policy, *records))
 
     def try_story(self, story):
         def player(side):
@@ -123,18 +139,13 @@ class Run:
             yield '      python3 ' + ' '.join(again[1:])
 
 
-def summary(outcomes):
+def summary(outcomes, results):
     for reason, count in sum((each.ordered for each in outcomes), collections.Counter()).items():
         yield f'ordered, {count} times: {reason}'
-    # Only the first plays count, because repetitions would give suspicious stories more weight.
-    pairs = [(each.releases[0], each.records[0]) for each in outcomes
-             if each.records and 'flows' in each.records[0]]
-    for index, side in enumerate(('the release', 'this tree')):
-        counts = [judge.lost_jobs(pair[index], pair[0]) for pair in pairs]
-        yield (f'{side} has lost {sum(lost for lost, _ in counts)} of '
-               f'{sum(all_ for _, all_ in counts)} jobs that had a permitted member')
-    failed = sum(bool(each.failures) for each in outcomes)
-    yield f'{len(outcomes) - failed} passed, {failed} failed'
+    for each in results:
+        yield f'{"ok    " if each.has_passed else "FAILED"} {each.text}'
+    passed = [not each.failures for each in outcomes] + [each.has_passed for each in results]
+    yield f'{passed.count(True)} passed, {passed.count(False)} failed'
 
 
 def main(arguments):
@@ -142,11 +153,18 @@ def main(arguments):
     run, seeds = Run(wanted), range(wanted.first, wanted.first + wanted.seeds)
     with concurrent.futures.ThreadPoolExecutor(wanted.parallel) as pool:
         try:
+            capacities = pool.map(run.compare_capacity, capacity.POLICIES)
             outcomes = list(pool.map(run.try_story, map(stories.draw, seeds)))
+            results = list(itertools.chain.from_iterable(capacities))
         finally:
             run.end = 0  # after an interrupt, this ends the plays
-    print(*summary(outcomes), sep='\n')
-    return int(any(each.failures for each in outcomes))
+    # Only the first plays count, because repetitions would give suspicious stories more weight.
+    if pairs := [(each.releases[0], each.records[0]) for each in outcomes
+                 if each.records and 'flows' in each.records[0]]:
+        results.append(totals.compare_lost_jobs(wanted.commit, pairs))
+    print(*summary(outcomes, results), sep='\n')
+    return int(any(each.failures for each in outcomes) or
+               not all(each.has_passed for each in results))
 
 
 if __name__ == '__main__':

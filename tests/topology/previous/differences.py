@@ -11,6 +11,8 @@ from tests.topology.previous import judge
 # `record` is this tree's, and `releases` are the records of the release.
 Case = collections.namedtuple('Case', 'story finding record releases')
 Difference = collections.namedtuple('Difference', 'release verdict applies reason')
+LostJobs = collections.namedtuple('LostJobs', 'release percent reason')
+Capacity = collections.namedtuple('Capacity', 'release policy load percent reason')
 
 # How often the rescue of one job may use a link. The route protocol sets the limits of routes and
 # leaf connections: 15 passes, and 7 marks that a job collects between two spokes which refuse it.
@@ -187,3 +189,28 @@ def reason_for(commit, case):
     """Returns None if the finding is not intended against that release."""
     return next((each.reason for each in DIFFERENCES if commit.startswith(each.release) and
                  each.verdict == case.finding.verdict and each.applies(case)), None)
+
+
+SHARED_VALUES = 'A subscription with an interval has a reader in a shared table of values.'
+
+# These figures take the place of the release's own totals, with the usual margins.
+# `percent` is the share of the jobs with a permitted member that this tree loses.
+LOST_JOBS = (
+    LostJobs('42fc78bd', 1.3, 'The search for a member of a queue group ends sooner, so that no '
+                              'job leaks or circles.'),
+)
+# `percent` is what this tree admits, relative to the release. The first matching entry applies, and
+# the policy None matches all.
+CAPACITIES = (
+    Capacity('42fc78bd', 'interval', 'distinct subjects', 50, SHARED_VALUES),
+    Capacity('42fc78bd', 'interval', 'subscriptions in watchlists', 50, SHARED_VALUES),
+)
+
+
+def known_loss(commit):
+    return next((each for each in LOST_JOBS if commit.startswith(each.release)), None)
+
+
+def known_capacity(commit, policy, load):
+    return next((each for each in CAPACITIES if commit.startswith(each.release) and
+                 each.policy in (None, policy) and each.load == load), None)

@@ -43,19 +43,32 @@ def strangers(flow, earlier):
 
 
 def losses(flow, earlier):
+    """Where the release loses messages too, chance decides how many, so there is a margin."""
     for name in audiences(flow):
         lost = missing(flow, name)
-        if lost and not any(missing(each, name) for each in earlier):
-            yield 'loss', name, f'{name}: {len(lost)} of {flow["sent"]} are lost'
-        lost = missing(flow, name, 'answered') - lost
-        if lost and not any(missing(each, name, 'answered') for each in earlier):
-            yield 'lost answer', name, f'{name}: {len(lost)} of {flow["sent"]} answers are lost'
+        unanswered = missing(flow, name, 'answered') - lost
+        for verdict, key, count, things in (
+                ('loss', 'got', len(lost), 'messages'),
+                ('lost answer', 'answered', len(unanswered), 'answers')):
+            worst = max(len(missing(each, name, key)) for each in earlier)
+            if count > (2 * worst + flow['sent'] / 4 if worst else 0):
+                yield verdict, name, (f'{name}: {count} of {flow["sent"]} {things} are lost, and '
+                                      f'at most {worst} with the release')
+
+
+def surplus(flow, audience):
+    return len(got := numbers(flow, audience)) - len(set(got))
+
+
+def has_leak(flow):
+    return any(each['got'] and not is_eligible(each) for each in flow['receivers'].values())
+
+
+def has_duplicate(flow):
+    return any(surplus(flow, name) for name in audiences(flow))
 
 
 def duplicates(flow, earlier):
-    def surplus(one, name):
-        return len(got := numbers(one, name)) - len(set(got))
-
     for name in audiences(flow):
         if surplus(flow, name) and not any(surplus(each, name) for each in earlier):
             yield 'duplicate', name, f'{name} gets {surplus(flow, name)} second copies'

@@ -7,7 +7,11 @@ from tests.topology.previous.differences import Case, reason_for
 
 # All four plays of this tree must show a finding, and none of the release's six may contradict it.
 # A result that is chance on both sides survives that about once in 1000 times at worst.
-REPETITIONS = ('release', 'tree') * 3 + ('release',) * 2
+PLAYS = {'release': 6, 'tree': 4}
+# A leak or a duplicate is a fault even if it is rare, so both sides repeat such a story ten times.
+# One recurrence in the same flow confirms it, unless the release shows it in that flow too.
+PLAYS_IF_SERIOUS = {'release': 11, 'tree': 11}
+SHOWS = {'leak': judge.has_leak, 'duplicate': judge.has_duplicate}
 ATTEMPTS_OF_RELEASE = 3  # to reach the end of a story
 
 # `unrepeated` has the findings that the release's plays allow but a later one of this tree lacks.
@@ -37,22 +41,47 @@ def sort_out(story, commit, record, releases):
     return unexplained, reasons
 
 
+def is_serious(finding, releases):
+    """Whether this is a leak or a duplicate in a flow that has none with the release."""
+    shows = SHOWS.get(finding.verdict)
+    return bool(shows) and not any(shows(each['flows'][finding.flow]) for each in releases)
+
+
 def outcome_of(story, commit, releases, records):
-    (first, ordered), *later = [sort_out(story, commit, each, releases) for each in records]
-    failures = [each for key, each in first.items() if all(key in found for found, _ in later)]
-    unrepeated = [each for each in first.values() if each not in failures]
+    judged = [sort_out(story, commit, each, releases) for each in records]
+    plays, ordered = [found for found, _ in judged], judged[0][1]
+    suspects = {key: each for found in plays for key, each in found.items()
+                if is_serious(each, releases)} | plays[0]
+
+    def is_confirmed(key):
+        in_same_flow = sum(any(other[:2] == key[:2] for other in found) for found in plays)
+        return (all(key in found for found in plays) or
+                (in_same_flow > 1 and is_serious(suspects[key], releases)))
+
+    failures = [each for key, each in suspects.items() if is_confirmed(key)]
+    unrepeated = [each for each in suspects.values() if each not in failures]
     return Outcome(failures, unrepeated, ordered, releases, records)
+
+
+def next_side(outcome):
+    """Returns the side that must repeat the story, or None if the outcome is final."""
+    wanted = PLAYS if outcome.failures else {}
+    if any(is_serious(each, outcome.releases) for each in outcome.failures + outcome.unrepeated):
+        wanted = PLAYS_IF_SERIOUS
+    played = {'release': len(outcome.releases), 'tree': len(outcome.records)}
+    return min((side for side in wanted if played[side] < wanted[side]),
+               key=played.get, default=None)
 
 
 def try_story(story, commit, play_release, play_tree):
     """Each function plays the story once, and returns its record."""
     releases, records = [complete_record(play_release)], [play_tree()]
-    for side in *REPETITIONS, None:
+    while True:
         outcome = outcome_of(story, commit, releases, records)
         # The machine's load causes no crash, so one is enough.
         if 'has crashed' in (error := records[-1].get('error', '')):
             return outcome._replace(failures=[judge.Finding('crash', '', '', error)])
-        if not outcome.failures or side is None:
+        if (side := next_side(outcome)) is None:
             return outcome
         if side == 'release':
             releases.append(complete_record(play_release))
