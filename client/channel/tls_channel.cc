@@ -153,7 +153,7 @@ class openssl_channel final : public channel {
     }
     const long verify_result = SSL_get_verify_result(tls_.get());
     std::string why = verify_result == X509_V_OK ? explain_end(result == 0 ? 0 : errno)
-                                                 : X509_verify_cert_error_string(verify_result);
+                                                 : tls::verify_error_text(verify_result);
     if (verify_result == X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY ||
         verify_result == X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN ||
         verify_result == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT)

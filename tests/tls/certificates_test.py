@@ -271,6 +271,20 @@ def test_a_key_with_a_passphrase_is_named():
             f'tls {{cert_file: "{certificate}", key_file: "{saved(locked.decode())}"}}')
 
 
+def test_a_signature_with_sha_1_is_named():
+    hint = 'a certificate is signed with SHA-1'
+    authority = Certificate('/CN=root', None, *AUTHORITY)
+    weak = Certificate('/CN=weak', authority, LOOPBACK, digest='-sha1')
+    assert hint in start_error(f'tls {{{weak.files()}}}')
+    with Server(lab.ours(), trusting(authority), pages=None) as one:
+        assert is_refused(one.client, weak.terms())
+        one.logs(hint)
+        ended = subprocess.run(
+            [lab.ours(), 'pub', '-s', f'tls://127.0.0.1:{one.port}', '--no-context', '--tlscert',
+             weak.path, '--tlskey', weak.key, 'a', 'b'], capture_output=True, text=True)
+        assert hint in ended.stderr, ended
+
+
 def test_an_empty_block_offers_the_tls_of_a_proxy():
     proxied = 'tls {}\nallow_non_tls: true\n'
     for binary in both():

@@ -71,6 +71,11 @@ bool is_issued_by_namesake(X509_STORE_CTX* chain, X509* leaf) {
 
 }  // namespace
 
+std::string verify_error_text(long verify_result) {
+  const std::string text = X509_verify_cert_error_string(verify_result);
+  return text + (verify_result == X509_V_ERR_CA_MD_TOO_WEAK ? weak_signature_hint : "");
+}
+
 void use_chain_rules(SSL_CTX* shared) {
   X509_STORE* const store = SSL_CTX_get_cert_store(shared);
   X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);  // each trusted certificate is an anchor

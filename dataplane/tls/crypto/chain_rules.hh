@@ -14,6 +14,12 @@ namespace wirebird::tls {
 
 /// 112 bits: RSA from 2048 bits on, no signatures with SHA-1.
 inline constexpr int security_level = 2;
+/// Follows OpenSSL's words for a signature below that level, which do not name the algorithm.
+inline constexpr const char* weak_signature_hint =
+    ": a certificate is signed with SHA-1 or MD5; reissue it with SHA-256";
+
+/// returns: the text for a result of SSL_get_verify_result().
+[[nodiscard]] std::string verify_error_text(long verify_result);
 
 /// Call it before the context is shared.
 void use_chain_rules(ssl_ctx_st*);

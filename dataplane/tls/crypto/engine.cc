@@ -222,7 +222,7 @@ std::string engine::take_error() const {
       ERR_GET_REASON(ERR_peek_last_error()) == SSL_R_CERTIFICATE_VERIFY_FAILED;
   std::string text = take_library_error();
   if (handle_ && is_unverified)
-    text.append(": ").append(X509_verify_cert_error_string(SSL_get_verify_result(handle_.get())));
+    text.append(": ").append(verify_error_text(SSL_get_verify_result(handle_.get())));
   if (is_unverified && refused_subject_) text += about_subject(*refused_subject_);
   return text;
 }

@@ -1,5 +1,7 @@
 #include "dataplane/tls/crypto/library.hh"
 
+#include "dataplane/tls/crypto/chain_rules.hh"
+
 #include <algorithm>
 #include <cstddef>
 #include <cstring>
@@ -62,9 +64,13 @@ void count_library_memory() noexcept {
 }
 
 std::string take_library_error() {
-  const char* const reason = ERR_reason_error_string(ERR_peek_last_error());
+  const unsigned long error = ERR_peek_last_error();
+  const char* const reason = ERR_reason_error_string(error);
   ERR_clear_error();
-  return reason == nullptr ? "unknown error" : reason;
+  if (reason == nullptr) return "unknown error";
+  const bool is_weak_signature =
+      ERR_GET_LIB(error) == ERR_LIB_SSL && ERR_GET_REASON(error) == SSL_R_CA_MD_TOO_WEAK;
+  return std::string(reason) + (is_weak_signature ? weak_signature_hint : "");
 }
 
 }  // namespace wirebird::tls
