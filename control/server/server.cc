@@ -12,6 +12,7 @@
 #include "control/server/placement/on_node.hh"
 #include "control/server/placement/open_files.hh"
 #include "control/server/process/io_uring_probe.hh"
+#include "control/server/process/thread_failure.hh"
 #include "control/server/server_class.hh"
 #include "control/server/topology.hh"
 #include "control/server/workers/allocator.hh"
@@ -142,18 +143,23 @@ void server::shut_down() {
   engine_.stop();
   control_.tell_end();
   workers_.finish_input([] {});  // what has arrived since, while logins can still be checked
-  accounts_.stop();
-  auth_service_.stop();
-  tls_service_.stop();
-  ocsp_.stop();
-  workers_.stop();
+  stop_threads();
   workers_.write_last_events();
   resources_.on_end(transport_);
   log_.info("Server Exiting..");
 }
 
+void server::stop_threads() {
+  accounts_.stop();
+  auth_service_.stop();
+  tls_service_.stop();
+  ocsp_.stop();
+  workers_.stop();
+}
+
 int server::fail(const std::string& why) {
   engine_.stop();
+  stop_threads();
   log_.fatal(why);
   return exit_after_failed_start;
 }
@@ -260,9 +266,9 @@ int run_server(config::options options, std::function<config::command()> read_ag
   server made(std::move(options), std::move(read_again));
   if (limits_engine_heap) made.set_default_memory_store(machine_memory_store());
   try {
-    return made.run(tries_io_uring);
+    return made.run(tries_io_uring, idle_notice);
   } catch (const std::system_error& lack) {  // of threads
-    return made.fail(std::string("cannot start a thread: ") + lack.code().message());
+    return made.fail(thread_failure(lack));
   }
 }
 

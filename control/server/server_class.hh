@@ -52,6 +52,9 @@ class server {
  private:
   // The start and the end, in server.cc.
   void shut_down();
+  /// Stops the workers and their helpers, as far as they have been started. The destructors cannot
+  /// do that, because running workers use the services and wait for each other.
+  void stop_threads();
   /// returns: why not, or an empty text.
   std::string open_log();
   /// returns: why not, or an empty text.

@@ -1,5 +1,6 @@
 // A reload is a sequence of steps. Those that can fail only prepare, and the others commit.
 #include "control/server/log/log_file.hh"
+#include "control/server/process/thread_failure.hh"
 #include "control/server/server_class.hh"
 #include "dataplane/base/check.hh"
 
@@ -109,7 +110,7 @@ result<> server::check_reload(prepared_reload& reload) {
     tls_service_.prepare_for(*reload.snapshot);
     auth_service_.prepare_for(reload.next);
   } catch (const std::system_error& error) {
-    return error_result("cannot start a thread: " + error.code().message());
+    return error_result(thread_failure(error));
   }
   return ocsp_.prepare(reload.next);
 }

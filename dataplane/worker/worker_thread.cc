@@ -54,11 +54,10 @@ void worker_thread::return_unused_memory() {
   if (self_.port) sweeper_.add(self_.port->tcp.input_arena());
 }
 
-void worker_thread::start(std::function<void()> prepare) {
+void worker_thread::start(std::function<bool()> prepare) {
   if (self_.port && self_.sockets) self_.sockets->start_watcher();
   thread_ = std::thread([this, prepare = std::move(prepare)] {
-    if (prepare) prepare();
-    run();
+    if (!prepare || prepare()) run();
   });
 }
 

@@ -45,8 +45,9 @@ class worker_thread {
 
   /// Makes the worker return unused pages of its arenas to the kernel. Before start().
   void return_unused_memory();
-  /// The thread calls `prepare`, if there is one, before its first iteration.
-  void start(std::function<void()> prepare = {});
+  /// The thread calls `prepare`, if there is one, before its first iteration. If that returns
+  /// false, the thread ends at once and leaves the worker as if it had never been started.
+  void start(std::function<bool()> prepare = {});
   /// Keeps the thread on one CPU. requires: start(). returns: errno; 0 when it is pinned.
   [[nodiscard]] int pin_to(unsigned cpu);
   /// Called by the main thread while the worker runs. returns: false if too many orders wait.

@@ -1,6 +1,7 @@
 #include "control/server/engine/token_server.hh"
 
 #include "control/server/process/files.hh"
+#include "control/server/process/thread_failure.hh"
 #include "dataplane/auth/password.hh"
 #include "dataplane/sockets/listening/listener.hh"
 #include "protocol/credentials/nkey.hh"
@@ -82,7 +83,7 @@ result<std::string> token_server::open(const std::string& secret, minter plain) 
       std::erase_if(exchanges_, [this](exchange& each) { return !serve(each); });
     });
   } catch (const std::system_error& error) {
-    return error_result(error.code().message());
+    return error_result(loop_ ? thread_failure(error) : error.code().message());
   }
   return {"http://127.0.0.1:" + std::to_string(bound.port) + "/" + secret + "/"};
 }

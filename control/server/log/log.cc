@@ -3,6 +3,7 @@
 #include "control/server/log/log_file.hh"
 #include "control/server/log/log_stream.hh"
 #include "control/server/log/log_syslog.hh"
+#include "control/server/process/thread_failure.hh"
 #include "dataplane/broker/client/quoted.hh"
 
 #include <system_error>
@@ -91,7 +92,7 @@ std::string log::move(std::chrono::milliseconds patience, std::unique_ptr<log_ta
   try {
     next_ = std::make_unique<log_writer>(std::move(there.value), goes_to_syslog(settings_));
   } catch (const std::system_error& error) {
-    return "cannot start a thread: " + error.code().message();
+    return thread_failure(error);
   }
   next_->wait_until_open(patience);
   return move_on();

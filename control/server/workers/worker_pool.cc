@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstring>
+#include <future>
 #include <latch>
 
 #include <sys/mman.h>
@@ -46,6 +47,13 @@ worker::idle_policy policy_of(config::idle_strategy asked) {
 void refuse_huge_pages(const arena& memory) noexcept {
   const byte_view blocks = memory.memory_of_front(memory.limit_bytes())[0];
   madvise(const_cast<std::uint8_t*>(blocks.data()), blocks.size(), MADV_NOHUGEPAGE);
+}
+
+/// Runs on the worker's thread. `memory` is null without the option `prefault`.
+void prepare_memory(worker::worker& self, allocator::free_pages mode, prefault* memory) {
+  const on_node here(self.node);
+  allocator::use_own_heap(mode);
+  if (memory != nullptr) memory->populate(self);
 }
 
 }  // namespace
@@ -100,20 +108,28 @@ void worker_pool::start(std::size_t prefault_bytes, const memory_budget& budget,
         std::min(prefault_bytes, budget.arena),
         std::min(prefault_bytes, budget.heap / heap_divisor / workers_.size()));
   const auto prepared = std::make_shared<std::latch>(std::ssize(workers_));
-  for (const auto& each : workers_) {
-    if (free_pages_ == allocator::free_pages::returned) {
-      if (each->self.port) refuse_huge_pages(each->self.port->tcp.input_arena());
-      each->thread.return_unused_memory();
-    }
-    each->thread.start([mode = free_pages_, memory, prepared, &self = each->self] {
-      {
-        const on_node here(self.node);
-        allocator::use_own_heap(mode);
-        if (memory) memory->populate(self);
+  // A running worker can stop only together with all others, so none runs until each has a thread.
+  std::promise<bool> outcome;
+  const std::shared_future<bool> all_have_threads = outcome.get_future().share();
+  try {
+    for (const auto& each : workers_) {
+      if (free_pages_ == allocator::free_pages::returned) {
+        if (each->self.port) refuse_huge_pages(each->self.port->tcp.input_arena());
+        each->thread.return_unused_memory();
       }
-      prepared->count_down();
-    });
+      each->thread.start(
+          [all_have_threads, mode = free_pages_, memory, prepared, &self = each->self] {
+            if (!all_have_threads.get()) return false;
+            prepare_memory(self, mode, memory.get());
+            prepared->count_down();
+            return true;
+          });
+    }
+  } catch (...) {
+    outcome.set_value(false);
+    throw;
   }
+  outcome.set_value(true);
   prepared->wait();
   if (!memory) return;
   memory->populate_shared();

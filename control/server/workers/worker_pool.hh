@@ -39,6 +39,7 @@ class worker_pool {
   /// With `prefault_bytes`, it returns when the memory is populated, within the budget. Otherwise
   /// unused memory returns to the kernel from now on, unless the workers spin.
   /// Call it after the server has given up its privileges and left the workers' CPUs.
+  /// throws: std::system_error if a thread cannot be started; no worker runs then.
   void start(std::size_t prefault_bytes, const memory_budget&, std::size_t heap_bytes_max);
   void pin(const std::vector<hardware_thread>& to);
   /// Sends an order to all workers, without waiting.
