@@ -1,6 +1,8 @@
 #include "control/config/access_warnings.hh"
 
 #include "control/config/letters.hh"
+#include "control/config/rows/meanings.hh"
+#include "control/config/source_lists.hh"
 #include "dataplane/auth/permission.hh"
 #include "protocol/credentials/password_hash.hh"
 
@@ -90,9 +92,17 @@ bool is_loopback_host(const std::string& host) {
   return address->is_v4() ? address->v4() >> 24 == 127 : address == parse_ip("::1");
 }
 
+bool admits_only_loopback(const std::vector<std::string>& networks) {
+  const auto is_loopback = [](const std::string& network) {
+    return network.starts_with("127.") || network == "::1/128";
+  };
+  return !networks.empty() && std::ranges::all_of(canonical_networks(networks), is_loopback);
+}
+
 /// A `no_auth_user` with permissions is a deliberate guest login, and counts as a protection.
 bool is_open_to_network(const protected_listener& one, const auth::rules& rules) {
-  if (one.address == nullptr || is_loopback_host(one.address->host) || one.by.certificate)
+  if (one.address == nullptr || is_loopback_host(one.address->host) || one.by.certificate ||
+      admits_only_loopback(one.address->allow_networks))
     return false;
   if (one.by.anonymous != anonymous_access::as_user)
     return one.by.anonymous == anonymous_access::full;
@@ -237,17 +247,22 @@ std::vector<std::string> access_warnings(const options& run) {
 }
 
 std::vector<std::string> deployment_warnings(const options& run) {
-  const listener_options client_address{run.host, run.port, {}};
+  listener_options client_address{run.host, run.port, {}};
+  client_address.allow_networks = run.allow_networks;
   std::vector<protected_listener> all = other_listeners(run);
   all.insert(all.begin(),
              {"client", protection_by(run.tls, access_of_clients(run.authorization, {})),
               &client_address});
   std::vector<std::string> warnings;
-  for (const protected_listener& each : all)
-    if (is_open_to_network(each, run.authorization))
-      warnings.push_back(std::string("The ") + each.name + " port on " + each.address->host +
-                         " is open to the network without a login: require one, or listen on "
-                         "127.0.0.1");
+  for (const protected_listener& each : all) {
+    if (!is_open_to_network(each, run.authorization)) continue;
+    const std::vector<std::string>& networks = each.address->allow_networks;
+    const std::string reach = networks.empty() || has_every_address(networks)
+                                  ? "is open to the network"
+                                  : "admits " + networks_text(networks);
+    warnings.push_back(std::string("The ") + each.name + " port on " + each.address->host + " " +
+                       reach + " without a login: require one, or listen on 127.0.0.1");
+  }
   if (run.proxy_protocol && run.proxy_protocol_trusted.empty())
     warnings.emplace_back(
         "proxy_protocol without proxy_protocol_trusted refuses direct clients, which nats-server "

@@ -10,6 +10,7 @@
 #include "control/config/resolve.hh"
 #include "control/config/rows/reading.hh"
 #include "control/config/rows/tls.hh"
+#include "control/config/source_lists.hh"
 #include "control/config/version.hh"
 
 #include <algorithm>
@@ -116,6 +117,8 @@ command finish_check(const options& run, const std::string& program, further_che
     if (!warnings) return fail(program, warnings.error);
     for (const std::string& each : *warnings) warn(each);
   }
+  if (const std::string line = source_summary(run); !line.empty())
+    said.append(program).append(": ").append(line) += '\n';
   return {
       {}, "", 0, "", said + program + ": configuration file " + run.config_file + " is valid\n"};
 }

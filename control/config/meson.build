@@ -20,7 +20,8 @@ config_sources = files('command_line.cc', 'cpu_list.cc', 'duration.cc', 'effecti
   'file/expansion.cc', 'file/file_reader.cc', 'file/scalar_reader.cc', 'file/text_cursor.cc',
   'file/value.cc', 'flags/go_flags.cc', 'flags/usage.cc', 'certificates.cc', 'operators.cc',
   'engine/derivation.cc', 'engine/domains.cc', 'engine/version.cc', 'access_warnings.cc',
-  'flags/client_commands.cc', 'nics.cc', 'file/system_sources.cc', 'file/url_list.cc')
+  'flags/client_commands.cc', 'nics.cc', 'file/system_sources.cc', 'file/url_list.cc',
+  'source_lists.cc')
 version_args = ['-DWIREBIRD_VERSION="@0@"'.format(meson.project_version())]
 # GCC 12 takes a variant's other members for uninitialised when sanitized (its bug 105562).
 config_args = control_args + version_args \

@@ -51,4 +51,11 @@ struct source_list {
   });
 }
 
+/// The networks as a sentence names them.
+[[nodiscard]] std::string networks_text(const std::vector<std::string>& networks);
+
+/// One line for the log and for `-t`, with the addresses that each listener allows. Empty without
+/// `allow_networks`.
+[[nodiscard]] std::string source_summary(const options&);
+
 }  // namespace wirebird::config

@@ -1,6 +1,5 @@
 #include "control/server/access_summary.hh"
 
-#include "control/config/source_lists.hh"
 #include "dataplane/auth/password.hh"
 
 #include <cstddef>
@@ -130,23 +129,6 @@ std::string access_summary(const config::options& options, std::string_view clie
   for (const std::string& network : options.control.allow)
     text.append(&network == &options.control.allow.front() ? " " : ", ").append(network);
   return text + " may read them";
-}
-
-std::string source_summary(const config::options& options) {
-  if (!config::has_source_list(options)) return "";
-  std::string text = "Access: by address: ";
-  const auto add = [&text](std::string_view peers, const std::vector<std::string>& networks) {
-    text.append(text.ends_with(' ') ? "" : "; ").append(peers).append(" from ");
-    if (networks.empty()) text += "every address";
-    for (const std::string& network : networks)
-      text.append(&network == &networks.front() ? "" : ", ").append(network);
-  };
-  for (const config::source_list& each : config::source_lists(options))
-    if (each.is_listening) add(each.names.peers, *each.networks);
-  if (options.services.gateway) add("http gateway", {});
-  if (options.monitor.http_port || options.control.listen)
-    add("monitoring pages", options.control.allow);
-  return text;
 }
 
 std::vector<std::string> password_warnings(const config::options& options) {

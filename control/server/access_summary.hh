@@ -12,9 +12,6 @@ namespace wirebird::agent {
 /// It names no secret and no user. `clients`: where clients connect, `host:port`.
 [[nodiscard]] std::string access_summary(const config::options&, std::string_view clients);
 
-/// A second line, with the addresses that each listener allows. Empty without `allow_networks`.
-[[nodiscard]] std::string source_summary(const config::options&);
-
 /// Warnings about the configured passwords, a line each.
 [[nodiscard]] std::vector<std::string> password_warnings(const config::options&);
 

@@ -1,5 +1,6 @@
 #include "control/server/server.hh"
 
+#include "control/config/source_lists.hh"
 #include "control/server/access_summary.hh"
 #include "control/server/broker_rules.hh"
 #include "control/server/engine/engine_memory.hh"
@@ -239,7 +240,7 @@ void server::announce_readiness() {
 void server::log_access() {
   for (const std::string& warning : password_warnings(options_)) log_.warning(warning);
   log_.info(access_summary(options_, transport_.listens_on()));
-  if (const std::string line = source_summary(options_); !line.empty()) log_.info(line);
+  if (const std::string line = config::source_summary(options_); !line.empty()) log_.info(line);
 }
 
 std::function<std::string()> server::ports_file_writer() {

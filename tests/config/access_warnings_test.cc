@@ -127,5 +127,19 @@ TEST(access_warnings, port_is_open_to_the_network_without_a_login) {
   EXPECT_EQ(open_ports(others + "authorization {token: t}"), "cluster gateway ");
 }
 
+TEST(access_warnings, restricted_port_without_a_login_is_named_with_its_networks) {
+  const auto warnings_for = [](const std::string& file) {
+    return deployment_warnings(options_of(file));
+  };
+  const auto only = [](const char* text) { return testing::ElementsAre(testing::HasSubstr(text)); };
+  EXPECT_THAT(warnings_for("allow_networks: ['10.0.0.0/8', '::1']"),
+              only("client port on 0.0.0.0 admits 10.0.0.0/8, ::1 without a login"));
+  EXPECT_THAT(warnings_for("host: localhost, cluster {port: 1, allow_networks: '10.0.0.1'}"),
+              only("cluster port on 0.0.0.0 admits 10.0.0.1 without a login"));
+  EXPECT_THAT(warnings_for("allow_networks: ['127.0.0.1/1']"), only("admits 127.0.0.1/1"));
+  EXPECT_THAT(warnings_for("allow_networks: ['0.0.0.0/0', '::/0']"), only("open to the network"));
+  EXPECT_THAT(warnings_for("allow_networks: ['127.0.0.0/8', '::1']"), testing::IsEmpty());
+}
+
 }  // namespace
 }  // namespace wirebird::config

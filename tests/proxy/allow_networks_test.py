@@ -5,8 +5,8 @@ the address that the tests of the PROXY protocol give their balancer."""
 import socket
 import subprocess
 
-from tests.harness import (PATIENCE, WIREBIRD, Connection, cleanup, connect, expect, folder,
-                           free_port, main, wait_for)
+from tests.harness import (PATIENCE, WIREBIRD, Connection, Server, cleanup, connect, expect,
+                           folder, free_port, main, wait_for)
 from tests.proxy.listeners_test import BALANCER, UPGRADE, exchange, line, serving
 from tests.tls import lab
 
@@ -14,6 +14,7 @@ ALLOWED = 'allow_networks: ["::ffff:127.0.0.8/126", "10.222.0.9", "2001:db8::/32
 NONE_OF_OURS = 'allow_networks: [192.0.2.0/24]'
 MQTT_CONNECT = b'\x10\x0d\0\4MQTT\4\2\0\0\0\1a'
 SYN_SENT = 2
+AMBIGUOUS = 'it is unclear whether it restricts the client port'
 
 
 def refusals(server, listener):
@@ -114,10 +115,10 @@ def test_the_access_line_names_open_listeners_and_other_connections_pass():
         Connection(local).greeted()
 
 
-def check(config):
+def check(config, flag='--effective'):
     file = folder() / 'conf'
     file.write_text(config)
-    ended = subprocess.run([WIREBIRD, '-c', file, '--effective'], text=True, capture_output=True,
+    ended = subprocess.run([WIREBIRD, '-c', file, flag], text=True, capture_output=True,
                            timeout=PATIENCE, check=False)
     return ended.stdout + ended.stderr
 
@@ -132,12 +133,45 @@ def test_an_empty_or_invalid_list_is_an_error():
             assert error in shown, (block, shown)
 
 
-def test_an_older_file_may_have_a_variable_of_that_name():
-    with lab.Server(WIREBIRD, f'{NONE_OF_OURS}, monitor_allow: $allow_networks') as server:
-        assert server.has_logged('allow_networks is used as a variable')
-        connect(server)
-    shown = check(f'{NONE_OF_OURS}, cluster {{ port: 1, allow_networks: $allow_networks }}')
-    expect(shown.count('192.0.2.0/24'), 2)
+def test_a_variable_with_the_exact_name_cannot_leave_the_client_port_open():
+    part = folder() / 'part.conf'
+    part.write_text(NONE_OF_OURS)
+    for config in (NONE_OF_OURS, f'{NONE_OF_OURS}, ignore_unsupported: true',
+                   f'include "../{part.parent.name}/part.conf"',
+                   'ALLOW_NETWORKS = [192.0.2.0/24], allow_networks: $ALLOW_NETWORKS'):
+        for use in 'monitor_allow: $allow_networks', 'monitor_allow: [$allow_networks, "::1"]':
+            shown = check(f'{config}\n{use}', '-t')
+            assert AMBIGUOUS in shown and 'is valid' not in shown, shown
+    ambiguous = f'{NONE_OF_OURS}, monitor_allow: $allow_networks'
+    refused = Server(config=ambiguous, wait=None)
+    assert refused.wait_for_end() == 1 and AMBIGUOUS in refused.log, refused.log
+    running = Server(config='')
+    assert not running.reload(ambiguous) and running.has_logged(AMBIGUOUS)
+
+
+def test_both_remedies_of_the_refusal_work():
+    shared = 'NETWORKS = [192.0.2.0/24], monitor_allow: $NETWORKS\n'
+    assert 'is open to the network' in check(shared, '-t')
+    assert 'clients from 192.0.2.0/24' in check(shared + 'allow_networks: $NETWORKS', '-t')
+
+
+def test_an_older_file_may_have_a_variable_with_another_spelling():
+    for name in 'ALLOW_NETWORKS', 'Allow_Networks':
+        with lab.Server(WIREBIRD, f'{name} = [192.0.2.0/24], monitor_allow: ${name}') as server:
+            assert server.has_logged('allow_networks is used as a variable')
+            connect(server)
+
+
+def test_the_check_names_the_networks_of_a_restricted_port():
+    for config in (NONE_OF_OURS, f'{NONE_OF_OURS}, authorization {{ token: t }}',
+                   'ALLOW_NETWORKS = [192.0.2.0/24], allow_networks: $ALLOW_NETWORKS',
+                   f'{NONE_OF_OURS}, ALLOW_NETWORKS: $allow_networks',
+                   f'{NONE_OF_OURS}, cluster {{ port: 1, allow_networks: $allow_networks }}'):
+        shown = check(config, '-t')
+        assert 'Access: by address: clients from 192.0.2.0/24' in shown, shown
+        assert 'variable' not in shown and 'open to the network' not in shown, shown
+        assert shown.endswith(' is valid\n'), shown
+    assert 'routes from 192.0.2.0/24' in shown, shown
 
 
 if __name__ == '__main__':

@@ -19,6 +19,13 @@ bool has_block_with_networks(const map& file) {
   });
 }
 
+/// Keys ignore case and variables do not, so a file may have both an option and a variable.
+bool has_client_networks(const map& file) {
+  return std::ranges::any_of(file, [](const entry& one) {
+    return is_named("allow_networks", one.key) && !one.content.is_variable;
+  });
+}
+
 }  // namespace
 
 void read_allow_networks(reading& to, const entry& one, std::vector<std::string>& networks) {
@@ -29,11 +36,19 @@ void read_allow_networks(reading& to, const entry& one, std::vector<std::string>
   networks = read_networks(to, one, "allow_networks", "connect");
 }
 
-// A file that is older than this option may have a variable of its name, as in `monitor_allow:
-// $allow_networks`. A file that uses the option in any block is not that old.
+// A file that is older than this option may have a variable of its name. A file that uses the
+// option in any block is not that old. A variable with the option's exact spelling may be meant as
+// the option too, so guessing could leave the port open.
 void read_client_networks(reading& to, const entry& one, std::vector<std::string>& networks) {
   if (!one.content.is_variable || has_block_with_networks(to.file))
     return read_allow_networks(to, one, networks);
+  if (has_client_networks(to.file)) return;
+  if (one.key == "allow_networks")
+    return to.error(one.content.where,
+                    "allow_networks is also used as the variable $allow_networks, so it is unclear "
+                    "whether it restricts the client port. Rename the variable: write NETWORKS = "
+                    "[...] and refer to $NETWORKS. To restrict the client port, also write "
+                    "allow_networks: $NETWORKS; to leave the port open, omit that line");
   to.note(
       "allow_networks is used as a variable, so it does not restrict the client port: give the "
       "variable another name");
