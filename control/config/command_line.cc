@@ -14,8 +14,10 @@
 #include "control/config/version.hh"
 
 #include <algorithm>
+#include <filesystem>
 #include <span>
 #include <string_view>
+#include <system_error>
 #include <utility>
 
 namespace wirebird::config {
@@ -60,6 +62,13 @@ bool is_nats_command(std::string_view word) noexcept {
                   word);
 }
 
+bool looks_like_file(std::string_view word) {
+  const std::filesystem::path path(word);
+  std::error_code unknown;
+  return is_named(".conf .cfg .config .json", path.extension().string()) ||
+         std::filesystem::is_regular_file(path, unknown);
+}
+
 /// The first line is nats-server's.
 command unknown_command(const std::string& program, std::string_view word, bool has_syslog) {
   std::string text = "unrecognized command: " + quoted(word);
@@ -68,8 +77,14 @@ command unknown_command(const std::string& program, std::string_view word, bool 
   else if (is_nats_command(word))
     text.append("\nUse the nats program (the NATS CLI) for this command: nats ").append(word) +=
         " --help";
+  else if (is_named("start serve run daemon", word))
+    text += "\nThe server starts without a command: " + program + " [-c FILE]";
+  else if (is_named("stop quit shutdown", word))
+    text += "\nTo stop a server, use: " + program + " --signal quit";
   else if (const std::string_view meant = similar_command(word); !meant.empty())
     text.append("\nDid you mean ").append(quoted(meant)) += '?';
+  else if (looks_like_file(word))
+    text += "\nA configuration file needs the flag -c: " + program + " -c " + quoted(word);
   else if (has_syslog)
     text += "\nWithout a command, -s means --syslog and takes no value.";
   return fail(program, text);

@@ -13,12 +13,26 @@
 #include "control/server/workers/allocator.hh"
 #include "dataplane/tls/crypto/library.hh"
 
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
 #include <string>
 #include <string_view>
 #include <utility>
+
+namespace {
+
+/// The error comes last, so that a long usage text does not push it off the screen.
+void print_outcome(const wirebird::config::command& command) {
+  // The error is also wanted if nothing reads the usage text.
+  if (!command.out.empty() && !command.error.empty()) std::signal(SIGPIPE, SIG_IGN);
+  std::fputs(command.out.c_str(), stdout);
+  std::fflush(stdout);
+  std::fputs(command.error.c_str(), stderr);
+}
+
+}  // namespace
 
 int main(int argc, char** argv) {
   wirebird::agent::allocator::stop_early_thread();
@@ -36,11 +50,11 @@ int main(int argc, char** argv) {
     std::fprintf(stderr, "%s: %s\n", argv[0], wirebird::agent::become_client(argv).c_str());
     return 1;
   }
+  wirebird::agent::show_help_of_command({argv, argv + argc});
   wirebird::config::command command =
       wirebird::config::read_command_line(argc, argv, wirebird::config::system_sources(),
                                           wirebird::agent::check_options, wirebird::source_commit);
-  std::fputs(command.error.c_str(), stderr);
-  std::fputs(command.out.c_str(), stdout);
+  print_outcome(command);
   if (!command.signal.empty()) {
     const std::string program = std::filesystem::path(argv[0]).filename();
     const std::string why_not = wirebird::agent::send_signal(program, command.signal);

@@ -1,6 +1,7 @@
 #include "control/server/control_link/control_link.hh"
 
 #include "control/config/host_port.hh"
+#include "control/server/process/listen_address.hh"
 #include "control/server/process/other_programs.hh"
 #include "dataplane/worker/clock.hh"
 
@@ -65,6 +66,14 @@ bool has_system_users(const config::options& options) {
                             &auth::user::account) > 0;
 }
 
+/// returns: the URL without its scheme. The loopback stands for a listener on every address.
+std::string dashboard_address(const served_port& listener, std::string_view base_path) {
+  while (base_path.starts_with('/')) base_path.remove_prefix(1);
+  while (base_path.ends_with('/')) base_path.remove_suffix(1);
+  const std::string host = means_any(listener.host) ? "127.0.0.1" : listener.host;
+  return config::join_host_port(host, listener.port) + "/" + std::string(base_path);
+}
+
 }  // namespace
 
 result<> control_link::listen(const config::options& options, transport& connections) {
@@ -75,6 +84,8 @@ result<> control_link::listen(const config::options& options, transport& connect
   port_ = connections.bound(kind).port;
   const std::string scheme = options.monitor.tls ? "https" : "http";
   log_.info("Starting " + scheme + " monitor on " + config::join_host_port(host_, port_));
+  log_.info("The dashboard is at " + scheme + "://" +
+            dashboard_address(connections.bound(kind), options.monitor.base_path));
   return {};
 }
 

@@ -1,10 +1,12 @@
 #include "control/server/process/other_programs.hh"
 
 #include "control/config/flags/client_commands.hh"
+#include "control/config/letters.hh"
 
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <vector>
 
 #include <unistd.h>
 
@@ -29,6 +31,17 @@ std::string become_client(char** arguments) {
   if (program.empty()) return "there is no wirebird-client beside this program";
   execv(program.c_str(), arguments);
   return "cannot run " + program + ": " + std::strerror(errno);
+}
+
+void show_help_of_command(std::span<char* const> arguments) {
+  if (arguments.size() < 3 || config::find_client_command(arguments[2]) == nullptr) return;
+  const std::string first = config::lower_case(arguments[1]);
+  if (first != "help" && first != "--help" && first != "-h") return;
+  std::string flag = "--help";
+  std::vector<char*> words{arguments[0], arguments[2], flag.data()};
+  if (arguments.size() > 3 && arguments[3][0] != '-') words.push_back(arguments[3]);
+  words.push_back(nullptr);
+  static_cast<void>(become_client(words.data()));
 }
 
 }  // namespace wirebird::agent

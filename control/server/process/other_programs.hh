@@ -14,5 +14,9 @@ namespace wirebird::agent {
 
 /// Becomes wirebird-client with these arguments. returns: one sentence on why it failed.
 [[nodiscard]] std::string become_client(char** arguments);
+/// Turns `help COMMAND [MODE]` into `COMMAND --help [MODE]`, and runs wirebird-client with that.
+/// `arguments` begin with the program's name. It returns for other arguments, and if there is no
+/// wirebird-client.
+void show_help_of_command(std::span<char* const> arguments);
 
 }  // namespace wirebird::agent

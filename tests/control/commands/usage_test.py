@@ -2,6 +2,7 @@
 """How the command line guides its user: help, suggestions, warnings and the text of errors."""
 
 import os
+import re
 import subprocess
 
 from tests.control.commands.invoking import FAILED, USAGE, file_with, finish, run, start
@@ -15,6 +16,49 @@ def test_help_begins_with_usage_and_the_commands():
     head = run('--help').partition('Server Options:')[0]
     assert head.startswith('\nUsage: wirebird [options]\n'), head
     assert '  pub       publish a message' in head and '\n  host ' in head, head
+
+
+def test_help_with_a_command_is_the_help_of_that_command():
+    commands = re.findall(r'^  (\w+) ', run('--help').partition('Server Options:')[0], re.M)
+    assert {'pub', 'bench', 'host'} <= set(commands), commands
+    for words in *([each] for each in commands), ['publish'], ['bench', 'compare']:
+        expect(run('help', *words), run(*words, '--help'))
+    for words in ['--help', 'pub'], ['HELP', 'pub', 'a', 'b'], ['help', 'pub', '--nonsense']:
+        expect(run(*words), run('pub', '--help'))
+    for command in 'bench', 'host', 'lb':
+        expect(run('help', command, 'nonsense'), run(command, '--help'))
+    expect(run('help', 'nonsense'), run('--help'))
+
+
+def test_an_error_about_a_flag_is_the_last_output():
+    for words, error in ((['-p', 'abc'], 'invalid value "abc" for flag -p: parse error\n'),
+                         (['-p'], 'flag needs an argument: -p\n'),
+                         (['-nonsense'], 'flag provided but not defined: -nonsense\n')):
+        expect(finish(start(*words)), (run('--help'), error))
+        expect(run(*words, stderr=subprocess.STDOUT), run('--help') + error)
+    reader, writer = os.pipe()
+    os.close(reader)
+    with open(writer, 'wb') as without_reader:
+        expect(finish(start(*words, stdout=without_reader))[1], error)
+
+
+def test_a_word_for_the_start_or_a_file_gets_a_hint():
+    for words, hint in ((['start'], 'starts without a command: wirebird [-c FILE]'),
+                        (['serve', '-c', 'a.conf'], 'starts without a command'),
+                        (['stop'], 'wirebird --signal quit'),
+                        (['my.conf'], 'wirebird -c "my.conf"'),
+                        (['-t', file_with('without_suffix', '')], 'needs the flag -c')):
+        assert hint in run(*words, code=FAILED), words
+
+
+def test_the_log_has_the_url_of_the_dashboard():
+    for config in 'http: "0.0.0.0:-1"', 'http: "127.0.0.2:-1", http_base_path: "/a/b/"':
+        server = Server(config=f'listen: "127.0.0.1:-1", {config}', listen=False, wait='ready')
+        host, port, path = re.search(r'The dashboard is at http://([\d.]+):(\d+)(/.*)',
+                                     server.log).groups()
+        expect(host, '127.0.0.2' if 'base_path' in config else '127.0.0.1')
+        server.host, server.http_port = host, int(port)
+        assert '<html' in server.text_of(path)
 
 
 def test_a_misspelt_command_gets_a_suggestion():
