@@ -139,7 +139,7 @@ command finish_check(const options& run, const std::string& program, further_che
 }
 
 command read_options_of(const parsed_flags& flags, const std::string& program, const sources& from,
-                        further_check check) {
+                        further_check check, const sleep_advice& advice) {
   const std::string file = text_of(flags, "config");
   const bool is_check = is_on(flags, "t");
   if (is_check && file.empty())
@@ -167,17 +167,21 @@ command read_options_of(const parsed_flags& flags, const std::string& program, c
     result.run.notes.emplace_back(
         "other users of this machine can read the password on the command line: a file is a better "
         "place");
+  std::string idle_notice = advice ? advice(result.run) : "";
+  if (result.has_written_idle) idle_notice.clear();
+  if (!idle_notice.empty()) result.run.idle = idle_strategy::sleep;
   if (is_on(flags, "effective")) return print(effective(result.run));
   if (result.run.log.is_json)
     for (std::string& warning : std::exchange(result.warnings, {}))
       result.run.notes.push_back(std::move(warning));
-  return {std::move(result.run), "", 0, "", lines_of(result.warnings)};
+  return {std::move(result.run), "", 0, "", lines_of(result.warnings), "", std::move(idle_notice)};
 }
 
 }  // namespace
 
 command read_command_line(int argc, const char* const* argv, const sources& from,
-                          further_check check, std::string_view commit) {
+                          further_check check, std::string_view commit,
+                          const sleep_advice& advice) {
   const std::string program(argc > 0 ? base_name(argv[0]) : "wirebird");
   const std::span all(argv, static_cast<std::size_t>(argc));
   const auto arguments = all.subspan(all.empty() ? 0 : 1);
@@ -199,7 +203,7 @@ command read_command_line(int argc, const char* const* argv, const sources& from
   if (auto asked = asked_to_print(flags, program, commit)) return *std::move(asked);
   if (std::string signal = text_of(flags, "signal"); !signal.empty())
     return {{}, std::move(signal), 0, "", ""};
-  command made = read_options_of(flags, program, from, check);
+  command made = read_options_of(flags, program, from, check, advice);
   if (made.run && commit != "unknown") made.run->commit = commit;
   return made;
 }

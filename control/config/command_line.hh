@@ -4,6 +4,7 @@
 #include "control/config/options.hh"
 #include "dataplane/base/result.hh"
 
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -21,16 +22,22 @@ struct command {
   std::string error;  ///< for stderr
   std::string fault =
       {};  ///< `error` without the program's name, where a file or its values are wrong
+  std::string idle_notice = {};  ///< for the log: why `idle` defaults to `sleep`; else empty
 };
 
 /// What `-t` checks beyond this module. It fails if a start would. returns: the warnings.
 using further_check = result<std::vector<std::string>> (*)(const options&);
+
+/// returns: why `idle` should default to `sleep` for a server with these options, or an empty text.
+/// It is also called if `idle` is written, and its result then has no effect.
+using sleep_advice = std::function<std::string(const options&)>;
 
 /// Reads flags and the configuration file they name. Texts and exit codes are nats-server 2.9.10's:
 /// bad flags print usage and exit 0; a bad file or values that make no sense together exit 1. Main
 /// thread, before anything else; allocates. `commit` is for --version.
 [[nodiscard]] command read_command_line(int argc, const char* const* argv,
                                         const sources& = system_sources(), further_check = nullptr,
-                                        std::string_view commit = "unknown");
+                                        std::string_view commit = "unknown",
+                                        const sleep_advice& = {});
 
 }  // namespace wirebird::config

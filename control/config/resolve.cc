@@ -205,6 +205,7 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
   drop_unwanted_system_account(to);
   suit_transport(to, run);
   add_notes(to, run);
+  made.has_written_idle = to.asked_idle;
   made.errors = std::move(to.errors);
   made.warnings = std::move(to.warnings);
   return made;

@@ -51,9 +51,12 @@ int main(int argc, char** argv) {
     return 1;
   }
   wirebird::agent::show_help_of_command({argv, argv + argc});
-  wirebird::config::command command =
-      wirebird::config::read_command_line(argc, argv, wirebird::config::system_sources(),
-                                          wirebird::agent::check_options, wirebird::source_commit);
+  std::string sleep_reason;
+  wirebird::config::command command = wirebird::config::read_command_line(
+      argc, argv, wirebird::config::system_sources(), wirebird::agent::check_options,
+      wirebird::source_commit, [&sleep_reason](const wirebird::config::options& run) {
+        return sleep_reason = wirebird::agent::reason_to_sleep(run);
+      });
   print_outcome(command);
   if (!command.signal.empty()) {
     const std::string program = std::filesystem::path(argv[0]).filename();
@@ -62,11 +65,14 @@ int main(int argc, char** argv) {
     return why_not.empty() ? 0 : 1;
   }
   if (!command.run) return command.exit_code;
-  return command.run->show_topology
-             ? wirebird::agent::show_topology(*command.run)
-             : wirebird::agent::run_server(std::move(*command.run), [argc, argv] {
-                 return wirebird::config::read_command_line(argc, argv,
-                                                            wirebird::config::system_sources(false),
-                                                            nullptr, wirebird::source_commit);
-               });
+  if (command.run->show_topology) return wirebird::agent::show_topology(*command.run);
+  // A reload cannot change `idle`, so it keeps the default of the start even if the quota or the
+  // affinity has changed.
+  const auto as_at_start = [sleep_reason](const wirebird::config::options&) {
+    return sleep_reason;
+  };
+  return wirebird::agent::run_server(std::move(*command.run), command.idle_notice, [=] {
+    return wirebird::config::read_command_line(argc, argv, wirebird::config::system_sources(false),
+                                               nullptr, wirebird::source_commit, as_at_start);
+  });
 }

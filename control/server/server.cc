@@ -46,11 +46,12 @@ void warn_of_small_window(const budget& resources, log& sink) {
   if (const auto warning = jetstream_window_warning(resources)) sink.warning(*warning);
 }
 
-placement place_workers(const config::options& options, log& sink) {
+placement place_workers(const config::options& options, const std::string& idle_notice, log& sink) {
   const machine here = machine_for(options);
   placement placed = plan_for(options, here);
   if (!placed.error.empty()) return placed;
   on_node::use(here);
+  if (!idle_notice.empty()) sink.info(idle_notice);
   sink.info(in_short(placed, options.idle));
   if (const std::string warning = isolation_warning(options); !warning.empty())
     sink.warning(warning);
@@ -63,7 +64,7 @@ placement place_workers(const config::options& options, log& sink) {
 
 }  // namespace
 
-int server::run(bool tries_io_uring) {
+int server::run(bool tries_io_uring, const std::string& idle_notice) {
   const std::string nic = most_privileged_nic(options_);
   if (const std::string why_not = privileges_.prepare(options_.user, nic); !why_not.empty())
     return fail(why_not);
@@ -76,7 +77,7 @@ int server::run(bool tries_io_uring) {
   if (!options_.config_file.empty()) log_.info("Using configuration file: " + options_.config_file);
   if (const std::string why_not = write_pid_file(options_.pid_file); !why_not.empty())
     return fail(why_not);
-  const placement placed = place_workers(options_, log_);
+  const placement placed = place_workers(options_, idle_notice, log_);
   if (!placed.error.empty()) return fail(placed.error);
   budget_ = budget_of(options_, placed.workers.size(), open_files, read_free_memory());
   log_.info(text_of(budget_));
@@ -255,7 +256,8 @@ std::function<std::string()> server::ports_file_writer() {
                          snapshots_.now().identity.websocket);
 }
 
-int run_server(config::options options, std::function<config::command()> read_again) {
+int run_server(config::options options, const std::string& idle_notice,
+               std::function<config::command()> read_again) {
   // Reading a large configuration takes several times the memory that stays in use.
   allocator::return_free_pages();
   if (options.prefault > 0) prefault::prepare_process();

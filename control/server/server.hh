@@ -4,6 +4,7 @@
 #include "control/config/options.hh"
 
 #include <functional>
+#include <string>
 
 namespace wirebird::agent {
 
@@ -17,7 +18,9 @@ inline constexpr int exit_after_lost_device = 69;  // EX_UNAVAILABLE of sysexits
 /// Runs a server on the calling (main) thread until a signal ends it. returns: nats-server 2.9.10's
 /// exit code: 0 after SIGINT and at the end of lame duck, 1 after SIGTERM or a failed start; 69 if
 /// the port's device is gone. Before the latter two, the log has one fatal line that gives the
-/// reason. `read_again`: reads flags and file again, for SIGHUP.
-[[nodiscard]] int run_server(config::options options, std::function<config::command()> read_again);
+/// reason. `read_again`: reads flags and file again, for SIGHUP. `idle_notice`: as in
+/// config::command.
+[[nodiscard]] int run_server(config::options options, const std::string& idle_notice,
+                             std::function<config::command()> read_again);
 
 }  // namespace wirebird::agent

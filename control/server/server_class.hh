@@ -46,7 +46,7 @@ class server {
         ports_file_(std::make_shared<ports_file>(options_.ports_file_dir)) {}
 
   void set_default_memory_store(std::int64_t bytes) { engine_.set_default_memory_store(bytes); }
-  int run(bool tries_io_uring);
+  int run(bool tries_io_uring, const std::string& idle_notice);
   int fail(const std::string& why);
 
  private:

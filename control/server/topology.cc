@@ -45,6 +45,13 @@ placement plan_for(const config::options& options, const machine& here) {
   return plan(here, wanted);
 }
 
+std::string reason_to_sleep(const config::options& options) {
+  const std::optional<double> quota = cpu_quota();
+  if (!quota || std::ranges::any_of(options.nics, &config::nic_options::is_hardware)) return "";
+  const machine here = machine_for(options);
+  return tight_quota_notice(plan_for(options, here).workers.size(), here.size(), *quota);
+}
+
 int show_topology(const config::options& options) {
   const machine here = machine_for(options);
   const placement placed = plan_for(options, here);

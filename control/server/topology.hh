@@ -16,6 +16,10 @@ namespace wirebird::agent {
 /// Plans the CPUs for the workers of a server with these options.
 [[nodiscard]] placement plan_for(const config::options&, const machine&);
 
+/// returns: why `idle` should default to `sleep` under the CPU quota of this process, or an empty
+/// text. Call it before the process narrows its affinity.
+[[nodiscard]] std::string reason_to_sleep(const config::options&);
+
 /// Prints that plan and its reasons. returns: the exit code.
 [[nodiscard]] int show_topology(const config::options&);
 

@@ -163,6 +163,24 @@ TEST(placement, of_which_nothing_was_said_keeps_to_the_processor_time_that_there
             "  - processor time is limited to that of 1.5 CPUs: 1 worker\n");
 }
 
+TEST(placement, a_tight_quota_makes_workers_sleep) {
+  struct row {
+    double quota;
+    unsigned cpus;
+    std::optional<unsigned> workers;
+    bool sleeps;
+  };
+  for (const auto& [quota, cpus, workers, sleeps] :
+       {row{0.5, 1, {}, true}, row{0.5, 16, {}, true}, row{1, 16, {}, true}, row{2, 16, 3, true},
+        row{3.5, 4, 4, true}, row{1.5, 16, {}, false}, row{2, 16, {}, false},
+        row{2.5, 16, {}, false}, row{8, 16, {}, false}, row{4, 16, 4, false}, row{1, 1, {}, false},
+        row{4, 4, {}, false}, row{4, 4, 8, false}, row{6, 4, 8, false}}) {
+    const placement made = plan_shared(synthetic(1, cpus, 1), workers, quota);
+    EXPECT_EQ(!tight_quota_notice(made.workers.size(), cpus, quota).empty(), sleeps)
+        << quota << " of " << cpus << " CPUs for " << made.workers.size() << " workers";
+  }
+}
+
 TEST(placement, says_in_short_what_it_costs) {
   using config::idle_strategy;
   const machine all = synthetic(1, 4, 1);

@@ -272,7 +272,7 @@ constexpr auto dataplane_rows = rows_for<options>({
      with_flag("topology")},
     {"idle", custom<read_idle, idle>("spin, adaptive or sleep"),
      "spin: poll always; adaptive: sleep when quiet; sleep: use the least CPU time (default: "
-     "adaptive; spin with pci:, vmbus:)",
+     "adaptive; spin with pci:, vmbus:; sleep under a tight CPU quota)",
      with_flag("idle", "strategy")},
     {"client_dscp", as_dscp<&options::client_dscp>,
      "DSCP of packets to NATS, WebSocket and MQTT clients", with_flag("client_dscp", "number")},

@@ -222,6 +222,14 @@ placement plan_shared(const machine& all, std::optional<unsigned> workers,
   return made;
 }
 
+std::string tight_quota_notice(std::size_t workers, std::size_t cpus, double processors) {
+  const bool is_tight = processors <= 1 || processors < static_cast<double>(workers);
+  if (!is_tight || processors >= static_cast<double>(cpus)) return "";
+  return "The CPU quota is " + shown(processors) + " of " + count_of(cpus, "CPU") + " for " +
+         count_of(workers, "worker") +
+         ", so idle defaults to sleep: polling would use up the quota";
+}
+
 std::string describe(const machine& all, const placement& made) {
   if (!made.error.empty()) return made.error + "\n";
   std::string text = "Machine: ";

@@ -58,6 +58,13 @@ struct nic_location {
 [[nodiscard]] placement plan_shared(const machine&, std::optional<unsigned> workers,
                                     std::optional<double> processors);
 
+/// Polling uses up a small CPU quota, and the kernel then stops the server for the rest of the
+/// period. `cpus`: the number of CPUs in the affinity; a quota that covers them all is never used
+/// up. `processors`: the result of cpu_quota().
+/// returns: the line for the log if `idle` should default to `sleep`; else an empty text.
+[[nodiscard]] std::string tight_quota_notice(std::size_t workers, std::size_t cpus,
+                                             double processors);
+
 /// The warning for a server with hardware NICs and without `cores`, which says how to use the CPUs
 /// of read_isolated(); empty if there are none. `workers`: the operator's number.
 [[nodiscard]] std::string unused_isolation(const machine& isolated, std::optional<unsigned> workers,
