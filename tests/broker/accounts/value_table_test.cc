@@ -1,4 +1,6 @@
 // Readers with an `interval` that share a table of last values.
+#include "dataplane/broker/flow/policy/value_table.hh"
+
 #include "dataplane/base/heap.hh"
 #include "tests/broker/accounts/reader_policy.hh"
 
@@ -66,9 +68,10 @@ TEST_F(reader_policy, a_stalled_reader_keeps_one_max_pending_in_all_its_shared_t
   }
   cluster.advance(1s);
   EXPECT_EQ(prompt.messages().size(), 400U);
-  // As for a reader that is alone, the limit is for the rows, and their released values add to it.
+  // As for a reader that is alone, the limit is for the rows. Their released values and the tables
+  // themselves add to it.
   constexpr std::size_t rows_max = 10'000 / (320 + 100);
-  EXPECT_LE(charged - before, 10'000 + rows_max * 110);
+  EXPECT_LE(charged - before, 10'000 + rows_max * 110 + 20 * sizeof(value_table));
   resume(stalled);
   EXPECT_EQ(stalled.messages().size() + shown().flow.dropped.messages, 400U);
 }
@@ -83,6 +86,7 @@ std::string watchlist(std::size_t first, std::size_t count) {
 
 TEST_F(reader_policy, a_stalled_reader_gets_as_many_last_values_beside_another_reader_as_alone) {
   constexpr std::size_t symbols = 200;
+  use({});
   auto writer = cluster.connect("A");
   for (const std::size_t size : {10U, 400U, 3000U}) {
     use(prices(symbols * (350 + size)));  // the manual's formula
@@ -136,12 +140,14 @@ TEST_F(reader_policy, a_hundred_stalled_readers_stay_within_the_heap) {
   // The stalled readers would keep 40 MB.
   cluster.rules.heap_bytes_max = heap_bytes() + 24'000'000;
   cluster.reload();
+  constexpr std::size_t match_cache_bytes = 1'000'000;  // it grows even if the heap is full
   std::size_t received = 0;
-  for (std::size_t i = 0; i < 100 * symbols; ++i) {
-    writer.publish("px." + std::to_string(i), std::string(3000, 'x'));
+  for (std::size_t symbol = 0; symbol < symbols; ++symbol) {
+    for (std::size_t reader = 0; reader < 100; ++reader)
+      writer.publish("px." + std::to_string(reader * symbols + symbol), std::string(3000, 'x'));
     received += prompt.messages().size();
-    if (i % 1000 == 0) cluster.advance(101ms);
-    ASSERT_LT(heap_bytes(), cluster.rules.heap_bytes_max) << i;
+    ASSERT_LT(heap_bytes(), cluster.rules.heap_bytes_max + match_cache_bytes) << symbol;
+    cluster.advance(101ms);
   }
   EXPECT_EQ(received, 100 * symbols);
 }
@@ -169,7 +175,7 @@ TEST_F(reader_policy, an_interval_at_most_doubles_the_memory_of_a_quiet_subscrip
 TEST_F(reader_policy, every_subscription_that_a_full_heap_has_admitted_gets_its_last_value) {
   constexpr std::size_t each_reader = 500;
   for (const char* const options : {"{}", R"({"echo":false})"}) {  // shared tables, and own ones
-    cluster.rules.heap_bytes_max = heap_bytes() + 6'000'000;
+    cluster.rules.heap_bytes_max = heap_bytes() + 3'000'000;
     use(prices());
     auto writer = cluster.connect("A");
     std::vector<tenancy::member> readers;
@@ -186,13 +192,15 @@ TEST_F(reader_policy, every_subscription_that_a_full_heap_has_admitted_gets_its_
       for (const received& one : readers[i / each_reader].messages())
         last_values += one.payload.front() == '2' ? 1U : 0U;
     }
-    EXPECT_LT(heap_bytes(), cluster.rules.heap_bytes_max);
-    cluster.advance(101ms);
+    // The match cache grows by about 200 bytes for each subject, but tables would take 1,200.
+    EXPECT_LT(heap_bytes(), cluster.rules.heap_bytes_max + admitted * 300);
+    for (int i = 0; i < 2; ++i) cluster.advance(101ms);
     for (tenancy::member& each : readers) {
       last_values += each.messages().size();
       each.on_wire().reset();
     }
     EXPECT_EQ(last_values, admitted) << options;
+    EXPECT_EQ(cluster.worker(0).counts().policy_dropped_msgs.value(), 0U);
     cluster.settle();
   }
 }

@@ -150,6 +150,8 @@ class value_table {
   bool free_oldest_text(slow_readers, instant now);
   /// Erases the row with the oldest release, if it is quiet. returns: as free_oldest_text().
   bool erase_oldest_row(slow_readers, instant now);
+  /// Whether the shared tables, including this one, may keep their quiet rows for a slow client.
+  [[nodiscard]] bool may_retain(const interval_client&) const noexcept;
   /// Erases the rows that no reader needs, and those that a reader keeps beyond its client's limit.
   /// A client that is `leaving` may be half destroyed, so it loses nothing.
   void expire(instant now, const interval_client* leaving = nullptr);

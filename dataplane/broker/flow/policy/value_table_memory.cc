@@ -1,7 +1,9 @@
 // How a value table stays within its limits, and frees what its readers have passed.
+#include "dataplane/broker/flow/policy/drop_policy.hh"
 #include "dataplane/broker/flow/policy/interval_client.hh"
 #include "dataplane/broker/flow/policy/interval_groups.hh"
 #include "dataplane/broker/flow/policy/value_table.hh"
+#include "dataplane/broker/limits.hh"
 
 #include <algorithm>
 #include <span>
@@ -33,7 +35,8 @@ bool value_table::has_capacity(const value_row* row, std::string_view subject, s
   if (wanted > reserved && other_rows > 0 &&
       other_rows + row_bytes + subject.size() + wanted > group_.pending_max())
     return false;
-  return by_catch_up_.back().client->may_grow_table(bytes_.total() + bytes);
+  // table_readers::has_memory_for() has admitted the first value.
+  return last_sequence_ == 0 || by_catch_up_.back().client->may_grow_table(bytes_.total() + bytes);
 }
 
 value_reader* value_table::first_behind(const value_row& row) const noexcept {
@@ -81,6 +84,16 @@ bool value_table::erase_oldest_row(slow_readers slow, instant now) {
   return true;
 }
 
+/// The client has the same two limits as if it read its tables alone, and may keep as much of the
+/// heap as a backlog may. A single table is bounded by its own limits.
+bool value_table::may_retain(const interval_client& client) const noexcept {
+  const table_bytes& retained = client.retained_bytes();
+  if (retained == bytes_) return true;
+  return retained.rows <= group_.pending_max() &&
+         retained.released <= group_.released_bytes_max() &&
+         (retained.total() < backlog_bytes_min || client.policy().has_heap_for(retained.total()));
+}
+
 void value_table::expire(instant now, const interval_client* leaving) {
   for (;;) {
     while (free_oldest_text(slow_readers::keep_value, now)) {
@@ -91,13 +104,7 @@ void value_table::expire(instant now, const interval_client* leaving) {
     const bool is_retained = oldest != nullptr && sole_client_ == nullptr && oldest->is_quiet(now);
     value_reader* const slowest = is_retained ? first_behind(*oldest) : nullptr;
     set_retainer(slowest != nullptr ? slowest->client : nullptr);
-    if (slowest == nullptr || slowest->client == leaving) break;
-    // The client has the same two limits as if it read these tables alone. A single table is
-    // bounded by its own limits.
-    const table_bytes& retained = slowest->client->retained_bytes();
-    if (retained.rows <= std::max<std::size_t>(group_.pending_max(), bytes_.rows) &&
-        retained.released <= std::max<std::size_t>(group_.released_bytes_max(), bytes_.released))
-      break;
+    if (slowest == nullptr || slowest->client == leaving || may_retain(*slowest->client)) break;
     skip(*slowest, *oldest, now);
   }
 }
