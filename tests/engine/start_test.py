@@ -159,6 +159,17 @@ def answer_to(port, text):
     return server.wait_for('an answer', attempt)
 
 
+def test_the_engine_gets_a_timer_slack_unless_the_operator_has_set_one():
+    engines.require_root()  # to read the value of another process
+    own = pathlib.Path('/proc/self/timerslack_ns')
+    nodes.cleanup.callback(own.write_text, own.read_text())
+    for inherited, wanted in (50_000, 1_000_000), (70_000, 70_000):
+        own.write_text(str(inherited))
+        with Node(workers=1) as node:
+            found = pathlib.Path(f'/proc/{node.engine()}/timerslack_ns').read_text()
+            server.expect(int(found), wanted)
+
+
 def test_each_listener_needs_a_login_and_the_secret_is_private_and_new():
     secrets = set()
     for engine, cluster in (OLDEST, None), (NEWEST, None), (OLDEST, 'c'):
