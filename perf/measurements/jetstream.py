@@ -4,30 +4,46 @@
 Messages have 128 bytes, and go into one file stream over kernel sockets. All servers stay running
 and take short turns, because the speed of a virtual machine drifts by more than they differ.
 
-bulk   Asynchronous publishes and a pull consumer on one server with one worker.
-calls  Publishes and direct gets of clients that each wait for their response, with one replica on
-       one server and with three on three servers. The clients use the server of the stream's
-       leader. They call again at once, but in the last column together only 2,000 times a second
-       (1,000 with replicas). A cell has the CPU time of a call and its median latency. Each is the
-       median of the ratios to nats-server's turn in the same round.
+bulk     Asynchronous publishes and a pull consumer on one server with one worker.
+calls    Publishes and direct gets of clients that each wait for their response, with one replica on
+         one server and with three on three servers. The clients use the server of the stream's
+         leader. They call again at once, but in the last column together only 2,000 times a second
+         (1,000 with replicas). A cell has the CPU time of a call and its median latency. Each is
+         the median of the ratios to nats-server's turn in the same round.
+targets  Lone calls, calls beside bulk loads and bulk rates of a single server, beside --before.
+         With one core, the clients have another. With two cores, the clients share those. The exit
+         code is 1 if a call beside a flood takes 50 ms, or if a figure is worse than its target.
 """
 
+import contextlib
+import functools
+import itertools
 import json
 import math
+import os
+import threading
+import time
+from collections.abc import Callable, Iterator
 from typing import NamedTuple
 
 from common import go_threads, percentiles, processes, rounds, servers, usage
-from common.options import BEFORE, Options, Parser
+from common.options import BEFORE, WIREBIRD, Options, Parser
 from common.processes import Background, Failure, Report
 from common.rounds import Figures, Metric
 from common.servers import Server
-from common.tables import Output, Row, Table, series
+from common.tables import Output, Row, Table, digits, number, series
 from tests import harness
 from tests.engine import engines
+from tests.mqtt.brokers import Broker
 
 LOW_RATES = {1: 2000, 3: 1000}  # calls per second, by the number of replicas
 MESSAGES_PER_TURN = 25_000
+SMALL, LARGE = 128, 128 * 1024  # bytes
 CORE_LATENCY = Metric('plain round trip beside a saturated stream, median', 'ms')
+LATENCY_RATIO_MAX = 1.15  # to --before
+RATE_RATIO_MIN = 0.95
+CONSUMER_CALL_ADDED_MS_MAX = 0.3
+CONSUMER_CALL_BESIDE_FLOOD_MS_MAX = 50
 
 
 def add_options(parser: Parser) -> None:
@@ -37,10 +53,12 @@ def add_options(parser: Parser) -> None:
     parser.rounds()
     parser.number('--messages', 300_000, 2000, 'for bulk')
     parser.number('--round-trips', 1000, 20, 'beside the saturated stream')
-    parser.number('--turns', 7, 1, 'of each server, for the calls')
+    parser.number('--turns', 7, 1, 'of each server, for the calls and the targets')
     parser.number('--seconds', 0.2, 0.05, 'of each turn')
     parser.number('--clients', [1, 16, 100, 1000], [1, 16], 'that wait for their calls')
     parser.number('--workers', [1, 4], [1], 'for the calls')
+    parser.number('--cores', [1, 2], about='of the server and its engine, for the targets')
+    parser.number('--bulk-bytes', 128 << 20, 1 << 20, 'of large messages in a turn of the targets')
     parser.rows(PARTS)
 
 
@@ -61,18 +79,25 @@ def start(options: Options, program: str, replicas: int = 1, workers: int = 1) -
     return nodes
 
 
-def load(options: Options, server: Server, mode: str, count: int) -> Report:
-    report = processes.run_json(options.path_of('load'), servers.address_of(server), mode, count)
+def load(options: Options, server: Server, mode: str, count: int, size: int = SMALL) -> Report:
+    report = processes.run_json(options.path_of('load'), servers.address_of(server), mode, count,
+                                size)
     return percentiles.screen(report, count)
 
 
-def core_latency_ms(options: Options, server: Server) -> float:
-    flood = processes.Background(options.path_of('load'), servers.address_of(server), 'publish', 0)
-    report = load(options, server, 'core', options.round_trips)
-    if flood.child.poll() is not None:
+@contextlib.contextmanager
+def bulk_publisher(options: Options, server: Server) -> Iterator[None]:
+    """It waits for its acknowledgements when 4,000 are open."""
+    publisher = Background(options.path_of('load'), servers.address_of(server), 'publish', 0, SMALL)
+    yield
+    if publisher.child.poll() is not None:
         raise Failure('the publisher that saturates the stream has ended')
-    flood.stop()
-    return float(report['p50_us'] / 1000)
+    publisher.stop()
+
+
+def core_latency_ms(options: Options, server: Server) -> float:
+    with bulk_publisher(options, server):
+        return float(load(options, server, 'core', options.round_trips)['p50_us'] / 1000)
 
 
 @processes.scope()
@@ -162,7 +187,172 @@ def calls(options: Options) -> Table:
                  (row for replicas in LOW_RATES for row in call_rows(options, replicas)))
 
 
-PARTS = {'bulk': bulk, 'calls': calls}
+class Caller:
+    """One server of the targets, and clients that each wait for their response."""
+
+    def __init__(self, options: Options, program: str, cores: int) -> None:
+        os.sched_setaffinity(0, processes.CPUS[:cores])
+        self.server = Broker(program, 'dataplane { cores: any }', workers=cores,
+                             engine=options.peer(), preexec_fn=processes.die_with_parent)
+        if cores == 1:
+            processes.use_generator_cpu()
+        self.options, self.numbers = options, itertools.count()
+        self.client, self.device = self.server.client(), self.server.device()
+        engines.add_stream(self.client, 'BENCH', subjects=['bench'])
+        engines.add_stream(self.client, 'KV', subjects=['key'], allow_direct=True)
+        self.client.subscribe('answer', 'answer')
+        self.put()
+
+    def ask(self, subject: str, body: str, wanted: bytes, first: str = '') -> None:
+        """Reads the socket itself, which adds less time than the parser of the harness."""
+        self.client.send(f'{first}PUB {subject} answer {len(body)}\r\n{body}\r\n')
+        response = b''
+        while not response.endswith(b'}\r\n') and (piece := self.client.socket.recv(4096)):
+            response += piece
+        if b'PING\r\n' in response:
+            self.client.send('PONG\r\n')
+        if wanted not in response:
+            raise Failure(f'{subject} has the response {response!r}')
+
+    def put(self) -> None:
+        self.ask('key', '{' + (SMALL - 2) * ' ' + '}', b'"seq"')
+
+    def get(self) -> None:
+        self.ask('$JS.API.DIRECT.GET.KV.key', '', b'Nats-Sequence')
+
+    def mqtt_publish(self) -> None:
+        self.device.publish('topic', SMALL * 'x', qos=1)
+
+    def create_consumer(self) -> None:
+        """Leaves the inbox of the previous one, which the engine then removes."""
+        inbox = f'inbox.{next(self.numbers)}'
+        config = {'deliver_subject': inbox, 'deliver_policy': 'new', 'ack_policy': 'none',
+                  'mem_storage': True, 'inactive_threshold': 100_000_000}
+        self.ask('$JS.API.CONSUMER.CREATE.KV', json.dumps({'stream_name': 'KV', 'config': config}),
+                 b'"created"', f'UNSUB inbox\r\nSUB {inbox} inbox\r\n')
+
+    def median_ms(self, call: Callable[['Caller'], None], pause: float = 0) -> tuple[float, int]:
+        """Returns the median latency in one turn, and the number of calls."""
+        times: list[float] = []
+        end = time.perf_counter() + self.options.seconds
+        while (began := time.perf_counter()) < end or len(times) < percentiles.SAMPLES_MIN:
+            call(self)
+            times.append(1000 * (time.perf_counter() - began))
+            if pause:
+                time.sleep(pause)
+        return rounds.median(times), len(times)
+
+    def purge(self) -> None:
+        """The put waits until the engine has read its backlog."""
+        self.put()
+        engines.call(self.client, 'STREAM.PURGE.BENCH')
+
+    def wait_for_load(self, messages: int) -> None:
+        harness.wait_for('the bulk load', lambda: engines.call(
+            self.client, 'STREAM.INFO.BENCH')['state']['messages'] >= messages)
+
+
+def lone(name: str, call: Callable[[Caller], None], caller: Caller) -> Figures:
+    began = usage.cpu_seconds(caller.server)
+    latency, count = caller.median_ms(call)
+    cost = 1e6 * (usage.cpu_seconds(caller.server) - began) / count
+    return {Metric(f'lone {name}, CPU', 'µs', before_target=LATENCY_RATIO_MAX): cost,
+            Metric(f'lone {name}, median', 'ms', before_target=LATENCY_RATIO_MAX): latency}
+
+
+def get_beside_bulk(caller: Caller) -> Figures:
+    with bulk_publisher(caller.options, caller.server):
+        caller.wait_for_load(MESSAGES_PER_TURN)
+        latency, _ = caller.median_ms(Caller.get, pause=0.001)
+    caller.purge()
+    return {Metric('get beside a bulk publisher, median', 'ms', before_target=LATENCY_RATIO_MAX):
+            latency}
+
+
+def bulk_rates(size: int, caller: Caller) -> Figures:
+    count = caller.options.bulk_bytes // max(size, 2048)
+    label = f'{size} B' if size < 1024 else f'{size // 1024} KiB'
+    figures = {Metric(f'{name} of {label} per second', before_target=RATE_RATIO_MIN,
+                      more_is_better=True):
+               count / load(caller.options, caller.server, mode, count, size)['seconds']
+               for mode, name in (('publish', 'publishes'), ('pull', 'pulls'))}
+    caller.purge()
+    return figures
+
+
+IDLE_CONSUMER_CALL = Metric('SUB and a new consumer, median', 'ms')
+
+
+def consumer_call(caller: Caller) -> Figures:
+    return {IDLE_CONSUMER_CALL: caller.median_ms(Caller.create_consumer, pause=0.002)[0]}
+
+
+def consumer_call_beside_flood(caller: Caller) -> Figures:
+    def flood() -> None:
+        burst = f'PUB bench {SMALL}\r\n{SMALL * "x"}\r\n'.encode() * 5000
+        while not has_ended.is_set():
+            shipper.send(burst)
+        shipper.flush().close()
+
+    shipper, has_ended = caller.server.client(), threading.Event()
+    thread = threading.Thread(target=flood)
+    thread.start()
+    try:
+        caller.wait_for_load(MESSAGES_PER_TURN)
+        latency, _ = caller.median_ms(Caller.create_consumer, pause=0.002)
+    finally:
+        has_ended.set()
+        thread.join()
+    caller.purge()
+    return {Metric('the same beside an unacknowledged flood', 'ms',
+                   limit=CONSUMER_CALL_BESIDE_FLOOD_MS_MAX): latency}
+
+
+TARGET_LOADS: list[Callable[[Caller], Figures]] = [
+    functools.partial(lone, 'put', Caller.put), functools.partial(lone, 'get', Caller.get),
+    functools.partial(lone, 'MQTT publish at QoS 1', Caller.mqtt_publish), get_beside_bulk,
+    functools.partial(bulk_rates, SMALL), functools.partial(bulk_rates, LARGE), consumer_call,
+    consumer_call_beside_flood]
+
+
+def target_row(options: Options, cores: int, metric: Metric, turns: dict[str, list[float]]) -> Row:
+    """The ratio is the median of the ratios within each round."""
+    label = f'cores: {cores}, {metric.label}'
+    medians = {name: rounds.median(values) for name, values in turns.items()}
+    cells = [number(each, metric.unit) for each in medians.values()]
+    if metric.limit:
+        options.check(medians[WIREBIRD] < metric.limit, f'{label} exceeds {metric.limit} ms')
+    if BEFORE not in turns:
+        return label, *cells
+    ratio = rounds.median(map(rounds.ratio, turns[WIREBIRD], turns[BEFORE]))
+    if target := metric.before_target:
+        options.check(ratio >= target if metric.more_is_better else ratio <= target,
+                      f'{label}: {ratio:.2f} times {BEFORE}, instead of {target}')
+    if metric == IDLE_CONSUMER_CALL:
+        options.check(medians[WIREBIRD] - medians[BEFORE] <= CONSUMER_CALL_ADDED_MS_MAX,
+                      f'{label} has grown by more than {CONSUMER_CALL_ADDED_MS_MAX} ms')
+    return label, *cells, digits(ratio)
+
+
+@processes.scope()
+def target_rows(options: Options, cores: int) -> list[Row]:
+    callers = {name: Caller(options, program, cores)
+               for name, program in options.servers(with_peer=False).items()}
+    rows: list[Row] = []
+    for each in TARGET_LOADS:
+        runs = rounds.alternate(options.turns, callers, each)
+        rows += [target_row(options, cores, metric,
+                            {name: [run[metric] for run in own] for name, own in runs.items()})
+                 for metric in runs[WIREBIRD][0]]
+    return rows
+
+
+def targets(options: Options) -> Table:
+    return Table(('Measurement', WIREBIRD, *([BEFORE, 'Ratio'] if options.before else [])),
+                 (row for cores in options.cores for row in target_rows(options, cores)))
+
+
+PARTS = {'bulk': bulk, 'calls': calls, 'targets': targets}
 
 
 def measure(options: Options) -> Output:
