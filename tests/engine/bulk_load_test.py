@@ -1,127 +1,181 @@
-"""Which API calls wait for an account's link, whose PING queues behind all stream publishes."""
+"""Ordinary programs beside a backlog of publishes, which interest and acknowledgements pass."""
 
 import contextlib
 import json
-import os
-import pathlib
-import re
 import signal
-import urllib.parse
 
 from tests.engine import engines
-from tests.harness import Connection, Server, expect, free_port, settle
-from tests.harness.processes import arguments_of
+from tests.engine.engines import OLDEST, Node, add_stream, call, store_message
+from tests.engine.scripted_engine import frozen_engine
+from tests.harness import NEWER, expect, retry
+from tests.harness.mqtt import PUBACK, PUBREC
+from tests.mqtt.brokers import Broker
 
-ACCOUNTS = 'accounts { A { jetstream: true, users: [{user: a, password: a}] } }\n'
-DURABLE = {'durable_name': 'C', 'deliver_subject': 'new'}
-
-
-class BusyEngine:
-    """Takes the place of the frozen engine. It reads its system link, and answers a PING on the
-    link of the account only in catch_up(), as an engine does behind a long backlog."""
-
-    def __init__(self, node):
-        pid = node.engine()
-        arguments = arguments_of(pid)
-        config = pathlib.Path(arguments[arguments.index('--config') + 1].replace('self', str(pid)))
-        self.system, self.account = map(self.link, re.findall(
-            r'nats://(\S+?):(\w+)@127\.0\.0\.1:(\d+)', config.read_text(encoding='utf-8')))
-
-    @staticmethod
-    def link(remote):
-        user, password, port = remote
-        link = Connection(int(port)).greeted()
-        login = {'user': urllib.parse.unquote(user), 'pass': password, 'server_id': 'NBUSY'}
-        link.send(f'CONNECT {json.dumps(login)}\r\n')
-        link.lines_after('')
-        link.lines_after('')  # follows the PONG for the PING behind the first list of interest
-        return link
-
-    def next_call(self):
-        """Returns the subject of the next API request without its prefix, and its reply subject."""
-        subject, reply = self.system.line('HMSG $JS.API.').split()[1:3]
-        return subject.removeprefix('$JS.API.'), reply
-
-    def catch_up(self):
-        self.account.lines_after('')
+FLOODED = 30_000  # seven times the window
+JOBS = 10
+# The engine applies acknowledgements in a thread of their own. So in nats-server too, a call that
+# follows them at once can be first. A call that overtakes them in Wirebird is always first.
+RACES_MAX = 10
 
 
 @contextlib.contextmanager
-def busy_engine(workers, more=''):
-    node = engines.Node(ACCOUNTS + more, inside='domain: hub', workers=workers)
-    engines.call(node.client('a'), 'INFO')
-    pid = node.engine()
-    os.kill(pid, signal.SIGSTOP)
-    try:
-        yield node, BusyEngine(node)
-    finally:
-        os.kill(pid, signal.SIGCONT)
+def backlog(node):
+    """What the block sends arrives while the engine has a backlog. Yields the engine's id."""
+    shipper = node.client()
+    add_stream(shipper, 'FLOOD', storage='memory', max_msgs=10)
+    with frozen_engine(node) as pid:
+        shipper.send(b'PUB FLOOD 1\r\nx\r\n' * FLOODED)
+        shipper.flush()
+        yield pid
 
 
-def ask(client, call, **config):
-    body = json.dumps({'config': config}) if config else ''
-    client.publish('$JS.hub.API.' + call, body, 'answers')
+def wait_for_backlog(client, stream):
+    """A publish does not pass the backlog. Returns its sequence number."""
+    return store_message(client, stream)
+
+
+def send_call(client, subject, **body):
+    """Unlike send_request(), this changes no interest. The response arrives on `answers`."""
+    client.publish('$JS.API.' + subject, json.dumps(body) if body else '', 'answers')
     client.flush()
 
 
-def leave_inbox(client):
-    client.subscribe('old', 'old').send('UNSUB old\r\nSUB new new\r\n')
+def response(client):
+    found = client.take('answers').json
+    assert 'error' not in found, found
+    return found
 
 
-def test_only_the_move_of_a_push_consumer_waits_for_its_own_unsub():
-    with busy_engine(workers=3) as (node, engine):
-        clients = [node.client('a').subscribe('answers') for _ in range(3)]
-        moves = [DURABLE, {'deliver_subject': 'new', 'direct': True},
-                 {'deliver_subject': 'new', 'sourcing': True}]
-        for mover, other, move in zip(clients, clients[1:] + clients[:1], moves):
-            leave_inbox(mover)
-            passing = [(mover, 'STREAM.INFO.S', {}),
-                       (mover, 'CONSUMER.CREATE.S.W', {'name': 'W', 'deliver_subject': 'new'}),
-                       (mover, 'CONSUMER.CREATE.S.P', {'durable_name': 'P'}),
-                       (other, 'CONSUMER.CREATE.S.D', DURABLE)]
-            for client, call, config in passing:
-                ask(client, call, **config)
-                expect(engine.next_call()[0], call)
-
-            held = {'CONSUMER.CREATE.S.C': move, 'CONSUMER.DURABLE.CREATE.T.C': DURABLE,
-                    'CONSUMER.INFO.S.C': {}}
-            for call, config in held.items():
-                ask(mover, call, **config)
-            for client, call in (other, 'CONSUMER.INFO.S.C'), (mover, 'STREAM.INFO.S'):
-                ask(client, call)
-                expect(engine.next_call()[0], call)
-            engine.catch_up()
-            expect([engine.next_call()[0] for _ in held], list(held))
-            mover.send('UNSUB new\r\n')
-            ask(mover, 'CONSUMER.CREATE.S.C', **DURABLE)
-            engine.catch_up()
-            engine.next_call()
+def consumer(stream, **config):
+    return {'subject': f'CONSUMER.DURABLE.CREATE.{stream}.C', 'stream_name': stream,
+            'config': {'durable_name': 'C', 'ack_policy': 'explicit', **config}}
 
 
-def test_a_move_waits_for_the_unsub_of_its_leaf_connection():
-    port = free_port()
-    with busy_engine(2, f'leafnodes {{ listen: "127.0.0.1:{port}" }}') as (node, engine):
-        site = Server(config=f'leafnodes {{ remotes: [{{url: "nats://a:a@127.0.0.1:{port}"}}] }}')
-        mover, local = site.client().subscribe('answers'), node.client('a')
-        settle([local, mover], [local, mover.subscribe('old', 'old')])
-        mover.send('UNSUB old\r\n')
-        ask(mover, 'CONSUMER.CREATE.S.C', **DURABLE)
-        ask(mover, 'STREAM.INFO.S')
-        expect(engine.next_call()[0], 'STREAM.INFO.S')
-        engine.catch_up()
-        expect(engine.next_call()[0], 'CONSUMER.CREATE.S.C')
+def receive_jobs(node, stream, is_push, **config):
+    """Returns a client, and the jobs that it has got on its subscription `old`."""
+    client = node.client().subscribe('answers').subscribe(f'old.{stream}', 'old')
+    add_stream(client, stream, storage='memory', **config)
+    for _ in range(JOBS):
+        store_message(client, stream)
+    call(client, **consumer(stream, **{'deliver_subject': f'old.{stream}'} if is_push else {}))
+    if not is_push:
+        client.publish(f'$JS.API.CONSUMER.MSG.NEXT.{stream}.C', str(JOBS), f'old.{stream}')
+    jobs = [client.take(lambda each: each.sid == 'old') for _ in range(JOBS)]
+    call(client, 'INFO')
+    return client, jobs
 
 
-def test_the_response_for_a_push_consumer_does_not_wait():
-    """A pull needs the interest of its new consumer, so that response waits for the PING."""
-    with busy_engine(workers=1) as (node, engine):
-        client = node.client('a').subscribe('answers')
-        for name, config in ('pull', {}), ('push', {'deliver_subject': 'new'}):
-            ask(client, 'CONSUMER.CREATE.S.' + name, name=name, **config)
-            engine.system.send(f'LMSG {engine.next_call()[1]} 4\r\n{name}\r\n')
-        expect(client.take('answers').body, 'push')
-        engine.catch_up()
-        expect(client.take('answers').body, 'pull')
+def check_move(node):
+    def delivers_nothing_twice():
+        client, jobs = receive_jobs(node, stream := f'S{next(numbers)}', is_push=True)
+        with backlog(node):
+            for each in jobs:
+                client.publish(each.reply)
+            client.send(f'UNSUB old\r\nSUB new.{stream} new\r\n')
+            send_call(client, **consumer(stream, deliver_subject=f'new.{stream}'))
+        response(client)
+        store_message(client, stream, 'next')
+        return client.take().body == 'next'
+
+    numbers = iter(range(RACES_MAX))
+    retry('a move behind acknowledgements', delivers_nothing_twice, RACES_MAX)
+
+
+def test_a_consumer_moves_behind_its_acknowledgements_with_each_engine():
+    for engine in OLDEST, *NEWER:
+        with Node(engine=engine) as node:
+            check_move(node)
+
+
+def test_acknowledged_jobs_leave_a_work_queue_whose_consumer_is_deleted():
+    def leaves_no_job(is_push):
+        client, jobs = receive_jobs(node, stream := f'S{next(numbers)}', is_push,
+                                    retention='workqueue')
+        send_call(client, 'INFO')
+        response(client)
+        with backlog(node):
+            for each in jobs:
+                client.publish(each.reply)
+            client.send('UNSUB old\r\n' if is_push else '')
+            send_call(client, f'CONSUMER.DELETE.{stream}.C')
+        response(client)
+        wait_for_backlog(client, stream)
+        return call(client, 'STREAM.INFO.' + stream)['state']['messages'] == 1
+
+    node, numbers = Node(), iter(range(2 * RACES_MAX))
+    for is_push in True, False:
+        retry('a deletion behind acknowledgements', lambda: leaves_no_job(is_push), RACES_MAX)
+
+
+def test_an_inbox_may_end_before_the_engine_has_read_its_publish():
+    node = Node()
+    client = node.client()
+    add_stream(client, 'S')
+    with backlog(node):
+        client.send('SUB once 1\r\nUNSUB 1 1\r\nPUB S once 5\r\nfirst\r\n'
+                    'SUB left 2\r\nPUB S left 6\r\nsecond\r\nUNSUB 2\r\n')
+        client.flush()
+    expect(client.take('once').json['seq'], 1)
+    expect(wait_for_backlog(client, 'S'), 3)
+
+
+def test_a_pull_whose_inbox_is_left_gets_no_message():
+    node = Node()
+    client = node.client()
+    add_stream(client, 'S')
+    store_message(client, 'S', 'job')
+    call(client, **consumer('S', ack_wait=3600 * 10**9))
+    with backlog(node):
+        client.send('SUB left 1\r\nPUB $JS.API.CONSUMER.MSG.NEXT.S.C left 0\r\n\r\nUNSUB 1\r\n')
+        client.send_request('$JS.API.CONSUMER.MSG.NEXT.S.C')
+        client.flush()
+    expect(client.take().body, 'job')
+
+
+def test_a_new_engine_starts_without_the_backlog_of_the_last():
+    node = Node()
+    client = node.client().subscribe('answers')
+    add_stream(client, 'S')
+    store_message(client, 'S')
+    with backlog(node) as pid:
+        client.subscribe('inbox')
+        send_call(client, 'STREAM.INFO.S')  # waits for a PONG that never comes
+        node.kill_child(pid)
+    node.wait_for_restart()
+    expect(engines.store_when_heard(client, 'S'), 2)
+    check_move(node)
+
+
+def test_lame_duck_mode_serves_calls_and_stores_the_backlog():
+    node = Node('lame_duck_grace_period: "280s", lame_duck_duration: "300s"')
+    client = node.client().subscribe('answers')
+    add_stream(client, 'S')
+    with backlog(node):
+        client.publish('S', 'behind the backlog')
+        node.signal(signal.SIGUSR2)
+        client.wait(lambda: client.info.get('ldm'))
+        client.subscribe('inbox', 'inbox')
+        send_call(client, **consumer('S', deliver_subject='inbox'))
+    response(client)
+    expect(client.take().body, 'behind the backlog')
+
+
+def test_mqtt_sessions_lose_and_repeat_nothing():
+    for qos in 1, 2:
+        with Broker(mqtt='js_api_timeout: "60s"') as node:
+            reader = node.device('reader', clean=False).subscribe('first', qos=qos)
+            writer, reader.acknowledges = node.device(), False
+            for number in range(JOBS):
+                writer.publish('first', str(number), qos)
+            reader.wait(lambda: len(reader.messages) == JOBS)
+            with backlog(node):
+                for each in reader.messages:
+                    reader.answer(PUBACK if qos == 1 else PUBREC, each.id)
+                reader.acknowledges = True
+            reader.subscribe('second', qos=qos).disconnect()
+            writer.publish('first', 'offline', qos).publish('second', 'last', qos)
+            reader = node.device('reader', clean=False)
+            expect(sorted(reader.take().body for _ in range(2)), ['last', 'offline'])
 
 
 if __name__ == '__main__':

@@ -8,7 +8,7 @@ import shutil
 import subprocess
 
 from tests import harness as server
-from tests.engine import engines
+from tests.engine import bulk_load_test, engines
 from tests.engine.engines import NEWEST, OLDEST, Node
 from tests.harness import Client, nodes
 from tests.mqtt import mosquitto
@@ -57,6 +57,8 @@ def test_three_servers():
 class TapNode(server.Server):
     """Its own stack has the only address that clients can reach; the kernel does not share it."""
 
+    keeper, engine = Node.keeper, Node.engine
+
     def __init__(self, number, more='', has_engine=True):
         host = f'{NETWORK}.{number + 1}'
         text = engines.settings(engines.folder(), NEWEST if more else OLDEST)
@@ -89,6 +91,7 @@ def test_one_server_on_its_own_stack():
     make_bridge()
     node = TapNode(1)
     run_clients(node, node, 1)
+    bulk_load_test.check_move(node)
     assert_the_kernel_listens_on_loopback_only()
 
 

@@ -1,12 +1,10 @@
 """More publishes than the storage engine takes. Its link must stay open."""
 
 import concurrent.futures
-import contextlib
-import os
-import signal
 
 from tests.engine import engines
 from tests.engine.engines import add_stream, call, store_when_heard
+from tests.engine.scripted_engine import frozen_engine
 from tests.harness import Server, expect, free_port, main, newest, wait_for
 
 COUNT = 3000
@@ -22,16 +20,6 @@ def start(write_deadline, more=''):
         add_stream(client, name, storage='memory', max_msgs=10)
         store_when_heard(client, name)
     return node, client
-
-
-@contextlib.contextmanager
-def frozen_engine(node):
-    engine = node.engine()
-    os.kill(engine, signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        os.kill(engine, signal.SIGCONT)
 
 
 def flood(client):
@@ -81,6 +69,22 @@ def test_a_stalled_engine_loses_only_plain_publishes_to_the_flooded_subject():
     expect([client.take(each).json['total'] for each in calls], 10 * [2])
     assert check_outcome(node, client) > 0
     node.wait_for_line('The storage engine does not keep up')
+
+
+def test_a_stall_is_noticed_although_the_socket_still_takes_interest():
+    node, client = start('2s')
+    visitor = node.client()
+
+    def visit():
+        expect(visitor.errors_of('SUB inbox 1\r\nUNSUB 1\r\n'), [])
+        return flooding.done()
+
+    with concurrent.futures.ThreadPoolExecutor() as threads, frozen_engine(node):
+        # Small messages fill the window long before they fill the socket.
+        flooding = threads.submit(client.command, b'PUB FLOOD 1\r\nx\r\n' * 200_000)
+        wait_for('the end of the flood', visit)
+    flooding.result()
+    assert count_of(node, 'engine_dropped_msgs') > 0
 
 
 def test_a_flood_from_another_server_is_dropped_because_that_cannot_wait():

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The update of a push consumer does not overtake its client's earlier UNSUB."""
+"""An API request does not overtake its client's earlier SUB or UNSUB."""
 
 import json
 
@@ -29,7 +29,7 @@ def clients():
             yield client, name
 
 
-def test_a_push_consumer_moves_to_a_new_inbox():
+def test_a_request_follows_each_change_of_interest():
     for client, stream in clients():
         for number in range(60):
             inbox = f'{stream}.inbox.{number}'
@@ -37,20 +37,24 @@ def test_a_push_consumer_moves_to_a_new_inbox():
                 f'CONSUMER.CREATE.{stream}.C', stream_name=stream,
                 config={'durable_name': 'C', 'deliver_subject': inbox}))
             expect(client.take('answers').json.get('error'), None)
+            # The engine sends an advisory only if it knows of interest.
+            name = f'N{number}'
+            advisory = f'$JS.EVENT.ADVISORY.CONSUMER.CREATED.{stream}.{name}'
+            client.send(f'SUB {advisory} {name}\r\n' + request(
+                f'CONSUMER.CREATE.{stream}.{name}', stream_name=stream, config={'name': name}))
+            expect(client.take('answers').json['name'], name)
+            expect(client.take(advisory).json['consumer'], name)
 
 
-def test_requests_behind_a_move_are_all_answered():
+def test_requests_between_changes_of_interest_are_all_answered():
     """They exceed the memory that one account's requests may wait in."""
     client = Node(ACCOUNTS).client('a').subscribe('answers')
     add_stream(client, 'S')
     store_message(client, 'S')
-    call(client, 'CONSUMER.CREATE.S.C', stream_name='S',
-         config={'durable_name': 'C', 'deliver_subject': 'inbox'})
-    move = request('CONSUMER.CREATE.S.C', stream_name='S',
-                   config={'durable_name': 'C', 'deliver_subject': 'inbox',
-                           'description': 'x' * 4000})
-    client.send(f'SUB old old\r\nUNSUB old\r\n{move * 600}')
-    expect([client.take('answers').json['name'] for _ in range(600)], ['C'] * 600)
+    padded = request('STREAM.INFO.S', subjects_filter='x' * 4000)
+    client.send(''.join(f'SUB subject.{number} n{number}\r\n{padded}' for number in range(600)))
+    for _ in range(600):
+        expect(client.take('answers').json['state']['messages'], 1)
     expect(call(client, 'STREAM.INFO.S')['state']['messages'], 1)
 
 
