@@ -20,7 +20,7 @@ int main(int argument_count, char** arguments) {
   try {
     auto settings = parse_options(argument_count, arguments);
     if (!settings) {
-      std::cout << help_text();
+      std::cout << help_text(argument_count, arguments);
       return 0;
     }
     pin_first_thread(*settings);

@@ -7,7 +7,7 @@ mixed_traffic_lib = static_library('mixed_traffic', 'mixed/traffic.cc', 'mixed/l
   gnu_symbol_visibility: 'hidden')
 
 load_lib = static_library('load',
-  'options.cc', 'option_rules.cc',
+  'options.cc', 'option_rules.cc', 'usage.cc',
   'run/load_thread.cc', 'run/nodes.cc', 'run/run.cc', 'run/tally.cc', 'run/validity.cc',
   'figures/histogram.cc', 'figures/report.cc', 'figures/server_usage.cc',
   'messages/batch.cc', 'messages/message_reader.cc', 'messages/sequence_check.cc',
@@ -23,6 +23,7 @@ compare_lib = static_library('load_compare',
   'comparison/data_files.cc', 'comparison/output.cc', 'comparison/page.cc', 'comparison/plan.cc',
   'comparison/results.cc', 'comparison/rows.cc', 'comparison/table.cc', 'comparison/texts.cc',
   'comparison/contender.cc', 'comparison/ranking.cc', 'comparison/summary.cc',
+  meson.project_source_root() / 'control/server/placement/cgroups.cc',
   include_directories: root_include, cpp_args: off_path_args,
   link_with: load_lib, dependencies: [protocol_dep, threads_dep], override_options: as_one_unit)
 load_dep = declare_dependency(link_with: [compare_lib, load_lib, client_lib],

@@ -5,6 +5,7 @@
 #include "protocol/hex.hh"
 #include "protocol/spelling.hh"
 
+#include <algorithm>
 #include <cstring>
 #include <functional>
 #include <limits>
@@ -23,10 +24,16 @@ namespace po = boost::program_options;
 constexpr auto connections_max = std::uint32_t{1'000'000};
 constexpr auto endless = std::numeric_limits<std::int64_t>::max();
 
+bool asks_for_help(std::string_view word) {
+  return word == "--help" || word == "-h" || word == "help";
+}
+
 // The options, one entry each: name, modes, what it sets, and its line in --help.
 class command_line {
  public:
-  explicit command_line(options& result) : result_(result) {
+  // `listed`: options that mean nothing in these modes are left out.
+  explicit command_line(options& result, mode_set listed = everywhere)
+      : result_(result), listed_(listed) {
     add_where();
     add_credentials();
     add_what();
@@ -85,6 +92,7 @@ class command_line {
   }
 
   void add(const char* name, const char* value, mode_set meaning, const char* help, setter set) {
+    if ((meaning & listed_) == 0) return;
     const std::string option = "--" + std::string(name, std::strcspn(name, ","));
     auto* text = po::value<std::string>()->value_name(value)->notifier(
         [option, set = std::move(set)](const std::string& given) { set(given, option); });
@@ -100,6 +108,7 @@ class command_line {
     });
   }
   void add_shared_switch(const char* name, const char* help) {
+    if ((with_server & listed_) == 0) return;
     const auto pass_on = [this, name](bool) {
       result_.connect_words.push_back(std::string("--") + name);
     };
@@ -108,6 +117,7 @@ class command_line {
     meaning_.emplace_back(name, with_server);
   }
   void add_switch(const char* name, mode_set meaning, const char* help, bool& target) {
+    if ((meaning & listed_) == 0) return;
     group_->add_options()(name, po::value<bool>(&target)->zero_tokens()->implicit_value(true),
                           help);
     meaning_.emplace_back(name, meaning);
@@ -124,7 +134,9 @@ class command_line {
         [&target](auto text, auto option) { target = parse_duration(text, option); });
   }
   void open_group(const char* title) { group_.emplace(title, line_length); }
-  void close_group() { all_.add(*group_); }
+  void close_group() {
+    if (!group_->options().empty()) all_.add(*group_);
+  }
 
   void add_where() {
     open_group("where");
@@ -293,6 +305,7 @@ class command_line {
   }
 
   options& result_;
+  mode_set listed_;
   std::optional<po::options_description> group_;  // that is being filled
   po::options_description all_{line_length};
   std::vector<std::pair<std::string, mode_set>> meaning_;
@@ -306,19 +319,22 @@ std::string options::run_tag() const {
   return tag;
 }
 
-std::string help_text() {
+std::string help_text(int argument_count, char** arguments) {
+  char** const end = arguments + argument_count;
+  char** const word = std::find_if_not(arguments + 1, end, asks_for_help);
+  const mode_help* const only = word == end ? nullptr : help_of_mode(*word);
   options unused;
   std::ostringstream text;
-  text << introduction;
-  command_line(unused).print(text);
-  text << conclusion;
+  text << help_before_options(only);
+  command_line(unused, only != nullptr ? bit(mode_named(only->name)) : everywhere).print(text);
+  text << help_after_options(only);
   return text.str();
 }
 
 std::optional<options> parse_options(int argument_count, char** arguments) {
   const std::vector<std::string> words(arguments + 1, arguments + argument_count);
   if (words.empty()) throw start_error("a mode is wanted; see wirebird-bench --help");
-  if (words[0] == "--help" || words[0] == "-h" || words[0] == "help") return std::nullopt;
+  if (asks_for_help(words[0])) return std::nullopt;
   options result;
   result.mode = mode_named(words[0]);
   if (result.mode == run_mode::fanout) result.subscribers = 1000;

@@ -126,7 +126,7 @@ inline constexpr std::uint32_t publishers_max = 65'535;
 // throws: start_error that names the argument and what it may be.
 [[nodiscard]] std::optional<options> parse_options(int argument_count, char** arguments);
 
-// What --help prints.
-[[nodiscard]] std::string help_text();
+// What --help prints. If the first word that asks for no help is a mode, only that mode's part.
+[[nodiscard]] std::string help_text(int argument_count, char** arguments);
 
 }  // namespace wirebird::load

@@ -1,4 +1,5 @@
 // The verdicts and the outputs of `bench compare`, on given figures.
+#include "perf/load/comparison/circumstances.hh"
 #include "perf/load/comparison/data_files.hh"
 #include "perf/load/comparison/page.hh"
 #include "perf/load/comparison/rows.hh"
@@ -114,6 +115,31 @@ TEST(comparison_rows, a_saturated_server_shows_its_rate_and_is_no_fault) {
   EXPECT_EQ(given.line(), (std::vector<std::string>{"latency, median", "saturated at 61 k/s",
                                                     "beyond saturation", ""}));
   EXPECT_TRUE(given.all.is_complete());
+}
+
+TEST(comparison_output, the_columns_name_their_servers) {
+  given_comparison given(ticks_load, 3);
+  for (compared_server& each : given.all.servers) {
+    each.url = "new:4222";
+    each.program = "Wirebird 1";
+    each.nodes.resize(1);
+  }
+  given.all.servers[0].name = "east";
+  for (int i = 0; i < 100; ++i) given.all.servers[2].name += "ö";
+  const std::vector<std::string> header = texts_of(given.all, rows_of(given.all)).header;
+  EXPECT_EQ(header[1], "A: Wirebird 1 (east)");
+  EXPECT_EQ(header[2], "B: Wirebird 1 (new:4222)");
+  EXPECT_TRUE(header[3].ends_with("öö…"));
+  EXPECT_EQ(width_of(header[3]), 44U);
+}
+
+TEST(comparison_plan, each_thread_and_a_local_server_need_a_cpu) {
+  EXPECT_FALSE(cpu_shortage(2, {2, 2}, false));
+  EXPECT_FALSE(cpu_shortage(1, {1, 2}, true));
+  EXPECT_TRUE(cpu_shortage(3, {2, 2}, false));
+  EXPECT_TRUE(cpu_shortage(2, {2, 2}, true));
+  EXPECT_NE(cpu_shortage(1, {0.5, 64}, false).value_or("").find("only 0.5 CPU."),
+            std::string::npos);
 }
 
 TEST(comparison_output, numbers_have_two_significant_digits) {

@@ -165,6 +165,15 @@ TEST(comparison_summary, is_the_same_with_the_servers_swapped) {
   EXPECT_EQ(summary_on(given), mirrored);
 }
 
+TEST(comparison_summary, a_row_that_is_not_ranked_is_no_tie) {
+  given_comparison given(ticks_load);
+  add_rounds(given, {{1'700'000, flaw::generator_starved}, {230'000}});
+  EXPECT_EQ(summary_on(given).front(), "Throughput: 1 load not ranked.");
+  given.add_load({"other", "other", run_mode::throughput});
+  add_rounds(given, {{100}, {100}});
+  EXPECT_EQ(summary_on(given).front(), "Throughput: no winner in 1 load; 1 not ranked.");
+}
+
 TEST(comparison_summary, has_at_most_five_lines_and_names_what_is_missing_or_unequal) {
   given_comparison given(ticks_load, 3);
   add_rounds(given, {{300}, {100}});
@@ -182,7 +191,7 @@ TEST(comparison_summary, has_at_most_five_lines_and_names_what_is_missing_or_une
       "A has 1 node, B has 2 nodes and C has 1 node.";
   EXPECT_EQ(summary_on(given),
             (text_list{"Throughput: A wins 1 of 1 load, by a factor of 3.",
-                       "Latency: no winner in 2 rows.", "Fan-out: no winner in 3 rows.",
+                       "Latency: no winner in 2 rows.", "Fan-out: 3 rows not ranked.",
                        "Not ranked: C in ticks (C failed); fan-out (too many clients for all).",
                        warning}));
 }

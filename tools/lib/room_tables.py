@@ -107,6 +107,8 @@ FILES = (
     (r'perf/load/access\.cc', ('crypto',)),
     # the load tool connects as the other commands do
     (r'perf/load/access\.cc', ('commands',)),
+    # A comparison reads its CPU quota as the server does.
+    (r'perf/load/comparison/circumstances\.cc', ('server',)),
     # the NIC in memory plays a driver
     (r'perf/nic/memory_nic\.cc', ('dpdk',)),
     # the model around the ice driver is a build of the fake NIC, with clients that speak TLS

@@ -1,12 +1,16 @@
 #include "perf/load/comparison/circumstances.hh"
 
+#include "control/server/placement/cgroups.hh"
+#include "perf/load/comparison/texts.hh"
 #include "perf/load/quantity.hh"
 #include "protocol/percent_encoding.hh"
 
+#include <algorithm>
 #include <array>
 #include <ctime>
 #include <fstream>
 
+#include <sched.h>
 #include <sys/utsname.h>
 #include <unistd.h>
 
@@ -27,6 +31,37 @@ std::string machine_text() {
   return model + ", " + std::to_string(sysconf(_SC_NPROCESSORS_ONLN)) +
          (is_virtual ? " virtual CPUs, " : " CPUs, ") + system.sysname + " " +
          release.substr(0, release.find('-'));
+}
+
+cpu_counts cpus_for(const options& settings) {
+  const auto online = static_cast<double>(sysconf(_SC_NPROCESSORS_ONLN));
+  double own = online;
+  // With --pin, the affinity is already that of the first thread, and each thread has its CPU.
+  if (cpu_set_t allowed; !settings.pin_cpu && sched_getaffinity(0, sizeof allowed, &allowed) == 0)
+    own = CPU_COUNT(&allowed);
+  return {std::min(own, agent::cpu_quota().value_or(own)), online};
+}
+
+bool is_on_this_machine(const server_address& server) {
+  return server.port.empty() || server.host == "localhost" || server.host == "::1" ||
+         server.host.starts_with("127.");
+}
+
+std::optional<std::string> cpu_shortage(std::size_t threads, cpu_counts cpus,
+                                        bool has_local_server) {
+  const auto wanted = static_cast<double>(threads);
+  const auto cpus_text = [](double count) {
+    return rounded_text(count, quantity_kind::plain) + (count > 1 ? " CPUs" : " CPU");
+  };
+  std::string text = "too few CPUs: the generator has " + counted_text(threads, "thread");
+  if (wanted > cpus.of_generator)
+    text += ", but may use only " + cpus_text(cpus.of_generator);
+  else if (has_local_server && wanted + 1 > cpus.of_machine)
+    text += ", and shares this machine's " + cpus_text(cpus.of_machine) + " with a server";
+  else
+    return std::nullopt;
+  return text + ". Rows in which it lacks CPU time are not ranked; " +
+         (threads > 1 ? "use fewer --threads, or " : "") + "run it where it has more CPUs";
 }
 
 std::string date_text() {

@@ -53,6 +53,8 @@ class comparer {
     for (std::size_t server = 0; server < targets_.size(); ++server) identify(server);
     if (std::ranges::count(all_.servers, std::string(), &compared_server::outage) == 0)
       throw start_error("none of the servers can be measured");
+    require_two_servers();
+    warn_of_few_cpus();
     for (const std::string& each : all_.inequalities())
       std::cerr << "Warning: the comparison is not like for like: " << each << ".\n";
     directory_ = create_output_directory(settings_);
@@ -97,6 +99,24 @@ class comparer {
       std::cerr << server.label() << " cannot be measured: " << server.outage << '\n';
     else
       std::cerr << server.label() << " at " << server.url << '\n';
+  }
+
+  /// A refused login or a broken cluster is a result, but a wrong address is not.
+  void require_two_servers() const {
+    std::vector<std::string> absent;
+    for (std::size_t i = 0; i < targets_.size(); ++i)
+      if (targets_[i].access.is_absent()) absent.push_back(all_.servers[i].url);
+    if (targets_.size() - absent.size() < 2)
+      throw start_error("there is nothing to compare, because no NATS server answers at " +
+                        list_text(absent));
+  }
+
+  void warn_of_few_cpus() const {
+    const bool has_local_server = std::ranges::any_of(targets_, [](const target& each) {
+      return std::ranges::any_of(each.access.settings().servers, is_on_this_machine);
+    });
+    if (const auto text = cpu_shortage(settings_.threads, cpus_for(settings_), has_local_server))
+      std::cerr << "Warning: " << *text << ".\n";
   }
 
   /// A terminal has a line that each run overwrites. A pipe gets one line for each round.

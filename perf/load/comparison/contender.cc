@@ -4,6 +4,7 @@
 #include "perf/load/comparison/texts.hh"
 #include "perf/load/run/nodes.hh"
 #include "perf/load/run/run.hh"
+#include "perf/load/wire/connection.hh"
 
 #include <algorithm>
 #include <map>
@@ -24,6 +25,24 @@ std::string obstacle_of(const std::runtime_error& error) {
     case client::cause::timeout: return "no answer";
     default: return "no connection";
   }
+}
+
+/// Whether no NATS server listens there. A server that refuses or closes a connection does listen.
+bool finds_no_server(const std::runtime_error& error) {
+  using client::cause;
+  const auto* const known = dynamic_cast<const connect_error*>(&error);
+  return known != nullptr &&
+         (known->kind == cause::unknown_host || known->kind == cause::unreachable ||
+          known->kind == cause::timeout || known->kind == cause::protocol);
+}
+
+bool has_server_at(const server_address& address) {
+  try {
+    connection(address.host, address.port).set_up("");
+  } catch (const std::runtime_error& error) {
+    return !finds_no_server(error);
+  }
+  return true;
 }
 
 compared_node node_of(const found_node& found, const std::string& url,
@@ -61,6 +80,9 @@ void contender::identify(compared_server& into, std::span<const std::string> sec
   } catch (const std::runtime_error& error) {
     into.obstacle = obstacle_of(error);
     into.outage = safe_text(error.what(), secrets);
+    is_absent_ =
+        settings_.node_counts.empty() && finds_no_server(error) &&
+        std::none_of(settings_.servers.begin() + 1, settings_.servers.end(), has_server_at);
     if (const std::size_t done = settings_.node_counts.size(); done < urls_.size()) {
       into.nodes.clear();
       if (urls_.size() > 1) into.outage.insert(0, urls_[done] + ": ");
@@ -79,7 +101,7 @@ void contender::find_all_nodes(compared_server& into, std::span<const std::strin
   settings_.node_counts.clear();
   std::map<std::string, std::size_t> places;  // in `into.nodes`, by the ids of the nodes
   for (std::size_t i = 0; i < urls_.size(); ++i) {
-    const std::vector<found_node> found = find_nodes(settings_.servers[i]);
+    const std::vector<found_node> found = find_nodes(settings_.servers[i], urls_.size() == 1);
     for (const found_node& each : found) {
       const auto [place, is_new] = places.emplace(each.info.server_id, into.nodes.size());
       if (is_new) {

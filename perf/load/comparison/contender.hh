@@ -35,6 +35,8 @@ class contender {
   [[nodiscard]] client::connect_settings connect_settings() const { return source_(); }
   /// Without their logins.
   [[nodiscard]] const std::vector<std::string>& urls() const { return urls_; }
+  /// Whether identify() has found a NATS server at none of its addresses.
+  [[nodiscard]] bool is_absent() const { return is_absent_; }
   /// The least of all nodes; 0 if none has a limit.
   [[nodiscard]] std::int64_t max_payload() const { return max_payload_; }
 
@@ -46,6 +48,7 @@ class contender {
   wire::settings_source source_;
   std::vector<std::string> urls_;
   bool names_clear_scheme_;
+  bool is_absent_ = false;
   std::int64_t max_payload_ = 0;
 };
 

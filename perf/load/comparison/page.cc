@@ -32,6 +32,7 @@ table { border-collapse: collapse; width: 100%; overflow-wrap: normal; font-size
 @media (min-width: 940px) {
   .few td { white-space: nowrap } .few td:last-child { white-space: normal; min-width: 13em } }
 th, td { text-align: left; padding: .2em .6em; border-bottom: 1px solid #ddd }
+thead th { overflow-wrap: anywhere }
 tbody th { font-weight: normal }
 .ranked { font-weight: 600 } .invalid { color: #666; background: #fff6dd }
 .failed { color: #b00020 }

@@ -38,6 +38,16 @@ std::string leaders_text(const comparison& all, const std::vector<std::size_t>& 
   return letters_of(leaders) + (program.empty() ? "" : " (" + program + ")") + " wins ";
 }
 
+/// A row that is not ranked says nothing about the servers, so it must not pass for a tie.
+std::string no_winner_text(const std::vector<ranking>& rows, std::string_view noun) {
+  const auto ties =
+      static_cast<std::size_t>(std::ranges::count(rows, outcome::tied, &ranking::result));
+  if (ties == 0) return counted_text(rows.size(), noun) + " not ranked";
+  const std::string text = "no winner in " + counted_text(ties, noun);
+  return ties == rows.size() ? text
+                             : text + "; " + std::to_string(rows.size() - ties) + " not ranked";
+}
+
 std::string winners_text(const comparison& all, const std::vector<ranking>& rows,
                          std::string_view noun) {
   std::vector<lead_record> records;
@@ -50,7 +60,7 @@ std::string winners_text(const comparison& all, const std::vector<ranking>& rows
       record->factors.emplace_back(*factor, row.is_lower_bound);
   }
   const std::string total = counted_text(rows.size(), noun);
-  if (records.empty()) return "no winner in " + total;
+  if (records.empty()) return no_winner_text(rows, noun);
   std::ranges::stable_sort(records, std::greater(), &lead_record::rows);
   std::vector<std::string> parts;
   for (lead_record& each : records) {

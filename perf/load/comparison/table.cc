@@ -60,6 +60,17 @@ std::string node_text(const compared_node& node) {
          (node.is_secure ? ", with TLS" : ", without TLS");
 }
 
+/// The label, with the address if the server has no name. It is cut to the width of a column.
+std::string heading_of(const compared_server& server) {
+  constexpr std::size_t width_max = 44;
+  std::string text = server.label();
+  if (server.nodes.size() == 1 && server.name.empty()) text += " (" + server.url + ")";
+  if (width_of(text) <= width_max) return text;
+  // Only the first byte of a character adds to the width, so no character is split.
+  while (width_of(text) >= width_max) text.pop_back();
+  return text + "…";
+}
+
 void add_server_facts(const compared_server& server,
                       std::vector<std::pair<std::string, std::string>>& facts) {
   std::string text = server.obstacle + " at " + server.url;
@@ -94,6 +105,7 @@ std::vector<std::pair<std::string, std::string>> facts_of(const comparison& all)
   facts.emplace_back("Rounds", std::to_string(all.rounds) + " of " +
                                    plain(seconds_of(all.times.duration)) + " s for each load" +
                                    (all.was_interrupted ? ", but interrupted before the end" : ""));
+  facts.emplace_back("Figures", "the median of the rounds, and their range in parentheses");
   return facts;
 }
 
@@ -102,8 +114,7 @@ std::vector<std::pair<std::string, std::string>> facts_of(const comparison& all)
 table_texts texts_of(const comparison& all, const std::vector<table_row>& rows, bool with_ratios) {
   table_texts texts{
       facts_of(all), {"Messages per second, or latency"}, {}, {}, summary_of(all, rows)};
-  for (const compared_server& each : all.servers)
-    texts.header.push_back(std::string(1, each.letter) + ": median (range)");
+  for (const compared_server& each : all.servers) texts.header.push_back(heading_of(each));
   for (std::size_t i = 1; with_ratios && i < all.servers.size(); ++i)
     texts.header.push_back(std::string(1, all.servers[i].letter) + " relative to A");
   texts.header.emplace_back("Verdict");

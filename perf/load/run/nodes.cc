@@ -16,18 +16,30 @@ namespace wirebird::load {
 
 namespace {
 
-/// Calls `connect` until it has reached `wanted` nodes, or finds no further one. `connect` returns
-/// whether its node is a new one. returns: the number of nodes.
-std::size_t reach_nodes(std::size_t wanted, const auto& connect) {
-  // A balancer that chooses at random hides a further node that long once in a thousand times.
-  constexpr std::size_t attempts_per_node = 10;
-  std::size_t found = 0;
-  for (std::size_t misses = 0; found < wanted && misses <= attempts_per_node * found; ++misses) {
-    if (!connect()) continue;
-    ++found;
-    misses = 0;
-  }
-  return found;
+// A balancer that prefers the node with the fewest connections offers a node with many other
+// clients only when the rest have as many. So a search keeps all its connections until it ends.
+
+/// A balancer that chooses at random hides a further node that long once in a thousand times.
+constexpr std::size_t misses_per_node = 10;
+/// The most connections, and the most time, that find_nodes() spends to level a cluster's nodes.
+constexpr std::size_t levelling_connections_max = 2000;
+constexpr nanoseconds levelling_time_max = 10 * nanoseconds_per_second;
+/// How long a search waits for the end of its connections, which count against a server's limits.
+constexpr nanoseconds leaving_time_max = nanoseconds_per_second;
+
+/// For connections that only occupy a place at the balancer.
+client_set unread_clients() {
+  return client_set([](std::size_t, std::string_view&) {});
+}
+
+/// returns: whether `server` could lead to further nodes of the cluster, to judge by their INFO.
+bool may_hide_nodes(const server_address& server, const std::vector<found_node>& nodes) {
+  return std::ranges::any_of(nodes, [&](const found_node& each) {
+    if (each.info.cluster.empty()) return false;
+    // Nodes may announce no address at all, or all the same address of their balancer.
+    const std::set<std::string> urls(each.info.connect_urls.begin(), each.info.connect_urls.end());
+    return urls.size() < 2 || (urls.size() > nodes.size() && !urls.contains(server.text()));
+  });
 }
 
 /// Has one client on each node. Interest travels in order, so when a message for the newest
@@ -73,19 +85,27 @@ class route_probe {
 
  private:
   void add_readers(const server_address& server, std::size_t count) {
+    const nanoseconds end = now_ns() + 2 * levelling_time_max;
     std::set<std::string> reached;
-    const std::size_t found = reach_nodes(count, [&] {
+    client_set surplus = unread_clients();
+    // Clients have come and gone since find_nodes(), so this search may need more than that one.
+    const auto may_go_on = [&] {
+      return surplus.size() <= misses_per_node * count * count ||
+             (surplus.size() < 2 * levelling_connections_max && now_ns() < end);
+    };
+    while (reached.size() < count && may_go_on()) {
       clients_.add(server, "SUB " + subject_ + " 1\r\n", settings_.login);
       const protocol::server_info& info = the_wire().latest_info();
+      reached.insert(info.server_id);
       if (ids_.insert(info.server_id).second)
         names_.push_back(server.text() + (count > 1 ? " (" + info.server_name + ")" : ""));
       else
-        clients_.remove_last();
-      return reached.insert(info.server_id).second;
-    });
-    if (found < count)
-      throw start_error(server.text() + " now leads to only " + std::to_string(found) + " of its " +
-                        std::to_string(count) + " nodes");
+        clients_.move_last_to(surplus);
+    }
+    surplus.leave(leaving_time_max);
+    if (reached.size() < count)
+      throw start_error(server.text() + " now leads to only " + std::to_string(reached.size()) +
+                        " of its " + std::to_string(count) + " nodes");
   }
 
   void send() {
@@ -123,28 +143,34 @@ class route_probe {
 
 }  // namespace
 
-std::vector<found_node> find_nodes(const server_address& server) {
+std::vector<found_node> find_nodes(const server_address& server, bool is_only_address) {
   constexpr std::size_t nodes_max = 64;
+  const nanoseconds end = now_ns() + levelling_time_max;
   std::vector<found_node> nodes;
-  // These stay open, so that a balancer that counts connections goes on to another node.
-  std::vector<connection> links;
+  client_set clients = unread_clients();
+  const auto has_to_level = [&] {
+    return (is_only_address || nodes.size() > 1) && clients.size() < levelling_connections_max &&
+           now_ns() < end && may_hide_nodes(server, nodes);
+  };
   try {
-    reach_nodes(nodes_max, [&] {
-      connection link(server.host, server.port);
-      link.set_up("");
+    allow_connections(1);
+    for (std::size_t misses = 0;
+         nodes.size() < nodes_max && (misses <= misses_per_node * nodes.size() || has_to_level());
+         ++misses) {
+      clients.add(server, "", "");
       const protocol::server_info& info = the_wire().latest_info();
       const auto is_same = [&](const found_node& each) {
         return each.info.server_id == info.server_id;
       };
-      if (std::ranges::any_of(nodes, is_same)) return false;
+      if (std::ranges::any_of(nodes, is_same)) continue;
       nodes.push_back({info, the_wire().is_latest_secure()});
-      links.push_back(std::move(link));
-      return true;
-    });
+      misses = 0;
+    }
   } catch (const std::runtime_error&) {
     // Each load reports for itself if the server admits too few clients.
     if (nodes.empty()) throw;
   }
+  clients.leave(leaving_time_max);
   return nodes;
 }
 

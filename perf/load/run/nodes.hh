@@ -13,9 +13,11 @@ struct found_node {
   bool is_secure = false;  ///< the connection has negotiated TLS
 };
 
-/// Connects again and again, because a load balancer leads to several nodes. returns: at least one
-/// node, and at most 64. throws: std::runtime_error if the first connection fails.
-[[nodiscard]] std::vector<found_node> find_nodes(const server_address&);
+/// Connects again and again, because a load balancer leads to several nodes. `is_only_address`:
+/// the user has named no other node of this cluster, so a balancer is likely and worth a longer
+/// search. returns: at least one node, and at most 64. throws: std::runtime_error if the first
+/// connection fails.
+[[nodiscard]] std::vector<found_node> find_nodes(const server_address&, bool is_only_address);
 
 /// Waits until each node with publishers knows the subscriptions that the other nodes have now.
 /// It does nothing if the run uses only one node. throws: start_error.

@@ -9,6 +9,7 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace wirebird::load {
@@ -24,8 +25,11 @@ class client_set {
 
   /// Connects, logs in and subscribes. Clients are numbered from 0. throws: start_error.
   void add(const server_address&, std::string_view subscriptions, std::string_view login);
-  /// requires: watch() has not been called.
-  void remove_last() { clients_.pop_back(); }
+  /// requires: watch() has not been called on either set.
+  void move_last_to(client_set& other) {
+    other.clients_.push_back(std::move(clients_.back()));
+    clients_.pop_back();
+  }
   /// Registers all clients for poll(). No other connections may be registered with the wire.
   void watch(std::uint32_t events = EPOLLIN);
   [[nodiscard]] std::size_t size() const { return clients_.size(); }

@@ -9,10 +9,11 @@ import signal
 import socket
 import threading
 
+from tests.control.commands.balancer_options_test import FRONT, running
 from tests.control.commands.invoking import DONE, FAILED, USAGE, finish, run, start
 from tests.control.insight.browser import Browser
-from tests.harness import (PATIENCE, Server, certificates, cleanup, cluster, expect, folder,
-                           free_port, main, newest, on_both, wait_for)
+from tests.harness import (PATIENCE, WIREBIRD, Server, certificates, cleanup, cluster, connect,
+                           expect, folder, free_port, main, newest, on_both, wait_for)
 from tests.links.relay import Relay
 
 BRIEF = '--seconds', '30ms', '--warm-up', 0, '--rounds', 1
@@ -149,6 +150,26 @@ def test_loads_wait_for_a_slow_route_also_behind_a_load_balancer():
     assert 'this node of the cluster c is measured alone' in (directory / 'report.html').read_text()
 
 
+def test_all_nodes_are_found_behind_haproxy_beside_other_clients():
+    """HAProxy offers the first node only when the others have as many connections."""
+    nodes, port = cluster([WIREBIRD] * 3, workers=1), free_port()
+    text = run('lb', 'render', 'haproxy', '--bind', FRONT, '--port', port,
+               *(f'--node={url_of(each)}' for each in nodes))
+    assert 'leastconn' in text, text
+    with running('haproxy', text, port), contextlib.ExitStack() as others:
+        clients = [connect(others.enter_context(socket.create_connection((FRONT, port), PATIENCE)))
+                   for _ in range(180)]
+        for each in clients:
+            if each.info['server_name'] != 'c1':
+                each.close()
+        wait_for('uneven nodes', lambda: [
+            each.json_of('/varz')['connections'] >= 30 for each in nodes] == [True, False, False])
+        out, _, _ = compare(f'{FRONT}:{port}', url_of(Server()), *BRIEF[:4], '--rounds', 3,
+                            '--loads', 'request', '--drain', 60, '--json')
+    found = json.loads(out)['servers'][0]['nodes']
+    expect(sorted(each['name'] for each in found), ['c1', 'c2', 'c3'])
+
+
 def test_a_list_whose_nodes_exchange_no_messages_is_not_measured():
     one, other, nowhere = Server(), Server(), f'127.0.0.1:{free_port()}'
     _, progress, directory = compare(
@@ -174,8 +195,9 @@ def test_a_limit_on_clients_skips_only_the_fanout():
 
 def test_the_fanout_notices_a_loss():
     lossy = url_of(Server(config='mappings { bench: elsewhere }'))
-    out, _, _ = compare(lossy, f'127.0.0.1:{free_port()}', *BRIEF, '--loads', 'fanout', '--drain',
-                        '100ms', code=FAILED)
+    guarded = url_of(Server(config='authorization { token: sesame, timeout: 30 }'))
+    out, _, _ = compare(lossy, guarded, *BRIEF, '--loads', 'fanout', '--drain', '100ms',
+                        code=FAILED)
     assert 'A has failed: 1000 messages lost' in out or 'logins took' in out, out
 
 
@@ -260,6 +282,37 @@ def test_a_server_may_die_and_ctrl_c_reports_what_was_measured():
     assert alive['state'] == 'measured' and len(alive['rounds']) >= 3, alive
     assert dead['state'] == 'failed' and (place / 'report.html').exists(), dead
     assert 'has died' in results_in(place)['servers'][1]['failure']
+
+
+def test_a_wrong_address_ends_the_comparison_before_any_load():
+    server, nowhere = Server(), f'127.0.0.1:{free_port()}'
+    for wrong in nowhere, f'{nowhere},127.0.0.1:{free_port()}', f'127.0.0.1:{server.http_port}':
+        place = folder()
+        error = run('bench', 'compare', url_of(server), wrong, code=USAGE, cwd=place)
+        assert error.endswith(f'no NATS server answers at {wrong}\n'), error
+        expect((list(place.iterdir()), server.json_of('/varz')['in_client_msgs']), ([], 0))
+    # A cluster with a dead node is a result, like a refused login.
+    out, _, _ = compare(url_of(server), f'{nowhere},{url_of(server)}', *BRIEF, '--loads', 'request',
+                        code=FAILED)
+    assert f'no answer at {nowhere}' in out, out
+
+
+def test_too_few_cpus_are_named_before_the_load():
+    url, one_cpu = url_of(Server()), {min(os.sched_getaffinity(0))}
+    child = start('bench', 'compare', url, url, *BRIEF, '--loads', 'request', '--threads', 2,
+                  '--drain', 60, cwd=folder(), preexec_fn=lambda: os.sched_setaffinity(0, one_cpu))
+    out, progress = finish(child)
+    assert 'has 2 threads, but may use only' in progress.partition('This saturates')[0], progress
+    assert 'Throughput: 1 load not ranked' in out, out
+
+
+def test_the_help_of_a_mode_has_only_that_mode():
+    for words in ['compare', '--help'], ['help', 'compare']:
+        text = run('bench', *words)
+        assert all(each in text for each in ('compare URL URL', '--rounds', '--creds')), text
+        assert not any(each in text for each in ('ticks', '--publishers', '--nic SPEC')), text
+    text = run('bench', 'latency', '-h')
+    assert '--rate N' in text and 'coordinated omission' in text and '--rounds' not in text, text
 
 
 def test_nothing_starts_without_servers_or_a_place_for_the_results():
