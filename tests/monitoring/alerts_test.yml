@@ -2,6 +2,14 @@
 rule_files: [../../tools/monitoring/alerts.yml]
 evaluation_interval: 1m
 tests:
+  # Refusals by allow_networks are intended, and raise no alert.
+  - interval: 1m
+    input_series:
+      - series: wirebird_drops_total{instance="a", what="client", reason="allow_networks"}
+        values: 0+1000x20
+    promql_expr_test:
+      - {expr: ALERTS, eval_time: 20m, exp_samples: []}
+
   # A server that stops answering is reported after a minute.
   - interval: 1m
     input_series:

@@ -55,6 +55,12 @@ def test_each_listener_has_its_own_list():
                                 }.get(listener, (b'', b'INFO'))
                 assert end in exchange((server.host, port), allowed, b'', request, end), listener
             server.wait_for_line('[WRN] mqtt allow_networks has refused ')
+            # On our own stack, a repeated SYN may still raise the counters between two requests.
+            wait_for('all refusals among the drops', lambda: (
+                sum(refusals(server, each) for each in (*ports, 'clients'))
+                == sum(server.samples('drops_total', 'what="client",reason="allow_networks"'))
+                == sum(each['drops'].get('client.allow_networks', 0)
+                       for each in server.json_of('/workerz')['workers'])))
 
 
 def test_the_tcp_peer_counts_and_not_the_proxy_header():

@@ -81,6 +81,14 @@ std::optional<json::object> top_sampler::row_of(const source& from) {
     row[gauge] = count_in(varz.counters, gauge);
   for (const char* counter : {"in_msgs", "out_msgs", "in_bytes", "out_bytes"})
     row[std::string(counter) + "_rate"] = rate(id, varz, counter);
+  // Those include links and the storage engine. Older servers do not count their clients apart.
+  for (const char* counter :
+       {"in_client_msgs", "out_client_msgs", "in_client_bytes", "out_client_bytes"})
+    if (field_of(varz.counters, counter) != nullptr)
+      row[std::string(counter) + "_rate"] = rate(id, varz, counter);
+  if (const json::value* const own = field_of(varz.counters, "wirebird");
+      own != nullptr && field_of(*own, "client_subscriptions") != nullptr)
+    row["client_subscriptions"] = count_in(*own, "client_subscriptions");
   if (wanted_.limit > 0) add_traffic(from, row);
   return row;
 }

@@ -30,6 +30,28 @@ void print_servers(const std::vector<json::object>& rows) {
   }
 }
 
+/// The columns of print_servers() that also count links and the storage engine, for clients alone.
+void print_clients(const std::vector<json::object>& rows) {
+  std::printf("\n%-33s %8s %28s %12s %9s %9s\n", "CLIENTS ONLY", "SUBS", "IN msg/s", "OUT msg/s",
+              "IN MB/s", "OUT MB/s");
+  for (const json::object& row : rows) {
+    const auto print = [&row](const char* name, int width, bool is_bytes = false) {
+      if (const json::value* const known = row.if_contains(name))
+        std::printf(" %*.*f", width, is_bytes ? 1 : 0,
+                    known->to_number<double>() / (is_bytes ? 1e6 : 1));
+      else
+        std::printf(" %*s", width, "-");
+    };
+    std::printf("%-33.24s", shown_text(row, "server").c_str());
+    print("client_subscriptions", 8);
+    print("in_client_msgs_rate", 28);
+    print("out_client_msgs_rate", 12);
+    print("in_client_bytes_rate", 9, true);
+    print("out_client_bytes_rate", 9, true);
+    std::putchar('\n');
+  }
+}
+
 /// A subject, or a client with its address and its main subject.
 std::string label_of(const json::value& entry) {
   const std::string subject = shown_text(entry, "subject"), name = shown_text(entry, "name");
@@ -62,8 +84,11 @@ void print_busiest(const std::vector<json::object>& rows, const char* list, cons
 }
 
 void print_screen(const std::vector<json::object>& rows, const top_selection& wanted) {
-  if (isatty(STDOUT_FILENO) != 0) std::fputs("\033[H\033[J", stdout);
+  const bool is_terminal = isatty(STDOUT_FILENO) != 0;
+  if (is_terminal) std::fputs("\033[H\033[J", stdout);
   print_servers(rows);
+  // A script that passes --limit 0 expects one line for each server.
+  if (wanted.limit > 0 || is_terminal) print_clients(rows);
   print_busiest(rows, "publishers", "PUBLISHER", wanted);
   print_busiest(rows, "subscribers", "SUBSCRIBER", wanted);
   print_busiest(rows, "subjects", "SUBJECT", wanted);

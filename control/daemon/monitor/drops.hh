@@ -1,16 +1,31 @@
 #pragma once
 
+#include "control/daemon/plane/snapshot.hh"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <string_view>
 
 namespace wirebird::control {
 
 /// A counter of the dataplane for something that was lost, refused or closed, and the reason.
 struct drop {
-  std::string_view counter;  ///< `room.name`
+  std::string_view counter;  ///< `room.name`; with `*` at its end, all that begin so
   std::string_view what;     ///< message, client (closed), segment or frame
   std::string_view reason;
   /// The counted event causes no drop. The released label value stays, with the value 0.
   bool is_retired = false;
+
+  /// returns: nothing if the server has no such counter, as on another transport.
+  [[nodiscard]] std::optional<std::uint64_t> count(const snapshot& from, std::size_t worker) const {
+    const bool is_prefix = counter.ends_with('*');
+    std::optional<std::uint64_t> sum;
+    for (const std::string_view name : from.counter_names)
+      if (is_prefix ? name.starts_with(counter.substr(0, counter.size() - 1)) : name == counter)
+        sum = sum.value_or(0) + (is_retired ? 0 : from.counter(name, worker));
+    return sum;
+  }
 };
 
 inline constexpr drop drops[] = {
@@ -30,6 +45,7 @@ inline constexpr drop drops[] = {
     {"broker.connections_exceeded", "client", "max_connections"},
     {"broker.connections_no_memory", "client", "no_memory_for_another"},
     {"sockets.refused_connections_max", "client", "no_open_file_or_place"},
+    {"worker.disallowed_*", "client", "allow_networks"},
     {"tls.handshake_failures", "client", "tls_handshake"},
     {"tls.handshake_timeouts", "client", "tls_timeout"},
     {"tls.throttled", "client", "tls_rate_limit"},

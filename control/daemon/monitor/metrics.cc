@@ -76,10 +76,10 @@ void add_drops(metrics_text& out, const snapshot& from) {
       "drops_total", metric_type::counter,
       "everything lost, refused or closed for a reason; each is also in a counter of its own");
   for (const drop& each : drops) {
-    if (std::ranges::find(from.counter_names, each.counter) == from.counter_names.end()) continue;
     for (std::size_t i = 0; i < from.workers.size(); ++i)
-      out.add({{"worker", std::to_string(i)}, {"what", each.what}, {"reason", each.reason}},
-              each.is_retired ? 0 : from.counter(each.counter, i));
+      if (const auto count = each.count(from, i))
+        out.add({{"worker", std::to_string(i)}, {"what", each.what}, {"reason", each.reason}},
+                *count);
   }
 }
 
@@ -141,6 +141,11 @@ void add_workers(metrics_text& out, const snapshot& from) {
 void add_server(metrics_text& out, const snapshot& from, const engine_query& engine) {
   out.begin("build_info", metric_type::gauge, "version and transport; the value is always 1");
   out.add({{"version", from.server.wirebird}, {"transport", from.server.transport}},
+          std::uint64_t{1});
+  out.begin("server_info", metric_type::gauge,
+            "the server's name, which is empty without server_name; the value is always 1");
+  const bool has_name = from.server.server_name != from.server.server_id;
+  out.add({{"server_name", has_name ? std::string_view(from.server.server_name) : ""}},
           std::uint64_t{1});
   out.begin("start_time_seconds", metric_type::gauge, "start of the server, in Unix time");
   out.add({}, static_cast<double>(from.start_ns()) / ns_per_second);

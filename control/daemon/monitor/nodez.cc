@@ -87,8 +87,6 @@ page render_nodez(const snapshot& from) {
   std::uint64_t dropped = 0;
   for (const drop& each : drops)
     if (each.what == "message") dropped += from.counter(each.counter);
-  std::uint64_t subscriptions = 0;
-  for (const auto& worker : from.workers) subscriptions += worker.subscriptions;
   const auto is_stalled = [&from](const protocol::plane::worker_record& worker) {
     const auto age = from.monotonic_now_ns - static_cast<std::int64_t>(worker.heartbeat_ns);
     return std::chrono::nanoseconds(age) > std::chrono::seconds(3);
@@ -102,7 +100,7 @@ page render_nodez(const snapshot& from) {
   out.add("workers", from.workers.size());
   out.add("stalled_workers", std::ranges::count_if(from.workers, is_stalled));
   out.add("busiest_worker", from.busy.empty() ? 0.0 : std::ranges::max(from.busy));
-  out.add("client_subscriptions", subscriptions);
+  out.add("client_subscriptions", from.client_subscriptions());
   out.add("dropped_msgs", dropped);
   out.add("replaced_msgs", from.counter("broker.policy_replaced_msgs"));
   out.add("conflated_msgs", from.counter("broker.policy_conflated_msgs"));

@@ -215,6 +215,7 @@ page render_varz(const snapshot& from, const engine_query& engine) {
   out.add("listen_port", from.server.listen_port);
   out.add("lame_duck", from.server.lame_duck);
   out.add("last_reload_failed", from.server.has_reload_failed);
+  out.add("client_subscriptions", from.client_subscriptions());
   out.add("replaced_msgs", from.counter("broker.policy_replaced_msgs"));
   out.add("conflated_msgs", from.counter("broker.policy_conflated_msgs"));
   add_load(out, from);

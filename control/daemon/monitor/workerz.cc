@@ -15,11 +15,9 @@ constexpr std::int64_t ns_per_ms = 1'000'000;
 
 void add_drops(json_text& out, const snapshot& from, std::size_t worker) {
   out.begin_object("drops");
-  for (const drop& each : drops) {
-    if (each.is_retired) continue;
+  for (const drop& each : drops)
     out.add_unless_zero(std::string(each.what) + "." + std::string(each.reason),
-                        from.counter(each.counter, worker));
-  }
+                        each.count(from, worker).value_or(0));
   out.end_object();
 }
 

@@ -367,6 +367,12 @@ account_statistics snapshot::statistics_of(std::string_view account) const noexc
   return id && *id < account_totals.size() ? account_totals[*id] : account_statistics();
 }
 
+std::uint64_t snapshot::client_subscriptions() const noexcept {
+  std::uint64_t sum = 0;
+  for (const auto& worker : workers) sum += worker.subscriptions;
+  return sum;
+}
+
 std::uint64_t snapshot::subscriptions() const noexcept {
   std::uint64_t sum = 0;
   for (const auto& worker : workers) sum += worker.subscriptions + worker.leaf_subscriptions;

@@ -172,6 +172,7 @@ struct snapshot {
   [[nodiscard]] std::uint64_t counter_of_links(const std::string& name) const;
   /// The part of the counter `broker.NAME` that is neither in those nor in `broker.internal_NAME`.
   [[nodiscard]] std::uint64_t counter_of_clients(const std::string& name) const;
+  [[nodiscard]] std::uint64_t client_subscriptions() const noexcept;
   /// Of clients and of routes, in all accounts.
   [[nodiscard]] std::uint64_t subscriptions() const noexcept;
   /// Open leaf connections, accepted and dialled.
