@@ -207,7 +207,7 @@ class Caller:
         """Reads the socket itself, which adds less time than the parser of the harness."""
         self.client.send(f'{first}PUB {subject} answer {len(body)}\r\n{body}\r\n')
         response = b''
-        while not response.endswith(b'}\r\n') and (piece := self.client.socket.recv(4096)):
+        while b'}\r\n' not in response and (piece := self.client.socket.recv(4096)):
             response += piece
         if b'PING\r\n' in response:
             self.client.send('PONG\r\n')
