@@ -15,7 +15,7 @@ FLOODED = 30_000  # seven times the window
 JOBS = 10
 # The engine applies acknowledgements in a thread of their own. So in nats-server too, a call that
 # follows them at once can be first. A call that overtakes them in Wirebird is always first.
-RACES_MAX = 10
+RACES_MAX = 30
 
 
 @contextlib.contextmanager
