@@ -204,6 +204,9 @@ LOST_JOBS = (
 CAPACITIES = (
     Capacity('42fc78bd', 'interval', 'distinct subjects', 50, SHARED_VALUES),
     Capacity('42fc78bd', 'interval', 'subscriptions in watchlists', 50, SHARED_VALUES),
+    Capacity('42fc78bd', 'interval', 'subjects of 1 KB', 67, SHARED_VALUES),
+    Capacity('42fc78bd', None, 'subjects of 1 KB', 88,
+             'jemalloc, which returns free pages, rounds large objects up further than glibc.'),
 )
 
 
