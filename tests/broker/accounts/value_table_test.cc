@@ -140,16 +140,16 @@ TEST_F(reader_policy, a_hundred_stalled_readers_stay_within_the_heap) {
   // The stalled readers would keep 40 MB.
   cluster.rules.heap_bytes_max = heap_bytes() + 24'000'000;
   cluster.reload();
-  constexpr std::size_t match_cache_bytes = 1'000'000;  // it grows even if the heap is full
   std::size_t received = 0;
   for (std::size_t symbol = 0; symbol < symbols; ++symbol) {
     for (std::size_t reader = 0; reader < 100; ++reader)
       writer.publish("px." + std::to_string(reader * symbols + symbol), std::string(3000, 'x'));
     received += prompt.messages().size();
-    ASSERT_LT(heap_bytes(), cluster.rules.heap_bytes_max + match_cache_bytes) << symbol;
+    ASSERT_LT(heap_bytes(), cluster.rules.heap_bytes_max) << symbol;
     cluster.advance(101ms);
   }
   EXPECT_EQ(received, 100 * symbols);
+  EXPECT_EQ(subscribed("SUB px.new 1\r\nPING\r\n").take().substr(0, 4), "PONG");
 }
 
 TEST_F(reader_policy, an_interval_at_most_doubles_the_memory_of_a_quiet_subscription) {

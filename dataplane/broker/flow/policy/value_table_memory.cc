@@ -1,4 +1,5 @@
 // How a value table stays within its limits, and frees what its readers have passed.
+#include "dataplane/base/heap.hh"
 #include "dataplane/broker/flow/policy/drop_policy.hh"
 #include "dataplane/broker/flow/policy/interval_client.hh"
 #include "dataplane/broker/flow/policy/interval_groups.hh"
@@ -84,14 +85,17 @@ bool value_table::erase_oldest_row(slow_readers slow, instant now) {
   return true;
 }
 
-/// The client has the same two limits as if it read its tables alone, and may keep as much of the
-/// heap as a backlog may. A single table is bounded by its own limits.
+/// The client has the same two limits as if it read its tables alone. A single table is bounded by
+/// its own limits.
 bool value_table::may_retain(const interval_client& client) const noexcept {
   const table_bytes& retained = client.retained_bytes();
   if (retained == bytes_) return true;
-  return retained.rows <= group_.pending_max() &&
-         retained.released <= group_.released_bytes_max() &&
-         (retained.total() < backlog_bytes_min || client.policy().has_heap_for(retained.total()));
+  if (retained.rows > group_.pending_max() || retained.released > group_.released_bytes_max())
+    return false;
+  // Many slow readers must leave a part of the heap for the tables of the readers that keep up.
+  const std::size_t headroom = committed_heap_bytes() / 32;
+  return retained.total() < backlog_bytes_min ||
+         client.policy().has_heap_for(retained.total() + headroom);
 }
 
 void value_table::expire(instant now, const interval_client* leaving) {
