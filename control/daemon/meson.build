@@ -11,7 +11,7 @@ page_files = custom_target('page_files', output: 'page_files.cc',
     'page/services.js', 'page/session.js', 'page/subjects.js', 'page/table.js', 'page/tier.js',
     'page/topology.js', 'page/trace.js', 'page/traffic_tables.js', 'page/tree.js',
     'page/storage.js', 'page/storage_findings.js', 'page/stream.js', 'page/streams.js',
-    'page/internal.js', 'page/latency.js', 'page/network.js'],
+    'page/internal.js', 'page/latency.js', 'page/network.js', 'page/names.js'],
   command: [find_program('page/embed.py'), '--table=page_files', 'control/daemon/page/files.hh',
     'wirebird::control', '@OUTPUT@', '@INPUT@'])
 # The comment beside each counter of the dataplane is the help text of its metric.

@@ -13,6 +13,19 @@ import {account_link} from './traffic_tables.js';
 const of_clients = (direction, unit) =>
   direction[unit] - sum(['routes', 'gateways', 'leafs'], kind => direction[kind]?.[unit]);
 
+// An account's counters also include the storage engine. Its clients cannot have more than all
+// clients of the node, less the busy clients of other accounts.
+function without_engine(measured, account, {status, traffic}) {
+  if (!status?.engine || !traffic) return measured;
+  return Object.fromEntries(Object.entries(measured).map(([key, value]) => {
+    const [direction, unit] = key.split('_');
+    const others = traffic[direction === 'in' ? 'publishers' : 'subscribers']
+      .filter(one => one.account !== account);
+    const rest = traffic.rates[key] - sum(others, one => one[`${unit}_per_sec`]);
+    return [key, Math.min(value, Math.max(0, rest))];
+  }));
+}
+
 // Returns the accounts with the sums of all nodes.
 async function read_accounts(tier, rates) {
   const {answers, errors} = await ask_each(tier.readable, 'accstatz', {unused: 1});
@@ -29,7 +42,8 @@ async function read_accounts(tier, rates) {
         in_msgs: counted('received', 'msgs'), in_bytes: counted('received', 'bytes'),
         out_msgs: counted('sent', 'msgs'), out_bytes: counted('sent', 'bytes')});
       if (of_clients_only[i]) one.num_subscriptions = of_clients_only[i].get(one.acc) || 0;
-      by_name.set(one.acc, [...by_name.get(one.acc) || [], {...one, ...measured}]);
+      by_name.set(one.acc, [...by_name.get(one.acc) || [],
+        {...one, ...without_engine(measured, one.acc, node)}]);
     }
   }
   rates.finish();

@@ -225,6 +225,12 @@ export class History {
     else this.draw();
   }
 
+  // The least that the node's clients have published in a second of the last five minutes.
+  lowest_rate_of(node) {
+    return Math.min(...(this.by_node.get(node.id) || [])
+      .filter(one => Date.now() - one.time < 300_000).map(one => one.in_msgs ?? Infinity));
+  }
+
   // A node takes its history with it, except for the part that this view had read by then.
   gaps() {
     return this.departures.flatMap(({id, label, time}) => {

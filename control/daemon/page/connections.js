@@ -5,10 +5,11 @@ import {address, badge, card, choice, columns, facts, h, link, note, patch} from
 import {coverage} from './findings.js';
 import * as format from './format.js';
 import {is_hidden_subscription} from './internal.js';
+import {client_name} from './names.js';
 import {loss_of, loss_text} from './network.js';
 import {Table, minor, number_column, text_column} from './table.js';
 import {Rates, ask, ask_each, recent_rates} from './tier.js';
-import {account_column, account_link, client_link, client_name, node_column, node_link}
+import {account_column, account_link, client_link, node_column, node_link}
   from './traffic_tables.js';
 
 const {bytes, count, date_time, duration, exact, nanoseconds, peer_address, rate, span} = format;

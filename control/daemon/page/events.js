@@ -2,10 +2,11 @@
 
 import {address, badge, choice, link, note, patch} from './dom.js';
 import {coverage} from './findings.js';
-import {date_time, node_name, peer_address} from './format.js';
+import {date_time, peer_address} from './format.js';
+import {client_name, node_name} from './names.js';
 import {Table, minor, text_column} from './table.js';
 import {ask_each} from './tier.js';
-import {account_column, client_link, client_name} from './traffic_tables.js';
+import {account_column, client_link} from './traffic_tables.js';
 
 const types = {
   node_joined: ['node joined', 'good'], node_back: ['node is back', 'good'],

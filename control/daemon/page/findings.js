@@ -11,6 +11,8 @@ import {client_link, node_link, subject_link} from './traffic_tables.js';
 const dominant_share = 0.5;
 const dominant_rate_min = 1000;
 const recent_ms = 60_000;
+const other_rate_min = 10;
+const saturated_share = 0.9;
 const subjects_named_max = 3;
 
 const finding = (tone, ...content) => ({tone, content});
@@ -67,14 +69,23 @@ function of_workers(node, tier) {
     ' If the server has several NICs, use the address of a NIC with idle workers.')];
 }
 
-function of_publishers(tier) {
+// A feed sends most messages by design, to many subjects. Such a publisher is named only while its
+// node is saturated, or in the first minutes after it has joined other publishers.
+function looks_like_a_feed({subject, node, msgs_per_sec}, total, history) {
+  const is_surge = total - msgs_per_sec >= other_rate_min &&
+    history.lowest_rate_of(node) < msgs_per_sec / 2;
+  return !subject && !is_surge && !(node.status?.busiest_worker >= saturated_share);
+}
+
+function of_publishers(tier, history) {
   const total = tier.rate('in_msgs');
   return tier.clients('publishers')
     .filter(one => one.msgs_per_sec >= Math.max(dominant_rate_min, dominant_share * total))
+    .filter(one => !looks_like_a_feed(one, total, history))
     .map(one => finding('warn', client_link(one), ' on ', node_link(one.node),
       ` publishes ${count(one.msgs_per_sec)} messages a second`,
-      one.subject && [' to ', subject_link(one)],
-      `, ${percent(100 * Math.min(1, one.msgs_per_sec / total))} of the tier's traffic.`));
+      one.subject ? [', mostly to ', subject_link(one)] : ' to several subjects',
+      `: ${percent(100 * Math.min(1, one.msgs_per_sec / total))} of the tier's traffic.`));
 }
 
 // Left out are replies that came too late, and subjects that have found a subscriber since.
@@ -117,9 +128,10 @@ function of_losses(node, tier) {
   ].filter(Boolean);
 }
 
-export function findings(tier) {
+// `history`: the History of the tier's nodes.
+export function findings(tier, history) {
   const all = [...tier.nodes.flatMap(node => of_node(node, tier)), ...storage_findings(tier),
-    ...tier.nodes.flatMap(node => of_workers(node, tier)), ...of_publishers(tier),
+    ...tier.nodes.flatMap(node => of_workers(node, tier)), ...of_publishers(tier, history),
     ...of_subjects(tier), ...tier.nodes.flatMap(node => of_losses(node, tier))];
   if (all.length === 0) all.push(finding('good', 'Nothing needs attention.'));
   const first = tone => all.filter(one => (one.tone === 'bad') === tone);

@@ -47,11 +47,13 @@ export function date_time(time) {
   return is_today ? clock(time) : `${new Date(time).toLocaleDateString()} ${clock(time)}`;
 }
 
-// The server's own processes connect through a socket pair, which has no address.
-export function peer_address({ip, port}) {
-  if (!port) return 'internal';
-  return `${ip.includes(':') ? `[${ip}]` : ip}:${port}`;
-}
+export const host_port = (host, port) => `${/^[^[].*:|^:/.test(host) ? `[${host}]` : host}:${port}`;
 
-// A server without a name goes by its id of 56 letters.
-export const node_name = name => /^N[A-Z2-7]{55}$/.test(name) ? `${name.slice(0, 8)}…` : name;
+const local_transports = {shm: 'shared memory', unix: 'Unix socket'};
+
+// Clients on the server's machine may have no address. Only /connz says how they are connected.
+export function peer_address({ip, port, transport, pid}) {
+  if (port) return host_port(ip, port);
+  return [local_transports[transport] || 'local socket', pid && `pid ${pid}`].filter(Boolean)
+    .join(', ');
+}

@@ -7,10 +7,11 @@ import {account, accounts} from './accounts.js';
 import {destroy_charts} from './charts.js';
 import {connection, connections} from './connections.js';
 import {nats_console} from './console.js';
-import {address, h, patch, svg, visible} from './dom.js';
+import {address, h, patch, svg} from './dom.js';
 import {events} from './events.js';
 import {health} from './findings.js';
 import {internal} from './internal.js';
+import {node_name} from './names.js';
 import {node} from './node.js';
 import {nodes} from './nodes.js';
 import {overview} from './overview.js';
@@ -23,12 +24,13 @@ import {subject, subjects} from './subjects.js';
 import {Tier} from './tier.js';
 import {trace} from './trace.js';
 
-// A view has an `icon` in the navigation, or lies `under` one that has.
+// A view has an `icon` in the navigation, or lies `under` one that has. Its heading is its `title`,
+// followed by the `name` that it derives from its parameters.
 const views = new Map([
   ['overview', {title: 'Overview', open: overview, icon: 'M3 12h4l3-8 4 16 3-8h4'}],
   ['nodes', {title: 'Nodes', open: nodes,
     icon: 'M9 3h6v5H9zM2 16h6v5H2zM16 16h6v5h-6zM10 8l-5 8M14 8l5 8M8 18.500h8'}],
-  ['node', {title: 'Node', open: node, under: 'nodes'}],
+  ['node', {title: 'Node', open: node, under: 'nodes', name: ({id}) => tier.by_id.get(id)?.label}],
   ['connections', {title: 'Connections', open: connections,
     icon: 'M4 8h15l-4-4M20 16H5l4 4'}],
   ['connection', {title: 'Connection', open: connection, under: 'connections'}],
@@ -52,7 +54,7 @@ const views = new Map([
 const element = id => document.getElementById(id);
 
 let tier = null;
-let current = null;  // the open view: its `update`, its place for errors, and whether it `is_busy`
+let current = null;  // the open view: its `update`, `heading`, place for errors, and `is_busy`
 let is_paused = false;
 
 // A view that waits for a slow node skips updates, and delays nothing else.
@@ -60,6 +62,7 @@ async function update_view() {
   const view = current;
   if (!tier || view.is_busy) return;
   view.is_busy = true;
+  patch(element('title'), view.heading());
   try {
     await view.update(tier);
     patch(view.failure);
@@ -72,19 +75,18 @@ async function update_view() {
 function open_view() {
   const [, path, query] = location.hash.match(/^#?\/?([^?]*)\??(.*)$/s);
   const name = views.has(path) ? path : 'overview';
-  const {title, open, under = name} = views.get(name);
+  const {title, open, under = name, name: name_of} = views.get(name);
   patch(element('views'), [...views].filter(([, one]) => one.icon).map(([each, one]) =>
     h('a', {href: address(each), 'aria-current': each === under && 'page'},
       svg('svg', {viewBox: '0 0 24 24', 'aria-hidden': 'true'}, svg('path', {d: one.icon})),
       one.title)));
-  element('views').querySelector('[aria-current]')
-    .scrollIntoView({inline: 'center', block: 'nearest'});
-  element('title').textContent = visible(title);
+  patch(element('title'), title);
   destroy_charts();
   const failure = h('ul', {id: 'failure', class: 'findings'});
   element('view').replaceChildren(failure);
   const parameters = Object.fromEntries(new URLSearchParams(query));
-  current = {failure, update: open(element('view'), parameters)};
+  const heading = () => [title, name_of?.(parameters)].filter(Boolean).join(' ');
+  current = {failure, heading, update: open(element('view'), parameters)};
   scrollTo(0, 0);
   update_view();
 }
@@ -92,7 +94,9 @@ function open_view() {
 function show_state(text, tone) {
   element('state').textContent = text;
   element('state').className = `badge ${tone}`;
-  document.title = `${tone === 'bad' ? `(${text}) ` : ''}${document.body.dataset.name} – Wirebird`;
+  const name = node_name(document.body.dataset.name);
+  patch(element('server'), name);
+  document.title = `${tone === 'bad' ? `(${text}) ` : ''}${name} – Wirebird`;
 }
 
 async function refresh() {

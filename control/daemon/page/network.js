@@ -2,9 +2,10 @@
 
 import {badge, card, columns, facts, h, link, note, patch} from './dom.js';
 import {ago, exact, peer_address, percent, plural, span} from './format.js';
+import {client_name} from './names.js';
 import {Table, minor, number_column, text_column} from './table.js';
 import {ask} from './tier.js';
-import {client_link, client_name, node_link} from './traffic_tables.js';
+import {client_link, node_link} from './traffic_tables.js';
 
 const clients_named_max = 3;
 // A node has to copy and sort its whole neighbour table for each answer.

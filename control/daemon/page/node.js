@@ -5,6 +5,7 @@ import {card, columns, facts, h, link, note, patch, with_bar} from './dom.js';
 import {bytes, count, date_time, duration, exact, percent, plural, rate, sum} from './format.js';
 import {internal} from './internal.js';
 import {difference, histogram_of, latency_window_ms, percentile} from './latency.js';
+import {is_key} from './names.js';
 import {network_details} from './network.js';
 import {software, state_badge} from './nodes.js';
 import {engine_fault} from './storage.js';
@@ -21,7 +22,7 @@ async function subscriptions_of(node) {
 function facts_of(node, subscriptions) {
   const known = (value, format) => value !== undefined && format(value);
   return facts([
-    ['Name', node.name],
+    ['Name', is_key(node.name) ? 'none; set server_name' : node.name],
     ['State', state_badge(node)],
     ['Since', node.state !== 'up' && date_time(node.since)],
     ['Software', software(node)],
@@ -40,7 +41,7 @@ function facts_of(node, subscriptions) {
     ['Messages dropped', known(node.status?.dropped_msgs, exact)],
     ['Of these, replaced', known(node.status?.replaced_msgs, exact)],
     ['Conflated by an interval', known(node.status?.conflated_msgs, exact)],
-    ['Id', node.id !== node.name && !node.id.includes(':') && node.id],
+    ['Id', !node.id.includes(':') && node.id],
   ]);
 }
 

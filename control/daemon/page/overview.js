@@ -57,7 +57,7 @@ export function overview(root) {
     columns(publishers.element, subjects.element, subscribers.element, unmatched.element),
     lacking, nodes.element);
   return tier => {
-    patch(attention, findings(tier));
+    patch(attention, findings(tier, history));
     patch(tiles, tiles_of(tier));
     publishers.set(tier.clients('publishers'));
     subscribers.set(tier.clients('subscribers'));

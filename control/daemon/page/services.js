@@ -1,7 +1,8 @@
 // The services of the cluster and their instances, from /servicez.
 
 import {note, patch} from './dom.js';
-import {count, duration, exact, node_name, rate, sum} from './format.js';
+import {count, duration, exact, rate, sum} from './format.js';
+import {node_name} from './names.js';
 import {Table, minor, number_column, text_column} from './table.js';
 import {Rates, ask, ask_each} from './tier.js';
 import {account_column} from './traffic_tables.js';

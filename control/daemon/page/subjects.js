@@ -39,8 +39,7 @@ export const is_literal = subject =>
 function subscribers_on({node, page}) {
   const children = (page?.subscriptions_list || []).filter(one => !one.sid.includes(' '))
     .map(one => ({kind: one.qgroup ? `queue group ${one.qgroup}` : 'subscriber', tone: 'good',
-      name: client_link({node, cid: one.cid,
-        name: node.traffic?.subscribers.find(each => each.cid === one.cid)?.name}),
+      name: client_link({node, cid: one.cid}),
       detail: `${one.subject} in ${one.account || '$G'}`}));
   return children.length > 0 ? [{kind: 'node', name: node_link(node), children}] : [];
 }

@@ -1,8 +1,9 @@
 // Reads the endpoints of this server and, through it, those of the other nodes.
 
-import {node_name, sum} from './format.js';
+import {sum} from './format.js';
 import {is_hidden_subject} from './internal.js';
 import {difference, histogram_of, latency_window_ms} from './latency.js';
+import {learn_addresses, node_name} from './names.js';
 
 async function fetch_json(path, parameters = {}) {
   const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value));
@@ -55,6 +56,23 @@ function recent_latencies(node) {
 // A node with a clustered engine has this suffix on routes, and in earlier releases always.
 const label_of = ({name, cluster}) => node_name(cluster ? name.replace(/-wirebird$/, '') : name);
 
+// A server names a subject for each publisher, even for one that spreads its messages over many.
+// Such a publisher gets `is_spread` instead, so that no subject appears with the rate of all.
+function with_main_subjects(traffic) {
+  const main_share_min = 0.6;
+  const judged_share_min = 0.05;  // a smaller publisher has too few of the node's samples
+  // A subject that is not listed is no busier than the last one that is.
+  const rate_of = ({subject, account}) => {
+    const last = traffic.subjects.at(-1);
+    return traffic.subjects.find(one => one.subject === subject && one.account === account)
+      ?.msgs_per_sec ?? last?.msgs_per_sec + last?.link_msgs_per_sec;
+  };
+  const is_spread = one => one.msgs_per_sec >= judged_share_min * traffic.rates.in_msgs &&
+    rate_of(one) < main_share_min * one.msgs_per_sec;
+  return traffic && {...traffic, publishers: traffic.publishers.map(one =>
+    one.subject && is_spread(one) ? {...one, subject: undefined, is_spread: true} : one)};
+}
+
 // One answer of /tierz.
 export class Tier {
   static async read() {
@@ -65,10 +83,12 @@ export class Tier {
 
   constructor({now, nodes, links, events}) {
     this.now = Date.parse(now);
+    learn_addresses(nodes);
     this.nodes = nodes.map(node => ({...node, label: label_of(node),
+      traffic: with_main_subjects(node.traffic),
       ...recent_latencies(node), all_subscriptions: node.subscriptions,
       subscriptions: node.status?.client_subscriptions ?? node.subscriptions}))
-      .sort((left, right) => left.name.localeCompare(right.name, undefined, {numeric: true}));
+      .sort((left, right) => left.label.localeCompare(right.label, undefined, {numeric: true}));
     this.by_id = new Map(this.nodes.map(node => [node.id, node]));
     this.links = links;
     this.events = events;

@@ -132,15 +132,18 @@ function draw_link(link, centres, has_label) {
 
 function draw_node(node, {x, y}) {
   const cut = (text, length) => text.length > length ? `${text.slice(0, length - 1)}…` : text;
+  // Addresses differ at their ends.
+  const name = /:\d+$/.test(node.label) && node.label.length > 13 ? `…${node.label.slice(-12)}`
+    : cut(node.label, 13);
   const load = node.connections === undefined ? ''
     : `${plural(node.connections, 'client')}, ${rate(node.rates?.in_msgs || 0)}`;
   const state = engine_fault(node) ? 'silent' : node.state;
   return svg('a', {href: address('node', {id: node.id}), class: `node ${state}`},
-    svg('title', {}, node.name),
+    svg('title', {}, node.label),
     svg('g', {transform: `translate(${x - box.width / 2} ${y - box.height / 2})`},
       svg('rect', {...box, rx: 8, class: node.is_self ? 'self' : undefined}),
       svg('circle', {cx: 14, cy: 16, r: 4}),
-      svg('text', {x: 24, y: 20, class: 'name'}, cut(node.label, 13)),
+      svg('text', {x: 24, y: 20, class: 'name'}, name),
       svg('text', {x: 10, y: 36}, kind_names[node.kind], node.is_self && ', this one'),
       svg('text', {x: 10, y: 50, class: 'load'},
         state === 'up' ? cut(load, 21) : engine_fault(node) || state)));

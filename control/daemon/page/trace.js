@@ -2,7 +2,8 @@
 // the header Nats-Trace-Only, so no subscriber gets it.
 
 import {address, card, h, link, note, patch} from './dom.js';
-import {node_name, plural} from './format.js';
+import {plural} from './format.js';
+import {node_name} from './names.js';
 import {form, has_websocket, login_form, session} from './session.js';
 import {is_literal} from './subjects.js';
 import {no_subscriber, tree} from './tree.js';

@@ -2,13 +2,13 @@
 
 import {link, with_bar} from './dom.js';
 import {ago, byte_rate, count, peer_address, rate} from './format.js';
+import {client_name} from './names.js';
 import {Table, minor, number_column, text_column} from './table.js';
 
 export const node_link = node => link(node.label, 'node', {id: node.id});
 export const account_link = name => name && link(name, 'account', {name});
 export const subject_link = ({subject, account}) =>
   subject && link(subject, 'subject', {name: subject, account});
-export const client_name = client => client.name || client.mqtt_client || `client ${client.cid}`;
 export const client_link = client =>
   link(client_name(client), 'connection', {node: client.node.id, cid: client.cid});
 
@@ -17,6 +17,8 @@ export const node_column = text_column('Node', row => row.node.label,
 export const account_column = text_column('Account', row => row.account, {show: account_link});
 const subject_column = text_column('Subject', row => row.subject,
   {show: (_, row) => subject_link(row)});
+const main_subject_column = text_column('Subject', row => row.is_spread ? 'several' : row.subject,
+  {show: (text, row) => row.is_spread ? text : subject_link(row)});
 const bytes_column = number_column('Data', row => row.bytes_per_sec, byte_rate);
 
 // Each rate has a bar, which shows its share of the highest one.
@@ -42,7 +44,7 @@ export function clients_table(title, has_subject, options = {}) {
   return new RateTable(title, rate_column => [
     text_column('Client', client_name, {show: (_, row) => client_link(row)}),
     node_column,
-    ...has_subject ? [minor(subject_column)] : [],
+    ...has_subject ? [minor(main_subject_column)] : [],
     ...unless_brief(options, minor(account_column), minor(text_column('User', row => row.user)),
       minor(text_column('Address', peer_address))),
     rate_column,
@@ -50,12 +52,8 @@ export function clients_table(title, has_subject, options = {}) {
   ], {empty: `No client is ${has_subject ? 'publishing' : 'receiving messages'}.`, ...options});
 }
 
-// A client that has just published there, by name if it is among the busiest.
-function recent_publisher({sources: [source]}) {
-  if (!source) return null;
-  const known = source.node.traffic.publishers.find(one => one.cid === source.cid);
-  return {node: source.node, cid: source.cid, name: known?.name};
-}
+// A client that has just published there.
+const recent_publisher = ({sources: [source]}) => source && {node: source.node, cid: source.cid};
 
 const publisher_column = text_column('Recent publisher',
   row => recent_publisher(row) && client_name(recent_publisher(row)),

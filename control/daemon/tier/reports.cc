@@ -101,6 +101,13 @@ void read_varz(node& of, const json::value& varz) {
   const std::string host = text(member(varz, "http_host"));
   of.access.is_known = true;
   of.access.is_public = has_port && !is_loopback(host.empty() ? text(member(varz, "host")) : host);
+  // `host` and `port` may be those of client_advertise, which all nodes behind a balancer share.
+  const json::value& own = member(varz, "wirebird");
+  const bool has_own_address = member(own, "listen_port").is_number();
+  std::string listening = text(has_own_address ? member(own, "listen_host") : member(varz, "host"));
+  of.port = number(has_own_address ? member(own, "listen_port") : member(varz, "port"));
+  if (!listening.empty() && listening != "0.0.0.0" && listening != "::")
+    of.host = std::move(listening);
   of.engine_id = text(member(member(member(varz, "wirebird"), "engine"), "server_id"));
   if (!is_wirebird) of.access.allowed.emplace();
   keep(of, "jetstream",
@@ -134,8 +141,11 @@ class link_reader {
   }
 
   void read_routez(const json::value& routez) {
-    for (const json::value& each : elements(member(routez, "routes")))
-      add(all_.find(text(member(each, "remote_id"))), each);
+    for (const json::value& each : elements(member(routez, "routes"))) {
+      const std::string id = text(member(each, "remote_id"));
+      all_.on_route_address(id, text(member(each, "ip")));
+      add(all_.find(id), each);
+    }
   }
 
   void read_leafz(const json::value& leafz) {

@@ -87,6 +87,11 @@ node* roster::on_server_message(const std::string& id, const std::string& name,
   return one;
 }
 
+void roster::on_route_address(std::string_view id, std::string ip) {
+  const auto found = nodes_.find(id);
+  if (found != nodes_.end() && found->second.host.empty()) found->second.host = std::move(ip);
+}
+
 void roster::on_asked(moment now) {
   for (auto& [id, each] : nodes_)
     if (each.is_server && id != own_id_ && each.unanswered++ == 0)

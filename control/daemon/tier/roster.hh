@@ -38,6 +38,8 @@ class roster {
   /// Adds a node with a new id, if need be in place of one that is gone. `has_just_joined`: it has
   /// joined just now, and gets an event. returns: the node, or null if the roster is full.
   [[nodiscard]] node* add(node new_node, bool has_just_joined, moment now);
+  /// A server has a route to the node `id` at `ip`, which is the node's host unless it has one.
+  void on_route_address(std::string_view id, std::string ip);
   /// Requests have been sent to all servers.
   void on_asked(moment now);
   /// Updates the states from this server's routes and the links that others have reported.

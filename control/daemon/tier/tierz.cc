@@ -29,7 +29,11 @@ void add_node(json_text& out, const node& one, bool is_self, bool is_admitted, b
   out.add("since", go_time(one.since_ns));
   out.add("is_self", is_self);
   out.add_unless_empty("via", one.reporter);
-  if (is_admitted) out.add_unless_empty("version", one.version);
+  if (is_admitted) {
+    out.add_unless_empty("version", one.version);
+    out.add_unless_empty("host", one.host);
+    out.add_unless_zero("port", one.port);
+  }
   if (!is_admitted && one.access.is_known) out.add("restricted", true);
   if (!is_admitted && one.access.needs_login) out.add("needs_login", true);
   // The last statistics of a node that does not answer would pass for current ones.

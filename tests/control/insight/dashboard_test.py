@@ -149,7 +149,7 @@ def test_every_view_works_at_desktop_and_phone_width():
     node = 'node?id=' + second.get('/varz').json['server_id']
     views = [('overview', 'Overview', '#findings', MARKUP + ' find no subscriber'),
              ('nodes', 'Nodes', '.topology', 'nats-server'),
-             (node, 'Node', 'main', 'since start'),
+             (node, 'Node n2', 'main', 'since start'),
              ('connections', 'Connections', 'tbody', MARKUP),
              (connection, 'Connection', 'main', 'orders.>'),
              ('subjects', 'Subjects', 'tbody', 'longlong'),
@@ -168,8 +168,10 @@ def test_every_view_works_at_desktop_and_phone_width():
             page.wait('[all("img").length, all("#failure")[0].textContent, errors, '
                       'document.documentElement.scrollWidth <= innerWidth]',
                       lambda state: state == [0, '', [], True])
+            assert page.value('''all("nav a").map(one => one.getBoundingClientRect())
+                .every(box => box.left >= 0 && box.right <= innerWidth)''')
             if folder := os.environ.get('WIREBIRD_SCREENSHOTS'):
-                page.screenshot(f'{folder}/{title.lower()}-{width}.png')
+                page.screenshot(f'{folder}/{title.split()[0].lower()}-{width}.png')
     page.resize(1400, 900)
     origins = page.value(
         'performance.getEntriesByType("resource").map(one => new URL(one.name).host)')
@@ -195,7 +197,7 @@ def test_latency_is_shown_and_internal_subjects_are_left_out_unless_asked():
             {row[0]: int(row[3].replace(',', '')) for row in rows if row[3] not in '0–'}))
     page.open('accounts', 'Accounts')
     subscriptions_are(lambda counts: counts == {'SHOP': 2})
-    page.open('node?id=' + nats.get('/varz').json['server_id'], 'Node')
+    page.open('node?id=' + nats.get('/varz').json['server_id'], 'Node n3')
     page.wait_for_text('dl', 'Subscriptions1CPU')
     page.click('#internal')
     page.wait_for_text('dl', 'Subscriptions1With internal subscriptions')
@@ -231,7 +233,7 @@ def test_the_latency_chart_dates_a_spike_from_before_the_dashboard_was_opened():
         return Response.json(history);
       }})(window.fetch))''')
     node = 'node?id=' + second.get('/varz').json['server_id']
-    for view, title, seconds in (node, 'Node', 3600), ('overview', 'Overview', 300):
+    for view, title, seconds in (node, 'Node n2', 3600), ('overview', 'Overview', 300):
         page.open(view, title)
         page.wait(f'''(choice => choice.options.length && (choice.value = {seconds},
             choice.dispatchEvent(new Event('change'))))(all('[aria-label="Time range"]')[0])''')
@@ -265,10 +267,10 @@ def test_replaced_messages_are_shown_by_nodes_that_count_them():
     page.open('connections', 'Connections')
     page.wait_for_rows('Connections', lambda rows: sorted(row[0] for row in rows) == [
         'screen 50 dropped, 40 of them replaced 7k conflated', 'screen 9 dropped'])
-    for node, screen in zip((first, second), screens):
+    for node, name, screen in zip((first, second), ('n1', 'n2'), screens):
         node_id = node.get('/varz').json['server_id']
         for view, title in ((f'connection?node={node_id}&cid={screen.cid}',
-                             'Connection'), (f'node?id={node_id}', 'Node')):
+                             'Connection'), (f'node?id={node_id}', 'Node ' + name)):
             page.open(view, title)
             if node is first:
                 page.wait_for_text('dl', 'ropped50', 'Of these, replaced40',

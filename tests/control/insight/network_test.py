@@ -94,7 +94,8 @@ def check_losses(page, server, publisher, reader, unlucky):
     save(page, 'overview-' + found['transport'])
     page.click('#findings a', 'publisher')
     page.wait_for_text('main', 'packet loss', 'Segments behind a gap', 'arrives behind a gap')
-    page.open('node?id=' + found['server_id'], 'Node')
+    name = 'tap' if server.host == SERVER else f'{server.host}:{server.port}'
+    page.open('node?id=' + found['server_id'], 'Node ' + name)
     page.wait_for_rows('Clients with packet loss', lambda rows: len(rows) == 2)
 
 
