@@ -12,13 +12,13 @@ import sys
 import tempfile
 
 from tests import harness as server
+from tests.monitoring import grafana
 from tests.released import surface
 
 HERE = pathlib.Path(__file__).resolve().parent
 
 ROOT = HERE.parents[1]
 ALERTS = ROOT / 'tools/monitoring/alerts.yml'
-DASHBOARD = ROOT / 'tools/monitoring/grafana-dashboard.json'
 UNIT_TESTS = HERE / 'alerts_test.yml'
 
 
@@ -32,15 +32,14 @@ def promtool(*arguments):
 
 
 def dashboard_queries():
-    panels = json.loads(DASHBOARD.read_text())['panels']
-    return [target['expr'] for panel in panels for target in panel.get('targets', [])]
+    return [target['expr'] for panel in grafana.panels().values() for target in panel['targets']]
 
 
 def required_samples(text):
     """Yields a regular expression for each metric, and each label value, that the text selects."""
     for name, selector in re.findall(r'\b(wirebird_\w+)(?:\{([^}]*)\})?', text):
         yield f'^{name}[{{ ]'
-        for label, values in re.findall(r'(\w+)(?:=~?|!=)"([^"$]*)"', selector):
+        for label, values in re.findall(r'(\w+)(?:=~?|!=)"([^"$]+)"', selector):
             for value in values.split('|'):
                 yield f'^{name}{{.*\\b{label}="{value}"'
 
@@ -71,6 +70,16 @@ def test_the_dashboard_shows_each_jetstream_metric_that_has_an_alert() -> None:
     assert 'wirebird_consumer_behind' in alerted
     missing = alerted - set(of_jetstream.findall('\n'.join(dashboard_queries())))
     assert not missing, sorted(missing)
+
+
+def test_panels_do_not_overlap_and_those_of_unusual_features_come_last():
+    top = json.loads(grafana.DASHBOARD.read_text())['panels']
+    places = [(x, y) for at in (each['gridPos'] for each in top)
+              for x in range(at['x'], at['x'] + at['w']) for y in range(at['y'], at['y'] + at['h'])]
+    assert len(places) == len(set(places)) == 24 * (max(y for _, y in places) + 1)
+    collapsed = [each['collapsed'] for each in top if each['type'] == 'row']
+    assert collapsed == sorted(collapsed) and any(collapsed), collapsed
+    server.expect(grafana.panels()['Drops']['fieldConfig']['defaults']['noValue'], 'None')
 
 
 def test_every_metric_and_label_value_exists():
