@@ -26,3 +26,5 @@ foreach name : ['leaving_statsz', 'server_table']
   test(name, executable(name + '_test', name + '_test.cc',
     cpp_args: test_args, dependencies: [engine_dep, gtest_dep, gmock_dep]), suite: 'unit')
 endforeach
+test('engine_ordering', find_program('python3'), args: files('ordering/delayed_test.py'),
+  env: engine_environment, depends: engine_programs, suite: ['system', 'engine'], timeout: 120)
