@@ -187,8 +187,8 @@ TEST_F(reader_policy, every_subscription_that_a_full_heap_has_admitted_gets_its_
     ASSERT_GT(admitted, 4 * each_reader);
     std::size_t last_values = 0;
     for (std::size_t i = 0; i < readers.size() * each_reader; ++i) {
-      for (const char digit : {'1', '2'})
-        writer.publish("px." + std::to_string(i), std::string(200, digit));
+      writer.publish("px." + std::to_string(i), std::string(200, '1'));
+      writer.publish("px." + std::to_string(i), std::string(210, '2'));
       for (const received& one : readers[i / each_reader].messages())
         last_values += one.payload.front() == '2' ? 1U : 0U;
     }

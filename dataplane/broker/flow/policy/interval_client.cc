@@ -1,5 +1,6 @@
 #include "dataplane/broker/flow/policy/interval_client.hh"
 
+#include "dataplane/base/heap.hh"
 #include "dataplane/broker/api/session_port.hh"
 #include "dataplane/broker/flow/policy/drop_policy.hh"
 #include "dataplane/broker/flow/policy/value_writer.hh"
@@ -171,6 +172,15 @@ void interval_client::count_lost(const value_reader& reader, std::uint32_t size,
 /// What a backlog may take even in a shortage is divided among the tables.
 bool interval_client::may_grow_table(std::size_t bytes) const noexcept {
   return bytes < backlog_bytes_min / readers_.size() || policy_.has_heap_for(bytes);
+}
+
+/// A message that finds no table is delivered without an interval, but a value that has grown and
+/// finds no memory in its table is lost.
+bool interval_client::may_create_table(std::size_t bytes) const noexcept {
+  if (2 * bytes < backlog_bytes_min / readers_.size()) return true;
+  const flow_control& flow = owner_.flow();
+  const std::size_t of_account = flow.tenants.charged_heap_bytes(*owner_.terms().account);
+  return flow.heap.may_take(2 * std::max(bytes, of_account), committed_heap_bytes() / 32);
 }
 
 void interval_client::update_statistics() noexcept {

@@ -80,6 +80,8 @@ class interval_client : public list_hook<ready_tag> {
   void count_lost(const value_reader&, std::uint32_t size, instant now);
   /// Whether the heap allows one table of this client to grow to this size.
   [[nodiscard]] bool may_grow_table(std::size_t bytes) const noexcept;
+  /// The same for a new table, which has to leave some memory for the values of existing ones.
+  [[nodiscard]] bool may_create_table(std::size_t bytes) const noexcept;
   /// The sum over the client's tables that have no other reader.
   [[nodiscard]] const table_bytes& unshared_bytes() const noexcept { return unshared_bytes_; }
   void replace_unshared_bytes(const table_bytes& before, const table_bytes& after) noexcept {

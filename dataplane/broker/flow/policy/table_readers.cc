@@ -116,7 +116,7 @@ void table_readers::end_table_if_empty() {
 
 bool table_readers::has_memory_for(std::size_t message_bytes) const noexcept {
   return table_ != nullptr ||
-         most_current().client->may_grow_table(value_table::bytes_with_one_row(message_bytes));
+         most_current().client->may_create_table(value_table::bytes_with_one_row(message_bytes));
 }
 
 void table_readers::store(std::string_view subject, const value_view& value, instant now) {
