@@ -11,7 +11,7 @@ import sys
 from tests import harness as server
 
 PROMTOOL = pathlib.Path(__file__).resolve().parents[2] / 'build/peers/promtool'
-SAMPLE = re.compile(r'([a-z_0-9]+)(\{[a-z]+="[^"]*"(,[a-z]+="[^"]*")*\})? [0-9.e+-]+')
+SAMPLE = re.compile(r'([a-z_0-9]+)(\{[a-z_]+="[^"]*"(,[a-z_]+="[^"]*")*\})? [0-9.e+-]+')
 
 
 def metrics_of(under_test):
