@@ -95,13 +95,14 @@ def check_top(entry):
 
     def read_text():
         table = top().partition('CLIENTS ONLY')[2].split('\n\n')[0].splitlines()[1:]
-        return {(cells[0], i): float(cells[column]) for cells in map(str.split, table)
-                for i, column in enumerate((2, 3, 1))}
+        return {(cells[2], i): float(cells[column]) for cells in map(str.split, table)
+                for i, column in enumerate((4, 5, 3))}
 
     wait_for_figures('the JSON of top', read_json, wanted | {('n1', 3): RATE * SIZE})
     # The released figures still include the routes and the engine.
     assert all(row['subscriptions'] > 20 and row['in_msgs_rate'] > RATE / 2 for row in rows), rows
     wait_for_figures('the text of top', read_text, wanted)
+    assert sum(line.startswith('n1 ') for line in top().splitlines()) == 1
     assert 'CLIENTS ONLY' not in top('--limit', 0)
 
 

@@ -42,7 +42,8 @@ void print_clients(const std::vector<json::object>& rows) {
       else
         std::printf(" %*s", width, "-");
     };
-    std::printf("%-33.24s", shown_text(row, "server").c_str());
+    // A script finds a server's row in the first table by the first word.
+    std::printf("clients of %-22.22s", shown_text(row, "server").c_str());
     print("client_subscriptions", 8);
     print("in_client_msgs_rate", 28);
     print("out_client_msgs_rate", 12);
