@@ -27,13 +27,13 @@ std::string obstacle_of(const std::runtime_error& error) {
   }
 }
 
-/// Whether no NATS server listens there. A server that refuses or closes a connection does listen.
+/// Whether no NATS server listens there. One that refuses a login, closes a connection or hangs
+/// does.
 bool finds_no_server(const std::runtime_error& error) {
   using client::cause;
   const auto* const known = dynamic_cast<const connect_error*>(&error);
-  return known != nullptr &&
-         (known->kind == cause::unknown_host || known->kind == cause::unreachable ||
-          known->kind == cause::timeout || known->kind == cause::protocol);
+  return known != nullptr && (known->kind == cause::unknown_host ||
+                              known->kind == cause::unreachable || known->kind == cause::protocol);
 }
 
 bool has_server_at(const server_address& address) {

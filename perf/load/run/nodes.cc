@@ -4,6 +4,7 @@
 #include "perf/load/wire/client_set.hh"
 
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <map>
 #include <optional>
@@ -11,6 +12,8 @@
 #include <string>
 #include <thread>
 #include <utility>
+
+#include <netdb.h>
 
 namespace wirebird::load {
 
@@ -30,6 +33,34 @@ constexpr nanoseconds leaving_time_max = nanoseconds_per_second;
 /// For connections that only occupy a place at the balancer.
 client_set unread_clients() {
   return client_set([](std::size_t, std::string_view&) {});
+}
+
+/// returns: the numeric addresses of a host, without ports. An IPv6 address has brackets.
+std::vector<std::string> addresses_of(const std::string& host) {
+  const std::string name = host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
+  addrinfo* found = nullptr;
+  if (getaddrinfo(name.c_str(), nullptr, nullptr, &found) != 0) return {};
+  std::vector<std::string> all;
+  for (const addrinfo* at = found; at != nullptr; at = at->ai_next) {
+    std::array<char, NI_MAXHOST> text{};
+    if (getnameinfo(at->ai_addr, at->ai_addrlen, text.data(), NI_MAXHOST, nullptr, 0,
+                    NI_NUMERICHOST) == 0)
+      all.push_back(at->ai_family == AF_INET6 ? '[' + std::string(text.data()) + ']' : text.data());
+  }
+  freeaddrinfo(found);
+  return all;
+}
+
+/// returns: whether `server` is an address of the node itself, and so no balancer.
+bool is_own_address(const server_address& server, const protocol::server_info& node) {
+  // Nodes behind a balancer may all announce the balancer's address.
+  const std::set<std::string> urls(node.connect_urls.begin(), node.connect_urls.end());
+  return std::ranges::any_of(addresses_of(server.host), [&](const std::string& address) {
+    const bool is_loopback = address == "127.0.0.1" || address == "[::1]";
+    const bool listens_there = node.host == "0.0.0.0" || node.host == "::" || urls.size() != 1;
+    return (is_loopback && listens_there && server.port == std::to_string(node.port)) ||
+           (urls.size() > 1 && urls.contains(address + ":" + server.port));
+  });
 }
 
 /// returns: whether `server` could lead to further nodes of the cluster, to judge by their INFO.
@@ -148,8 +179,9 @@ std::vector<found_node> find_nodes(const server_address& server, bool is_only_ad
   const nanoseconds end = now_ns() + levelling_time_max;
   std::vector<found_node> nodes;
   client_set clients = unread_clients();
+  bool may_be_balancer = is_only_address;
   const auto has_to_level = [&] {
-    return (is_only_address || nodes.size() > 1) && clients.size() < levelling_connections_max &&
+    return (may_be_balancer || nodes.size() > 1) && clients.size() < levelling_connections_max &&
            now_ns() < end && may_hide_nodes(server, nodes);
   };
   try {
@@ -163,6 +195,7 @@ std::vector<found_node> find_nodes(const server_address& server, bool is_only_ad
         return each.info.server_id == info.server_id;
       };
       if (std::ranges::any_of(nodes, is_same)) continue;
+      if (nodes.empty() && is_own_address(server, info)) may_be_balancer = false;
       nodes.push_back({info, the_wire().is_latest_secure()});
       misses = 0;
     }

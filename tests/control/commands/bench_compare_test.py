@@ -170,6 +170,12 @@ def test_all_nodes_are_found_behind_haproxy_beside_other_clients():
     expect(sorted(each['name'] for each in found), ['c1', 'c2', 'c3'])
 
 
+def test_a_node_that_is_named_by_its_host_is_not_taken_for_a_balancer():
+    node, _ = cluster([WIREBIRD] * 2, workers=1)
+    compare(f'localhost:{node.port}', url_of(Server()), *BRIEF, '--loads', 'request', '--drain', 60)
+    assert node.json_of('/varz')['total_connections'] < 500
+
+
 def test_a_list_whose_nodes_exchange_no_messages_is_not_measured():
     one, other, nowhere = Server(), Server(), f'127.0.0.1:{free_port()}'
     _, progress, directory = compare(
@@ -295,6 +301,13 @@ def test_a_wrong_address_ends_the_comparison_before_any_load():
     out, _, _ = compare(url_of(server), f'{nowhere},{url_of(server)}', *BRIEF, '--loads', 'request',
                         code=FAILED)
     assert f'no answer at {nowhere}' in out, out
+
+
+def test_a_server_that_accepts_a_connection_and_hangs_is_a_result():
+    with socket.create_server(('127.0.0.1', 0)) as silent:
+        out, _, directory = compare(url_of(Server()), f'127.0.0.1:{silent.getsockname()[1]}',
+                                    *BRIEF, '--loads', 'request', code=FAILED)
+    assert 'no answer' in out and (directory / 'report.html').exists(), out
 
 
 def test_too_few_cpus_are_named_before_the_load():
