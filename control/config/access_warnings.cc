@@ -257,9 +257,10 @@ std::vector<std::string> deployment_warnings(const options& run) {
   for (const protected_listener& each : all) {
     if (!is_open_to_network(each, run.authorization)) continue;
     const std::vector<std::string>& networks = each.address->allow_networks;
-    const std::string reach = networks.empty() || has_every_address(networks)
-                                  ? "is open to the network"
-                                  : "admits " + networks_text(networks);
+    const bool admits_all = networks.empty() || has_every_address(networks) ||
+                            std::ranges::count(networks, "0.0.0.0/0") != 0;
+    const std::string reach =
+        admits_all ? "is open to the network" : "admits " + networks_text(networks);
     warnings.push_back(std::string("The ") + each.name + " port on " + each.address->host + " " +
                        reach + " without a login: require one, or listen on 127.0.0.1");
   }
