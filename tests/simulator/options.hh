@@ -71,6 +71,8 @@ struct node_options {
   /// A message on a link costs twice as much as that of a client, which makes bounds pessimistic.
   /// In instructions, reading either takes about the same.
   bool doubles_link_costs = true;
+  /// The time that a SUB without memory takes. The default is that of the longest subject.
+  duration refused_subscription = 50us;
 };
 
 /// `subject` of the exporter appears in the importer's account behind `prefix`.

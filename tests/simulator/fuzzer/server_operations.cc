@@ -53,6 +53,10 @@ void fuzzed_run::pause(choices& draw) {
 void fuzzed_run::settle(choices&) {
   heap_.other_bytes = 0;
   sim_.settle();
+  if (engine_ == nullptr || !engine_->has_lost_link() || sim_[0].is_leaving()) return;
+  engine_->restart(1ms, 0);
+  sim_.run(2ms);
+  sim_.settle();
 }
 
 /// Replaces the record of the server, of a user or of an account, and reloads one node or all.

@@ -107,7 +107,8 @@ void setup::add_nodes(choices& draw) {
                      .login_delay = draw.among<duration>({100us, 5ms}),
                      .preemption = draw.among({0U, 100U}),
                      .slowdown = draw.among({1U, 1U, 10U, 100U}),
-                     .has_mqtt = has(feature::mqtt)};
+                     .has_mqtt = has(feature::mqtt),
+                     .refused_subscription = 2us};  // the subjects of its SUBs are short
   if (!has(feature::small_memory)) first.arena_bytes = 64 * kibi * kibi;
   const auto add = [&](unsigned cluster) -> node_options& {
     node_options& made = nodes.emplace_back(first);

@@ -24,7 +24,8 @@ cost_model::term cost_model::scaled(const char* name, double fitted_ns,
 }
 
 void cost_model::charge_for(const worker::worker& self, const nic_queue& queue,
-                            const accounts::account_table& accounts) {
+                            const accounts::account_table& accounts,
+                            duration refused_subscription) {
   workers_ = self.mesh == nullptr ? 1 : self.mesh->workers();
   for (accounts::account_id id = 0; id < accounts.size(); ++id)
     account_memory_.push_back(&accounts.record(id).heap_bytes);
@@ -43,7 +44,8 @@ void cost_model::charge_for(const worker::worker& self, const nic_queue& queue,
   charge("table_byte", 1, table_bytes_);
   charge("cache_miss", 300, of.match_cache_misses);
   charge("subscription_change", 400, of.subscriptions_added, of.subscriptions_removed);
-  charge("refused_subscription", 50'000, of.subscriptions_no_memory);  // of the longest subject
+  charge("refused_subscription", static_cast<double>(refused_subscription.count()),
+         of.subscriptions_no_memory);
   charge("opened_connection", 3000, of.connections);
   charge("info_line", 1500, of.info_lines);
   charge("closed_connection", 1000, tcp.ended_server_closed, tcp.ended_server_reset,

@@ -34,7 +34,8 @@ class cost_model {
   explicit cost_model(const cost_factors&);
 
   /// Without this call, only iterations and readings of the clock take time.
-  void charge_for(const worker::worker&, const nic_queue&, const accounts::account_table&);
+  void charge_for(const worker::worker&, const nic_queue&, const accounts::account_table&,
+                  duration refused_subscription);
   /// Charges for the messages of links a second time; charge_for() includes them once.
   void charge_again_for_links(const broker::counters&);
   /// Adds the cache lines that the worker takes from other cores. `steered_frames`: those that

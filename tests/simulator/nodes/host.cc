@@ -70,7 +70,9 @@ core::core(timeline& time, host& owner, unsigned number)
       [&device, number](const endpoint& remote, const endpoint& local) {
         return device.director.worker_of(remote, local) == number;
       });
-  if (owner.is_server) costs_.charge_for(self, queue, *owner.first_snapshot_.rules.account_table);
+  if (owner.is_server)
+    costs_.charge_for(self, queue, *owner.first_snapshot_.rules.account_table,
+                      owner.options.refused_subscription);
   if (owner.is_server && owner.options.doubles_link_costs)
     costs_.charge_again_for_links(self.broker.counts());
   if (owner.lines)

@@ -2,6 +2,8 @@
 
 #include "protocol/mqtt/records.hh"
 
+#include <algorithm>
+
 namespace wirebird::simulator {
 
 /// The leaf connection of one account. API calls of all accounts arrive on that of `$SYS`.
@@ -106,6 +108,10 @@ void storage_engine::restart(duration pause, std::size_t node_number) {
   world_.responses.after(pause, [this, node_number] {
     if (links_.empty()) dial(node_number);
   });
+}
+
+bool storage_engine::has_lost_link() const {
+  return !std::ranges::all_of(links_, &client::is_open);
 }
 
 std::size_t storage_engine::consumers() const {

@@ -15,6 +15,9 @@ class storage_engine {
 
   /// Resets the links, and dials that node after the pause. What is stored survives.
   void restart(duration pause, std::size_t node_number);
+  /// returns: whether the server has closed a link. Unlike nats-server, this class does not dial
+  /// again by itself.
+  [[nodiscard]] bool has_lost_link() const;
   /// returns: the consumers of all streams.
   [[nodiscard]] std::size_t consumers() const;
 
