@@ -161,8 +161,10 @@ void fuzzed_run::finish() {
 }
 
 void fuzzed_run::expect_gauges(gauges highest, bool has_interest, const std::string& event) {
-  const instant limit = sim_.now() + reply_lifetime;
-  for (duration step = 5ms;; step *= 2) {
+  // A PING of a link holds a block until it is acknowledged, so one late reading is not enough.
+  constexpr duration step_max = 5120ms;
+  const instant limit = sim_.now() + reply_lifetime + 4 * step_max;
+  for (duration step = 5ms;; step = std::min(2 * step, step_max)) {
     const gauges present = read_gauges(has_interest);
     const auto high = std::ranges::find_if(
         present, [&highest](const auto& each) { return each.second > highest[each.first]; });
