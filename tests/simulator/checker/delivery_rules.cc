@@ -32,6 +32,13 @@ bool has_several_paths(const simulation& world, const node& from, const node& to
   return clusters.size() < world.nodes.size();
 }
 
+/// Such a response goes to the requester's server first, and from there to other subscribers.
+bool is_response_across_gateways(const message& sent) {
+  const node_options& from = sent.publisher->home.options;
+  return sent.response_to != nullptr && from.has_gateways &&
+         sent.response_to->publisher->home.options.cluster != from.cluster;
+}
+
 /// Guarantee 1. A service import replaces the reply subject and adds a header.
 class intact_rule final : public rule {
   std::string on_delivery(const simulation& world, const delivery& got) override {
@@ -59,7 +66,8 @@ class addressed_rule final : public rule {
     if (got.what.publisher == got.to.owner && !got.to.owner->options.has_echo &&
         std::ranges::any_of(world.record.subscriptions, [&](const subscription& each) {
           return each.queue == got.to.queue && &each.owner->home != &got.to.owner->home &&
-                 may_have_missed(world.record, got.what, each);
+                 (may_have_missed(world.record, got.what, each) ||
+                  may_have_refused(world, got.what, each));
         }))
       return "";
     return world.record.matches(got.what, got.to) ? "" : "does not match";
@@ -117,6 +125,8 @@ bool may_take_detour(const simulation& world, const delivery& got, const message
   const node& from = got.what.publisher->home;
   const node& to = got.to.owner->home;
   if (!got.to.queue.empty() && has_several_paths(world, from, to)) return true;
+  if (is_response_across_gateways(got.what) && got.what.response_to->publisher != got.to.owner)
+    return true;
   // Behind a link, a redirected message also reaches subscriptions that its node did not know yet.
   const bool is_new_behind_link =
       from.options.cluster != to.options.cluster && record.period_start < got.to.sent;
