@@ -192,6 +192,7 @@ class linked_engine final : private engine_handler, private trace_collector {
   void catch_up() {
     while (open_pings() > 0) pong();
   }
+  void stop_reading() { socket_->stalled = true; }
 
   std::unique_ptr<engine_link> link;
   std::size_t confirmations = 0;
@@ -298,6 +299,23 @@ TEST_F(engine_link_order, the_confirmation_of_messages_follows_the_whole_backlog
   EXPECT_EQ(engine.confirmations, 0U);
   engine.pong();
   EXPECT_EQ(engine.confirmations, 1U);
+}
+
+TEST(frozen_engine, lines_that_pass_close_the_link_before_they_take_the_memory_of_clients) {
+  constexpr std::size_t arena_bytes = std::size_t{32} * 1024 * 1024;
+  world around({.rules = {}, .arena_bytes = arena_bytes});
+  client reader = around.connect_quiet();
+  client visitor = around.connect_quiet();
+  reader.send("SUB news 1\r\n");
+  linked_engine engine(around, false);
+  engine.stop_reading();
+  const std::string visit = "SUB " + std::string(1000, 'i') + " 1\r\nUNSUB 1\r\n";
+  for (std::size_t sent = 0; sent < arena_bytes; sent += visit.size()) {
+    visitor.send(visit + "PUB news 1\r\nx\r\n");
+    ASSERT_EQ(reader.take(), "MSG news 1 1\r\nx\r\n") << "after " << sent << " bytes";
+  }
+  EXPECT_EQ(engine.link, nullptr);
+  EXPECT_TRUE(visitor.is_open());
 }
 
 }  // namespace

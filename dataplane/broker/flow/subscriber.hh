@@ -200,6 +200,8 @@ class subscriber : public stream::handler,
   [[nodiscard]] std::uint32_t unflushed_messages() const noexcept { return unflushed_messages_; }
   /// Flushed output waits since then; the peer has acknowledged nothing of it.
   [[nodiscard]] instant waits_since() const noexcept { return progress_at_; }
+  /// The memory of output that waits below an engine_window, and so is not part of output().
+  [[nodiscard]] virtual std::size_t pinned_bytes_below() noexcept { return 0; }
   /// Closes it to free the memory of its output.
   void evict(instant now);
 

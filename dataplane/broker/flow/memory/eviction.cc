@@ -1,5 +1,6 @@
 #include "dataplane/broker/flow/memory/eviction.hh"
 
+#include "dataplane/broker/flow/engine_window.hh"
 #include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/flow/overflow_policy.hh"
 #include "dataplane/broker/flow/subscriber.hh"
@@ -24,6 +25,15 @@ std::size_t list_bytes_of(subscriber& one) noexcept {
 
 bool is_stuck(const subscriber& one, instant now) noexcept {
   return now - one.waits_since() >= eviction_wait_min;
+}
+
+std::size_t engine_bytes_of(subscriber& link) noexcept {
+  return link.output().pinned_bytes() + link.pinned_bytes_below();
+}
+
+/// Only lines that the engine does not read take the transport's queue far beyond its limit.
+bool is_stuck_engine(subscriber& link, instant now) noexcept {
+  return is_stuck(link, now) || link.pinned_bytes_below() > 2 * engine_window::transport_bytes_max;
 }
 
 /// Fast sources can fill a small share before their readers count as stuck. A subscriber that is
@@ -86,9 +96,9 @@ bool slow_consumer_eviction::make_room(instant now, const account_state* only) {
   std::size_t engine_bytes = 0;  // of all its links
   for (std::size_t i = 0; i < eviction_candidates_max && !waiting_.empty(); ++i) {
     subscriber& one = waiting_.pop_front();
-    if (one.is_engine()) engine_bytes += one.output().pinned_bytes();
-    if (one.is_engine() && is_stuck(one, now) &&
-        (engine == nullptr || one.output().pinned_bytes() > engine->output().pinned_bytes()))
+    if (one.is_engine()) engine_bytes += engine_bytes_of(one);
+    if (one.is_engine() && is_stuck_engine(one, now) &&
+        (engine == nullptr || engine_bytes_of(one) > engine_bytes_of(*engine)))
       engine = &one;
     const bool is_candidate = !one.is_engine() && (only == nullptr || one.terms().account == only);
     (is_candidate ? looked_at : spared).push_back(one);
