@@ -12,9 +12,14 @@ namespace wirebird::simulator {
 
 namespace {
 
+/// A subscription with a maximum can end in any period after its UNSUB.
+bool was_gone_in_period(const history& record, const subscription& member) {
+  return member.max == 0 && member.ended < record.period_start;
+}
+
 /// Whether a server may have chosen this queue member for the message, and then found it gone.
 bool may_have_missed(const history& record, const message& sent, const subscription& member) {
-  if (member.queue.empty() || member.ended < record.period_start ||
+  if (member.queue.empty() || was_gone_in_period(record, member) ||
       !protocol::matches(member.subject, record.subject_in(member.owner->account, sent)))
     return false;
   const node& home = member.owner->home;
@@ -111,7 +116,7 @@ class publisher_order_rule final : public rule {
 
 bool may_have_refused(const simulation& world, const message& sent, const subscription& member) {
   const history& record = world.record;
-  if (member.queue.empty() || member.ended < record.period_start || !record.matches(sent, member))
+  if (member.queue.empty() || was_gone_in_period(record, member) || !record.matches(sent, member))
     return false;
   auth::user login;
   for (const user_options& each : world.accounts.users)
