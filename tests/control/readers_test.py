@@ -119,6 +119,8 @@ def test_mqtt_readers_of_one_pattern_get_the_packets_of_their_own_version():
         feed.publish('px.a', str(number), headers={'Key': 'value'})
     feed.flush()
     for each in devices:
+        # An UNSUBSCRIBE that precedes the device's turn would get the newest value alone.
+        assert each.wait(lambda device=each: device.messages)
         expect([int(one.body) for one in each.unsubscribe('px/+').messages], [0, 9])
     for each in devices[1::2]:
         expect([dict(one.properties['user'])['Key'] for one in each.messages], 2 * ['value'])
@@ -240,6 +242,7 @@ def test_mqtt_5_gets_notices_and_the_waiting_value_when_it_unsubscribes():
     assert not any(NOTICE.upper() in properties for _, properties in packets)
     expect(packets[-1][1]['Key'], 'value')
     check_gaps([(body, properties.get(NOTICE, 0)) for body, properties in packets], count)
+    assert screen.wait(lambda: screen.messages)
     expect([int(one.body) for one in screen.unsubscribe('px/+').messages], [0, count - 1])
 
 
