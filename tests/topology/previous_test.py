@@ -170,6 +170,13 @@ def test_each_ordered_difference_permits_its_case_but_not_a_similar_one():
         (record(served, path=[DOWN, UP], is_bulk=True),
          record(member([0]), path=[DOWN], is_bulk=True), record(member([0]), is_bulk=True))]
     cases[-1][1]['flows']['f1']['hops'].append([0, *UP, ['q0']])
+
+    def watcher(*path):
+        made = record(path=path, groups=())
+        made['flows']['f1']['receivers'] = {'the call "watcher" at n1.A': receiver(ALL)}
+        return made
+
+    cases.append((watcher(), watcher(DOWN), watcher(DOWN, UP), record(path=[DOWN], groups=())))
     for difference, (release, permitted, *others) in zip(DIFFERENCES, cases, strict=True):
         unexplained, reasons = trial.sort_out(STORY, difference.release, permitted, [release])
         assert not unexplained and difference.reason in reasons, (difference.reason, unexplained)

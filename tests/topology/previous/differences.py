@@ -159,6 +159,13 @@ def would_take_lagging_link(case):
         path and path[-1].target == slow_line_of(case)['from'] for path in paths_of_lost_jobs(case))
 
 
+def is_traffic_of_prompt_watcher(case):
+    flow = flow_of(case)
+    numbers = [each.number for each in hops_of(flow) if judge.link_of(each) == case.finding.about]
+    return (any(name.startswith('the call "watcher"') for name in flow['receivers']) and
+            len(set(numbers)) == len(numbers))
+
+
 DIFFERENCES = (
     Difference('c0c02337', 'traffic', is_traffic_of_rescues,
                'A job whose member has left or refuses it crosses further links to find another.'),
@@ -182,6 +189,9 @@ DIFFERENCES = (
                'A job takes at most one last-resort step onto a gateway, or it could circle.'),
     Difference('42fc78bd', 'loss', would_take_lagging_link,
                'A job takes no last-resort step onto a link that lags.'),
+    Difference('74c2d7dc', 'traffic', is_traffic_of_prompt_watcher,
+               'A new consumer gets each stored message at once. With the release, its SUB waits '
+               'behind the bulk load until the story has ended.'),
 )
 
 
@@ -202,9 +212,9 @@ LOST_JOBS = (
 # `percent` is what this tree admits, relative to the release. The first matching entry applies, and
 # the policy None matches all.
 CAPACITIES = (
-    Capacity('42fc78bd', 'interval', 'distinct subjects', 50, SHARED_VALUES),
-    Capacity('42fc78bd', 'interval', 'subscriptions in watchlists', 50, SHARED_VALUES),
-    Capacity('42fc78bd', 'interval', 'subjects of 1 KB', 67, SHARED_VALUES),
+    Capacity('42fc78bd', 'interval', 'distinct subjects', 60, SHARED_VALUES),
+    Capacity('42fc78bd', 'interval', 'subscriptions in watchlists', 47, SHARED_VALUES),
+    Capacity('42fc78bd', 'interval', 'subjects of 1 KB', 81, SHARED_VALUES),
     Capacity('42fc78bd', None, 'subjects of 1 KB', 88,
              'jemalloc, which returns free pages, rounds large objects up further than glibc.'),
 )
