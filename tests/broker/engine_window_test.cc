@@ -89,6 +89,16 @@ TEST_F(engine_window_filter, a_full_socket_keeps_the_backlog_where_the_link_coun
   EXPECT_EQ(occurrences_in(socket.received, "m"), 100 * large.size());
 }
 
+TEST_F(engine_window_filter, a_large_message_in_the_transport_has_not_passed_the_backlog) {
+  socket.stalled = true;
+  const std::string piece(32 * 1024, 'm');
+  for (int i = 0; i < 100; ++i) ASSERT_TRUE(window.output().append_copy(as_bytes(piece)));
+  window.flush({});
+  ASSERT_TRUE(window.priority_output().append_copy(as_bytes("line")));
+  EXPECT_GT(socket.output().size(), 100 * piece.size());
+  EXPECT_EQ(window.passed_bytes(), std::string_view("PING\r\nline").size());
+}
+
 TEST_F(engine_window_filter, a_line_behind_an_oversized_burst_joins_no_backlog) {
   ASSERT_TRUE(window.output().append_copy(as_bytes("burst")));
   messages += 10 * small_messages_in_window;
@@ -118,7 +128,7 @@ TEST_F(engine_window_filter, unsent_acknowledgements_are_bounded_and_starve_no_b
   socket.stalled = true;
   const std::string acks(1000, 'a');
   const auto acknowledge = [&] {
-    for (; &window.acknowledgement_output(1, 0) == &socket.output(); ++messages)
+    for (; &window.acknowledgement_output(1, "$JS.ACK.S.C.1", 1, 0) == &socket.output(); ++messages)
       ASSERT_TRUE(socket.output().append_copy(as_bytes(acks)));
   };
   acknowledge();
@@ -231,10 +241,11 @@ class engine_link_order : public testing::Test {
   void flood() {
     std::string burst;
     for (int i = 0; i < 256; ++i) burst += "PUB flood 1\r\nx\r\n";
-    for (std::size_t sent = 0; sent < flooded; sent += 256) user.send(burst);
+    for (std::size_t sent = 0; sent < flooded; sent += 256) shipper.send(burst);
   }
 
   world around;
+  client shipper = around.connect_quiet();
   client user = around.connect_quiet();
 };
 
@@ -251,6 +262,54 @@ TEST_F(engine_link_order, interest_and_acknowledgements_pass_the_backlog_in_thei
   EXPECT_EQ(user.ask("PING\r\n"), "PONG\r\n");
   engine.catch_up();
   EXPECT_EQ(engine.count("LMSG flood"), flooded);
+}
+
+TEST_F(engine_link_order, an_acknowledgement_passes_no_message_of_its_sender) {
+  linked_engine engine(around, false);
+  flood();
+  // A small message goes through the link's outlet, and a large one is shared.
+  for (const std::size_t size : {6U, 64U * 1024}) {
+    const std::string number = std::to_string(size);
+    around.connect_quiet().send("PUB flood " + number + "\r\n" + std::string(size, 'r') +
+                                "\r\nPUB $JS.ACK.S.C." + number + " 0\r\n\r\n");
+  }
+  user.send("PUB $JS.ACK.S.OTHER.1 0\r\n\r\n");
+  EXPECT_EQ(engine.count("$JS.ACK.S.OTHER"), 1U);
+  EXPECT_EQ(engine.count("$JS.ACK.S.C"), 0U);
+  engine.catch_up();
+  EXPECT_EQ(engine.count("r\r\nLMSG $JS.ACK.S.C."), 2U);
+}
+
+TEST_F(engine_link_order, acknowledgements_pass_again_when_the_senders_messages_have_left) {
+  linked_engine engine(around, false);
+  flood();
+  user.send("PUB flood 6\r\nresult\r\nPUB $JS.ACK.S.C.1 0\r\n\r\n");
+  flood();
+  user.send("PUB $JS.ACK.S.C.2 0\r\n\r\n");
+  flood();
+  while (engine.count("$JS.ACK.S.C.1") == 0) engine.pong();
+  user.send("PUB $JS.ACK.S.C.3 0\r\n\r\n");
+  EXPECT_EQ(engine.count("$JS.ACK.S.C"), 1U);
+  flood();
+  while (engine.count("$JS.ACK.S.C.3") == 0) engine.pong();
+  user.send("PUB $JS.ACK.S.C.4 0\r\n\r\n");
+  EXPECT_EQ(engine.count("$JS.ACK.S.C"), 4U);
+  EXPECT_LT(engine.count("LMSG flood"), 4 * flooded);
+}
+
+TEST_F(engine_link_order, a_ping_confirms_the_mark_of_a_consumer_only_behind_its_acknowledgements) {
+  linked_engine engine(around, false);
+  flood();
+  shipper.send("PUB $JS.ACK.S.SHORT.1.2.3.4.5 0\r\n\r\n");
+  shipper.send("PUB $JS.ACK.domain.hash.S.LONG.1.2.3.4.5.token 0\r\n\r\n");
+  user.send("PUB $JS.ACK.S.PASSED.1.2.3.4.5 0\r\n\r\n");
+  const std::uint64_t before = engine.link->confirm_interest();
+  around.settle();
+  EXPECT_GT(engine.link->acknowledgement_mark("S.SHORT"), before);
+  EXPECT_GT(engine.link->acknowledgement_mark("S.LONG"), before);
+  EXPECT_LE(engine.link->acknowledgement_mark("S.PASSED"), before);
+  engine.catch_up();
+  EXPECT_LE(engine.link->acknowledgement_mark("S.LONG"), engine.link->confirm_interest());
 }
 
 TEST_F(engine_link_order, nothing_is_reordered_without_a_backlog) {

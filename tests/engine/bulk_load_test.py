@@ -65,11 +65,13 @@ def receive_jobs(node, stream, is_push, **config):
     return client, jobs
 
 
-def check_move(node):
+def check_move(node, has_results=False):
     def delivers_nothing_twice():
         client, jobs = receive_jobs(node, stream := f'S{next(numbers)}', is_push=True)
         with backlog(node):
             for each in jobs:
+                if has_results:  # which keep the acknowledgements in the backlog
+                    client.publish('FLOOD', 'result')
                 client.publish(each.reply)
             client.send(f'UNSUB old\r\nSUB new.{stream} new\r\n')
             send_call(client, **consumer(stream, deliver_subject=f'new.{stream}'))
@@ -85,6 +87,10 @@ def test_a_consumer_moves_behind_its_acknowledgements_with_each_engine():
     for engine in OLDEST, *NEWER:
         with Node(engine=engine) as node:
             check_move(node)
+
+
+def test_a_consumer_moves_behind_acknowledgements_that_follow_results():
+    check_move(Node(), has_results=True)
 
 
 def test_acknowledged_jobs_leave_a_work_queue_whose_consumer_is_deleted():

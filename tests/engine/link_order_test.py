@@ -132,6 +132,31 @@ def test_a_request_waits_for_interest_and_acknowledgements_but_not_for_the_backl
             expect((unread + link.read_through(b'last\r\n')).count(b'LMSG flood'), FLOODED + 1)
 
 
+def test_an_acknowledgement_follows_its_result_and_precedes_a_change_of_its_consumer():
+    ack = '$JS.ACK.S.C.1.1.1.0.0'
+    with scripted(workers=3) as (node, engine, link):
+        shipper, *clients = (node.client('a') for _ in range(4))
+        changes = 'CREATE.S.C.filter', 'DURABLE.CREATE.S.C', 'DELETE.S.C'
+        for client, change in zip(clients, changes):
+            flood(shipper)
+            client.publish('flood', 'result')
+            client.publish(ack)
+            held = ['CONSUMER.' + change, 'CONSUMER.INFO.S.C']
+            others = ['CONSUMER.DELETE.S.OTHER', 'STREAM.INFO.S']
+            ask(client, 'CONSUMER.INFO.S.C', *held, *others)
+            unread, calls = b'', []
+            while ack.encode() not in unread:
+                unread += link.unanswered_through(b'PING\r\n')
+                calls += arrived_calls(engine)
+                link.send('PONG\r\n')
+            expect(calls, ['CONSUMER.INFO.S.C', *others])
+            assert unread.index(b'last') < unread.index(b'result') < unread.index(ack.encode())
+            while len(calls) < 5:
+                link.catch_up()
+                calls += arrived_calls(engine)
+            expect(calls[3:], held)
+
+
 def test_a_stopping_server_sends_its_backlog_before_the_last_ping():
     for number in signal.SIGINT, signal.SIGTERM:
         with scripted(workers=2) as (node, _, link):

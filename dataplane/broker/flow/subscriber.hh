@@ -202,6 +202,8 @@ class subscriber : public stream::handler,
   [[nodiscard]] instant waits_since() const noexcept { return progress_at_; }
   /// The memory of output that waits below an engine_window, and so is not part of output().
   [[nodiscard]] virtual std::size_t pinned_bytes_below() noexcept { return 0; }
+  /// See engine_window::passed_bytes().
+  [[nodiscard]] virtual std::uint64_t passed_bytes() noexcept { return 0; }
   /// Closes it to free the memory of its output.
   void evict(instant now);
 

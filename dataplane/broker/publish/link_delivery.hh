@@ -34,7 +34,7 @@ class link_delivery {
     if (link == nullptr) [[unlikely]]
       return nullptr;
     if (!link->cursor().has_room(bytes, has_headers)) [[unlikely]]
-      if (!open(*link, has_headers, bytes)) return nullptr;
+      if (!open(*found->output, has_headers, bytes)) return nullptr;
     if (has_request)
       found->output->on_request(with_.tenants, *with_.batch.from.account, with_.batch.now);
     return link->cursor().take(bytes, tally);
@@ -83,7 +83,7 @@ class link_delivery {
                                     const publication&);
   /// Whether the link gets the reply subject and the headers as they are, and no origin.
   [[nodiscard]] bool is_verbatim(const link_output&, const publication&) const noexcept;
-  [[nodiscard]] bool open(subscriber&, bool has_headers, std::size_t bytes);
+  [[nodiscard]] bool open(const link_output&, bool has_headers, std::size_t bytes);
   [[nodiscard]] bool deliver(const link_peer&, std::span<const destination>, const publication&);
   /// Writes the messages with the changes that the link needs.
   [[nodiscard]] bool write_for(const link_peer&, const target&, const publication&);

@@ -31,9 +31,9 @@ std::size_t engine_bytes_of(subscriber& link) noexcept {
   return link.output().pinned_bytes() + link.pinned_bytes_below();
 }
 
-/// Only lines that the engine does not read take the transport's queue far beyond its limit.
+/// So many lines that have passed the backlog stay unsent only if the engine does not read.
 bool is_stuck_engine(subscriber& link, instant now) noexcept {
-  return is_stuck(link, now) || link.pinned_bytes_below() > 2 * engine_window::transport_bytes_max;
+  return is_stuck(link, now) || link.passed_bytes() > 2 * engine_window::transport_bytes_max;
 }
 
 /// Fast sources can fill a small share before their readers count as stuck. A subscriber that is
