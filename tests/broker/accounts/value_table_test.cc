@@ -152,6 +152,46 @@ TEST_F(reader_policy, a_hundred_stalled_readers_stay_within_the_heap) {
   EXPECT_EQ(subscribed("SUB px.new 1\r\nPING\r\n").take().substr(0, 4), "PONG");
 }
 
+TEST_F(reader_policy, a_stalled_reader_keeps_its_shared_values_while_the_heap_has_room) {
+  constexpr std::size_t symbols = 2000;
+  use(prices());
+  auto writer = cluster.connect("A");
+  auto prompt = subscribed(watchlist(0, symbols));
+  auto stalled = subscribed(watchlist(0, symbols));
+  stalled.on_wire().stalled = true;
+  // The values and their tables take 6 MB, and the account may have half of the free memory.
+  cluster.rules.heap_bytes_max = heap_bytes() + heap_bytes() / 8 + 17'000'000;
+  cluster.reload();
+  std::size_t received = 0;
+  for (std::size_t i = 0; i < symbols; ++i) {
+    writer.publish("px." + std::to_string(i), std::string(2000, 'x'));
+    received += prompt.messages().size();
+  }
+  cluster.advance(1s);
+  resume(stalled);
+  EXPECT_EQ(received, symbols);
+  EXPECT_EQ(stalled.messages().size(), symbols);
+}
+
+TEST_F(reader_policy, a_watchlist_has_its_interval_while_its_account_may_still_subscribe) {
+  constexpr std::size_t symbols = 100;
+  use(prices());
+  const auto& charged = cluster.table().record(*cluster.table().id_of("A")).heap_bytes;
+  auto writer = cluster.connect("A");
+  subscribed(watchlist(symbols, 20'000));
+  auto screen = subscribed(watchlist(0, symbols));
+  cluster.rules.heap_bytes_max = heap_bytes() + heap_bytes() / 16 + charged + charged / 4;
+  cluster.reload();
+  for (std::size_t size = 60; size < 80; ++size)
+    for (std::size_t i = 0; i < symbols; ++i)
+      writer.publish("px." + std::to_string(i), std::string(size, 'x'));
+  EXPECT_EQ(screen.messages().size(), symbols);
+  cluster.advance(101ms);
+  const std::vector<received> last = screen.messages();
+  EXPECT_EQ(last.size(), symbols);
+  for (const received& one : last) EXPECT_EQ(one.payload.size(), 79U);
+}
+
 TEST_F(reader_policy, an_interval_at_most_doubles_the_memory_of_a_quiet_subscription) {
   constexpr std::size_t symbols = 10'000;
   use({});
@@ -163,7 +203,7 @@ TEST_F(reader_policy, an_interval_at_most_doubles_the_memory_of_a_quiet_subscrip
   use(prices());
   const std::size_t with_interval = heap_bytes() - before;
   EXPECT_GT(with_interval, plain + symbols * 128) << "the subscriptions have readers";
-  EXPECT_LT(with_interval, plain + symbols * 260);
+  EXPECT_LT(with_interval, 2 * plain);  // the sizes depend on the allocator
   const auto& charged = cluster.table().record(*cluster.table().id_of("A")).heap_bytes;
   const std::size_t quiet = charged;
   burst(writer, 1000, 1000);

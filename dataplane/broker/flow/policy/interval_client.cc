@@ -169,18 +169,31 @@ void interval_client::count_lost(const value_reader& reader, std::uint32_t size,
   policy_.count_dropped({{1, size}}, now);
 }
 
-/// What a backlog may take even in a shortage is divided among the tables.
-bool interval_client::may_grow_table(std::size_t bytes) const noexcept {
-  return bytes < backlog_bytes_min / readers_.size() || policy_.has_heap_for(bytes);
-}
-
-/// A message that finds no table is delivered without an interval, but a value that has grown and
-/// finds no memory in its table is lost.
-bool interval_client::may_create_table(std::size_t bytes) const noexcept {
-  if (2 * bytes < backlog_bytes_min / readers_.size()) return true;
+/// The account stays below the limit up to which it may subscribe. As the heap fills, slow readers
+/// first lose their old rows, then no table is created, and only then is a larger value lost.
+bool interval_client::leaves_headroom(std::size_t table_bytes,
+                                      std::size_t fraction) const noexcept {
   const flow_control& flow = owner_.flow();
   const std::size_t of_account = flow.tenants.charged_heap_bytes(*owner_.terms().account);
-  return flow.heap.may_take(2 * std::max(bytes, of_account), committed_heap_bytes() / 32);
+  return flow.heap.may_take(std::max(2 * table_bytes, of_account),
+                            committed_heap_bytes() / fraction);
+}
+
+bool interval_client::may_retain_rows() const noexcept {
+  return retained_bytes().total() < backlog_bytes_min || leaves_headroom(0, 16);
+}
+
+/// A message that finds no table is delivered without an interval.
+bool interval_client::may_create_table(std::size_t bytes) const noexcept {
+  return 2 * bytes < backlog_bytes_min / readers_.size() ||
+         (leaves_headroom(bytes, 32) && may_grow_table(bytes));
+}
+
+/// What a backlog may take even in a shortage is divided among the tables. A large table has the
+/// limit of a backlog.
+bool interval_client::may_grow_table(std::size_t bytes) const noexcept {
+  return bytes < backlog_bytes_min / readers_.size() || policy_.has_heap_for(bytes) ||
+         (bytes < backlog_bytes_min && leaves_headroom(bytes, 64));
 }
 
 void interval_client::update_statistics() noexcept {

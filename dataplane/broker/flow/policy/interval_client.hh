@@ -82,6 +82,8 @@ class interval_client : public list_hook<ready_tag> {
   [[nodiscard]] bool may_grow_table(std::size_t bytes) const noexcept;
   /// The same for a new table, which has to leave some memory for the values of existing ones.
   [[nodiscard]] bool may_create_table(std::size_t bytes) const noexcept;
+  /// Whether the heap allows shared tables to keep their rows for this client.
+  [[nodiscard]] bool may_retain_rows() const noexcept;
   /// The sum over the client's tables that have no other reader.
   [[nodiscard]] const table_bytes& unshared_bytes() const noexcept { return unshared_bytes_; }
   void replace_unshared_bytes(const table_bytes& before, const table_bytes& after) noexcept {
@@ -94,6 +96,8 @@ class interval_client : public list_hook<ready_tag> {
   }
 
  private:
+  /// Whether a table of this size leaves free memory of one `fraction` of the heap in use.
+  [[nodiscard]] bool leaves_headroom(std::size_t table_bytes, std::size_t fraction) const noexcept;
   [[nodiscard]] std::uint64_t hash_of(const subscription&) const noexcept;
   /// returns: nothing if the subscription cannot share a table.
   [[nodiscard]] std::optional<table_format> format_of(const subscription&) const;

@@ -1,5 +1,4 @@
 // How a value table stays within its limits, and frees what its readers have passed.
-#include "dataplane/base/heap.hh"
 #include "dataplane/broker/flow/policy/drop_policy.hh"
 #include "dataplane/broker/flow/policy/interval_client.hh"
 #include "dataplane/broker/flow/policy/interval_groups.hh"
@@ -90,12 +89,8 @@ bool value_table::erase_oldest_row(slow_readers slow, instant now) {
 bool value_table::may_retain(const interval_client& client) const noexcept {
   const table_bytes& retained = client.retained_bytes();
   if (retained == bytes_) return true;
-  if (retained.rows > group_.pending_max() || retained.released > group_.released_bytes_max())
-    return false;
-  // Many slow readers must leave a part of the heap for the tables of the readers that keep up.
-  const std::size_t headroom = committed_heap_bytes() / 32;
-  return retained.total() < backlog_bytes_min ||
-         client.policy().has_heap_for(retained.total() + headroom);
+  return retained.rows <= group_.pending_max() &&
+         retained.released <= group_.released_bytes_max() && client.may_retain_rows();
 }
 
 void value_table::expire(instant now, const interval_client* leaving) {
