@@ -138,6 +138,36 @@ TEST_F(engine_window_filter, unsent_acknowledgements_are_bounded_and_starve_no_b
   EXPECT_TRUE(window.output().empty());
 }
 
+TEST_F(engine_window_filter,
+       only_the_sender_and_consumer_of_a_waiting_acknowledgement_have_a_mark) {
+  fill();
+  for (std::uint64_t sender = 1; sender <= 5000; ++sender) window.before_messages(sender);
+  for (const char* const subject :
+       {"$JS.ACK.S.SHORT.1.2.3.4.5", "$JS.ACK.domain.hash.S.LONG.1.2.3.4.5.token"})
+    EXPECT_EQ(&window.acknowledgement_output(1, subject, 1, 0), &window.output());
+  EXPECT_EQ(&window.acknowledgement_output(5001, "$JS.ACK.S.SHORT.1.2.3.4.5", 1, 0),
+            &socket.output());
+  write("acknowledgements");
+  EXPECT_GT(window.acknowledgement_mark(1, "S.SHORT"), window.released());
+  EXPECT_GT(window.acknowledgement_mark(1, "S.LONG"), window.released());
+  EXPECT_EQ(window.acknowledgement_mark(1, "S.OTHER"), 0U);
+  EXPECT_EQ(window.acknowledgement_mark(5001, "S.SHORT"), 0U);
+  catch_up();
+  EXPECT_LE(window.acknowledgement_mark(1, "S.LONG"), window.released());
+}
+
+TEST_F(engine_window_filter, no_acknowledgement_passes_while_there_are_too_many_senders) {
+  fill();
+  const std::uint64_t last = 2 * queue_marks::keys_max;
+  for (std::uint64_t sender = 1; sender <= last; ++sender) window.before_messages(sender);
+  write("results");
+  EXPECT_EQ(&window.acknowledgement_output(last, "$JS.ACK.S.C.1", 1, 0), &window.output());
+  write("acknowledgement");
+  catch_up();
+  fill();
+  EXPECT_EQ(&window.acknowledgement_output(last, "$JS.ACK.S.C.2", 1, 0), &socket.output());
+}
+
 TEST_F(engine_window_filter, a_dry_arena_does_not_close_the_window_for_ever) {
   fill();
   for (std::size_t i = 0; i < 100; ++i) write("m", 1000);
@@ -218,7 +248,10 @@ class linked_engine final : private engine_handler, private trace_collector {
   void on_pong(instant) override { ++confirmations; }
   bool on_subscribe(const protocol::route_subscribe_op&) override { return true; }
   bool on_unsubscribe(const protocol::route_unsubscribe_op&, instant) override { return true; }
-  bool on_announce(std::string&, std::string_view, std::string_view, bool) override { return true; }
+  bool on_announce(std::string&, std::string_view, std::string_view, std::string_view,
+                   bool) override {
+    return true;
+  }
   bool on_message(const engine_message&, instant) override { return true; }
   void on_closed() override {}
   void on_finished(instant) override { link.reset(); }
@@ -295,21 +328,6 @@ TEST_F(engine_link_order, acknowledgements_pass_again_when_the_senders_messages_
   user.send("PUB $JS.ACK.S.C.4 0\r\n\r\n");
   EXPECT_EQ(engine.count("$JS.ACK.S.C"), 4U);
   EXPECT_LT(engine.count("LMSG flood"), 4 * flooded);
-}
-
-TEST_F(engine_link_order, a_ping_confirms_the_mark_of_a_consumer_only_behind_its_acknowledgements) {
-  linked_engine engine(around, false);
-  flood();
-  shipper.send("PUB $JS.ACK.S.SHORT.1.2.3.4.5 0\r\n\r\n");
-  shipper.send("PUB $JS.ACK.domain.hash.S.LONG.1.2.3.4.5.token 0\r\n\r\n");
-  user.send("PUB $JS.ACK.S.PASSED.1.2.3.4.5 0\r\n\r\n");
-  const std::uint64_t before = engine.link->confirm_interest();
-  around.settle();
-  EXPECT_GT(engine.link->acknowledgement_mark("S.SHORT"), before);
-  EXPECT_GT(engine.link->acknowledgement_mark("S.LONG"), before);
-  EXPECT_LE(engine.link->acknowledgement_mark("S.PASSED"), before);
-  engine.catch_up();
-  EXPECT_LE(engine.link->acknowledgement_mark("S.LONG"), engine.link->confirm_interest());
 }
 
 TEST_F(engine_link_order, nothing_is_reordered_without_a_backlog) {

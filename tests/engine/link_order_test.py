@@ -1,6 +1,8 @@
 """What waits for a PING of an account's link, and what passes the backlog of that link."""
 
 import contextlib
+import json
+import re
 import signal
 
 from tests.engine import engines
@@ -135,26 +137,56 @@ def test_a_request_waits_for_interest_and_acknowledgements_but_not_for_the_backl
 def test_an_acknowledgement_follows_its_result_and_precedes_a_change_of_its_consumer():
     ack = '$JS.ACK.S.C.1.1.1.0.0'
     with scripted(workers=3) as (node, engine, link):
-        shipper, *clients = (node.client('a') for _ in range(4))
+        shipper, admin, *clients = (node.client('a') for _ in range(5))
         changes = 'CREATE.S.C.filter', 'DURABLE.CREATE.S.C', 'DELETE.S.C'
         for client, change in zip(clients, changes):
             flood(shipper)
             client.publish('flood', 'result')
             client.publish(ack)
+            others = ['CONSUMER.CREATE.S.C', 'CONSUMER.INFO.S.C']  # an update that is no move
+            ask(client, *others)
+            client.send('SUB old 1\r\nUNSUB 1\r\n')
             held = ['CONSUMER.' + change, 'CONSUMER.INFO.S.C']
-            others = ['CONSUMER.DELETE.S.OTHER', 'STREAM.INFO.S']
-            ask(client, 'CONSUMER.INFO.S.C', *held, *others)
+            ask(client, *held, 'CONSUMER.DELETE.S.OTHER', 'STREAM.INFO.S')
+            ask(admin, *held)
+            others += ['CONSUMER.DELETE.S.OTHER', 'STREAM.INFO.S', *held]
             unread, calls = b'', []
             while ack.encode() not in unread:
                 unread += link.unanswered_through(b'PING\r\n')
                 calls += arrived_calls(engine)
                 link.send('PONG\r\n')
-            expect(calls, ['CONSUMER.INFO.S.C', *others])
+            expect(calls, others)
             assert unread.index(b'last') < unread.index(b'result') < unread.index(ack.encode())
-            while len(calls) < 5:
+            while len(calls) < len(others + held):
                 link.catch_up()
                 calls += arrived_calls(engine)
-            expect(calls[3:], held)
+            expect(calls, others + held)
+
+
+def test_only_the_inbox_of_an_ephemeral_consumer_is_withdrawn_behind_acknowledgements():
+    configs = {'ephemeral': {}, 'group workers': {'deliver_group': 'workers'}, 'resumed': {},
+               'durable': {'durable_name': 'C'}, 'watcher': {'ack_policy': 'none'}}
+    with scripted(workers=2) as (node, engine, link):
+        client = node.client('a').subscribe('answers')
+        client.send(''.join(f'SUB {inbox} {inbox[0]}\r\n' for inbox in configs))
+        for inbox, config in configs.items():
+            ask(client, 'CONSUMER.CREATE.S')
+            link.catch_up()
+            body = json.dumps({'config': {'deliver_subject': inbox.split()[0], **config}})
+            engine.system.send(f'LMSG {engine.next_call()[1]} {len(body)}\r\n{body}\r\n')
+            link.unanswered_through(b'PING\r\n')
+            link.send('PONG\r\n')
+            client.take('answers')
+        flood(client)
+        client.publish('$JS.ACK.S.C.1')
+        client.send(''.join(f'UNSUB {inbox[0]}\r\n' for inbox in configs) + 'SUB resumed r\r\n')
+        client.flush()
+        before = link.read_through(b'$JS.ACK.S.C.1')
+        after = link.read_through(b'LS- group workers\r\n')
+        client.subscribe('end')
+        after += link.read_through(b'LS+ end')
+        expect(re.findall(rb'LS- (\w+)', before), [b'durable', b'watcher'])
+        expect(re.findall(rb'LS- (\w+)', after), [b'ephemeral', b'group'])
 
 
 def test_a_stopping_server_sends_its_backlog_before_the_last_ping():

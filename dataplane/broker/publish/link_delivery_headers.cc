@@ -1,5 +1,6 @@
 // The deliveries to links that change the headers or the payload of a message.
 #include "dataplane/broker/api/engine_port.hh"
+#include "dataplane/broker/flow/publisher.hh"
 #include "dataplane/broker/publish/link_delivery.hh"
 #include "dataplane/broker/publish/special_headers.hh"
 #include "dataplane/broker/tenants/remote_accounts.hh"
@@ -70,7 +71,8 @@ link_delivery::outcome link_delivery::write_with_requester(const target& at,
   std::string pieces;
   const std::string_view block = headers_of(message, pieces);
   if (at.link.api != nullptr) {
-    api_request request{at.account, at.subject, item.reply, block};
+    api_request request{at.account, at.subject, item.reply, block,
+                        publisher::connection_of(message.from)};
     if (at.connection.is_open() && !at.connection.lags() && !protocol::is_routed_reply(item.reply))
       request.text = [&] { return text_on_link(line_for(at, message), message); };
     if (!with_.batch.guard.call(at.link.api)->on_request(request, with_.batch.now))
