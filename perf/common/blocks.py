@@ -9,14 +9,13 @@ from common.processes import Failure
 from common.tables import Table
 
 COMMAND = re.compile(r'<!-- perf/run (.+) -->\n')
-RULE = re.compile(r'<!-- (rows|columns|omit|above): (.+) -->\n')
+RULE = re.compile(r'<!-- (rows|columns|omit): (.+) -->\n')
 END = '<!-- end -->'
 BLOCK = re.compile(
     rf'(?P<head>(?:{COMMAND.pattern})+(?:{RULE.pattern})*)(?P<body>(?:(?!<!--).*\n)*){END}')
 SETUP_START = '*Measured with '
 SETUP = re.compile(rf'{re.escape(SETUP_START)}[^*]+\*\n\n')
 SETUP_BLOCK = re.compile(rf'(?<=<!-- setup -->\n\n){SETUP.pattern}(?={END})')
-ABOVE = 'see above'
 
 
 def matches(names: Sequence[str], patterns: str, is_strict: bool) -> dict[int, str]:
@@ -51,11 +50,6 @@ class Block:
 
         rows = [[*map(str, row), *[''] * (len(table.header) - len(row))] for row in table.rows]
         names = [row[0] for row in rows]
-        for patterns in self.patterns('above'):
-            of_rows, _, of_columns = patterns.partition(' | ')
-            for row in matches(names, of_rows, is_strict):
-                for column in matches(table.header, of_columns, is_strict):
-                    rows[row][column] = ABOVE
         omitted = chosen('omit', names) if self.patterns('omit') else {}
         columns = chosen('columns', table.header[1:])
         return Table((table.header[0], *columns.values()),

@@ -13,7 +13,6 @@ each load has one figure. They name a row by its first cell, and may use wildcar
     <!-- rows: NAME; NAME = TITLE -->       only these rows, in this order, perhaps with new titles
     <!-- columns: NAME; NAME = TITLE -->    the same for the columns behind the first
     <!-- omit: NAME; NAME -->               all rows but these
-    <!-- above: ROW; ROW | COLUMN -->       these cells refer to an earlier table with the same load
 
 The block that begins with <!-- setup --> has the versions and the hardware of the whole page. A
 table that was measured with others names its own. A page without that block only quotes figures,
@@ -89,14 +88,12 @@ def run(options: Options, command: str) -> tuple[list[Table], list[Plot | Pictur
     return tables, plots
 
 
-def join(tables: list[tuple[str, Table]]) -> Table:
+def join(tables: list[Table]) -> Table:
     """Joins the tables of several commands. Some of them may lack the last columns."""
-    header = max((table.header for _, table in tables), key=len)
-    if any(table.header != header[:len(table.header)] for _, table in tables):
+    header = max((table.header for table in tables), key=len)
+    if any(table.header != header[:len(table.header)] for table in tables):
         raise Failure('the tables of these commands have different columns')
-    return Table(('`perf/run`', *header),
-                 [('' if index else f'`{command}`', *row)
-                  for command, table in tables for index, row in enumerate(table.rows)])
+    return Table(header, [row for table in tables for row in table.rows])
 
 
 def setup_of(options: Options) -> str:
@@ -108,10 +105,10 @@ def setup_of(options: Options) -> str:
 
 
 def caption(options: Options, commands: list[str], round_trips: list[float]) -> str:
-    start = f'`perf/run {commands[0]}`; core' if len(commands) == 1 else 'Core'
+    start = ', '.join([f'`perf/run {commands[0]}`', *(f'`{each}`' for each in commands[1:])])
     times = ' to '.join(dict.fromkeys(f'{each:.2f}' for each in sorted(round_trips)))
     warning = ' This was a brief run, whose figures mean nothing.' if options.brief else ''
-    return textwrap.fill(f'*{start} round trip {times} µs.{warning}*', PAGE_COLUMNS,
+    return textwrap.fill(f'*{start}; core round trip {times} µs.{warning}*', PAGE_COLUMNS,
                          break_on_hyphens=False)
 
 
@@ -121,8 +118,8 @@ def regenerate(options: Options, places: Places) -> str:
     round_trip = machine.core_round_trip_us(options)
     outputs = {command: run(options, command) for command in commands}
     below = caption(options, commands, [round_trip, machine.core_round_trip_us(options)])
-    found = [(command, table) for command, (tables, _) in outputs.items() for table in tables]
-    tables = [join(found)] if len(commands) > 1 else [table for _, table in found]
+    found = [table for tables, _ in outputs.values() for table in tables]
+    tables = [join(found)] if len(commands) > 1 else found
     images = {plot.name: plot.svg() for _, plots in outputs.values() for plot in plots}
     links = [f'![{plot.description}](plots/{plot.name}.svg)\n' for _, plots in outputs.values()
              for plot in plots if isinstance(plot, Picture)]

@@ -63,20 +63,21 @@ def load(options: Options, program: str, qos: int, subscribers: int, messages: i
 
 def qos0(subscribers: int, messages: int, options: Options, program: str) -> Figures:
     subscribers, messages = scaled(options, subscribers), scaled(options, messages)
-    label = 'deliveries per second at QoS 0' + (f', 1 to {subscribers}' if subscribers > 1 else '')
+    label = 'MQTT deliveries per second at QoS 0'
+    label += f', 1 to {subscribers}' if subscribers > 1 else ''
     return {Metric(label, peer_target=4, before_target=0.9, more_is_better=True):
             subscribers * messages / load(options, program, 0, subscribers, messages).seconds}
 
 
 def qos1(options: Options, program: str) -> Figures:
     messages = scaled(options, 20_000)
-    return {Metric('CPU per message at QoS 1, with the storage engine', 'µs', STORAGE_RATIO_MAX):
+    return {Metric('CPU per MQTT message at QoS 1, with the engine', 'µs', STORAGE_RATIO_MAX):
             1e6 * load(options, program, 1, 1, messages).cpu_seconds / messages}
 
 
 def idle(options: Options, program: str) -> Figures:
     clients = scaled(options, 10_000)
-    return {Metric('memory of an idle client', 'KiB', peer_target=0.25, before_target=1.1):
+    return {Metric('memory of an idle MQTT client', 'KiB', peer_target=0.25, before_target=1.1):
             load(options, program, 0, clients, 0).client_bytes / clients / 1024}
 
 

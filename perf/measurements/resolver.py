@@ -53,7 +53,7 @@ def memory(tenants: Tenants, options: Options, program: str) -> Figures:
     server = servers.start(program, config=(
         f'operator: "{tenants.operator}"\nresolver: {{type: full, dir: "{folder}"}}\n'
         'authorization {timeout: 30}\n'))
-    stored = reading(f'memory with {options.accounts:,} stored accounts')
+    stored = reading(f'memory with {options.accounts:,} accounts in the resolver')
     for first in range(0, len(tenants.users), CLIENTS_AT_ONCE):
         clients = [harness.Client(server, jwt=token, wait=False)
                    for token in tenants.users[first:first + CLIENTS_AT_ONCE]]

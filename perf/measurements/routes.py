@@ -80,7 +80,7 @@ def subjects(options: Options, program: str) -> Figures:
         route['subscriptions'] for route in learner.json_of('/routez')['routes']))
     seconds = time.monotonic() - began
     figures = {Metric(f'learning {len(numbers):,} subjects of a peer', 's'): seconds,
-               Metric('memory for each', 'B'): meter.added_bytes() / len(numbers)}
+               Metric('memory for each of them', 'B'): meter.added_bytes() / len(numbers)}
     wait_until_idle(learner)
     began = time.monotonic()
     source.kill()

@@ -82,7 +82,7 @@ def messages(options: Options, program: str) -> Figures:
     server, _ = start(program)
     report = servers.bench(options, [server], 'throughput', '--tls', '--size', 1024,
                            '--count', options.messages)
-    return {Metric('deliveries of 1 KiB per second', more_is_better=True):
+    return {Metric('TLS deliveries of 1 KiB per second', more_is_better=True):
             report['delivered_per_second']}
 
 
@@ -95,7 +95,7 @@ def waves(options: Options, program: str) -> Figures:
         for step in SteppedClient.STEPS:
             for client in wave:
                 step(client)
-    return {Metric(f'handshakes per CPU second, {WAVE} at a time', more_is_better=True):
+    return {Metric(f'TLS handshakes per CPU second, {WAVE} at a time', more_is_better=True):
             options.clients / meter.cpu_seconds()}
 
 
@@ -105,7 +105,7 @@ def clients(options: Options, program: str) -> Figures:
     meter = usage.Meter(server)
     for _ in range(options.clients):
         server.client(tls=context)
-    return {Metric('memory of an idle client', 'B'): meter.added_bytes() / options.clients}
+    return {Metric('memory of an idle TLS client', 'B'): meter.added_bytes() / options.clients}
 
 
 PARTS = {'messages': messages, 'waves': waves, 'clients': clients}

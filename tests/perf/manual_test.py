@@ -49,6 +49,9 @@ class PublishedPagesTest(unittest.TestCase):
                 options = cli.parser_of(name).read(arguments)
                 self.assertGreaterEqual(getattr(options, 'rounds', 3), 3, command)
 
+    def test_each_table_of_the_manual_is_complete(self) -> None:
+        self.assertEqual(re.findall(r'^.*\| \|.*', manual.PAGE.read_text('utf-8'), re.M), [])
+
     def test_each_page_of_figures_names_its_setup(self) -> None:
         for page in manual.PAGE, manual.CHECKS:
             self.assertEqual(len(blocks.SETUP_BLOCK.findall(page.read_text('utf-8'))), 1, page)
@@ -95,12 +98,8 @@ class RulesTest(unittest.TestCase):
     def test_rows_are_omitted_by_a_wildcard(self) -> None:
         self.assertEqual(excerpt('omit: two*'), ['| Load | A | B |', '| one | 1 | 2 |'])
 
-    def test_cells_refer_to_an_earlier_table(self) -> None:
-        self.assertEqual(excerpt('above: one; *small | B')[1:], [
-            '| one | 1 | see above |', '| two, small | 3 | see above |', '| two, large | 5 | |'])
-
     def test_a_pattern_without_a_match_is_refused(self) -> None:
-        for rule in 'rows: one; C', 'columns: C', 'omit: C', 'above: C | A', 'above: one | C':
+        for rule in 'rows: one; C', 'columns: C', 'omit: C':
             self.assertRaisesRegex(Failure, '"C" matches none', excerpt, rule)
 
     def test_a_block_without_an_end_or_with_an_unknown_rule_is_refused(self) -> None:
@@ -146,12 +145,12 @@ class RegenerationTest(unittest.TestCase):
         self.assertEqual(self.page.read_text('utf-8'), ''.join([
             block('setup', body=f'\n{NEW_SETUP}'),
             block('perf/run tls', body=f'\nold\n\n{OLD_SETUP}'), 'text\n', block(*commands, body='''
-| `perf/run` | Measurement | Wirebird |
-|---|---|---|
-| `spread` | spread | 1 |
-| `gateway` | gateway | 1 |
+| Measurement | Wirebird |
+|---|---|
+| spread | 1 |
+| gateway | 1 |
 
-*Core round trip 0.10 µs.*
+*`perf/run spread`, `gateway`; core round trip 0.10 µs.*
 
 ''')]))
 
