@@ -138,22 +138,20 @@ TEST_F(engine_window_filter, unsent_acknowledgements_are_bounded_and_starve_no_b
   EXPECT_TRUE(window.output().empty());
 }
 
-TEST_F(engine_window_filter,
-       only_the_sender_and_consumer_of_a_waiting_acknowledgement_have_a_mark) {
+TEST_F(engine_window_filter, only_the_consumer_of_a_waiting_acknowledgement_have_a_mark) {
   fill();
   for (std::uint64_t sender = 1; sender <= 5000; ++sender) window.before_messages(sender);
   for (const char* const subject :
        {"$JS.ACK.S.SHORT.1.2.3.4.5", "$JS.ACK.domain.hash.S.LONG.1.2.3.4.5.token"})
     EXPECT_EQ(&window.acknowledgement_output(1, subject, 1, 0), &window.output());
-  EXPECT_EQ(&window.acknowledgement_output(5001, "$JS.ACK.S.SHORT.1.2.3.4.5", 1, 0),
+  EXPECT_EQ(&window.acknowledgement_output(5001, "$JS.ACK.S.OTHER.1.2.3.4.5", 1, 0),
             &socket.output());
   write("acknowledgements");
-  EXPECT_GT(window.acknowledgement_mark(1, "S.SHORT"), window.released());
-  EXPECT_GT(window.acknowledgement_mark(1, "S.LONG"), window.released());
-  EXPECT_EQ(window.acknowledgement_mark(1, "S.OTHER"), 0U);
-  EXPECT_EQ(window.acknowledgement_mark(5001, "S.SHORT"), 0U);
+  EXPECT_GT(window.acknowledgement_mark("S.SHORT"), window.released());
+  EXPECT_GT(window.acknowledgement_mark("S.LONG"), window.released());
+  EXPECT_EQ(window.acknowledgement_mark("S.OTHER"), 0U);
   catch_up();
-  EXPECT_LE(window.acknowledgement_mark(1, "S.LONG"), window.released());
+  EXPECT_LE(window.acknowledgement_mark("S.LONG"), window.released());
 }
 
 TEST_F(engine_window_filter, no_acknowledgement_passes_while_there_are_too_many_senders) {

@@ -32,7 +32,10 @@ class publishing_callbacks final : public request_observer,
   void on_pong(instant) override {}
   bool on_subscribe(const protocol::route_subscribe_op&) override { return true; }
   bool on_unsubscribe(const protocol::route_unsubscribe_op&, instant) override { return true; }
-  bool on_announce(std::string&, std::string_view, std::string_view, bool) override { return true; }
+  bool on_announce(std::string&, std::string_view, std::string_view, std::string_view,
+                   bool) override {
+    return true;
+  }
   bool on_message(const engine_message&, instant) override { return true; }
   void on_closed() override {}
   void on_finished(instant) override {}

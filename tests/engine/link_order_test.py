@@ -134,59 +134,80 @@ def test_a_request_waits_for_interest_and_acknowledgements_but_not_for_the_backl
             expect((unread + link.read_through(b'last\r\n')).count(b'LMSG flood'), FLOODED + 1)
 
 
-def test_an_acknowledgement_follows_its_result_and_precedes_a_change_of_its_consumer():
+def send_create(client, name, inbox):
+    body = json.dumps({'config': {'deliver_subject': inbox}})
+    client.publish('$JS.hub.API.CONSUMER.CREATE.S.' + name, body, 'answers')
+    client.flush()
+
+
+def describe(engine, client, name, **config):
+    """The client, which subscribes to `answers`, gets the description of a consumer."""
+    link = engine.links['A']
+    ask(client, 'CONSUMER.INFO.S.' + name)
+    link.catch_up()
+    body = json.dumps({'stream_name': 'S', 'name': name, 'config': config})
+    engine.system.send(f'LMSG {engine.next_call()[1]} {len(body)}\r\n{body}\r\n')
+    link.unanswered_through(b'PING\r\n')
+    link.send('PONG\r\n')
+    client.take('answers')
+
+
+def test_an_acknowledgement_follows_its_result_and_precedes_a_move_or_deletion():
     ack = '$JS.ACK.S.C.1.1.1.0.0'
     with scripted(workers=3) as (node, engine, link):
         shipper, admin, *clients = (node.client('a') for _ in range(5))
-        changes = 'CREATE.S.C.filter', 'DURABLE.CREATE.S.C', 'DELETE.S.C'
-        for client, change in zip(clients, changes):
+        describe(engine, admin.subscribe('answers'), 'C', durable_name='C', deliver_subject='old')
+        # The caller is the worker itself, or its successor.
+        for worker, caller, is_move in zip(clients, clients[:2] + clients[:1], (True, False, True)):
             flood(shipper)
-            client.publish('flood', 'result')
-            client.publish(ack)
-            others = ['CONSUMER.CREATE.S.C', 'CONSUMER.INFO.S.C']  # an update that is no move
-            ask(client, *others)
-            client.send('SUB old 1\r\nUNSUB 1\r\n')
-            held = ['CONSUMER.' + change, 'CONSUMER.INFO.S.C']
-            ask(client, *held, 'CONSUMER.DELETE.S.OTHER', 'STREAM.INFO.S')
-            ask(admin, *held)
-            others += ['CONSUMER.DELETE.S.OTHER', 'STREAM.INFO.S', *held]
+            worker.publish('flood', 'result')
+            worker.publish(ack)
+            worker.flush()
+            send_create(caller, 'C', 'old')  # an update that is no move
+            if is_move:
+                send_create(caller, 'C', 'new')
+            else:
+                ask(caller, 'CONSUMER.DELETE.S.C')
+            ask(caller, 'CONSUMER.INFO.S.C', 'CONSUMER.DELETE.S.OTHER')
+            ask(admin, 'CONSUMER.INFO.S.C')
+            passing = ['CONSUMER.CREATE.S.C', 'CONSUMER.DELETE.S.OTHER', 'CONSUMER.INFO.S.C']
+            held = ['CONSUMER.CREATE.S.C' if is_move else 'CONSUMER.DELETE.S.C', 'CONSUMER.INFO.S.C']
             unread, calls = b'', []
             while ack.encode() not in unread:
                 unread += link.unanswered_through(b'PING\r\n')
                 calls += arrived_calls(engine)
                 link.send('PONG\r\n')
-            expect(calls, others)
+            expect(calls, passing)
             assert unread.index(b'last') < unread.index(b'result') < unread.index(ack.encode())
-            while len(calls) < len(others + held):
+            while len(calls) < len(passing + held):
                 link.catch_up()
                 calls += arrived_calls(engine)
-            expect(calls, others + held)
+            expect(calls, passing + held)
 
 
-def test_only_the_inbox_of_an_ephemeral_consumer_is_withdrawn_behind_acknowledgements():
+def test_an_inbox_is_withdrawn_behind_acknowledgements_only_if_their_consumer_could_expire():
     configs = {'ephemeral': {}, 'group workers': {'deliver_group': 'workers'}, 'resumed': {},
-               'durable': {'durable_name': 'C'}, 'watcher': {'ack_policy': 'none'}}
+               'brief': {'durable_name': 'b', 'inactive_threshold': 5 * 10**9},
+               'durable': {'durable_name': 'd'}, 'watcher': {'ack_policy': 'none'}, 'idle': {}}
     with scripted(workers=2) as (node, engine, link):
         client = node.client('a').subscribe('answers')
         client.send(''.join(f'SUB {inbox} {inbox[0]}\r\n' for inbox in configs))
         for inbox, config in configs.items():
-            ask(client, 'CONSUMER.CREATE.S')
-            link.catch_up()
-            body = json.dumps({'config': {'deliver_subject': inbox.split()[0], **config}})
-            engine.system.send(f'LMSG {engine.next_call()[1]} {len(body)}\r\n{body}\r\n')
-            link.unanswered_through(b'PING\r\n')
-            link.send('PONG\r\n')
-            client.take('answers')
+            describe(engine, client, inbox[0], deliver_subject=inbox.split()[0], **config)
+        client.send('UNSUB e\r\n')  # as in a reconnect
+        link.read_through(b'LS- ephemeral\r\n')
+        client.send('SUB ephemeral e\r\n')
         flood(client)
-        client.publish('$JS.ACK.S.C.1')
+        for name in 'egrbdw':
+            client.publish(f'$JS.ACK.S.{name}.1')
         client.send(''.join(f'UNSUB {inbox[0]}\r\n' for inbox in configs) + 'SUB resumed r\r\n')
         client.flush()
-        before = link.read_through(b'$JS.ACK.S.C.1')
+        before = link.read_through(b'$JS.ACK.S.w.1')
         after = link.read_through(b'LS- group workers\r\n')
         client.subscribe('end')
         after += link.read_through(b'LS+ end')
-        expect(re.findall(rb'LS- (\w+)', before), [b'durable', b'watcher'])
-        expect(re.findall(rb'LS- (\w+)', after), [b'ephemeral', b'group'])
+        expect(re.findall(rb'LS- (\w+)', before), [b'durable', b'watcher', b'idle'])
+        expect(re.findall(rb'LS- (\w+)', after), [b'brief', b'ephemeral', b'group'])
 
 
 def test_a_stopping_server_sends_its_backlog_before_the_last_ping():
