@@ -32,8 +32,11 @@ void fuzzed_run::publish_special(choices& draw) {
        "_INBOX.many.1", "$MQTT.msgs.a.x", "a.*", "a." + std::string(900, 's')});
   const std::string subject = rare.empty() ? usual : rare;
   const std::string headers = any_headers(draw);
+  // Across a gateway, the receiver's next messages on `a.x` would be responses, whose order has a
+  // limit (docs/architecture.md). The checker only knows the responses to its own requests.
+  const char* const busy = from.home.options.has_gateways ? "a.reply" : "a.x";
   const auto reply =
-      draw.among<std::string>({"", "", "inbox.other", "inbox.other", "_INBOX.many.1", "a.x"});
+      draw.among<std::string>({"", "", "inbox.other", "inbox.other", "_INBOX.many.1", busy});
   if (draw.one_in(2) && !reply.empty()) from.subscribe(reply);
   const std::string payload(any_size(draw), 'x');
   const std::string text =
