@@ -171,7 +171,7 @@ def test_an_acknowledgement_follows_its_result_and_precedes_a_move_or_deletion()
             ask(caller, 'CONSUMER.INFO.S.C', 'CONSUMER.DELETE.S.OTHER')
             ask(admin, 'CONSUMER.INFO.S.C')
             passing = ['CONSUMER.CREATE.S.C', 'CONSUMER.DELETE.S.OTHER', 'CONSUMER.INFO.S.C']
-            held = ['CONSUMER.CREATE.S.C' if is_move else 'CONSUMER.DELETE.S.C', 'CONSUMER.INFO.S.C']
+            held = [f'CONSUMER.{"CREATE" if is_move else "DELETE"}.S.C', 'CONSUMER.INFO.S.C']
             unread, calls = b'', []
             while ack.encode() not in unread:
                 unread += link.unanswered_through(b'PING\r\n')
