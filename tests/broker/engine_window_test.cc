@@ -301,8 +301,9 @@ TEST_F(engine_link_order, an_acknowledgement_passes_no_message_of_its_sender) {
   // A small message goes through the link's outlet, and a large one is shared.
   for (const std::size_t size : {6U, 64U * 1024}) {
     const std::string number = std::to_string(size);
-    around.connect_quiet().send("PUB flood " + number + "\r\n" + std::string(size, 'r') +
-                                "\r\nPUB $JS.ACK.S.C." + number + " 0\r\n\r\n");
+    std::string text = "PUB flood " + number + "\r\n";
+    text.append(size, 'r').append("\r\nPUB $JS.ACK.S.C.").append(number).append(" 0\r\n\r\n");
+    around.connect_quiet().send(text);
   }
   user.send("PUB $JS.ACK.S.OTHER.1 0\r\n\r\n");
   EXPECT_EQ(engine.count("$JS.ACK.S.OTHER"), 1U);
