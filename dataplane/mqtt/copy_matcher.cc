@@ -170,6 +170,7 @@ void copy_matcher::check_later(duration delay) {
 void copy_matcher::check(const std::string& consumer, instant arrived_by, std::uint64_t delivered) {
   store_.query(consumer, [=, this, self = shared_from_this()](const api_response& info) {
     const consumer_state state = read_consumer_state(info.json);
+    if (is_group_left_) discard_copies_of_ended_sessions();
     if (held_.empty()) return check_later(copy_check_interval);
     // A consumer with a long backlog is asked less often.
     if (info.is_outage() || (delivered == UINT64_MAX && state.undelivered > 0))
@@ -190,6 +191,12 @@ void copy_matcher::check(const std::string& consumer, instant arrived_by, std::u
       });
     });
   });
+}
+
+/// The consumer keeps its backlog for as long as the other members are offline.
+void copy_matcher::discard_copies_of_ended_sessions() {
+  for (; !held_.empty() && held_.front().receiver.expired(); erase(held_.begin()))
+    worker_.counts.deliveries_refused.add();
 }
 
 void copy_matcher::release(instant arrived_by) {

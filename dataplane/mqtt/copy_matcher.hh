@@ -22,6 +22,8 @@ class copy_matcher : public std::enable_shared_from_this<copy_matcher> {
   [[nodiscard]] bool hold(mqtt_session& receiver, stored_copy, const internal_message&);
   [[nodiscard]] copy_receipt receipt_of(copy_event, const internal_message&) const noexcept;
   void on_receipt(const copy_receipt&);
+  /// The group has lost its last member on this worker, so no further receipt arrives.
+  void on_group_left() noexcept { is_group_left_ = true; }
 
  private:
   struct held_copy {
@@ -46,6 +48,7 @@ class copy_matcher : public std::enable_shared_from_this<copy_matcher> {
   void check_later(duration);
   void check(const std::string& consumer, instant arrived_by, std::uint64_t delivered);
   void release(instant arrived_by);
+  void discard_copies_of_ended_sessions();
 
   mqtt_store& store_;
   worker_services& worker_ = store_.worker;
@@ -63,6 +66,7 @@ class copy_matcher : public std::enable_shared_from_this<copy_matcher> {
   instant consumer_settles_at_{};
   bool is_checking_ = false;
   bool will_age_ = false;
+  bool is_group_left_ = false;
 };
 
 }  // namespace wirebird::mqtt

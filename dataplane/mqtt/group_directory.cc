@@ -77,6 +77,7 @@ void group_directory::remove_member(const std::string& hash, mqtt_session& membe
   std::erase(group.members, &member);
   if (!group.members.empty()) return;
   for (const std::uint64_t each : group.listeners) store_.stop_listening(each);
+  group.copies->on_group_left();
   groups_.erase(hash);
 }
 
