@@ -2,9 +2,9 @@
 
 #include "protocol/json_reader.hh"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
-#include <optional>
 #include <utility>
 
 namespace wirebird::engine {
@@ -84,25 +84,32 @@ void push_inboxes::on_subscribed(std::string_view subject, std::string_view queu
   if (!deferred_.empty()) deferred_.erase(inbox_key(subject, queue));
 }
 
-std::string_view push_inboxes::on_withdrawn(std::string_view subject, std::string_view queue) {
+bool push_inboxes::on_withdrawn(std::string_view subject, std::string_view queue,
+                                std::optional<std::uint64_t> backlog_end) {
   inbox* const known = find(subject, queue);
-  if (known == nullptr) return {};
+  if (known == nullptr) return false;
   known->is_withdrawn = true;
-  return known->expires_soon ? std::string_view(known->consumer) : std::string_view();
+  if (!known->expires_soon || !backlog_end || deferred_.size() >= inboxes_max) return false;
+  deferred_.insert_or_assign(inbox_key(subject, queue), withdrawal{known->consumer, *backlog_end});
+  return true;
 }
 
-bool push_inboxes::defer_withdrawal(std::string_view subject, std::string_view queue,
-                                    std::uint64_t mark) {
-  if (deferred_.size() >= inboxes_max) return false;
-  deferred_.insert_or_assign(inbox_key(subject, queue), mark);
-  return true;
+bool push_inboxes::advance_withdrawal(std::string_view consumer, std::uint64_t mark) noexcept {
+  bool is_deferred = false;
+  for (auto& [key, each] : deferred_) {
+    if (each.consumer != consumer) continue;
+    each.mark = std::min(each.mark, mark);
+    is_deferred = true;
+  }
+  return is_deferred;
 }
 
 std::string push_inboxes::take_withdrawals(std::uint64_t position) {
   std::string lines;
   std::erase_if(deferred_, [&](const auto& each) {
-    if (each.second <= position) lines.append("LS- ").append(each.first).append("\r\n");
-    return each.second <= position;
+    const bool is_due = each.second.mark <= position;
+    if (is_due) lines.append("LS- ").append(each.first).append("\r\n");
+    return is_due;
   });
   return lines;
 }

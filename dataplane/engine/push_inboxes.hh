@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -12,7 +13,8 @@ namespace wirebird::engine {
 /// The inboxes of one account's push consumers that expect acknowledgements, as the engine's
 /// responses name them. Two events must not pass such a consumer's acknowledgements in a backlog. A
 /// move to another inbox would redeliver their messages. The withdrawal of the inbox could let the
-/// consumer expire, which would leave their jobs in a work queue.
+/// consumer expire, which would leave their jobs in a work queue. A worker that drains its
+/// subscription acknowledges after its UNSUB, so the withdrawal stays behind the whole backlog.
 ///
 /// Invariant: at most inboxes_max inboxes are known, and at most as many withdrawals are deferred.
 class push_inboxes {
@@ -27,11 +29,13 @@ class push_inboxes {
 
   /// Cancels a deferred withdrawal.
   void on_subscribed(std::string_view subject, std::string_view queue);
-  /// returns: the `STREAM.CONSUMER` that will soon expire without this interest; usually empty.
-  [[nodiscard]] std::string_view on_withdrawn(std::string_view subject, std::string_view queue);
-  /// `mark`: a position in the backlog. returns: false if too many withdrawals are deferred.
-  [[nodiscard]] bool defer_withdrawal(std::string_view subject, std::string_view queue,
-                                      std::uint64_t mark);
+  /// `backlog_end`: nothing if there is no backlog. returns: whether the withdrawal is deferred
+  /// until that position, because a consumer would soon expire without this interest.
+  [[nodiscard]] bool on_withdrawn(std::string_view subject, std::string_view queue,
+                                  std::optional<std::uint64_t> backlog_end);
+  /// Makes the deferred withdrawal for this `STREAM.CONSUMER` due at `mark` at the latest.
+  /// returns: whether there is such a withdrawal.
+  [[nodiscard]] bool advance_withdrawal(std::string_view consumer, std::uint64_t mark) noexcept;
   /// returns: the lines of the withdrawals that were deferred until this position, or less far.
   [[nodiscard]] std::string take_withdrawals(std::uint64_t position);
   [[nodiscard]] bool has_withdrawals() const noexcept { return !deferred_.empty(); }
@@ -44,12 +48,16 @@ class push_inboxes {
     bool expires_soon = false;
     bool is_withdrawn = false;
   };
+  struct withdrawal {
+    std::string consumer;
+    std::uint64_t mark = 0;  ///< the position in the backlog at which it is due
+  };
 
   [[nodiscard]] inbox* find(std::string_view subject, std::string_view queue);
 
   /// The keys are as in a line of interest: the subject, and then the queue group if there is one.
   std::map<std::string, inbox, std::less<>> inboxes_;
-  std::map<std::string, std::uint64_t, std::less<>> deferred_;
+  std::map<std::string, withdrawal, std::less<>> deferred_;
 };
 
 }  // namespace wirebird::engine

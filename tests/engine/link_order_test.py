@@ -185,10 +185,10 @@ def test_an_acknowledgement_follows_its_result_and_precedes_a_move_or_deletion()
             expect(calls, passing + held)
 
 
-def test_an_inbox_is_withdrawn_behind_acknowledgements_only_if_their_consumer_could_expire():
+def test_an_inbox_is_withdrawn_behind_the_backlog_only_if_its_consumer_could_expire():
     configs = {'ephemeral': {}, 'group workers': {'deliver_group': 'workers'}, 'resumed': {},
                'brief': {'durable_name': 'b', 'inactive_threshold': 5 * 10**9},
-               'durable': {'durable_name': 'd'}, 'watcher': {'ack_policy': 'none'}, 'idle': {}}
+               'durable': {'durable_name': 'd'}, 'watcher': {'ack_policy': 'none'}, 'later': {}}
     with scripted(workers=2) as (node, engine, link):
         client = node.client('a').subscribe('answers')
         client.send(''.join(f'SUB {inbox} {inbox[0]}\r\n' for inbox in configs))
@@ -201,13 +201,34 @@ def test_an_inbox_is_withdrawn_behind_acknowledgements_only_if_their_consumer_co
         for name in 'egrbdw':
             client.publish(f'$JS.ACK.S.{name}.1')
         client.send(''.join(f'UNSUB {inbox[0]}\r\n' for inbox in configs) + 'SUB resumed r\r\n')
+        client.publish('$JS.ACK.S.l.1')  # as from a worker that drains its subscription
         client.flush()
-        before = link.read_through(b'$JS.ACK.S.w.1')
-        after = link.read_through(b'LS- group workers\r\n')
+        before = link.read_through(b'last\r\n')
+        after = link.read_through(b'LS- later\r\n')
         client.subscribe('end')
         after += link.read_through(b'LS+ end')
-        expect(re.findall(rb'LS- (\w+)', before), [b'durable', b'watcher', b'idle'])
-        expect(re.findall(rb'LS- (\w+)', after), [b'brief', b'ephemeral', b'group'])
+        expect(re.findall(rb'LS- (\w+)', before), [b'durable', b'watcher'])
+        expect(re.findall(rb'LS- (\w+)', after), [b'brief', b'ephemeral', b'group', b'later'])
+        assert after.index(b'$JS.ACK.S.w.1') < after.index(b'LS- ')
+
+
+def test_a_call_for_a_consumer_follows_the_withdrawal_of_its_inbox_but_not_the_backlog():
+    with scripted(workers=2) as (node, engine, link):
+        client = node.client('a').subscribe('answers')
+        for name in 'asked', 'other':
+            describe(engine, client.subscribe(name, name), name, deliver_subject=name)
+        flood(client)
+        expect(client.errors_of('UNSUB asked\r\nUNSUB other\r\n'), [])
+        ask(client, 'CONSUMER.INFO.S.asked')
+        unread, calls = b'', []
+        while not calls:
+            unread += link.unanswered_through(b'PING\r\n')
+            link.send('PONG\r\n')
+            calls = arrived_calls(engine)
+        expect(calls, ['CONSUMER.INFO.S.asked'])
+        expect(re.findall(rb'LS- (\w+)', unread), [b'asked'])
+        assert b'last' not in unread
+        assert b'last' in link.read_through(b'LS- other\r\n')
 
 
 def test_a_stopping_server_sends_its_backlog_before_the_last_ping():
