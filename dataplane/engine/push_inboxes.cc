@@ -2,9 +2,10 @@
 
 #include "protocol/json_reader.hh"
 
-#include <algorithm>
 #include <array>
 #include <chrono>
+#include <cstdint>
+#include <optional>
 #include <utility>
 
 namespace wirebird::engine {
@@ -53,9 +54,9 @@ std::optional<push_consumer> read_push_consumer(std::string_view json) {
 
 }  // namespace
 
-void push_inboxes::on_described(std::string_view response) {
+bool push_inboxes::on_described(std::string_view response) {
   std::optional<push_consumer> found = read_push_consumer(response);
-  if (!found || found->inbox.size() > push_inbox_bytes_max) return;
+  if (!found || found->inbox.size() > push_inbox_bytes_max) return false;
   if (inboxes_.size() >= inboxes_max && !inboxes_.contains(found->inbox)) {
     std::erase_if(inboxes_, [](const auto& each) { return each.second.is_withdrawn; });
     // An inbox that never gets a subscriber is never withdrawn. This also keeps such sweeps rare.
@@ -64,6 +65,7 @@ void push_inboxes::on_described(std::string_view response) {
   inbox& known = inboxes_[std::move(found->inbox)];
   known.consumer = std::move(found->name);
   known.expires_soon = found->expires_soon;
+  return known.is_withdrawn;
 }
 
 bool push_inboxes::may_move(std::string_view consumer, std::string_view request) const {
@@ -81,37 +83,13 @@ push_inboxes::inbox* push_inboxes::find(std::string_view subject, std::string_vi
 
 void push_inboxes::on_subscribed(std::string_view subject, std::string_view queue) {
   if (inbox* const known = find(subject, queue)) known->is_withdrawn = false;
-  if (!deferred_.empty()) deferred_.erase(inbox_key(subject, queue));
 }
 
-bool push_inboxes::on_withdrawn(std::string_view subject, std::string_view queue,
-                                std::optional<std::uint64_t> backlog_end) {
+std::string_view push_inboxes::on_withdrawn(std::string_view subject, std::string_view queue) {
   inbox* const known = find(subject, queue);
-  if (known == nullptr) return false;
+  if (known == nullptr) return {};
   known->is_withdrawn = true;
-  if (!known->expires_soon || !backlog_end || deferred_.size() >= inboxes_max) return false;
-  deferred_.insert_or_assign(inbox_key(subject, queue), withdrawal{known->consumer, *backlog_end});
-  return true;
-}
-
-bool push_inboxes::advance_withdrawal(std::string_view consumer, std::uint64_t mark) noexcept {
-  bool is_deferred = false;
-  for (auto& [key, each] : deferred_) {
-    if (each.consumer != consumer) continue;
-    each.mark = std::min(each.mark, mark);
-    is_deferred = true;
-  }
-  return is_deferred;
-}
-
-std::string push_inboxes::take_withdrawals(std::uint64_t position) {
-  std::string lines;
-  std::erase_if(deferred_, [&](const auto& each) {
-    const bool is_due = each.second.mark <= position;
-    if (is_due) lines.append("LS- ").append(each.first).append("\r\n");
-    return is_due;
-  });
-  return lines;
+  return known->expires_soon ? std::string_view(known->consumer) : std::string_view();
 }
 
 }  // namespace wirebird::engine

@@ -1,10 +1,8 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <map>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -16,31 +14,21 @@ namespace wirebird::engine {
 /// consumer expire, which would leave their jobs in a work queue. A worker that drains its
 /// subscription acknowledges after its UNSUB, so the withdrawal stays behind the whole backlog.
 ///
-/// Invariant: at most inboxes_max inboxes are known, and at most as many withdrawals are deferred.
+/// Invariant: at most inboxes_max inboxes are known.
 class push_inboxes {
  public:
   static constexpr std::size_t inboxes_max = std::size_t{8} * 1024;
 
-  /// `response`: the engine's description of any consumer.
-  void on_described(std::string_view response);
+  /// `response`: the engine's description of any consumer. returns: whether it names an inbox that
+  /// has been withdrawn.
+  bool on_described(std::string_view response);
   /// Whether the body of this CREATE request names an inbox that `STREAM.CONSUMER` is not known to
   /// have.
   [[nodiscard]] bool may_move(std::string_view consumer, std::string_view request) const;
 
-  /// Cancels a deferred withdrawal.
   void on_subscribed(std::string_view subject, std::string_view queue);
-  /// `backlog_end`: nothing if there is no backlog. returns: whether the withdrawal is deferred
-  /// until that position, because a consumer would soon expire without this interest.
-  [[nodiscard]] bool on_withdrawn(std::string_view subject, std::string_view queue,
-                                  std::optional<std::uint64_t> backlog_end);
-  /// Makes the deferred withdrawal for this `STREAM.CONSUMER` due at `mark` at the latest.
-  /// returns: whether there is such a withdrawal.
-  [[nodiscard]] bool advance_withdrawal(std::string_view consumer, std::uint64_t mark) noexcept;
-  /// returns: the lines of the withdrawals that were deferred until this position, or less far.
-  [[nodiscard]] std::string take_withdrawals(std::uint64_t position);
-  [[nodiscard]] bool has_withdrawals() const noexcept { return !deferred_.empty(); }
-  /// A new link begins without the interest that these would withdraw.
-  void forget_withdrawals() noexcept { deferred_.clear(); }
+  /// returns: the `STREAM.CONSUMER` that will soon expire without this interest; usually empty.
+  [[nodiscard]] std::string_view on_withdrawn(std::string_view subject, std::string_view queue);
 
  private:
   struct inbox {
@@ -48,16 +36,11 @@ class push_inboxes {
     bool expires_soon = false;
     bool is_withdrawn = false;
   };
-  struct withdrawal {
-    std::string consumer;
-    std::uint64_t mark = 0;  ///< the position in the backlog at which it is due
-  };
 
   [[nodiscard]] inbox* find(std::string_view subject, std::string_view queue);
 
   /// The keys are as in a line of interest: the subject, and then the queue group if there is one.
   std::map<std::string, inbox, std::less<>> inboxes_;
-  std::map<std::string, withdrawal, std::less<>> deferred_;
 };
 
 }  // namespace wirebird::engine

@@ -166,6 +166,46 @@ TEST_F(engine_window_filter, no_acknowledgement_passes_while_there_are_too_many_
   EXPECT_EQ(&window.acknowledgement_output(last, "$JS.ACK.S.C.2", 1, 0), &socket.output());
 }
 
+TEST_F(engine_window_filter, a_consumer_call_follows_the_acknowledgements_of_an_ended_backlog) {
+  fill();
+  window.before_messages(1);
+  EXPECT_EQ(&window.acknowledgement_output(1, "$JS.ACK.S.C.1", 1, 0), &window.output());
+  write("acknowledgement");
+  EXPECT_TRUE(window.take_consumer_change());
+  catch_up();
+  EXPECT_TRUE(window.take_consumer_change());
+}
+
+TEST_F(engine_window_filter, a_deferred_withdrawal_keeps_its_exact_place_in_the_backlog) {
+  EXPECT_FALSE(window.defer_withdrawal("early", "", "S.EARLY"));
+  fill();
+  for (const char* const inbox : {"a", "b", "cancelled", "advanced"}) {
+    write("<");
+    ASSERT_TRUE(window.defer_withdrawal(inbox, *inbox == 'b' ? "group" : "", inbox));
+    write(">");
+  }
+  window.withdrawals().cancel("cancelled", "");
+  window.withdrawals().cancel("b", "");
+  EXPECT_GT(window.withdrawals().mark_of("b"), window.withdrawals().mark_of("a"));
+  EXPECT_EQ(window.withdrawals().take_lines_of("advanced"), "LS- advanced\r\n");
+  EXPECT_FALSE(window.take_consumer_change());
+  catch_up();
+  EXPECT_EQ(socket.received.substr(socket.received.find('<')), "<LS- a\r\n><LS- b group\r\n><><>");
+  EXPECT_EQ(window.withdrawals().mark_of("b"), 0U);
+  EXPECT_TRUE(window.take_consumer_change());
+}
+
+TEST_F(engine_window_filter, withdrawals_beyond_the_limit_are_not_deferred) {
+  fill();
+  constexpr std::size_t limit = deferred_withdrawals::lines_max;
+  for (std::size_t i = 0; i < 2 * limit; ++i) {
+    ASSERT_EQ(window.defer_withdrawal(std::to_string(i), "", "S.C"), i < limit);
+    write("m");
+  }
+  catch_up();
+  EXPECT_EQ(occurrences_in(socket.received, "LS- "), limit);
+}
+
 TEST_F(engine_window_filter, a_dry_arena_does_not_close_the_window_for_ever) {
   fill();
   for (std::size_t i = 0; i < 100; ++i) write("m", 1000);
@@ -283,12 +323,12 @@ class engine_link_order : public testing::Test {
 TEST_F(engine_link_order, interest_and_acknowledgements_pass_the_backlog_in_their_order) {
   linked_engine engine(around, false);
   flood();
-  EXPECT_FALSE(engine.link->take_acknowledged());
+  EXPECT_FALSE(engine.link->take_consumer_change());
   user.send("SUB inbox 1\r\nPUB $JS.ACK.S.C.1 0\r\n\r\nUNSUB 1\r\n");
   EXPECT_EQ(engine.count("LS+ inbox\r\nLMSG $JS.ACK.S.C.1 0\r\n\r\nLS- inbox\r\n"), 1U);
   EXPECT_LT(engine.count("LMSG flood"), flooded / 4);
-  EXPECT_TRUE(engine.link->take_acknowledged());
-  EXPECT_FALSE(engine.link->take_acknowledged());
+  EXPECT_TRUE(engine.link->take_consumer_change());
+  EXPECT_FALSE(engine.link->take_consumer_change());
   EXPECT_EQ(around.counts().internal_out_msgs.value(), flooded + 1);
   EXPECT_EQ(user.ask("PING\r\n"), "PONG\r\n");
   engine.catch_up();
@@ -333,7 +373,7 @@ TEST_F(engine_link_order, nothing_is_reordered_without_a_backlog) {
   linked_engine engine(around, false);
   user.send("PUB flood 0\r\n\r\nPUB $JS.ACK.1 0\r\n\r\nSUB inbox 1\r\n");
   EXPECT_EQ(engine.count("LMSG flood 0\r\n\r\nLMSG $JS.ACK.1 0\r\n\r\nLS+ inbox\r\n"), 1U);
-  EXPECT_TRUE(engine.link->take_acknowledged());
+  EXPECT_TRUE(engine.link->take_consumer_change());
 }
 
 TEST_F(engine_link_order, a_route_has_no_window) {

@@ -1,6 +1,7 @@
 """What waits for a PING of an account's link, and what passes the backlog of that link."""
 
 import contextlib
+import itertools
 import json
 import re
 import signal
@@ -8,6 +9,7 @@ import signal
 from tests.engine import engines
 from tests.engine.scripted_engine import ScriptedEngine, frozen_engine
 from tests.harness import Server, expect, free_port, settle
+from tests.harness.waits import wait_for
 
 ACCOUNTS = '''accounts {
   A { jetstream: true, users: [{user: a, password: a}], exports: [{service: "$JS.ACK.>"}] }
@@ -40,10 +42,23 @@ def ask(client, *calls):
     client.flush()
 
 
-def arrived_calls(engine):
-    """Returns the new calls. A later call of another account marks their end."""
+def arrived_requests(engine):
+    """Returns the new calls with their reply subjects. A call of account B marks their end."""
     ask(engine.other, 'STREAM.INFO.END')
-    return list(iter(lambda: engine.next_call()[0], 'STREAM.INFO.END'))
+    return list(itertools.takewhile(lambda each: each[0] != 'STREAM.INFO.END',
+                                    iter(engine.next_call, None)))
+
+
+def arrived_calls(engine):
+    return [call for call, _ in arrived_requests(engine)]
+
+
+def next_requests(engine):
+    """Answers the PINGs of account A until requests arrive, and returns those."""
+    def arrived():
+        engine.links['A'].catch_up()
+        return arrived_requests(engine)
+    return wait_for('a request', arrived)
 
 
 def expect_to_wait(engine, client, *calls):
@@ -170,8 +185,9 @@ def test_an_acknowledgement_follows_its_result_and_precedes_a_move_or_deletion()
                 ask(caller, 'CONSUMER.DELETE.S.C')
             ask(caller, 'CONSUMER.INFO.S.C', 'CONSUMER.DELETE.S.OTHER')
             ask(admin, 'CONSUMER.INFO.S.C')
-            passing = ['CONSUMER.CREATE.S.C', 'CONSUMER.DELETE.S.OTHER', 'CONSUMER.INFO.S.C']
-            held = [f'CONSUMER.{"CREATE" if is_move else "DELETE"}.S.C', 'CONSUMER.INFO.S.C']
+            passing = ['CONSUMER.CREATE.S.C', 'CONSUMER.DELETE.S.OTHER']
+            following = ['CONSUMER.INFO.S.C']
+            (passing if is_move else following).append('CONSUMER.INFO.S.C')  # that of the admin
             unread, calls = b'', []
             while ack.encode() not in unread:
                 unread += link.unanswered_through(b'PING\r\n')
@@ -179,16 +195,19 @@ def test_an_acknowledgement_follows_its_result_and_precedes_a_move_or_deletion()
                 link.send('PONG\r\n')
             expect(calls, passing)
             assert unread.index(b'last') < unread.index(b'result') < unread.index(ack.encode())
-            while len(calls) < len(passing + held):
+            [(delayed, reply)] = next_requests(engine)
+            expect(delayed, f'CONSUMER.{"CREATE" if is_move else "DELETE"}.S.C')
+            for _ in range(3):
                 link.catch_up()
-                calls += arrived_calls(engine)
-            expect(calls, passing + held)
+                expect(arrived_calls(engine), [])
+            engine.system.send(f'LMSG {reply} 2\r\n{{}}\r\n')
+            expect([call for call, _ in next_requests(engine)], following)
 
 
 def test_an_inbox_is_withdrawn_behind_the_backlog_only_if_its_consumer_could_expire():
     configs = {'ephemeral': {}, 'group workers': {'deliver_group': 'workers'}, 'resumed': {},
                'brief': {'durable_name': 'b', 'inactive_threshold': 5 * 10**9},
-               'durable': {'durable_name': 'd'}, 'watcher': {'ack_policy': 'none'}, 'later': {}}
+               'durable': {'durable_name': 'd'}, 'watcher': {'ack_policy': 'none'}}
     with scripted(workers=2) as (node, engine, link):
         client = node.client('a').subscribe('answers')
         client.send(''.join(f'SUB {inbox} {inbox[0]}\r\n' for inbox in configs))
@@ -198,37 +217,38 @@ def test_an_inbox_is_withdrawn_behind_the_backlog_only_if_its_consumer_could_exp
         link.read_through(b'LS- ephemeral\r\n')
         client.send('SUB ephemeral e\r\n')
         flood(client)
-        for name in 'egrbdw':
-            client.publish(f'$JS.ACK.S.{name}.1')
         client.send(''.join(f'UNSUB {inbox[0]}\r\n' for inbox in configs) + 'SUB resumed r\r\n')
-        client.publish('$JS.ACK.S.l.1')  # as from a worker that drains its subscription
         client.flush()
-        before = link.read_through(b'last\r\n')
-        after = link.read_through(b'LS- later\r\n')
-        client.subscribe('end')
-        after += link.read_through(b'LS+ end')
-        expect(re.findall(rb'LS- (\w+)', before), [b'durable', b'watcher'])
-        expect(re.findall(rb'LS- (\w+)', after), [b'brief', b'ephemeral', b'group', b'later'])
-        assert after.index(b'$JS.ACK.S.w.1') < after.index(b'LS- ')
+        client.publish('flood', 'later job')
+        client.flush()
+        expect(re.findall(rb'LS- (\w+)', link.read_through(b'last\r\n')), [b'durable', b'watcher'])
+        expect(re.findall(rb'LS- (\w+)', link.read_through(b'later job')),
+               [b'ephemeral', b'group', b'brief'])
 
 
-def test_a_call_for_a_consumer_follows_the_withdrawal_of_its_inbox_but_not_the_backlog():
+def test_calls_see_a_deferred_withdrawal_and_do_not_wait_for_the_backlog():
     with scripted(workers=2) as (node, engine, link):
         client = node.client('a').subscribe('answers')
-        for name in 'asked', 'other':
+        for name in 'asked', 'moved', 'deleted':
             describe(engine, client.subscribe(name, name), name, deliver_subject=name)
         flood(client)
-        expect(client.errors_of('UNSUB asked\r\nUNSUB other\r\n'), [])
-        ask(client, 'CONSUMER.INFO.S.asked')
-        unread, calls = b'', []
-        while not calls:
+        expect(client.errors_of('UNSUB asked\r\nUNSUB moved\r\nUNSUB deleted\r\n'), [])
+        send_create(client, 'moved', 'new')
+        ask(client, 'CONSUMER.DELETE.S.deleted', 'CONSUMER.INFO.S.asked')
+        unread, requests = b'', []
+        while len(requests) < 3:
             unread += link.unanswered_through(b'PING\r\n')
             link.send('PONG\r\n')
-            calls = arrived_calls(engine)
-        expect(calls, ['CONSUMER.INFO.S.asked'])
-        expect(re.findall(rb'LS- (\w+)', unread), [b'asked'])
+            requests += arrived_requests(engine)
+        expect(re.findall(rb'LS- (\w+)', unread), [b'moved', b'deleted'])
         assert b'last' not in unread
-        assert b'last' in link.read_through(b'LS- other\r\n')
+        unbound = '{"stream_name":"S","name":"asked","config":{"deliver_subject":"asked"}'
+        response = unbound + ',"push_bound":true}'
+        engine.system.send(f'LMSG {requests[-1][1]} {len(response)}\r\n{response}\r\n')
+        arrived_calls(engine)
+        assert b'last' in link.read_through(b'LS- asked\r\n')
+        link.catch_up()
+        expect(client.take('answers').body, unbound + '}')
 
 
 def test_a_stopping_server_sends_its_backlog_before_the_last_ping():

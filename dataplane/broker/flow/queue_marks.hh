@@ -32,6 +32,7 @@ class queue_marks {
     const auto found = marks_.find(key);
     return found == marks_.end() ? 0 : found->second;
   }
+  [[nodiscard]] bool empty() const noexcept { return marks_.empty(); }
   /// Frees the memory. requires: the queue is empty.
   void clear() noexcept { *this = {}; }
 
