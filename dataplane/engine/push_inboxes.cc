@@ -65,6 +65,7 @@ bool push_inboxes::on_described(std::string_view response) {
   inbox& known = inboxes_[std::move(found->inbox)];
   known.consumer = std::move(found->name);
   known.expires_soon = found->expires_soon;
+  known.is_current = !known.is_withdrawn;
   return known.is_withdrawn;
 }
 
@@ -72,7 +73,7 @@ bool push_inboxes::may_move(std::string_view consumer, std::string_view request)
   const std::optional<push_consumer> wanted = read_push_consumer(request);
   if (!wanted) return false;
   const auto known = inboxes_.find(wanted->inbox);
-  return known == inboxes_.end() || known->second.consumer != consumer;
+  return known == inboxes_.end() || known->second.consumer != consumer || !known->second.is_current;
 }
 
 push_inboxes::inbox* push_inboxes::find(std::string_view subject, std::string_view queue) {
@@ -89,6 +90,7 @@ std::string_view push_inboxes::on_withdrawn(std::string_view subject, std::strin
   inbox* const known = find(subject, queue);
   if (known == nullptr) return {};
   known->is_withdrawn = true;
+  known->is_current = false;
   return known->expires_soon ? std::string_view(known->consumer) : std::string_view();
 }
 

@@ -11,8 +11,7 @@ namespace wirebird::engine {
 /// The inboxes of one account's push consumers that expect acknowledgements, as the engine's
 /// responses name them. Two events must not pass such a consumer's acknowledgements in a backlog. A
 /// move to another inbox would redeliver their messages. The withdrawal of the inbox could let the
-/// consumer expire, which would leave their jobs in a work queue. A worker that drains its
-/// subscription acknowledges after its UNSUB, so the withdrawal stays behind the whole backlog.
+/// consumer expire, which would leave their jobs in a work queue.
 ///
 /// Invariant: at most inboxes_max inboxes are known.
 class push_inboxes {
@@ -35,6 +34,7 @@ class push_inboxes {
     std::string consumer;
     bool expires_soon = false;
     bool is_withdrawn = false;
+    bool is_current = false;  ///< not withdrawn since its description, so it has not been replaced
   };
 
   [[nodiscard]] inbox* find(std::string_view subject, std::string_view queue);

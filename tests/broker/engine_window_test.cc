@@ -31,6 +31,12 @@ class engine_window_filter : public testing::Test, private stream::handler {
   void fill() {
     while (window.output().empty()) write("m", 100);
   }
+  /// Puts an acknowledgement for the consumer `S.C` into the backlog.
+  void acknowledge_behind_result() {
+    window.before_messages(1);
+    ASSERT_EQ(&window.acknowledgement_output(1, "$JS.ACK.S.C.1", 1, 0), &window.output());
+    write("acknowledgement");
+  }
   /// The engine reads everything, and answers each PING.
   void catch_up() {
     do {
@@ -168,35 +174,33 @@ TEST_F(engine_window_filter, no_acknowledgement_passes_while_there_are_too_many_
 
 TEST_F(engine_window_filter, a_consumer_call_follows_the_acknowledgements_of_an_ended_backlog) {
   fill();
-  window.before_messages(1);
-  EXPECT_EQ(&window.acknowledgement_output(1, "$JS.ACK.S.C.1", 1, 0), &window.output());
-  write("acknowledgement");
+  acknowledge_behind_result();
   EXPECT_TRUE(window.take_consumer_change());
   catch_up();
   EXPECT_TRUE(window.take_consumer_change());
 }
 
 TEST_F(engine_window_filter, a_deferred_withdrawal_keeps_its_exact_place_in_the_backlog) {
-  EXPECT_FALSE(window.defer_withdrawal("early", "", "S.EARLY"));
   fill();
-  for (const char* const inbox : {"a", "b", "cancelled", "advanced"}) {
+  EXPECT_FALSE(window.defer_withdrawal("early", "", "S.C"));
+  acknowledge_behind_result();
+  EXPECT_FALSE(window.defer_withdrawal("other", "", "S.OTHER"));
+  for (const char* const inbox : {"a", "b", "cancelled"}) {
     write("<");
-    ASSERT_TRUE(window.defer_withdrawal(inbox, *inbox == 'b' ? "group" : "", inbox));
+    ASSERT_TRUE(window.defer_withdrawal(inbox, *inbox == 'b' ? "group" : "", "S.C"));
     write(">");
   }
   window.withdrawals().cancel("cancelled", "");
   window.withdrawals().cancel("b", "");
-  EXPECT_GT(window.withdrawals().mark_of("b"), window.withdrawals().mark_of("a"));
-  EXPECT_EQ(window.withdrawals().take_lines_of("advanced"), "LS- advanced\r\n");
-  EXPECT_FALSE(window.take_consumer_change());
+  EXPECT_GT(window.withdrawals().mark_of("S.C"), window.acknowledgement_mark("S.C"));
   catch_up();
-  EXPECT_EQ(socket.received.substr(socket.received.find('<')), "<LS- a\r\n><LS- b group\r\n><><>");
-  EXPECT_EQ(window.withdrawals().mark_of("b"), 0U);
-  EXPECT_TRUE(window.take_consumer_change());
+  EXPECT_EQ(socket.received.substr(socket.received.find('<')), "<LS- a\r\n><LS- b group\r\n><>");
+  EXPECT_EQ(window.withdrawals().mark_of("S.C"), 0U);
 }
 
 TEST_F(engine_window_filter, withdrawals_beyond_the_limit_are_not_deferred) {
   fill();
+  acknowledge_behind_result();
   constexpr std::size_t limit = deferred_withdrawals::lines_max;
   for (std::size_t i = 0; i < 2 * limit; ++i) {
     ASSERT_EQ(window.defer_withdrawal(std::to_string(i), "", "S.C"), i < limit);

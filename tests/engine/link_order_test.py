@@ -204,10 +204,10 @@ def test_an_acknowledgement_follows_its_result_and_precedes_a_move_or_deletion()
             expect([call for call, _ in next_requests(engine)], following)
 
 
-def test_an_inbox_is_withdrawn_behind_the_backlog_only_if_its_consumer_could_expire():
+def test_an_inbox_is_withdrawn_behind_acknowledgements_only_if_their_consumer_could_expire():
     configs = {'ephemeral': {}, 'group workers': {'deliver_group': 'workers'}, 'resumed': {},
                'brief': {'durable_name': 'b', 'inactive_threshold': 5 * 10**9},
-               'durable': {'durable_name': 'd'}, 'watcher': {'ack_policy': 'none'}}
+               'durable': {'durable_name': 'd'}, 'watcher': {'ack_policy': 'none'}, 'idle': {}}
     with scripted(workers=2) as (node, engine, link):
         client = node.client('a').subscribe('answers')
         client.send(''.join(f'SUB {inbox} {inbox[0]}\r\n' for inbox in configs))
@@ -217,36 +217,37 @@ def test_an_inbox_is_withdrawn_behind_the_backlog_only_if_its_consumer_could_exp
         link.read_through(b'LS- ephemeral\r\n')
         client.send('SUB ephemeral e\r\n')
         flood(client)
+        for name in 'egrbdw':
+            client.publish(f'$JS.ACK.S.{name}.1')
         client.send(''.join(f'UNSUB {inbox[0]}\r\n' for inbox in configs) + 'SUB resumed r\r\n')
         client.flush()
         client.publish('flood', 'later job')
         client.flush()
-        expect(re.findall(rb'LS- (\w+)', link.read_through(b'last\r\n')), [b'durable', b'watcher'])
+        expect(re.findall(rb'LS- (\w+)', link.read_through(b'$JS.ACK.S.w.1')),
+               [b'durable', b'watcher', b'idle'])
         expect(re.findall(rb'LS- (\w+)', link.read_through(b'later job')),
                [b'ephemeral', b'group', b'brief'])
 
 
-def test_calls_see_a_deferred_withdrawal_and_do_not_wait_for_the_backlog():
+def test_a_consumer_is_described_as_unbound_while_its_withdrawal_is_in_the_backlog():
     with scripted(workers=2) as (node, engine, link):
         client = node.client('a').subscribe('answers')
-        for name in 'asked', 'moved', 'deleted':
-            describe(engine, client.subscribe(name, name), name, deliver_subject=name)
+        describe(engine, client.subscribe('inbox', 'inbox'), 'C', deliver_subject='inbox')
         flood(client)
-        expect(client.errors_of('UNSUB asked\r\nUNSUB moved\r\nUNSUB deleted\r\n'), [])
-        send_create(client, 'moved', 'new')
-        ask(client, 'CONSUMER.DELETE.S.deleted', 'CONSUMER.INFO.S.asked')
+        client.publish('$JS.ACK.S.C.1')
+        client.send('UNSUB inbox\r\n')
+        ask(client, 'CONSUMER.INFO.S.C')
         unread, requests = b'', []
-        while len(requests) < 3:
+        while not requests:
             unread += link.unanswered_through(b'PING\r\n')
             link.send('PONG\r\n')
-            requests += arrived_requests(engine)
-        expect(re.findall(rb'LS- (\w+)', unread), [b'moved', b'deleted'])
-        assert b'last' not in unread
-        unbound = '{"stream_name":"S","name":"asked","config":{"deliver_subject":"asked"}'
+            requests = arrived_requests(engine)
+        assert b'last' not in unread and b'LS- inbox' not in unread
+        unbound = '{"stream_name":"S","name":"C","config":{"deliver_subject":"inbox"}'
         response = unbound + ',"push_bound":true}'
-        engine.system.send(f'LMSG {requests[-1][1]} {len(response)}\r\n{response}\r\n')
+        engine.system.send(f'LMSG {requests[0][1]} {len(response)}\r\n{response}\r\n')
         arrived_calls(engine)
-        assert b'last' in link.read_through(b'LS- asked\r\n')
+        assert b'$JS.ACK.S.C.1' in link.read_through(b'LS- inbox\r\n')
         link.catch_up()
         expect(client.take('answers').body, unbound + '}')
 

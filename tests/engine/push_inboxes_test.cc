@@ -29,6 +29,19 @@ TEST(push_inboxes, a_description_reports_a_withdrawal_until_the_inbox_has_a_subs
   EXPECT_FALSE(describe(inboxes, 0));
 }
 
+TEST(push_inboxes, a_return_to_a_former_inbox_is_a_move) {
+  push_inboxes inboxes;
+  const char* const request = R"({"config":{"deliver_subject":"inbox.0"}})";
+  describe(inboxes, 0);
+  EXPECT_FALSE(inboxes.may_move("S.0", request));
+  EXPECT_TRUE(inboxes.may_move("S.1", request));
+  EXPECT_EQ(inboxes.on_withdrawn(inbox_of(0), ""), "S.0");
+  inboxes.on_subscribed(inbox_of(0), "");
+  EXPECT_TRUE(inboxes.may_move("S.0", request));
+  describe(inboxes, 0);
+  EXPECT_FALSE(inboxes.may_move("S.0", request));
+}
+
 TEST(push_inboxes, a_subscribed_inbox_stays_known_while_ten_times_the_limit_come_and_go) {
   push_inboxes inboxes;
   describe(inboxes, 0);

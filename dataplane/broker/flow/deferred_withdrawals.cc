@@ -37,19 +37,6 @@ std::uint64_t deferred_withdrawals::mark_of(std::string_view consumer) const noe
   return highest;
 }
 
-std::string deferred_withdrawals::take_lines_of(std::string_view consumer) {
-  std::string lines;
-  for (auto each = order_.begin(); each != order_.end();) {
-    if (each->second.consumer == consumer) {
-      lines.append(each->second.line);
-      each = erase(each);
-    } else {
-      ++each;
-    }
-  }
-  return lines;
-}
-
 std::string_view deferred_withdrawals::first_due(std::uint64_t position) const noexcept {
   if (order_.empty() || order_.begin()->first > position) return {};
   return order_.begin()->second.line;
@@ -60,9 +47,9 @@ void deferred_withdrawals::pop_first() {
   erase(order_.begin());
 }
 
-deferred_withdrawals::by_mark::iterator deferred_withdrawals::erase(by_mark::iterator at) {
+void deferred_withdrawals::erase(by_mark::iterator at) {
   lines_.erase(lines_.find(at->second.line));
-  return order_.erase(at);
+  order_.erase(at);
 }
 
 }  // namespace wirebird::broker

@@ -26,8 +26,6 @@ class deferred_withdrawals {
   [[nodiscard]] bool has_mark(std::uint64_t mark) const noexcept { return order_.contains(mark); }
   /// returns: the highest mark of this consumer's lines, or 0 if it has none.
   [[nodiscard]] std::uint64_t mark_of(std::string_view consumer) const noexcept;
-  /// Removes and returns this consumer's lines.
-  [[nodiscard]] std::string take_lines_of(std::string_view consumer);
   /// returns: the first line that is due at this position, or nothing.
   [[nodiscard]] std::string_view first_due(std::uint64_t position) const noexcept;
   /// requires: first_due() has returned a line.
@@ -40,7 +38,7 @@ class deferred_withdrawals {
   };
   using by_mark = std::multimap<std::uint64_t, withdrawal>;
 
-  by_mark::iterator erase(by_mark::iterator);
+  void erase(by_mark::iterator);
 
   by_mark order_;
   std::map<std::string, by_mark::iterator, std::less<>> lines_;
