@@ -22,6 +22,21 @@ constexpr duration reply_lifetime = 2min + 10s;
 /// The MQTT module keeps and charges some memory for this long. A stop does not release it.
 constexpr duration mqtt_cache_lifetime = 35s;
 
+/// The cost model charges each written byte as a copy, but the subscribers of a large message share
+/// its payload. So this rule allows for that charge, unlike the simulator's "short iterations".
+class short_iteration_rule final : public rule {
+  std::string at_rest(const simulation& world) const override {
+    constexpr std::uint64_t written_bytes_per_ns = 20;
+    for (const auto& each : world.nodes) {
+      const duration for_bytes(each->count("out_bytes") / written_bytes_per_ns);
+      if (each->longest_iteration() > world.time.costs.bound(1ms + for_bytes))
+        return "an iteration of " + each->name + " took " +
+               std::to_string(each->longest_iteration() / 1us) + " us";
+    }
+    return "";
+  }
+};
+
 }  // namespace
 
 void play(std::span<const std::uint8_t> input) {
@@ -97,6 +112,8 @@ void fuzzed_run::waive_rules() {
     if (std::ranges::any_of(reasons, [this](feature each) { return has(each); }))
       sim_.checks.waive(rule_name);
   };
+  waive("short iterations", {always});
+  sim_.checks.add("short iterations apart from bytes", std::make_unique<short_iteration_rule>());
   waive("isolation", {always});
   waive("planned stop", {always});
   waive("light publishers", {always});
