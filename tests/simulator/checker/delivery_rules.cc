@@ -67,9 +67,13 @@ class intact_rule final : public rule {
 class addressed_rule final : public rule {
   std::string on_delivery(const simulation& world, const delivery& got) override {
     if (got.to.end_confirmed < got.what.sent) return "was sent after a confirmed UNSUB";
-    // A peer that returns a queue message does not name its publisher, so `echo` cannot apply.
-    if (got.what.publisher == got.to.owner && !got.to.owner->options.has_echo &&
-        std::ranges::any_of(world.record.subscriptions, [&](const subscription& each) {
+    // A peer that returns a response or a queue message does not name its publisher, so `echo`
+    // cannot apply.
+    const bool is_echo = got.what.publisher == got.to.owner && !got.to.owner->options.has_echo;
+    if (is_echo && is_response_across_gateways(got.what) &&
+        protocol::matches(got.to.subject, got.subject))
+      return "";
+    if (is_echo && std::ranges::any_of(world.record.subscriptions, [&](const subscription& each) {
           return each.queue == got.to.queue && &each.owner->home != &got.to.owner->home &&
                  (may_have_missed(world.record, got.what, each) ||
                   may_have_refused(world, got.what, each));
