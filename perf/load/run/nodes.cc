@@ -27,6 +27,9 @@ constexpr std::size_t misses_per_node = 10;
 /// The most connections, and the most time, that find_nodes() spends to level a cluster's nodes.
 constexpr std::size_t levelling_connections_max = 2000;
 constexpr nanoseconds levelling_time_max = 10 * nanoseconds_per_second;
+/// The same limit if no INFO shows that a node is missing. The search then usually runs to its end
+/// in vain, and must not overload a small balancer.
+constexpr std::size_t blind_connections_max = 256;
 /// How long a search waits for the end of its connections, which count against a server's limits.
 constexpr nanoseconds leaving_time_max = nanoseconds_per_second;
 
@@ -63,14 +66,19 @@ bool is_own_address(const server_address& server, const protocol::server_info& n
   });
 }
 
-/// returns: whether `server` could lead to further nodes of the cluster, to judge by their INFO.
-bool may_hide_nodes(const server_address& server, const std::vector<found_node>& nodes) {
-  return std::ranges::any_of(nodes, [&](const found_node& each) {
-    if (each.info.cluster.empty()) return false;
-    // Nodes may announce no address at all, or all the same address of their balancer.
+/// returns: how many connections to `server` are worth opening to reach further nodes of the
+/// cluster, to judge by the INFO of the known ones.
+std::size_t levelling_budget(const server_address& server, const std::vector<found_node>& nodes) {
+  std::size_t budget = 0;
+  for (const found_node& each : nodes) {
+    if (each.info.cluster.empty()) continue;
     const std::set<std::string> urls(each.info.connect_urls.begin(), each.info.connect_urls.end());
-    return urls.size() < 2 || (urls.size() > nodes.size() && !urls.contains(server.text()));
-  });
+    if (urls.size() > nodes.size() && !urls.contains(server.text()))
+      return levelling_connections_max;
+    // Nodes may announce no address at all, or all the same address of their balancer.
+    if (urls.size() < 2) budget = blind_connections_max;
+  }
+  return budget;
 }
 
 /// Has one client on each node. Interest travels in order, so when a message for the newest
@@ -181,8 +189,8 @@ std::vector<found_node> find_nodes(const server_address& server, bool is_only_ad
   client_set clients = unread_clients();
   bool may_be_balancer = is_only_address;
   const auto has_to_level = [&] {
-    return (may_be_balancer || nodes.size() > 1) && clients.size() < levelling_connections_max &&
-           now_ns() < end && may_hide_nodes(server, nodes);
+    return (may_be_balancer || nodes.size() > 1) && now_ns() < end &&
+           clients.size() < levelling_budget(server, nodes);
   };
   try {
     allow_connections(1);
