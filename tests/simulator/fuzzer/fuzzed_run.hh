@@ -35,6 +35,8 @@ class fuzzed_run {
   static constexpr unsigned client_slots = 8;
   static constexpr unsigned device_slots = 3;
   static constexpr std::size_t clients_max = 50;  ///< that one input connects
+  /// A subject of ordinary messages that some requests also name as their reply subject.
+  static constexpr const char* busy_reply_subject = "a.x";
 
   [[nodiscard]] bool has(feature one) const { return setup_.has(one); }
 

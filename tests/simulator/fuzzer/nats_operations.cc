@@ -96,8 +96,12 @@ void fuzzed_run::send_message(nats_client& from, message content, bool is_reques
   content.has_headers = content.has_headers && from.options.has_headers;
   const std::string& subject = content.subject;
   const auto may = has(feature::permissions) ? permissions_of(from, sim_.accounts) : std::nullopt;
-  if (may && !auth::may_publish(*may, subject) && content.alias.empty())
-    return from.send(publish_text(subject, "", "", std::string(forbidden_payload)));
+  if (may && !auth::may_publish(*may, subject) && content.alias.empty()) {
+    // With `allow_responses`, a request that the client has received may permit this subject.
+    const bool may_be_response = may->responses && subject == busy_reply_subject;
+    return from.send(
+        publish_text(subject, "", "", std::string(may_be_response ? "" : forbidden_payload)));
+  }
   // A client without headers gets no 503, which the checker would miss.
   if (!setup_.is_predictable() || (is_request && !from.options.has_headers)) {
     if (is_request) from.subscribe("inbox.other");

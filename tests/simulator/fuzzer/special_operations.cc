@@ -34,7 +34,7 @@ void fuzzed_run::publish_special(choices& draw) {
   const std::string headers = any_headers(draw);
   // Across a gateway, the receiver's next messages on `a.x` would be responses, whose order has a
   // limit (docs/architecture.md). The checker only knows the responses to its own requests.
-  const char* const busy = from.home.options.has_gateways ? "a.reply" : "a.x";
+  const char* const busy = from.home.options.has_gateways ? "a.reply" : busy_reply_subject;
   const auto reply =
       draw.among<std::string>({"", "", "inbox.other", "inbox.other", "_INBOX.many.1", busy});
   if (draw.one_in(2) && !reply.empty()) from.subscribe(reply);
