@@ -9,8 +9,9 @@ namespace {
 
 /// The queue of commands to a worker has room for these and for lame duck mode.
 constexpr unsigned reloads_max = 8;
-/// A worker adds the memory of replies to their account only in steps of this size.
-constexpr std::size_t reply_step_bytes = 4096;
+/// An account's figure for the memory of replies lags behind a worker's figure by up to 4 KiB. In
+/// addition, it can include two empty holders: the last removed one and the most recently used one.
+constexpr std::size_t reply_step_bytes = 4096 + 2 * 128;
 
 /// Reads each text, so that AddressSanitizer sees a view that has outlived its subscription.
 class subscription_reader final : public broker::subscription_sink {
