@@ -15,8 +15,9 @@ namespace {
 constexpr duration retransmission_time = 1100ms;
 /// The longest silence before a missing message counts as lost.
 constexpr duration delivery_stall_max = 5s;
-/// The same for a missing link or PONG, which may have to wait for a peer's timeout.
-constexpr duration recovery_stall_max = 5min;
+/// The same for a missing link or PONG, which may have to wait for a peer's timeout. By default, a
+/// hub closes the connection of a crashed leaf node after at most four PING intervals of 2 minutes.
+constexpr duration recovery_stall_max = 9min;
 
 /// Adds the remote ends of the open leaf connections.
 void add_leaf_peers(std::vector<endpoint>& peers, const broker::broker& of) {
