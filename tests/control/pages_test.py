@@ -10,6 +10,8 @@ import sys
 
 from tests import harness as server
 
+# nats-server's /healthz reports an error if its thread is delayed for 1 ms, so the tests do not
+# compare that endpoint. Those about HTTP itself use /ipqueuesz, whose text is constant.
 PAGES = [
     '/varz', '/connz', '/connz?auth=1', '/connz?state=closed', '/connz?state=any',
     '/connz?state=ALL&limit=1', '/connz?limit=1&offset=1', '/connz?offset=7', '/connz?limit=-1',
@@ -19,8 +21,7 @@ PAGES = [
     '/subsz?subs=1&acc=$G&limit=1', '/subsz?subs=1&acc=nope', '/subsz?subs=1&offset=1000',
     '/routez', '/routez?subs=detail', '/subsz', '/subscriptionsz', '/subsz?limit=2',
     '/accstatz', '/accstatz?unused=1', '/gatewayz', '/gatewayz?accs=1',
-    '/leafz', '/leafz?subs=1', '/jsz', '/jsz?config=1', '/ipqueuesz', '/healthz',
-    '/healthz?js-enabled-only=true', '/healthz?js-server-only=1',
+    '/leafz', '/leafz?subs=1', '/jsz', '/jsz?config=1', '/ipqueuesz',
 ]
 # A sort option, and a member whose values it puts in an order that follows from what clients did.
 SORTS = {'cid': 'cid', 'start': 'cid', 'subs': 'subscriptions', 'pending': 'pending_bytes',
@@ -207,9 +208,8 @@ def test_errors_are_the_same_to_the_byte():
 
 def test_layout_is_the_same():
     """Indentation, escapes and the end of the text, on pages that hold nothing of the moment."""
-    for target in ['/healthz', '/ipqueuesz']:
-        theirs, ours = PAIR.get(target)
-        same(target, theirs.body, ours.body)
+    theirs, ours = PAIR.get('/ipqueuesz')
+    same('/ipqueuesz', theirs.body, ours.body)
     theirs, ours = (answer.body.splitlines() for answer in PAIR.get('/connz?acc=nope&limit=3'))
     same('/connz?acc=nope', [line for line in theirs if '"now"' not in line],
          [line for line in ours if '"now"' not in line])
@@ -218,17 +218,24 @@ def test_layout_is_the_same():
         assert line in theirs.body and line in ours.body, line
 
 
+def test_health_has_the_text_of_nats_server():
+    for query in '', '?js-enabled-only=true', '?js-server-only=1':
+        ours = PAIR.servers[1].get('/healthz' + query)
+        same(query, (200, 'application/json', '{"status":"ok"}'),
+             (ours.status, ours.kind, ours.body))
+
+
 def test_any_method_and_head():
     for method in ('POST', 'DELETE', 'OPTIONS', 'PUT'):
-        theirs, ours = PAIR.get('/healthz', method=method)
+        theirs, ours = PAIR.get('/ipqueuesz', method=method)
         same(method, (theirs.status, theirs.body), (ours.status, ours.body))
-    theirs, ours = PAIR.get('/healthz', method='HEAD')
+    theirs, ours = PAIR.get('/ipqueuesz', method='HEAD')
     same('HEAD', (theirs.status, theirs.body, theirs.headers['content-length']),
          (ours.status, ours.body, ours.headers['content-length']))
 
 
 def test_callback_makes_jsonp():
-    theirs, ours = PAIR.get('/healthz?callback=got.it')
+    theirs, ours = PAIR.get('/ipqueuesz?callback=got.it')
     same('callback', (theirs.kind, theirs.body), (ours.kind, ours.body))
     ours = PAIR.servers[1].get('/varz?callback=alert(1)//')
     same('no identifier', 400, ours.status)  # stricter than nats-server
@@ -244,11 +251,11 @@ def test_unclean_paths_are_redirected():
 def test_wrong_request_heads_get_the_same_status():
     """Status lines only: nats-server's own words are in them, and it leaves out Content-Length."""
     end = b'\r\nConnection: close\r\n\r\n'
-    for head in (b'GET /healthz HTTP/1.1', b'GET /healthz HTTP/1.1\r\nHost: a\r\nHost: b',
-                 b'GET /healthz HTTP/1.1\r\nHost: a b', b'GET /healthz HTTP/1.0',
-                 b'GET /healthz HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: foo',
-                 b'GET http://a/healthz HTTP/1.1\r\nHost: a',
-                 b'GET healthz HTTP/1.1\r\nHost: a', b'GET /%68ealthz HTTP/1.1\r\nHost: a',
+    for head in (b'GET /ipqueuesz HTTP/1.1', b'GET /ipqueuesz HTTP/1.1\r\nHost: a\r\nHost: b',
+                 b'GET /ipqueuesz HTTP/1.1\r\nHost: a b', b'GET /ipqueuesz HTTP/1.0',
+                 b'GET /ipqueuesz HTTP/1.1\r\nHost: a\r\nTransfer-Encoding: foo',
+                 b'GET http://a/ipqueuesz HTTP/1.1\r\nHost: a',
+                 b'GET ipqueuesz HTTP/1.1\r\nHost: a', b'GET /%69pqueuesz HTTP/1.1\r\nHost: a',
                  b'GET /%zz HTTP/1.1\r\nHost: a'):
         theirs, ours = (answered(each, head + end) for each in PAIR.servers)
         same(head, theirs.split(b'\r\n')[0].split(b' ')[1], ours.split(b'\r\n')[0].split(b' ')[1])
