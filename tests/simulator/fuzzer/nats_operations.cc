@@ -63,11 +63,13 @@ void fuzzed_run::check_permission(const subscription& to, std::string_view subje
 
 void fuzzed_run::on_unrecorded(nats_client& reader, subscription& to, std::string_view subject,
                                std::string_view reply, std::string_view payload) {
-  check_permission(to, subject);
   if (payload == forbidden_payload && reloads_ == 0)
     sim_.checks.fail("permitted", "a refused message on " + std::string(subject) + " has arrived");
-  // A delivery from a stream has the subject under which the message was stored.
-  if (!protocol::matches(to.subject, subject) && !reply.starts_with("$JS.ACK."))
+  // A delivery from a stream has the subject under which the message was stored. As in nats-server,
+  // a deny rule for that subject does not filter the subscription of an inbox.
+  if (protocol::matches(to.subject, subject))
+    check_permission(to, subject);
+  else if (!reply.starts_with("$JS.ACK."))
     sim_.checks.fail("addressed", "SUB " + to.subject + " got " + std::string(subject));
   if (!to.response_delay || reply.empty() || !may_send(0)) return;
   // The empty response ends a stream of responses.
