@@ -137,16 +137,24 @@ std::uint64_t fuzzed_run::iterations() const {
 }
 
 fuzzed_run::gauges fuzzed_run::read_gauges(bool has_interest) const {
+  // A node with a full heap may have refused another node's interest in responses. That node's MQTT
+  // module then cannot reach its stream, and asks for it once a second until the node stops.
+  const bool may_poll_stream =
+      has(feature::mqtt) && std::ranges::any_of(sim_.nodes, [](const auto& one) {
+        return one->count("route_interest_refused") > 0;
+      });
   gauges all;
   for (const auto& one : sim_.nodes) {
     const auto add = [&](const char* name, std::uint64_t value) {
       all[one->name + ": " + name] += value;
     };
+    const bool has_open_requests = may_poll_stream && one->is_running();
     const accounts::account_table& table = *one->rules().account_table;
     for (accounts::account_id id = 0; id < table.size(); ++id) {
       add("connections of accounts", table.record(id).connections);
-      add("steps of reply bytes",
-          table.record(id).reply_bytes / (one->options.workers * reply_step_bytes + 1));
+      if (!has_open_requests)
+        add("steps of reply bytes",
+            table.record(id).reply_bytes / (one->options.workers * reply_step_bytes + 1));
       if (has_interest) add("heap bytes of accounts", table.record(id).heap_bytes);
     }
     for (const core& each : one->machine().cores) {
@@ -160,7 +168,7 @@ fuzzed_run::gauges fuzzed_run::read_gauges(bool has_interest) const {
         const broker::account_summary account =
             of.account(place).value_or(broker::account_summary{});
         add("clients of accounts", account.clients);
-        add("open responses", account.open_responses);
+        if (!has_open_requests) add("open responses", account.open_responses);
         if (has_interest) add("subscriptions of accounts", account.subscriptions);
       }
     }
