@@ -122,6 +122,13 @@ class Server:
     def routes(self):
         return self.json_of('/routez?subs=1')['routes']
 
+    def wait_for_jetstream_of(self, account):
+        """A route's subscription can make nats-server load an account's token while a login or a
+        call does the same. The server then uses the unfinished account, and refuses JetStream calls
+        with error 10039 until it has applied the token."""
+        wait_for('JetStream for the account', lambda: self.json_of(
+            '/accountz?acc=' + account)['account_detail']['jetstream_enabled'])
+
     def reload(self, config):
         """Replaces the configuration file. Returns whether the server has accepted it."""
         def outcomes():

@@ -216,7 +216,7 @@ def test_a_stock_neighbour_shares_the_owners_traffic_and_gets_no_copy():
         wait_for_leader([ours.node, stock.node])
         admin = op.administrator(stock.node, 2)
         spy = op.system.log_in(stock.node).subscribe('$SYS.REQ.>')
-        account.log_in(stock.node)  # nats-server can refuse a call while it loads the account
+        account.load_on(stock.node)
         client = account.log_in(ours.node)
         insist(client, 'STREAM.CREATE.S', name='S', num_replicas=2)
         token = account.issue(limits=storage(2), cluster_traffic='owner')

@@ -80,7 +80,7 @@ def test_tiers_apply_and_the_domain_is_mapped():
 def check_a_pushed_account(op, nodes):
     late = op.account(limits=STORAGE)
     op.administrator(nodes[0]).push(late.token)
-    late.log_in_soon(nodes[1])  # nats-server can refuse a call while it loads the account
+    late.load_on(nodes[1])
     client = late.log_in(nodes[0])
     insist(client, 'STREAM.CREATE.LATE', name='LATE', subjects=['late'], num_replicas=2)
     lab.expect(store_when_heard(client, 'late'), 1)
@@ -100,6 +100,7 @@ def test_mixed_cluster_replicates_streams_within_the_limits_of_tokens():
             nodes.append(start(op, binary, store, None, 'domain: hub', more, [flat, tiered]))
         wait_for_leader(nodes)
         for account in flat, tiered:
+            account.load_on(nodes[1])
             clients = [account.log_in(each) for each in nodes]
             for client in clients:
                 insist(client, 'INFO')

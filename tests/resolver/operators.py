@@ -99,6 +99,11 @@ class Account:
         """For an account that the server may not have yet."""
         return server.retry_login(lambda: self.attempt(node), 'Authorization Violation')
 
+    def load_on(self, node):
+        """For a clustered nats-server, before the account's first JetStream call."""
+        self.log_in_soon(node).close()
+        node.wait_for_jetstream_of(self.public)
+
 
 class Operator(contextlib.ExitStack):
     """For `with`, which stops its servers."""

@@ -127,6 +127,9 @@ def test_a_rolling_upgrade_keeps_streams_and_consumers_of_other_tiers():
         sites = cluster_of(op, 3, preload=[streams, consumers])
         for each in sites:
             start_before_tiers(each, op, streams, consumers)
+        for each in () if C6165BE else sites:
+            streams.load_on(each.node)
+            consumers.load_on(each.node)
         first, second = (each.log_in_soon(sites[0].node) for each in (streams, consumers))
         insist(second, 'STREAM.CREATE.S', name='S', num_replicas=3)
         add_consumer(second, 'S', 'C', num_replicas=1)

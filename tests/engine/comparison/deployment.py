@@ -89,7 +89,10 @@ class Operator:
                 f'resolver_preload: {json.dumps(tokens)}')
 
     def login(self, server, user):
-        return server.client(key=self.user, jwt=self.user_token(user), name=user)
+        client = server.client(key=self.user, jwt=self.user_token(user), name=user)
+        if user == 'a' and not server.is_ours:
+            server.wait_for_jetstream_of(self.accounts[user].public)
+        return client
 
     def change(self, server, generation):
         admin = self.login(server, 'sys')
