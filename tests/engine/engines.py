@@ -41,6 +41,14 @@ def settings(store, engine=NEWEST, inside=''):
     return f'jetstream {{ store_dir: "{store}"\n{inside} }}\njetstream_engine: "{engine}"\n'
 
 
+def load_at_start(store, *accounts):
+    """Makes nats-server load these accounts from its resolver before it has routes. Otherwise a
+    route's subscription and a client can load an account at the same time, and the server then
+    refuses logins or JetStream calls. It loads each account whose directory is not empty."""
+    for each in accounts:
+        (store / 'jetstream' / each / 'load').mkdir(parents=True, exist_ok=True)
+
+
 class Node(nodes.Node):
     """Wirebird with an engine. It has no cluster unless `cluster` names one."""
 
@@ -140,6 +148,17 @@ def wait_for_direct_gets(servers, name):
         server.wait_for('all replicas to answer direct gets', lambda node=node: len({
             route['remote_id'] for route in node.routes() for each in
             route.get('subscriptions_list', []) if f'DIRECT.GET.{name}' in each
+        }) == len(servers) - 1)
+
+
+def wait_for_response_paths(servers):
+    """For a cluster in which each server has handled an API call. nats-server subscribes to the
+    responses only at its first call. If a third server responds before it has read that
+    subscription, the response is lost."""
+    for node in servers:
+        server.wait_for('the interest in responses', lambda node=node: len({
+            route['remote_id'] for route in node.routes() for each in
+            route.get('subscriptions_list', []) if each.startswith('_R_.')
         }) == len(servers) - 1)
 
 

@@ -89,10 +89,7 @@ class Operator:
                 f'resolver_preload: {json.dumps(tokens)}')
 
     def login(self, server, user):
-        client = server.client(key=self.user, jwt=self.user_token(user), name=user)
-        if user == 'a' and not server.is_ours:
-            server.wait_for_jetstream_of(self.accounts[user].public)
-        return client
+        return server.client(key=self.user, jwt=self.user_token(user), name=user)
 
     def change(self, server, generation):
         admin = self.login(server, 'sys')
@@ -107,8 +104,11 @@ class Operator:
 class Deployment:
     def __init__(self, binary, size, tenancy):
         def config(_=0):
+            store = folder()
+            if binary != WIREBIRD and isinstance(tenancy, Operator):
+                engines.load_at_start(store, *(tenancy.accounts[each].public for each in 'ab'))
             engine = f'jetstream_engine: "{newest()}"\n' if binary == WIREBIRD else ''
-            return (f'{engine}jetstream {{ store_dir: "{folder()}" }}\n'
+            return (f'{engine}jetstream {{ store_dir: "{store}" }}\n'
                     f'authorization {{ timeout: 60 }}\n{tenancy.config(0)}\n')
 
         self.tenancy, self.size, self.generation = tenancy, size, 0
@@ -117,6 +117,9 @@ class Deployment:
         self.probes = [tenancy.login(each, 'a').subscribe('generation.*') for each in self.servers]
         engines.insist(self.probes[0], 'STREAM.CREATE.PROBE', name='PROBE', storage='memory',
                        num_replicas=size)
+        self.wait_for_answer('$JS.API.STREAM.INFO.PROBE',
+                             lambda each: each.body and 'error' not in each.json)
+        engines.wait_for_response_paths(self.servers)
 
     def login(self, user, place):
         return self.tenancy.login(self.servers[place], user)
