@@ -2,17 +2,21 @@
 
 #include "dataplane/base/bytes.hh"
 #include "dataplane/base/random.hh"
+#include "dataplane/net/limits.hh"
 #include "dataplane/port/host/frame_sorter.hh"
 #include "dataplane/port/offload/vlan_tag.hh"
 #include "dataplane/port/xdp/bpf.hh"
+#include "tests/port/child.hh"
 #include "tests/port/kernel_side.hh"
 
 #include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <string>
 #include <vector>
 
+#include <linux/capability.h>
 #include <unistd.h>
 
 namespace wirebird::port::testing {
@@ -198,6 +202,33 @@ TEST_F(xdp_program_test, kernel_gets_what_has_no_port) {
   packet_bytes short_header = to_us(tcp, segment(1, 2));
   short_header[14] = 0x44;
   EXPECT_FALSE(is_ours(short_header));
+}
+
+/// Without CAP_PERFMON, the verifier also follows mispredicted branches. It refuses a program after
+/// a million instructions, and kernels differ in how many paths they can prune before that.
+TEST_F(xdp_program_test, largest_program_is_far_from_the_limit_of_the_verifier) {
+  for (std::size_t i = 1; i < net::addresses_max; ++i)
+    traffic_.more_addresses.push_back(*parse_ip("fd00::" + std::to_string(i)));
+  in_child([this] {
+    ASSERT_TRUE(drop_capability(CAP_PERFMON) && drop_capability(CAP_SYS_ADMIN));
+    ASSERT_NO_FATAL_FAILURE(open(true));
+    bpf_prog_info info{};
+    ASSERT_TRUE(read_bpf_info(program_->descriptor(), info));
+    EXPECT_LT(info.verified_insns, 50'000U);
+  });
+}
+
+TEST_F(xdp_program_test, port_is_found_behind_ip_options_of_every_size) {
+  open(true);
+  program_->ports().add(4222, 4222);
+  for (std::size_t outer = 0; outer <= 40; outer += 4) {
+    EXPECT_TRUE(is_ours(to_us(tcp, segment(22, 4222), outer))) << outer;
+    EXPECT_FALSE(is_ours(to_us(tcp, segment(4222, 22), outer))) << outer;
+    for (std::size_t inner = 0; inner <= 40; inner += 4) {
+      const packet_bytes sent = in_ip(tcp, ours, other, segment(4222, 999), inner);
+      EXPECT_TRUE(is_ours(to_us(icmp, icmp_about(3, sent), outer))) << outer << ' ' << inner;
+    }
+  }
 }
 
 /// is_ours_as_it_is() compares the two judges.

@@ -52,6 +52,8 @@ class bpf_text {
   void jump_if(std::uint8_t comparison, reg left, std::uint32_t value, label to) {
     jump_to(to, BPF_JMP32 | BPF_K | comparison, left, r0, static_cast<std::int32_t>(value));
   }
+  /// Leaves out the next `count` instructions.
+  void skip(int count) { add(BPF_JMP | BPF_JA, r0, r0, static_cast<std::int16_t>(count), 0); }
   /// Leaves out the next `count` instructions unless the register holds the value.
   void skip_unless(reg left, std::uint32_t value, int count) {
     add(BPF_JMP32 | BPF_K | BPF_JNE, left, r0, static_cast<std::int16_t>(count),
@@ -107,11 +109,17 @@ void skip_ip_header(bpf_text& text) {
   text.alu(BPF_LSH, r7, 2);
   text.jump_if(BPF_JLT, r7, ip_header_min, label::kernels);
   // In constant steps: without CAP_PERFMON, no register may be added to a packet pointer.
-  constexpr std::uint32_t ip_header_max = 60;
-  for (std::uint32_t size = ip_header_min; size <= ip_header_max; size += 4) {
-    text.skip_unless(r7, size, 1);
-    text.alu(BPF_ADD, r2, static_cast<std::int32_t>(size));
+  // The verifier then also follows mispredicted branches, so each step skips the later ones.
+  // Otherwise it checks every sum of steps, which exceeds its limit of instructions.
+  constexpr int ip_header_max = 60;
+  constexpr int instructions_of_step = 3;
+  for (int size = ip_header_min; size < ip_header_max; size += 4) {
+    text.skip_unless(r7, static_cast<std::uint32_t>(size), instructions_of_step - 1);
+    text.alu(BPF_ADD, r2, size);
+    const int later_steps = (ip_header_max - size) / 4 - 1;
+    text.skip(later_steps * instructions_of_step + 1);
   }
+  text.alu(BPF_ADD, r2, ip_header_max);
 }
 
 /// r2 is at the IP header, r3 the packet's end. Leaves the port that decides in r5, in the
