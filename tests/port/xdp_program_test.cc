@@ -2,7 +2,6 @@
 
 #include "dataplane/base/bytes.hh"
 #include "dataplane/base/random.hh"
-#include "dataplane/net/limits.hh"
 #include "dataplane/port/host/frame_sorter.hh"
 #include "dataplane/port/offload/vlan_tag.hh"
 #include "dataplane/port/xdp/bpf.hh"
@@ -207,7 +206,8 @@ TEST_F(xdp_program_test, kernel_gets_what_has_no_port) {
 /// Without CAP_PERFMON, the verifier also follows mispredicted branches. It refuses a program after
 /// a million instructions, and kernels differ in how many paths they can prune before that.
 TEST_F(xdp_program_test, largest_program_is_far_from_the_limit_of_the_verifier) {
-  for (std::size_t i = 1; i < net::addresses_max; ++i)
+  constexpr std::size_t addresses_of_a_port_max = 16;
+  for (std::size_t i = 1; i < addresses_of_a_port_max; ++i)
     traffic_.more_addresses.push_back(*parse_ip("fd00::" + std::to_string(i)));
   in_child([this] {
     ASSERT_TRUE(drop_capability(CAP_PERFMON) && drop_capability(CAP_SYS_ADMIN));
