@@ -43,6 +43,9 @@ class fuzzed_run {
   // fuzzed_run.cc
   [[nodiscard]] static std::span<const operation> operations();
   void waive_rules();
+  /// For an operation that publishes on checked subjects without entries in the history. Such a
+  /// message can carry a loss notice, or be counted in one.
+  void allow_for_unrecorded_messages() { sim_.checks.waive("loss notice"); }
   /// Ends early if the workers have used up the input's iterations.
   void pass_time(duration);
   /// returns: false if the input has used up its bytes or messages.

@@ -107,6 +107,7 @@ void fuzzed_run::send_message(nats_client& from, message content, bool is_reques
   // A client without headers gets no 503, which the checker would miss.
   if (!setup_.is_predictable() || (is_request && !from.options.has_headers)) {
     if (is_request) from.subscribe("inbox.other");
+    allow_for_unrecorded_messages();
     return from.send(publish_text(subject, is_request ? "inbox.other" : "",
                                   std::string(content.has_headers ? message_headers : ""),
                                   std::string(content.bytes, 'x')));

@@ -50,6 +50,7 @@ void fuzzed_run::publish_many_subjects(choices& draw) {
   const auto prefix = draw.among<std::string>({"a.", "a.x.", "b.", "_INBOX.many."});
   const unsigned count = draw.among({20U, 100U, 400U});
   const std::string payload(any_size(draw) % 1000, 'x');
+  allow_for_unrecorded_messages();
   for (unsigned i = 0; i < 2 * count && may_send(payload.size()); ++i)
     from.send(publish_text(prefix + std::to_string(i % count), "", "", payload));
 }
@@ -65,6 +66,7 @@ void fuzzed_run::publish_in_parts(choices& draw) {
   from.send(R"(CONNECT {"verbose":false,"pass":"secret","user":")" + from.user + "\"}\r\n");
   const auto front =
       draw.among<std::size_t>({text.size() / 2, 6, text.size() - 1, text.size() - 2});
+  allow_for_unrecorded_messages();
   from.send(text.substr(0, front));
   if (const auto delay = draw.among<duration>({100us, 5ms, 3s, 0s}); delay != 0s)
     sim_.script.after(delay, [&from, rest = text.substr(front)] { from.send(rest); });
