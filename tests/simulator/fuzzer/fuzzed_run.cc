@@ -23,12 +23,15 @@ constexpr duration reply_lifetime = 2min + 10s;
 constexpr duration mqtt_cache_lifetime = 35s;
 
 /// The cost model charges each written byte as a copy, but the subscribers of a large message share
-/// its payload. So this rule allows for that charge, unlike the simulator's "short iterations".
+/// its payload. The model also charges each freed byte of an account as a byte of a subscription,
+/// although a policy frees a dropped message without reading it. So this rule allows for these two
+/// charges, unlike the simulator's "short iterations".
 class short_iteration_rule final : public rule {
   std::string at_rest(const simulation& world) const override {
     constexpr std::uint64_t written_bytes_per_ns = 20;
     for (const auto& each : world.nodes) {
-      const duration for_bytes(each->count("out_bytes") / written_bytes_per_ns);
+      const duration for_bytes(each->count("out_bytes") / written_bytes_per_ns +
+                               each->count("policy_dropped_bytes"));
       if (each->longest_iteration() > world.time.costs.bound(1ms + for_bytes))
         return "an iteration of " + each->name + " took " +
                std::to_string(each->longest_iteration() / 1us) + " us";
