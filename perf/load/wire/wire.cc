@@ -52,7 +52,7 @@ void wire::configure(settings_source source, std::shared_ptr<client::own_stack> 
   settings_ = source_();
   settings_.name = "wirebird-bench";
   settings_.profile = {.language = "c++",
-                       .version = "0.7.0",
+                       .version = "0.8.0",
                        .takes_cluster_updates = false,
                        .takes_no_responders = false};
   stack_ = std::move(stack);

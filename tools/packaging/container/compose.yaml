@@ -8,7 +8,7 @@ version: "3.8"
 
 services:
   nats:
-    image: ${WIREBIRD_IMAGE:-wirebird:0.7.0}
+    image: ${WIREBIRD_IMAGE:-wirebird:0.8.0}
     command: ["--config", "/etc/nats/node.conf"]
     configs:
       - source: node

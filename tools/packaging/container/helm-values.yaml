@@ -12,7 +12,7 @@ config:
 container:
   image:
     repository: wirebird
-    tag: 0.7.0
+    tag: 0.8.0
   resources:
     requests:
       cpu: "1"
