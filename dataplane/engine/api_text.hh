@@ -9,6 +9,13 @@
 /// `$JS.API.`.
 namespace wirebird::engine {
 
+inline constexpr std::string_view api_prefix = "$JS.API.";
+
+/// requires: the subject begins with api_prefix.
+[[nodiscard]] inline std::string_view api_call_of(std::string_view subject) noexcept {
+  return subject.substr(api_prefix.size());
+}
+
 [[nodiscard]] inline std::string api_refusal(std::string_view call, bool is_temporary) {
   return std::string(R"({"type":"io.nats.jetstream.api.v1.)") +
          (call == "INFO" ? "account_info" : "system") +

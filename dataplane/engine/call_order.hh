@@ -1,0 +1,105 @@
+#pragma once
+
+#include "dataplane/broker/api/engine_port.hh"
+#include "dataplane/engine/push_inboxes.hh"
+#include "dataplane/engine/tracked_call.hh"
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace wirebird::engine {
+
+/// What an API call waits for before it is written to the engine.
+struct call_wait {
+  /// A PONG has to confirm this number of the link's changes of interest and consumers.
+  std::uint64_t changes = 0;
+  /// A PONG has to confirm the backlog up to this position, which follows the acknowledgements of
+  /// the call's consumer.
+  std::uint64_t acknowledgements = 0;
+  /// The engine has to answer the call with this reply subject. Usually empty.
+  std::string response{};
+};
+
+/// Holds the API calls of one account until the engine has read what they depend on from that
+/// account's link. wait_of() says what a call waits for, and take_due() releases it. README.md has
+/// the rules and their reasons. The owner sends PINGs for as long as a call is held.
+///
+/// Invariants:
+/// - The held calls are in the order of their arrival, and their `changes` do not decrease. So the
+///   calls that wait for nothing else keep their order.
+/// - A PONG confirms only what preceded its PING: confirmed_ <= pinged_, and both only grow while
+///   the link stays the same.
+class call_order {
+ public:
+  /// After this time, a call or a response passes whatever it waits for.
+  static constexpr duration hold_time_max = std::chrono::seconds(5);
+
+  /// The link has carried a line that later calls have to follow.
+  void on_change() noexcept { ++changes_; }
+  /// The link has got a PING, while its backlog began at this position.
+  void on_ping(std::uint64_t position) noexcept { pinged_ = {changes_, position}; }
+  /// The engine has answered the latest PING.
+  void on_pong(const tracked_calls&);
+  /// The positions of one link mean nothing to the next.
+  void forget_positions() noexcept;
+
+  /// `link`: null while the account has none. returns: nothing if the call may pass at once.
+  [[nodiscard]] std::optional<call_wait> wait_of(const broker::api_request&,
+                                                 broker::engine_link* link, const push_inboxes&,
+                                                 const tracked_calls&);
+  /// `text`: of the request, as the link takes it. requires: `wait` is from the last wait_of().
+  void hold(const broker::api_request&, std::string text, call_wait wait, const tracked_calls&,
+            instant now);
+  /// These three remove calls, and return their texts in the order of their arrival.
+  [[nodiscard]] std::vector<std::string> take_due(const tracked_calls&);
+  [[nodiscard]] std::vector<std::string> take_expired(instant now);
+  [[nodiscard]] std::vector<std::string> take_all();
+
+  [[nodiscard]] bool empty() const noexcept { return held_.empty(); }
+  [[nodiscard]] std::size_t held_bytes() const noexcept { return held_bytes_; }
+
+ private:
+  /// What precedes one PING on the link.
+  struct progress {
+    std::uint64_t changes = 0;
+    std::uint64_t position = 0;  ///< in the backlog
+  };
+  struct held_call {
+    std::string text;
+    call_wait wait;
+    instant arrival;
+  };
+  /// A consumer call that has had to wait for the backlog. The engine runs calls in parallel, so
+  /// later calls for that consumer wait for its response.
+  struct delayed_call {
+    std::string reply;  ///< empty if the response is not tracked; later calls then share `wait`
+    call_wait wait;
+    std::uint64_t sender = 0;
+    bool holds_all_senders = false;
+  };
+
+  /// returns: the position of the acknowledgements that a consumer call has to follow; usually 0.
+  [[nodiscard]] std::uint64_t acknowledgements_before(const broker::api_request&,
+                                                      broker::engine_link&,
+                                                      const push_inboxes&) const;
+  /// returns: the delayed call that a consumer call has to follow; usually null.
+  [[nodiscard]] const delayed_call* predecessor_of(const broker::api_request&,
+                                                   const tracked_calls&) const;
+  [[nodiscard]] bool is_finished(const delayed_call&, const tracked_calls&) const;
+  [[nodiscard]] std::vector<std::string> take_if(const std::function<bool(const held_call&)>&);
+
+  std::vector<held_call> held_;
+  std::size_t held_bytes_ = 0;
+  std::map<std::string, delayed_call, std::less<>> delayed_;  ///< the latest of each consumer
+  std::uint64_t changes_ = 0;
+  progress pinged_;
+  progress confirmed_;
+};
+
+}  // namespace wirebird::engine
