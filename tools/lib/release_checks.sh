@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154  # variables are shared with the sourcing script
 # The parts of tools/soak that must pass before a release: fresh, released, previous and perf.
 
-last_release=74c2d7dc
+last_release=0070288d
 
 # Where a fresh system has its clone. ccache makes the paths below the parent directory relative,
 # and those of system headers must stay absolute to match the entries of other clones.
