@@ -1,6 +1,9 @@
 #pragma once
 
+#include "protocol/json_reader.hh"
+
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <string>
 #include <string_view>
@@ -40,6 +43,35 @@ inline constexpr std::string_view api_prefix = "$JS.API.";
 /// The same call updates or moves a consumer that exists.
 [[nodiscard]] inline bool api_call_creates_consumer(std::string_view call) noexcept {
   return call.starts_with("CONSUMER.CREATE.") || call.starts_with("CONSUMER.DURABLE.CREATE.");
+}
+
+[[nodiscard]] inline bool api_call_deletes_streams(std::string_view call) noexcept {
+  return call.starts_with("STREAM.DELETE.") || call.starts_with("ACCOUNT.PURGE.");
+}
+
+[[nodiscard]] inline bool api_call_configures_stream(std::string_view call) noexcept {
+  return call.starts_with("STREAM.CREATE.") || call.starts_with("STREAM.UPDATE.");
+}
+
+/// Whether the call is for one of the streams that hold the state of MQTT.
+[[nodiscard]] inline bool is_api_call_of_mqtt(std::string_view call) noexcept {
+  return call.find(".$MQTT_") != std::string_view::npos;
+}
+
+/// `request`: the body of a call that creates a consumer.
+[[nodiscard]] inline bool asks_for_push_consumer(std::string_view request) {
+  std::string inbox;
+  const std::array<protocol::json_member, 1> settings{{{"deliver_subject", &inbox}}};
+  const protocol::json_members config{settings};
+  const std::array<protocol::json_member, 1> members{{{"config", &config}}};
+  return protocol::read_json_object(request, members) && !inbox.empty();
+}
+
+/// Whether the response describes a push consumer that has a subscriber, but has delivered nothing.
+/// Neither text can occur within a JSON string, or in the metadata, whose values are strings.
+[[nodiscard]] inline bool begins_deliveries(std::string_view response) noexcept {
+  return response.find(R"("push_bound":true)") != std::string_view::npos &&
+         response.find(R"("delivered":{"consumer_seq":0,)") != std::string_view::npos;
 }
 
 /// The call may add interest, or its response counts deliveries that have to arrive first.

@@ -1,9 +1,11 @@
 #pragma once
 
 #include "dataplane/broker/api/engine_port.hh"
+#include "dataplane/engine/deleted_subjects.hh"
 #include "dataplane/engine/push_inboxes.hh"
 #include "dataplane/engine/tracked_call.hh"
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -22,8 +24,15 @@ struct call_wait {
   /// A PONG has to confirm the backlog up to this position, which follows the acknowledgements of
   /// the call's consumer.
   std::uint64_t acknowledgements = 0;
+  /// A PONG has to confirm the backlog up to this position, which follows the publishes that must
+  /// precede the call. This wait ends after call_order::publish_wait_max.
+  std::uint64_t publishes = 0;
   /// The engine has to answer the call with this reply subject. Usually empty.
   std::string response{};
+
+  [[nodiscard]] bool includes_backlog() const noexcept {
+    return acknowledgements > 0 || publishes > 0;
+  }
 };
 
 /// Holds the API calls of one account until the engine has read what they depend on from that
@@ -39,6 +48,8 @@ class call_order {
  public:
   /// After this time, a call or a response passes whatever it waits for.
   static constexpr duration hold_time_max = std::chrono::seconds(5);
+  /// The wait for publishes ends before client libraries give up, which jnats does after 2 s.
+  static constexpr duration publish_wait_max = std::chrono::milliseconds(1500);
 
   /// The link has carried a line that later calls have to follow.
   void on_change() noexcept { ++changes_; }
@@ -48,6 +59,12 @@ class call_order {
   void on_pong(const tracked_calls&);
   /// The positions of one link mean nothing to the next.
   void forget_positions() noexcept;
+  /// The result has to exist from the call that deletes streams until its response passes.
+  [[nodiscard]] deleted_subjects::deletion begin_deletion() noexcept {
+    return deleted_.begin_deletion();
+  }
+  /// The engine has withdrawn its interest in this subject from the link.
+  void on_withdrawn(std::string_view subject, broker::engine_link&);
 
   /// `link`: null while the account has none. returns: nothing if the call may pass at once.
   [[nodiscard]] std::optional<call_wait> wait_of(const broker::api_request&,
@@ -56,11 +73,12 @@ class call_order {
   /// `text`: of the request, as the link takes it. requires: `wait` is from the last wait_of().
   void hold(const broker::api_request&, std::string text, call_wait wait, const tracked_calls&,
             instant now);
-  /// These three remove calls, and return their texts in the order of their arrival.
-  [[nodiscard]] std::vector<std::string> take_due(const tracked_calls&);
-  [[nodiscard]] std::vector<std::string> take_expired(instant now);
+  /// These two remove calls, and return their texts in the order of their arrival.
+  [[nodiscard]] std::vector<std::string> take_due(const tracked_calls&, instant now);
   [[nodiscard]] std::vector<std::string> take_all();
 
+  /// returns: the next time after `now` at which a wait for publishes ends; usually `never`.
+  [[nodiscard]] instant next_publish_deadline(instant now) const noexcept;
   [[nodiscard]] bool empty() const noexcept { return held_.empty(); }
   [[nodiscard]] std::size_t held_bytes() const noexcept { return held_bytes_; }
 
@@ -88,6 +106,9 @@ class call_order {
   [[nodiscard]] std::uint64_t acknowledgements_before(const broker::api_request&,
                                                       broker::engine_link&,
                                                       const push_inboxes&) const;
+  /// returns: the position of the publishes that a call has to follow; usually 0.
+  [[nodiscard]] std::uint64_t publishes_before(const broker::api_request&,
+                                               const broker::engine_link&) const;
   /// returns: the delayed call that a consumer call has to follow; usually null.
   [[nodiscard]] const delayed_call* predecessor_of(const broker::api_request&,
                                                    const tracked_calls&) const;
@@ -97,6 +118,7 @@ class call_order {
   std::vector<held_call> held_;
   std::size_t held_bytes_ = 0;
   std::map<std::string, delayed_call, std::less<>> delayed_;  ///< the latest of each consumer
+  deleted_subjects deleted_;
   std::uint64_t changes_ = 0;
   progress pinged_;
   progress confirmed_;

@@ -2,6 +2,7 @@
 
 #include "dataplane/accounts/account_table.hh"
 #include "dataplane/base/time.hh"
+#include "dataplane/engine/deleted_subjects.hh"
 
 #include <functional>
 #include <map>
@@ -14,7 +15,9 @@ struct tracked_call {
   accounts::account_id account = 0;
   bool may_end_interest = false;
   bool describes_consumer = false;
-  bool precedes_withdrawal = false;  ///< of that consumer's inbox, which is deferred
+  bool precedes_withdrawal = false;       ///< of that consumer's inbox, which is deferred
+  bool may_begin_deliveries = false;      ///< it creates a consumer, and is not for MQTT
+  deleted_subjects::deletion deletion{};  ///< set if the call deletes streams
   instant expires;
 };
 

@@ -6,6 +6,8 @@ import json
 from tests.harness import Client
 
 numbers = itertools.count(1)
+SLOW_LINE = 250_000  # bytes a second, which are 2 Mbit/s
+TIMEOUT_SECONDS = 5  # of a call in nats.go and nats.js
 
 
 class WrongResult(Exception):
@@ -31,12 +33,22 @@ class Application(Client):
     """All responses arrive on one subscription. Client.request() subscribes for each request, and
     that change of interest would make the server order more than it does for a real library.
 
-    The sid of every other subscription is its subject."""
+    The sid of every other subscription is its subject.
+
+    With a `line_rate` in bytes a second, a call times out if too many bytes precede its response.
+    These bytes are counted, so the result does not depend on the speed of the machine."""
+
+    line_rate = None
 
     def __init__(self, server):
+        self.bytes_read, self.bytes_before = 0, {}  # the latter by the subject of a response
         super().__init__(server)
         self.responses = self.new_inbox()
         self.send(f'SUB {self.responses}.* responses\r\n')
+
+    def read_message(self, words, has_headers):
+        self.bytes_read += int(words[-1])
+        super().read_message(words, has_headers)
 
     def new_inbox(self):
         return f'_INBOX.{next(numbers)}'
@@ -54,6 +66,7 @@ class Application(Client):
     def begin_request(self, subject, body=''):
         """Returns the subject of the response."""
         reply = f'{self.responses}.{next(numbers)}'
+        self.bytes_before[reply] = self.bytes_read
         self.publish(subject, body, reply)
         return reply
 
@@ -63,6 +76,9 @@ class Application(Client):
     def response(self, reply):
         """Waits for a response, and returns its JSON."""
         answer = self.take(reply)
+        in_front = self.bytes_read - self.bytes_before.pop(reply)
+        require(not self.line_rate or in_front < self.line_rate * TIMEOUT_SECONDS,
+                'the call times out on a slow line')
         require(answer.body, 'the response is ' + answer.headers.partition('\r')[0])
         require('error' not in (result := answer.json), result.get('error', {}).get('description'))
         return result

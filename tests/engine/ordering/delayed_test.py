@@ -1,5 +1,5 @@
-"""Runs each sequence while one direction of the account's link is as late as possible. No result
-may be wrong.
+"""Runs each sequence while one direction of the account's link is as late as possible, and the
+clients are on slow lines. No result may be wrong.
 
 WIREBIRD_SEEDS=7 replays a seed, and WIREBIRD_SEEDS=1-50 searches a range."""
 
@@ -8,18 +8,23 @@ import select
 import time
 
 from tests.engine import engines
-from tests.engine.ordering.application import Application
+from tests.engine.ordering.application import SLOW_LINE, Application
+from tests.engine.ordering.backlog_sequences import BACKLOG_SEQUENCES
 from tests.engine.ordering.relay import Relay, is_idle, wait_until
 from tests.engine.ordering.sequences import SEQUENCES
-from tests.engine.ordering.trial import Trial, add_streams, seeds
+from tests.engine.ordering.trial import BURST, Trial, add_streams, seeds
 from tests.harness import WIREBIRD, Failure, Server, folder, main, newest, retry
+from tests.harness.waits import print_retries
 
-BURST = 6000  # more small messages than the engine may have unread
+ALL_SEQUENCES = SEQUENCES + BACKLOG_SEQUENCES
+RACES_MAX = 10  # a fault of the order shows in each attempt, and a race of the engine in few
 HOLD_SECONDS = 4  # after 5 s, the node lets a call pass without the engine's PONG
 
 
 class PacedApplication(Application):
     """Lets nats-server finish each operation, so that the server's own races cannot occur."""
+
+    line_rate = SLOW_LINE
 
     def __init__(self, server):
         self.pids = [server.child.pid]
@@ -47,6 +52,7 @@ class RelayedApplication(Application):
     """Drives the relay while it waits. It sends without any pause."""
 
     relay = None  # the login needs no engine
+    line_rate = SLOW_LINE
 
     def read_until(self, is_enough, deadline=None):
         if self.relay and not is_enough():
@@ -93,11 +99,21 @@ def require_none(faults):
         raise Failure('\n'.join([f'{len(faults)} wrong results', *faults]))
 
 
+def without_races(sequence, name, run):
+    """Returns the fault of run(), which a sequence with a race must have in each attempt."""
+    for attempt in range(1, RACES_MAX + 1):
+        if not (fault := run()) or not hasattr(sequence, 'has_race'):
+            break
+    print_retries(name, attempt, RACES_MAX)
+    return fault
+
+
 def test_nats_server_gives_the_expected_results():
     setting = Reference()
     add_streams(setting.connect(), 'a')
-    names = {f'{each.__name__}, seed {seed}': each for seed in seeds() for each in SEQUENCES}
-    require_none({name: Trial(setting, 'a', name).run(each) for name, each in names.items()})
+    names = {f'{each.__name__}, seed {seed}': each for seed in seeds() for each in ALL_SEQUENCES}
+    require_none({name: without_races(each, name, lambda: Trial(setting, 'a', name).run(each))
+                  for name, each in names.items()})
 
 
 def run_trial(setting, delay, sequence, name):
@@ -117,10 +133,11 @@ def run_delayed(workers):
               'the engine reads late behind bursts': (setting.relay.to_engine, True),
               'the node reads late': (setting.relay.to_node, False)}
     for seed in seeds():
-        for sequence in SEQUENCES:
+        for sequence in ALL_SEQUENCES:
             for delay, how in delays.items():
                 name = f'{sequence.__name__}, {delay}, {workers} workers, seed {seed}'
-                faults[name] = run_trial(setting, how, sequence, name)
+                faults[name] = without_races(
+                    sequence, name, functools.partial(run_trial, setting, how, sequence, name))
     setting.delay(None)
     require_none(faults)
 

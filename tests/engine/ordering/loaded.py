@@ -1,5 +1,6 @@
 """Runs the sequences side by side while other connections write and read in bulk, and compares the
-number of wrong results with that of nats-server. Only `tools/soak ordering` runs this.
+number of wrong results with that of nats-server. Half of the connections are on slow lines.
+Only `tools/soak ordering` runs this.
 
 WIREBIRD_SEEDS=1-20 selects the seeds. They fix the calls and the loads, but not their timing."""
 
@@ -12,13 +13,25 @@ import threading
 import time
 
 from tests.engine import engines
-from tests.engine.ordering.application import Application
+from tests.engine.ordering.application import SLOW_LINE, Application
+from tests.engine.ordering.backlog_sequences import BACKLOG_SEQUENCES
 from tests.engine.ordering.loads import LOADS, add_load_streams
 from tests.engine.ordering.sequences import SEQUENCES
 from tests.engine.ordering.trial import Trial, add_streams, seeds
 from tests.harness import WIREBIRD, Failure, Server, cluster, expect, folder, main, newest
 
 PROGRAMS = 6  # each has streams of its own, and runs each sequence once for each seed and load
+ALL_SEQUENCES = SEQUENCES + BACKLOG_SEQUENCES
+
+
+class DistantApplication(Application):
+    """Reads no faster than a slow line delivers."""
+
+    line_rate = SLOW_LINE
+
+    def read_message(self, words, has_headers):
+        time.sleep(int(words[-1]) / self.line_rate)
+        super().read_message(words, has_headers)
 
 
 class Deployment:
@@ -48,13 +61,13 @@ class Deployment:
         app.close()
 
     def connect(self, choices):
-        return Application(choices.choice(self.servers))
+        return choices.choice([Application, DistantApplication])(choices.choice(self.servers))
 
     def interlude(self, choices):
         time.sleep(choices.choice([0.0003, 0.002, 0.01]))
 
     def run_program(self, name, seed):
-        order = random.Random(seed).sample(SEQUENCES, len(SEQUENCES))
+        order = random.Random(seed).sample(ALL_SEQUENCES, len(ALL_SEQUENCES))
         return [(each.__name__, Trial(self, name, f'{seed} {each.__name__}').run(each))
                 for each in order]
 
@@ -87,9 +100,9 @@ def is_clearly_worse(found, reference, calls):
 
 
 def print_table(deployments):
-    print(f'       {"wrong results":24}' + ''.join(f'{name:>14}' for name in deployments))
-    for sequence in (each.__name__ for each in SEQUENCES):
-        print(f'       {sequence:24}' + ''.join(
+    print(f'       {"wrong results":28}' + ''.join(f'{name:>14}' for name in deployments))
+    for sequence in (each.__name__ for each in ALL_SEQUENCES):
+        print(f'       {sequence:28}' + ''.join(
             f'{each.wrong[sequence]}/{each.calls[sequence]}'.rjust(14)
             for each in deployments.values()))
 

@@ -7,6 +7,8 @@ import random
 from tests.engine.ordering.application import WrongResult, numbers
 
 KEYS, REVISIONS = 5, 3
+CHUNKS, CHUNK_BYTES = 20, 128 * 1024  # of an object
+BURST = 6000  # more small messages than the engine may have unread
 
 
 def seeds():
@@ -15,7 +17,8 @@ def seeds():
 
 
 def add_streams(app, name, **common):
-    """Creates a full bucket, a work queue, and a stream that republishes its changes."""
+    """Creates a full bucket, a work queue, a stream that republishes its changes, a stream with an
+    object, and a stream for bursts."""
     def add(stream, **config):
         app.call('STREAM.CREATE.' + stream, name=stream, storage='memory', **config, **common)
 
@@ -23,6 +26,9 @@ def add_streams(app, name, **common):
     add('JOBS_' + name, retention='workqueue')
     add('STATE_' + name, max_msgs=100, allow_direct=True,
         republish={'src': 'STATE_' + name, 'dest': 'changed.STATE_' + name})
+    add('OBJ_' + name)
+    add('SINK_' + name, max_msgs=1000)
+    app.store(['OBJ_' + name] * CHUNKS, 'x' * CHUNK_BYTES)
     app.store([f'$KV.{name}.{key}' for key in range(KEYS)] * REVISIONS)
 
 
@@ -35,9 +41,11 @@ class Trial:
     def __init__(self, setting, name, seed):
         self.setting, self.name, self.random = setting, name, random.Random(seed)
         self.bucket, self.jobs, self.state = 'KV_' + name, 'JOBS_' + name, 'STATE_' + name
+        self.objects, self.sink = 'OBJ_' + name, 'SINK_' + name
         self.count = self.random.randint(1, 10)  # of jobs, changes or messages
         self.durable = f'worker{next(numbers)}'
         self.connections, self.consumers = [], []  # a consumer is STREAM.NAME
+        self.streams = set()  # that the sequence has created
         self.app = self.connect()
 
     def connect(self):
@@ -46,6 +54,21 @@ class Trial:
 
     def interlude(self):
         self.setting.interlude(self.random)
+
+    def burst(self, count=BURST):
+        """Another connection publishes without acknowledgements, and flushes."""
+        shipper = self.connect()
+        shipper.send(f'PUB {self.sink} 1\r\nx\r\n' * count)
+        shipper.flush()
+
+    def add_stream(self, name=None):
+        """Returns the name, which is also the stream's subject."""
+        self.streams.add(name := name or f'TRIAL{next(numbers)}')
+        self.app.call('STREAM.CREATE.' + name, name=name, storage='memory')
+        return name
+
+    def update_stream(self, name, *subjects):
+        self.app.call('STREAM.UPDATE.' + name, name=name, storage='memory', subjects=subjects)
 
     def add_consumer(self, stream, **config):
         name = config.get('durable_name') or f'c{next(numbers)}'
@@ -75,8 +98,11 @@ class Trial:
             fault = str(error)
         except TimeoutError:
             fault = 'a message does not arrive'
-        for each in [self.app.begin_call('CONSUMER.DELETE.' + name) for name in self.consumers]:
-            self.app.take(each)  # the sequence may have deleted the consumer
+        self.app.line_rate = None
+        deletions = [*('CONSUMER.DELETE.' + name for name in self.consumers),
+                     *('STREAM.DELETE.' + name for name in sorted(self.streams))]
+        for each in [self.app.begin_call(name) for name in deletions]:
+            self.app.take(each)  # the sequence may have deleted it
         self.app.call('STREAM.PURGE.' + self.jobs)
         for each in self.connections:
             each.close()

@@ -1,0 +1,55 @@
+#include "dataplane/engine/deleted_subjects.hh"
+
+#include "dataplane/base/check.hh"
+#include "protocol/json_reader.hh"
+#include "protocol/subject.hh"
+#include "protocol/subject_sets.hh"
+
+#include <algorithm>
+#include <array>
+
+namespace wirebird::engine {
+
+deleted_subjects::~deleted_subjects() {
+  WIREBIRD_ASSERT(deletions_ == 0);
+}
+
+deleted_subjects::deletion deleted_subjects::begin_deletion() noexcept {
+  ++deletions_;
+  return deletion(this);
+}
+
+void deleted_subjects::on_withdrawn(std::string_view subject, std::uint64_t position) {
+  // The subjects below `$JS.` are those of consumers, sources and direct gets.
+  if (deletions_ == 0 || subject.starts_with("$JS.")) return;
+  WIREBIRD_ASSERT(entries_.empty() || entries_.back().position <= position);
+  if (entries_.size() < subjects_max)
+    entries_.push_back({std::string(subject), position});
+  else
+    entries_.back() = {">", position};
+}
+
+void deleted_subjects::on_confirmed(std::uint64_t position) {
+  entries_.erase(entries_.begin(),
+                 std::ranges::upper_bound(entries_, position, {}, &entry::position));
+  if (entries_.empty()) clear();
+}
+
+std::uint64_t deleted_subjects::position_before(std::string_view config) const {
+  std::string name;
+  std::vector<std::string> subjects;
+  const std::array<protocol::json_member, 2> members{{{"name", &name}, {"subjects", &subjects}}};
+  if (entries_.empty() || !protocol::read_json_object(config, members)) return 0;
+  if (subjects.empty()) subjects.push_back(name);
+  // The engine refuses such a stream.
+  if (!std::ranges::all_of(subjects, protocol::is_valid_subscription)) return 0;
+  if (subjects.size() * entries_.size() > comparisons_max) return entries_.back().position;
+  const auto latest = std::find_if(entries_.rbegin(), entries_.rend(), [&](const entry& deleted) {
+    return std::ranges::any_of(subjects, [&deleted](const std::string& wanted) {
+      return protocol::overlap(wanted, deleted.subject);
+    });
+  });
+  return latest == entries_.rend() ? 0 : latest->position;
+}
+
+}  // namespace wirebird::engine
