@@ -3,6 +3,7 @@
 #include "control/keeper/engine_name.hh"
 #include "control/os/descriptor.hh"
 
+#include <cstdint>
 #include <initializer_list>
 #include <optional>
 #include <string>
@@ -12,6 +13,16 @@
 
 namespace wirebird::agent {
 
+/// The timer slack of an engine, unless the operator has chosen one.
+enum class timer_slack : std::uint8_t {
+  /// While the engine has work, the monitor thread of its Go runtime sleeps for 20 us at a time.
+  /// With a slack of 1 ms, that thread does not wake for each call.
+  raised,
+  /// The monitor thread also replaces a thread that waits for the disk. If each write is
+  /// synchronous, that must not take a millisecond.
+  inherited,
+};
+
 /// One run of the engine's program, as a child of the keeper. It ends with this object, and with
 /// the keeper.
 class engine_process {
@@ -19,7 +30,7 @@ class engine_process {
   /// `inherited`: descriptors that stay open in it. A failure to start looks like a program that
   /// prints the cause and exits.
   engine_process(const std::string& program, std::vector<std::string> arguments,
-                 std::initializer_list<int> inherited);
+                 std::initializer_list<int> inherited, timer_slack = timer_slack::raised);
   ~engine_process();
   engine_process(const engine_process&) = delete;
   engine_process& operator=(const engine_process&) = delete;

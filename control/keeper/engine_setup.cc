@@ -36,6 +36,7 @@ void visit_fields(engine_setup& of, auto& visit) {
   visit(of.accounts);
   visit(of.migrating);
   visit(of.is_leaving);
+  visit(of.syncs_always);
 }
 
 struct setup_writer {

@@ -61,6 +61,7 @@ struct engine_setup {
   std::map<std::string, account_setup> accounts;
   std::set<std::string> migrating;  ///< accounts in which a clustered engine must lead nothing
   bool is_leaving = false;          ///< a clustered engine's server is in lame duck mode
+  bool syncs_always = false;        ///< `body` has `sync_interval: always`
 };
 
 [[nodiscard]] std::string encode_setup(engine_setup);

@@ -48,8 +48,8 @@ constexpr std::string_view reload_failure = "Failed to reload server configurati
 /// What the keeper knows of the engine that runs.
 struct running_engine {
   running_engine(const std::string& program, const owned_descriptor& file, int lock,
-                 engine_updater first)
-      : process(program, {"--config", inherited_path(file)}, {file.get(), lock}),
+                 engine_updater first, timer_slack slack)
+      : process(program, {"--config", inherited_path(file)}, {file.get(), lock}, slack),
         updater(std::move(first)) {}
 
   engine_process process;
@@ -246,7 +246,8 @@ class keeper {
     if (why_not.empty() && !overwrite(file_, updater.text())) why_not = std::strerror(errno);
     start_at_ = why_not.empty() ? never : now + restart_pause_max;
     if (why_not.empty())
-      engine_.emplace(program_.path, file_, store_.lock.get(), std::move(updater));
+      engine_.emplace(program_.path, file_, store_.lock.get(), std::move(updater),
+                      setup_->syncs_always ? timer_slack::inherited : timer_slack::raised);
     else
       send_report(keeper_report::error, "Cannot start the storage engine: " + why_not);
   }

@@ -159,13 +159,18 @@ def answer_to(port, text):
     return server.wait_for('an answer', attempt)
 
 
-def test_the_engine_gets_a_timer_slack_unless_the_operator_has_set_one():
+def test_the_engine_gets_a_timer_slack_unless_it_inherits_one_or_syncs_each_write():
     engines.require_root()  # to read the value of another process
     own = pathlib.Path('/proc/self/timerslack_ns')
     nodes.cleanup.callback(own.write_text, own.read_text())
     for inherited, wanted in (50_000, 1_000_000), (70_000, 70_000):
         own.write_text(str(inherited))
         with Node(workers=1) as node:
+            found = pathlib.Path(f'/proc/{node.engine()}/timerslack_ns').read_text()
+            server.expect(int(found), wanted)
+    own.write_text('50000')
+    for setting, wanted in ('sync: Always', 50_000), ('sync_interval: "1s"', 1_000_000):
+        with Node(inside=setting, workers=1) as node:
             found = pathlib.Path(f'/proc/{node.engine()}/timerslack_ns').read_text()
             server.expect(int(found), wanted)
 

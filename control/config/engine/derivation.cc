@@ -2,6 +2,7 @@
 
 #include "control/config/effective.hh"
 #include "control/config/engine/fields.hh"
+#include "control/config/letters.hh"
 #include "control/config/rows/jetstream.hh"
 #include "control/config/rows/permissions.hh"
 #include "control/config/rows/types.hh"
@@ -234,6 +235,13 @@ std::vector<engine_account> jetstream_accounts(const options& run) {
   });
   if (has_others || run.operators.is_on()) return run.jetstream.accounts;
   return {{std::string(accounts::global_name)}};
+}
+
+bool engine_syncs_always(const options& run) {
+  return std::ranges::any_of(run.jetstream.passed, [](const entry& field) {
+    const auto* const text = field.content.as<std::string>();
+    return field.key == "sync_interval" && text != nullptr && lower_case(*text) == "always";
+  });
 }
 
 engine_configuration derive_engine_configuration(const options& run, const engine_inputs& inputs) {

@@ -54,6 +54,9 @@ struct engine_link_options {
 /// is no other account but the system account.
 [[nodiscard]] std::vector<engine_account> jetstream_accounts(const options&);
 
+/// Whether the engine waits for the disk after each write, by `sync_interval: always`.
+[[nodiscard]] bool engine_syncs_always(const options&);
+
 [[nodiscard]] engine_configuration derive_engine_configuration(const options&,
                                                                const engine_inputs&);
 

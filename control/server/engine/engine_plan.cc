@@ -90,6 +90,7 @@ bool engine_plan::update(const config::options& run) {
   // The name of an unnamed server is its ID. Monitoring tools compare it with a stream's leader.
   if (run.server_name.empty()) setup_.body += "server_name: \"" + server_id + "\"\n";
   setup_.link_payload = derived.payload_ceiling;
+  setup_.syncs_always = config::engine_syncs_always(run);
   setup_.links = {inputs.version, inputs.link_port, inputs.secret, run.system_account,
                   operator_ ? inputs.system_key : run.system_account};
   const auto old_migrating = std::exchange(setup_.migrating, {});
