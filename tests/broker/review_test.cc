@@ -65,7 +65,7 @@ TEST_F(reload, removes_subscriptions_that_are_not_permitted_any_more) {
   const std::string told = one.take();
   for (const char* line :
        {"-ERR 'Permissions Violation for Subscription to \"y\" (sid \"2\")'\r\n",
-        "-ERR 'Permissions Violation for Subscription to \"q\" (sid \"4\")'\r\n"})
+        "-ERR 'Permissions Violation for Subscription to \"q\" using queue \"g\" (sid \"4\")'\r\n"})
     EXPECT_THAT(told, HasSubstr(line));
   EXPECT_EQ(around_.counts().subscriptions_revoked.value(), 2U);
   EXPECT_EQ(around_.broker_->subscriptions(), 2U);

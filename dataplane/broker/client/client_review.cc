@@ -153,14 +153,17 @@ bool client_login::review_some(instant now) {
 }
 
 void client_login::revoke(subscription& refused, instant now) {
-  const std::string what =
-      quoted(plain_subject(refused.subject->text())) + " (sid " + quoted(refused.sid()) + ")";
+  const std::string subject = quoted(plain_subject(refused.subject->text()));
+  // Client libraries find the subscription by its subject and its queue.
+  const std::string queue =
+      refused.group == nullptr ? "" : " using queue " + quoted(refused.group->text());
+  const std::string sid = " (sid " + quoted(refused.sid()) + ")";
   owner_.retire(refused);
   owner_.note_change(owner_.with_.peers.barriers().changes());
-  owner_.refuse_operation(owner_.flow_.counts.subscriptions_revoked,
-                          "Permissions Violation for Subscription to " + what,
-                          "Removed sub " + what + " for " + user_text(this) + " - not authorized",
-                          now);
+  owner_.refuse_operation(
+      owner_.flow_.counts.subscriptions_revoked,
+      "Permissions Violation for Subscription to " + subject + queue + sid,
+      "Removed sub " + subject + sid + " for " + user_text(this) + " - not authorized", now);
 }
 
 void client_login::on_reviewed(instant now) {
