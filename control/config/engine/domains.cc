@@ -2,6 +2,7 @@
 
 #include "control/config/engine/derivation.hh"
 #include "control/config/rows/jetstream.hh"
+#include "protocol/subject_sets.hh"
 
 #include <algorithm>
 #include <memory>
@@ -13,20 +14,44 @@
 
 namespace wirebird::config {
 
+namespace {
+
+/// Whether an account without JetStream imports plain API calls, and has no other use for the
+/// subjects of this server's domain. nats-server maps the domain in every account, which would take
+/// these subjects away from the account's own imports and mappings.
+bool imports_api_of_domain(const accounts::account& account, const jetstream_options& jetstream) {
+  if (!jetstream.is_on || jetstream.domain.empty()) return false;
+  if (std::ranges::any_of(jetstream.default_domains,
+                          [&account](const auto& each) { return each.first == account.name; }))
+    return false;
+  const std::string named = "$JS." + jetstream.domain + ".API.>";
+  for (const protocol::subject_mapping& each : account.mappings.all())
+    if (protocol::overlap(each.source(), named)) return false;
+  bool imports_api = false;
+  for (const accounts::import_rule& each : account.service_imports) {
+    if (protocol::overlap(each.local(), named)) return false;
+    imports_api = imports_api || each.local().starts_with("$JS.API.");
+  }
+  return imports_api;
+}
+
+}  // namespace
+
 void add_domain_mappings(accounts::account& account, const jetstream_options& jetstream,
                          bool enables_jetstream) {
-  const bool has_jetstream = enables_jetstream && (jetstream.is_on || !jetstream.domain.empty());
-  std::string domain = has_jetstream ? jetstream.domain : "";
+  const bool has_api = enables_jetstream ? jetstream.is_on || !jetstream.domain.empty()
+                                         : imports_api_of_domain(account, jetstream);
+  std::string domain = has_api ? jetstream.domain : "";
   for (const auto& [name, usual] : jetstream.default_domains)
-    if (!has_jetstream && name == account.name) domain = usual;
+    if (!has_api && name == account.name) domain = usual;
   if (domain.empty()) return;
   std::vector<protocol::subject_mapping> all;
   for (const std::string_view part : {"INFO", "STREAM.>", "CONSUMER.>", "DIRECT.>", "META.>",
                                       "SERVER.>", "ACCOUNT.>", "$KV.>", "$OBJ.>"}) {
     const std::string named = "$JS." + domain + ".API." + std::string(part);
     const std::string plain = (part.starts_with('$') ? "" : "$JS.API.") + std::string(part);
-    protocol::subject_mapping& added = all.emplace_back(has_jetstream ? named : plain);
-    if (!added.add(has_jetstream ? plain : named, 100, "").empty()) all.pop_back();
+    protocol::subject_mapping& added = all.emplace_back(has_api ? named : plain);
+    if (!added.add(has_api ? plain : named, 100, "").empty()) all.pop_back();
   }
   all.insert(all.end(), account.mappings.all().begin(), account.mappings.all().end());
   account.mappings = protocol::subject_mappings(std::move(all));
@@ -54,7 +79,9 @@ accounts::account_list with_jetstream_rules(const options& run) {
   if (!run.jetstream.is_on && !has_clustered_engine(run))
     enabled.erase(std::string(accounts::global_name));
   for (auto& one : all) {
-    if (!enabled.contains(one->name) && run.jetstream.default_domains.empty()) continue;
+    if (!enabled.contains(one->name) && run.jetstream.default_domains.empty() &&
+        !imports_api_of_domain(*one, run.jetstream))
+      continue;
     accounts::account changed = *one;
     changed.has_jetstream = enabled.contains(one->name);
     add_domain_mappings(changed, run.jetstream, changed.has_jetstream);

@@ -7,8 +7,9 @@
 namespace wirebird::config {
 
 /// Adds the mappings that JetStream domains need. In an account with JetStream, API calls that name
-/// this server's domain become plain ones, even if other servers store the streams. In other
-/// accounts, plain ones go to the `default_js_domain`.
+/// this server's domain become plain ones, even if other servers store the streams. So do those of
+/// an account that only imports the plain calls. In other accounts, plain calls go to the
+/// `default_js_domain`.
 void add_domain_mappings(accounts::account&, const jetstream_options&, bool enables_jetstream);
 
 /// Whether the system account needs add_system_domain_mapping(). A standalone engine maps these
