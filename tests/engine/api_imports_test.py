@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
-"""An account that imports JetStream's API without a prefix gets only the exporter's response."""
+"""API calls of accounts without JetStream: imported ones, and those of the system account."""
 
 from tests.engine import engines
 from tests.engine.engines import NEWEST, OLDEST, add_stream, call, insist, settings
-from tests.harness import Server, expect, folder, main, nodes
+from tests.harness import Server, expect, folder, free_port, main, nodes
 from tests.resolver.engine_test import Site, storage
 from tests.resolver.operators import Operator
 
@@ -68,6 +68,74 @@ def test_with_tokens():
         expect(engines.api(client, 'STREAM.NAMES'), None)
         op.administrator(node).push(guest.issue(imports=imports, limits=storage(1)))
         expect(call(client, 'STREAM.NAMES')['total'], 0)
+
+
+def test_a_cluster_refuses_the_system_accounts_own_calls():
+    """The calls come from a client, and over a leaf connection of the system account."""
+    port = free_port()
+    imported = '{service: {account: A, subject: "$JS.API.STREAM.INFO.*"}}'
+    more = accounts().replace('SYS { ', f'SYS {{ imports: [{imported}], ')
+    first, second = engines.cluster(2, more, user='a')
+    insist(first.client('a'), 'STREAM.CREATE.S', name='S')
+    hub = engines.Node(more + f'\nleafnodes {{ listen: "127.0.0.1:{port}" }}', name='n3',
+                       cluster='c', routes=[first.route_port, second.route_port])
+    site = Server(config=f'leafnodes {{ remotes: [{{url: "nats://sys:sys@127.0.0.1:{port}"}}] }}')
+    for client in first.client('sys'), second.client('sys'), hub.client('sys'), site.client():
+        expect_single_responses(client)
+        # These calls get no error, so the next response is that of the last call.
+        for subject in 'CONSUMER.MSG.NEXT.S.C', 'DIRECT.GET.S', 'UNKNOWN':
+            client.publish('$JS.API.' + subject, '', 'replies')
+        client.publish('$JS.API.STREAM.NAMES', '', 'replies', {'Nats-Request-Info': '{"acc":"A"}'})
+        expect(client.take(lambda each: each.body).json.get('error'), None)
+        client.messages.clear()
+        for subject in 'STREAM.LIST', 'STREAM.CREATE.NEW', 'CONSUMER.INFO.S.C':
+            client.send(f'PUB $JS.API.{subject} replies 0\r\n\r\n' * 3)
+            expect([client.take('replies').error_code for _ in range(3)], [NOT_ENABLED] * 3)
+        expect_single_responses(client)
+
+
+def through_domain(client):
+    """Returns the name of the stream that answers, or None."""
+    answer = engines.api(client, 'STREAM.INFO.S', prefix='$JS.hub.API')
+    return answer and answer['config']['name']
+
+
+def test_an_importer_gets_the_domains_mapping_only_if_it_has_no_other_use_for_those_subjects():
+    plain = '{service: {account: A, subject: "$JS.API.STREAM.INFO.*"}}'
+    renamed = '{service: {account: A, subject: "$JS.API.STREAM.INFO.T"}, to: "%s"}'
+    cases = {
+        'plain': (f'imports: [{plain}]', 'S'),
+        'named': (f'imports: [{plain}, {renamed % "$JS.hub.API.STREAM.INFO.S"}]', 'T'),
+        'mapped': (f'imports: [{plain}], mappings {{ "$JS.*.API.*.*.*": "$JS.API.STREAM.INFO.T" }}',
+                   'T'),
+        'prefixed': (f'imports: [{renamed % "store.STREAM.INFO.S"}]', None),
+        'elsewhere': (f'imports: [{plain}]', None)}
+    text = ''.join(f'{name} {{ users: [{{user: {name}, password: {name}}}], {rules} }}\n'
+                   for name, (rules, _) in cases.items())
+    node = engines.Node(f'''default_js_domain {{ elsewhere: far }}, accounts {{ {text}
+        A {{ jetstream: true, users: [{{user: a, password: a}}]
+             exports: [{{service: "$JS.API.>"}}] }} }}''', inside='domain: hub')
+    for name in 'ST':
+        add_stream(node.client('a'), name)
+    expect({name: through_domain(node.client(name)) for name in cases},
+           {name: stream for name, (_, stream) in cases.items()})
+
+
+def test_an_importer_with_a_token_gets_the_domains_mapping():
+    with Operator() as op:
+        service = {'subject': '$JS.API.>', 'type': 'service'}
+        owner = op.account(limits=storage(1), exports=[service])
+        plain = service | {'account': owner.public, 'subject': '$JS.API.STREAM.INFO.*'}
+        guest = op.account(imports=[plain])
+        site = Site(op, [owner, guest])
+        site.own = site.own.replace('jetstream {', 'jetstream {domain: hub, ')
+        node = site.start()
+        for name in 'ST':
+            add_stream(owner.log_in_soon(node), name)
+        expect(through_domain(client := guest.log_in(node)), 'S')
+        op.administrator(node).push(guest.issue(imports=[plain, plain | {
+            'subject': '$JS.API.STREAM.INFO.T', 'local_subject': '$JS.hub.API.STREAM.INFO.S'}]))
+        expect(through_domain(client), 'T')
 
 
 if __name__ == '__main__':
