@@ -37,6 +37,7 @@ class subject_sketch;
 class worker_services;
 struct leaf_remote;
 struct link_census;
+struct refusing_links;
 
 /// The tables of the traffic insight (insight/).
 struct traffic_tables {
@@ -188,6 +189,7 @@ class broker final : public stream::acceptor {
   /// The number of these connections, and of the subjects and queue groups that their peers want.
   [[nodiscard]] std::size_t leaf_nodes() const noexcept;
   [[nodiscard]] std::size_t leaf_subscriptions() const noexcept;
+  [[nodiscard]] refusing_links links_with_refused_interest() const noexcept;
   /// returns: the routes of this worker, and then its gateways.
   [[nodiscard]] std::vector<route_summary> route_summaries() const;
   /// Begins a list of the subscriptions of all clients and links, and abandons an earlier one.

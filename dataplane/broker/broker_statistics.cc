@@ -72,6 +72,10 @@ std::size_t broker::leaf_subscriptions() const noexcept {
   return state_->leaf_subscriptions;
 }
 
+refusing_links broker::links_with_refused_interest() const noexcept {
+  return state_->all_links.refusing;
+}
+
 std::vector<route_summary> broker::route_summaries() const {
   std::vector<route_summary> all;
   state_->cluster.append_summaries(all);

@@ -19,4 +19,18 @@ struct link_census {
   [[nodiscard]] std::size_t total() const noexcept { return routes_and_gateways + leaves + engine; }
 };
 
+/// The number of one worker's open links that have refused interest of their peer, by their kind.
+struct refusing_links {
+  std::size_t routes = 0;
+  std::size_t gateways = 0;
+  std::size_t leaves = 0;
+  std::size_t engine = 0;
+
+  [[nodiscard]] std::size_t& of(link_class link) noexcept {
+    if (is_leaf_connection(link)) return leaves;
+    if (link == link_class::inner) return engine;
+    return link == link_class::gateway ? gateways : routes;
+  }
+};
+
 }  // namespace wirebird::broker

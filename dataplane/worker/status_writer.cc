@@ -1,5 +1,6 @@
 #include "dataplane/worker/status_writer.hh"
 
+#include "dataplane/broker/link_census.hh"
 #include "dataplane/stream/tls_facts.hh"
 #include "dataplane/worker/all_counters.hh"
 #include "dataplane/worker/worker.hh"
@@ -311,6 +312,11 @@ void status_writer::finish(worker& self, instant now) noexcept {
   store(offsetof(worker_record, clients_plus_one), self.broker.open_sessions() + 1);
   store(offsetof(worker_record, leaf_nodes), self.broker.leaf_nodes());
   store(offsetof(worker_record, leaf_subscriptions), self.broker.leaf_subscriptions());
+  const broker::refusing_links refusing = self.broker.links_with_refused_interest();
+  store(offsetof(worker_record, refusing_routes), refusing.routes);
+  store(offsetof(worker_record, refusing_gateways), refusing.gateways);
+  store(offsetof(worker_record, refusing_leaves), refusing.leaves);
+  store(offsetof(worker_record, refusing_engine_links), refusing.engine);
   const std::size_t unread = self.port ? self.port->tcp.input_bytes() : 0;
   store(offsetof(worker_record, arena_used), self.memory.used_bytes() + unread);
   if (self.port) store(offsetof(worker_record, frames_free), self.port->queue.frames().available());

@@ -124,6 +124,10 @@ struct worker_record {
   std::uint64_t found_list_bytes;
   std::uint64_t tokens_missing;         ///< lines that did not fit into open_tokens
   std::uint64_t client_events_dropped;  ///< of all workers, in the first record; the agent writes
+  std::uint64_t refusing_routes;  ///< open ones that have refused interest, as of the last refresh
+  std::uint64_t refusing_gateways;      ///< likewise
+  std::uint64_t refusing_leaves;        ///< likewise
+  std::uint64_t refusing_engine_links;  ///< likewise
 };
 
 /// A list_record is a sequence and then entries one behind the other, each this head, subject,

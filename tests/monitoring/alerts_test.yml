@@ -56,6 +56,22 @@ tests:
             exp_annotations: {summary: "The latest reload of a has failed."}
       - {alertname: WirebirdReloadFailed, eval_time: 8m}
 
+  # A link with refused interest is reported until it closes.
+  - interval: 1m
+    input_series:
+      - series: wirebird_links_with_refused_interest{instance="a", kind="route"}
+        values: 0 1x30 0
+      - series: wirebird_links_with_refused_interest{instance="a", kind="leaf"}
+        values: 0x32
+    alert_rule_test:
+      - {alertname: WirebirdInterestRefused, eval_time: 0m}
+      - alertname: WirebirdInterestRefused
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a, kind: route}
+            exp_annotations: {summary: "a has ignored subscriptions on route links."}
+      - {alertname: WirebirdInterestRefused, eval_time: 32m}
+
   # An engine that is back within two minutes, or restarts once, is not reported.
   - interval: 1m
     input_series:

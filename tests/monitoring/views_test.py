@@ -69,7 +69,8 @@ def check_grafana(prometheus, unnamed):
         assert not [each for each in legends if '127.0.0.1' in each.replace(address, '')], legends
     # An empty list of faults is good news. Panels of unused features are in collapsed rows.
     for title in set(grafana.panels(with_collapsed=False)) - {
-            'Drops', 'Streams in trouble', 'Consumers in trouble', 'Consumer backlog'}:
+            'Drops', 'Streams in trouble', 'Consumers in trouble', 'Consumer backlog',
+            'Links with refused interest'}:
         wait_for('data in ' + title, lambda: prometheus.shown_in(title), pause=0.3)
 
 

@@ -44,6 +44,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} has lost all its leaf connections."
 
+      - alert: WirebirdInterestRefused
+        expr: wirebird_links_with_refused_interest > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has ignored subscriptions on {{ $labels.kind }} links."
+
       - alert: WirebirdStorageEngineDown
         expr: wirebird_engine_up == 0
         for: 2m

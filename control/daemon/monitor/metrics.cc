@@ -5,6 +5,7 @@
 #include "control/daemon/monitor/engine.hh"
 #include "control/daemon/monitor/gatewayz.hh"
 #include "control/daemon/monitor/http/page.hh"
+#include "control/daemon/monitor/refused_interest.hh"
 #include "control/daemon/monitor/servicez.hh"
 #include "control/daemon/monitor/streams/stream_metrics.hh"
 #include "control/daemon/monitor/text/account_metrics.hh"
@@ -245,6 +246,13 @@ void add_silent_ip_gateways(metrics_text& out, const snapshot& from) {
   out.add({}, silent);
 }
 
+void add_refused_interest(metrics_text& out, const snapshot& from) {
+  out.begin("links_with_refused_interest", metric_type::gauge,
+            "open links on which subscriptions of the peer were ignored for lack of memory");
+  for (const auto& [kind, count] : links_with_refused_interest(from))
+    out.add({{"kind", kind}}, count);
+}
+
 page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t accounts_max,
                     std::uint64_t streams_max, std::uint64_t top, bool with_auth,
                     const engine_query& engine) {
@@ -255,6 +263,7 @@ page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t
   add_silent_ip_gateways(out, from);
   add_routes(out, from);
   add_gateway_metrics(out, from);
+  add_refused_interest(out, from);
   if (from.cluster.leaf.is_on) {
     out.begin("leafnodes", metric_type::gauge, "leaf connections, accepted and dialled");
     out.add({}, from.leaf_nodes());

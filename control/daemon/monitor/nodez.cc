@@ -4,6 +4,7 @@
 #include "control/daemon/monitor/engine.hh"
 #include "control/daemon/monitor/http/page.hh"
 #include "control/daemon/monitor/netz.hh"
+#include "control/daemon/monitor/refused_interest.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -71,6 +72,12 @@ void add_ring_overflow(json_text& out, const snapshot& from) {
   out.end_object();
 }
 
+void add_refusing_links(json_text& out, const snapshot& from) {
+  out.begin_object("links_with_refused_interest");
+  for (const auto& [kind, count] : links_with_refused_interest(from)) out.add(kind, count);
+  out.end_object();
+}
+
 /// Pairs of nanoseconds and a count since the start. A reader subtracts two of its readings.
 void add_latency_buckets(json_text& out, const snapshot& from) {
   times all;
@@ -112,6 +119,7 @@ page render_nodez(const snapshot& from) {
   add_discovery(out, from);
   add_stalling_subscribers(out, from);
   add_ring_overflow(out, from);
+  add_refusing_links(out, from);
   add_network_faults(out, from);
   add_engine_state(out, from);
   out.end_object();

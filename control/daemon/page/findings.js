@@ -25,6 +25,18 @@ function of_rings(node) {
     ` overflows: the NIC has just dropped ${plural(overflow.dropped_frames, 'frame')}.`)];
 }
 
+const link_kinds = {route: 'route', gateway: 'gateway', leaf: 'leaf connection',
+  engine: 'storage engine link'};
+
+function of_refused_interest(node) {
+  const links = node.status?.links_with_refused_interest || {};
+  return Object.keys(link_kinds).filter(kind => links[kind] > 0).map(kind =>
+    finding('bad', 'Node ', node_link(node), ' lacked the memory for subscriptions on',
+      ` ${plural(links[kind], link_kinds[kind])}, so`,
+      kind === 'engine' ? ' streams and consumers' : ' subscribers on other servers',
+      ' can miss messages. Free memory, and then reconnect each link that its log names.'));
+}
+
 function of_node(node, tier) {
   const name = () => node_link(node);
   const since = span(tier.now - Date.parse(node.since));
@@ -40,6 +52,7 @@ function of_node(node, tier) {
       finding('warn', client_link({...one, node}), ' on ', name(),
         ` reads slowly and has stalled its publishers for ${span(one.stalled_ms)}.`)),
     ...(is_down(node) ? [] : [...of_rings(node), ...network_findings(node, tier.now)]),
+    ...(is_down(node) ? [] : of_refused_interest(node)),
     ...warnings.map(text => finding('warn', name(), `: ${text}`)),
     ...discovery.filter(one => one.error).map(one =>
       finding('warn', 'Discovery on ', name(), ` fails: ${one.source}: ${one.error}`)),
@@ -145,6 +158,8 @@ export function health(tier) {
   if (tier.nodes.some(node => node.status?.stalled_workers)) return ['worker stalled', 'bad'];
   if (tier.nodes.some(node => node.status?.silent_gateways?.length))
     return ['IP gateway down', 'bad'];
+  if (tier.nodes.some(node => of_refused_interest(node).length > 0))
+    return ['subscriptions ignored', 'bad'];
   const alarm = storage_alarm(tier);
   if (alarm) return [alarm, 'bad'];
   return [`${plural(tier.nodes.filter(node => node.state !== 'left').length, 'node')} up`, 'good'];

@@ -85,6 +85,7 @@ class links final {
   [[nodiscard]] std::string& line() noexcept { return line_; }
 
   link_census connected;  ///< links whose connection has not ended
+  refusing_links refusing;
 
  private:
   /// Tells `sink` that a peer wants a subject, or has members of a group there.

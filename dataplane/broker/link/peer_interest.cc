@@ -55,6 +55,22 @@ bool peer_interest::has(const account_state& account, std::string_view subject,
          with_.linked.members(*own_, table_subject(subject, account.id, key_), queue) > 0;
 }
 
+bool peer_interest::holds(const account_state& account, std::string_view origin,
+                          std::string_view subject, std::string_view queue) const {
+  WIREBIRD_ASSERT(is_open());
+  if (!route_) return has(account, subject, queue);
+  const std::string_view key = table_subject(subject, account.id, key_);
+  if (!origin.empty()) {
+    const auto found = origins_.find(origin);
+    return found != origins_.end() && with_.linked.members(*found->second, key, queue) > 0;
+  }
+  const subject_table& table = with_.interest.table();
+  if (!queue.empty())
+    return table.find_remote(key, queue, subscriber_kind::route, *route_) != nullptr;
+  const subject_entry* const entry = table.find_entry(key);
+  return entry != nullptr && entry->routes.contains(*route_);
+}
+
 void peer_interest::add_hidden(std::string_view subject, std::string_view queue) {
   WIREBIRD_ASSERT(is_open());
   if (route_)

@@ -46,6 +46,9 @@ class peer_interest {
   /// requires: it is not a route.
   [[nodiscard]] bool has(const account_state&, std::string_view subject,
                          std::string_view queue) const;
+  /// Whether set() would find this interest, on a link of any kind. requires: is_open().
+  [[nodiscard]] bool holds(const account_state&, std::string_view origin, std::string_view subject,
+                           std::string_view queue) const;
   /// returns: null unless is_open(). It has none of a route's entries.
   [[nodiscard]] const link_peer* own() const noexcept { return own_; }
   /// The stream imports of accounts may have changed.

@@ -136,6 +136,69 @@ TEST_F(memory_of_accounts_of_routes, interest_beyond_the_share_is_ignored_and_th
   EXPECT_EQ(heap_of("GREEDY"), 0U);
 }
 
+/// The first server's own clients use up the account's share, and the other servers subscribe then.
+class full_share : public memory_of_accounts {
+ protected:
+  full_share() : memory_of_accounts(2, 1) {
+    remote.send("SUB jobs workers 1\r\nSUB plain 2\r\n");
+    cluster.rules.heap_bytes_max = heap_bytes() + 16 * kib * kib;
+    cluster.apply_on(0);
+    for (int i = 0; counts().subscriptions_no_memory.value() == 0; ++i)
+      local.send("SUB " + long_subject("local", i) + " " + std::to_string(i) + "\r\n");
+    // The steps in which the heap is counted must not give the account space again.
+    cluster.rules.heap_bytes_max -= 4 * heap_step_bytes;
+    cluster.apply_on(0);
+  }
+  static std::string long_subject(const std::string& prefix, int number) {
+    return prefix + std::to_string(number) + std::string(2000, 'x');
+  }
+  /// Subscribes on the second server until the first refuses. returns: the bytes that it admitted.
+  std::size_t exhaust_excess() {
+    const std::size_t before = heap_of("GREEDY");
+    for (int i = 10; i < 5000 && refused() == 0; ++i)
+      remote.send("SUB " + long_subject("remote", i) + " " + std::to_string(i) + "\r\n");
+    return heap_of("GREEDY") - before;
+  }
+  std::uint64_t refused() { return counts().route_interest_refused.value(); }
+  std::size_t refusing_routes() {
+    return cluster.worker(0).broker_->links_with_refused_interest().routes;
+  }
+
+  tenancy::member local = cluster.connect("GREEDY", 0);
+  tenancy::member remote = cluster.connect("GREEDY", 1);
+};
+
+TEST_F(full_share, a_route_may_exceed_it_a_little_and_is_counted_once_when_it_refuses) {
+  remote.send("SUB service 3\r\n");
+  local.publish("service", "x");
+  EXPECT_EQ(remote.messages().size(), 1U);
+  EXPECT_EQ(refusing_routes(), 0U);
+  const std::size_t admitted = exhaust_excess();
+  EXPECT_GT(admitted, 0U);
+  EXPECT_LE(admitted, heap_of("GREEDY") / 128);
+  remote.send("SUB " + long_subject("more", 0) + " 4\r\n");
+  EXPECT_EQ(refused(), 2U);
+  EXPECT_EQ(refusing_routes(), 1U);
+}
+
+TEST_F(full_share, no_link_exceeds_it_once_the_account_has_four_sevenths) {
+  for (const std::size_t free_percent : {80U, 70U}) {
+    cluster.rules.heap_bytes_max = committed_heap_bytes() + heap_of("GREEDY") * free_percent / 100;
+    cluster.apply_on(0);
+    remote.send("SUB service" + std::to_string(free_percent) + " " + std::to_string(free_percent) +
+                "\r\n");
+    EXPECT_EQ(refused(), free_percent < 75 ? 1U : 0U);
+  }
+}
+
+TEST_F(full_share, a_change_of_held_interest_is_not_refused) {
+  static_cast<void>(exhaust_excess());
+  for (int i = 0; refused() < 2; ++i)
+    remote.send("SUB " + std::to_string(i) + " short" + std::to_string(i) + "\r\n");
+  remote.send("SUB jobs workers 3\r\nSUB jobs workers 4\r\nUNSUB 3\r\n");
+  EXPECT_EQ(refused(), 2U);
+}
+
 class surplus_of_workers : public memory_of_accounts {
  protected:
   surplus_of_workers() : memory_of_accounts(1, 2) {

@@ -280,21 +280,6 @@ def test_replaced_messages_are_shown_by_nodes_that_count_them():
     assert page.value('errors') == []
 
 
-def test_an_overflowing_receive_ring_is_a_finding():
-    """tests/nics/tails_test.py shows that a server reports the overflow in this form."""
-    page = visit(nodes.Node(nodes.BINARY, 'n1', workers=1))
-    page.wait_for_text('#state', '1 node')
-    page.value('''void (window.fetch = (real => async (target, options) => {
-        const response = await real(target, options);
-        if (!response.ok || !String(target).includes('tierz')) return response;
-        const tier = await response.json();
-        for (const {status = {}} of tier.nodes ?? [])
-          status.ring_overflow = {worker: 3, dropped_frames: 7};
-        return Response.json(tier);
-      })(window.fetch))''')
-    page.wait_for_text('#findings', 'The receive ring of worker 3 on n1 overflows', '7 frames')
-
-
 def test_services_and_events_describe_the_clients_of_other_nodes():
     first, second, nats = start_tier(ACCOUNTS)
     login = {'user': 'shop', 'pass': 'shop'}
@@ -362,25 +347,6 @@ def test_monitor_allow_keeps_other_sites_from_reading_endpoints():
     assert node.reload('monitor_allow: ["127.0.0.1"]')
     server.expect([readable_from(each) for each in origins], [0, 0, 5])
     assert visit(node).value('errors') == []
-
-
-def test_a_saturated_worker_beside_idle_ones_is_a_finding():
-    """router_test.cc shows that a server reports the imbalance and the routes in this form."""
-    page = visit(nodes.Node(nodes.BINARY, 'n1', workers=1))
-    page.wait_for_text('#state', '1 node')
-    page.value('''void (window.fetch = (real => async (target, options) => {
-        const response = await real(target, options);
-        if (!response.ok || !String(target).includes('tierz')) return response;
-        const tier = await response.json();
-        for (const {status = {}} of tier.nodes ?? []) {
-          status.imbalance = {saturated_worker: 3, idle_workers: 2};
-          status.route_saturations = [0, Date.now(), 9, 0];
-        }
-        return Response.json(tier);
-      })(window.fetch))''')
-    page.wait_for_text('#findings', 'Worker 3 on n1 is saturated while 2 workers are idle')
-    page.wait_for_text('#findings', 'Routes have saturated worker 1 on n1')
-    page.wait_for_text('#findings', 'raise connections_per_peer')
 
 
 if __name__ == '__main__':

@@ -2,36 +2,49 @@
 
 #include "dataplane/broker/flow/flow_control.hh"
 
-#include <string>
-#include <utility>
+#include <algorithm>
 
 namespace wirebird::broker {
 
-bool interest_charges::admits(const account_state& account, std::string_view subject,
-                              std::string_view queue) {
+namespace {
+
+/// With a memory limit of 96 MB, this part of a share is about 400 subscriptions.
+constexpr std::size_t link_excess_divisor = 128;
+
+}  // namespace
+
+bool interest_charges::fits_share(const account_state& account, std::string_view subject,
+                                  std::string_view queue) {
   const std::size_t held = flow_.tenants.charged_heap_bytes(account);
-  if (held == 0 || flow_.heap.may_take(held, subscription_bytes(subject, queue, {}, copies_)))
-    return true;
-  flow_.counts.route_interest_refused.add();
-  if (!std::exchange(by_account_[account.id].is_reported, true))
-    flow_.events.on_notice("Account " + std::string(account.name) +
-                           " has used its share of the heap: further subscriptions on other "
-                           "servers get no messages from this server");
-  return false;
+  if (held > 0 && !flow_.heap.may_take(held, subscription_bytes(subject, queue, {}, copies_)))
+    return false;
+  by_account_[account.id].excess_bytes = 0;
+  return true;
 }
 
-bool interest_charges::admits_unknown(std::size_t entries, std::string_view subject,
-                                      std::string_view queue) noexcept {
+bool interest_charges::take_excess(const account_state& account, std::string_view subject,
+                                   std::string_view queue) {
+  const std::size_t held = flow_.tenants.charged_heap_bytes(account);
+  const std::size_t more = subscription_bytes(subject, queue, {}, copies_);
+  std::size_t& excess = by_account_[account.id].excess_bytes;
+  // The account may hold four thirds of the free memory, which is four sevenths of their sum.
+  if (excess + more > held / link_excess_divisor || !flow_.heap.may_take(held - held / 4, more))
+    return false;
+  excess += more;
+  return true;
+}
+
+bool interest_charges::fits_unknown(std::size_t entries, std::string_view subject,
+                                    std::string_view queue) const noexcept {
   const std::size_t each = subscription_bytes(subject, queue, {}, {});
-  if (flow_.heap.may_take(entries * each, each)) return true;
-  flow_.counts.route_interest_refused.add();
-  return false;
+  return flow_.heap.may_take(entries * each, each);
 }
 
 void interest_charges::on_change(const account_state& account, std::string_view subject,
                                  std::string_view queue, bool is_added) {
   const std::size_t bytes = subscription_bytes(subject, queue, {}, copies_);
-  heap_charge& charge = by_account_[account.id].charge;
+  auto& [charge, excess] = by_account_[account.id];
+  if (!is_added) excess -= std::min(excess, bytes);
   charge.set(account.record, is_added ? charge.bytes() + bytes : charge.bytes() - bytes);
 }
 

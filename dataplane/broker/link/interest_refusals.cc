@@ -1,0 +1,47 @@
+#include "dataplane/broker/link/interest_refusals.hh"
+
+#include "dataplane/base/check.hh"
+#include "dataplane/broker/flow/flow_control.hh"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+namespace wirebird::broker {
+
+namespace {
+
+/// The address tells the operator which connection to close, and the id is that of `KICK`.
+std::string refusing_link_text(const client_identity& link) {
+  const std::string address = " at " + to_string(link.remote);
+  if (link.link == link_class::inner) return "link of the storage engine" + address;
+  const std::string peer = " of server \"" + std::string(link.name) + "\"" + address;
+  if (is_leaf_connection(link.link)) return "leaf connection " + std::to_string(link.id) + peer;
+  return (link.link == link_class::gateway ? "gateway" : "route") + peer;
+}
+
+}  // namespace
+
+void interest_refusals::add(const client_identity& link, std::string_view account_name,
+                            const account_state* known) {
+  flow_.counts.route_interest_refused.add();
+  if (count_ == nullptr) {
+    count_ = &census_.of(link.link);
+    ++*count_;
+  }
+  if (std::ranges::find(logged_, known) != logged_.end()) return;
+  logged_.push_back(known);
+  flow_.events.on_notice("Account " + std::string(account_name) +
+                         " has used its share of the heap: further subscriptions on other "
+                         "servers get no messages from this server. Free memory, and then "
+                         "reconnect the " +
+                         refusing_link_text(link));
+}
+
+void interest_refusals::on_closed() noexcept {
+  if (count_ == nullptr) return;
+  WIREBIRD_ASSERT(*count_ > 0);
+  --*std::exchange(count_, nullptr);
+}
+
+}  // namespace wirebird::broker

@@ -1,0 +1,37 @@
+#pragma once
+
+#include "dataplane/broker/events.hh"
+#include "dataplane/broker/link_census.hh"
+#include "dataplane/broker/tenants/account_state.hh"
+
+#include <cstddef>
+#include <string_view>
+#include <vector>
+
+namespace wirebird::broker {
+
+struct flow_control;
+
+/// Shows the operator that one link has refused interest of its peer for lack of memory
+/// (flow/memory/interest_charges.hh). The peer does not repeat that interest, so its subscribers
+/// can miss messages until the link closes. Lives in the link's session.
+///
+/// Invariant: the worker's census counts the link once, from its first refusal until on_closed().
+class interest_refusals {
+ public:
+  interest_refusals(flow_control& shared, refusing_links& census) noexcept
+      : flow_(shared), census_(census) {}
+
+  /// Counts the refusal, and logs the first one of each account. The accounts that this server
+  /// lacks, for which `known` is null, count as one. requires: the link is open.
+  void add(const client_identity& link, std::string_view account_name, const account_state* known);
+  void on_closed() noexcept;
+
+ private:
+  flow_control& flow_;
+  refusing_links& census_;
+  std::size_t* count_ = nullptr;  ///< the member of the census that includes this link
+  std::vector<const account_state*> logged_;
+};
+
+}  // namespace wirebird::broker
