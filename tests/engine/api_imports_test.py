@@ -75,22 +75,30 @@ def test_a_cluster_refuses_the_system_accounts_own_calls():
     port = free_port()
     imported = '{service: {account: A, subject: "$JS.API.STREAM.INFO.*"}}'
     more = accounts().replace('SYS { ', f'SYS {{ imports: [{imported}], ')
-    first, second = engines.cluster(2, more, user='a')
+    first, second = engines.cluster(2, more, user='a', inside='domain: hub')
     insist(first.client('a'), 'STREAM.CREATE.S', name='S')
     hub = engines.Node(more + f'\nleafnodes {{ listen: "127.0.0.1:{port}" }}', name='n3',
-                       cluster='c', routes=[first.route_port, second.route_port])
-    site = Server(config=f'leafnodes {{ remotes: [{{url: "nats://sys:sys@127.0.0.1:{port}"}}] }}')
+                       inside='domain: hub', cluster='c',
+                       routes=[first.route_port, second.route_port])
+    remote = f'leafnodes {{ remotes: [{{url: "nats://sys:sys@127.0.0.1:{port}"}}] }}'
+    site = Server(NEWEST, config=remote + '\ndefault_js_domain { "$G": hub }')
+
+    def errors_of(client, subjects, count, headers=''):
+        """Later calls of expect_single_responses() would find a further response."""
+        for subject in subjects:
+            client.publish('$JS.API.' + subject, '', 'replies', headers)
+        return [client.take(lambda each: each.sid == 'replies' and each.body).error_code
+                for _ in range(count)]
+
     for client in first.client('sys'), second.client('sys'), hub.client('sys'), site.client():
         expect_single_responses(client)
-        # These calls get no error, so the next response is that of the last call.
-        for subject in 'CONSUMER.MSG.NEXT.S.C', 'DIRECT.GET.S', 'UNKNOWN':
-            client.publish('$JS.API.' + subject, '', 'replies')
-        client.publish('$JS.API.STREAM.NAMES', '', 'replies', {'Nats-Request-Info': '{"acc":"A"}'})
-        expect(client.take(lambda each: each.body).json.get('error'), None)
+        unanswered = ['CONSUMER.MSG.NEXT.S.C', 'DIRECT.GET.S', 'UNKNOWN']
+        expect(errors_of(client, [*unanswered, 'STREAM.INFO.S'], 1), [None])
         client.messages.clear()
         for subject in 'STREAM.LIST', 'STREAM.CREATE.NEW', 'CONSUMER.INFO.S.C':
-            client.send(f'PUB $JS.API.{subject} replies 0\r\n\r\n' * 3)
-            expect([client.take('replies').error_code for _ in range(3)], [NOT_ENABLED] * 3)
+            expect(errors_of(client, [subject] * 3, 3), [NOT_ENABLED] * 3)
+        # Only nats-server passes a client's header on. The engine then answers the call itself.
+        expect(errors_of(client, ['STREAM.NAMES'], 1, {'Nats-Request-Info': '{}'}), [NOT_ENABLED])
         expect_single_responses(client)
 
 

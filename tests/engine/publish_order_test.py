@@ -1,5 +1,6 @@
 """The two calls that wait for publishes in the backlog, and the response that does not wait."""
 
+import functools
 import json
 import time
 
@@ -125,21 +126,23 @@ def test_only_the_creation_of_a_pull_consumer_waits_for_its_own_messages(node, e
 
 def test_the_waits_for_publishes_end_although_the_engine_reads_nothing():
     """A call that waits for a change of interest stays behind, because it may wait for 5 s."""
-    def attempt():
+    def attempt(call):
         with scripted(workers=2) as (node, engine, link):
             client = prepare(node, engine, link)
-            withdraw_by('STREAM.DELETE.OLD', node, engine, client, 'orders.*')
-            fill_window(engine, client)
-            client.publish('flood', 'own')
+            if call.startswith('STREAM.'):
+                withdraw_by('STREAM.DELETE.OLD', node, engine, client, 'orders.*')
+            else:
+                fill_window(engine, client)
+                client.publish('flood', 'own')
             began = time.monotonic()
-            send_call(client, 'STREAM.CREATE.NEW', name='NEW', subjects=['orders.*'])
-            send_call(client, 'CONSUMER.CREATE.S.PULL', config={})
+            send_call(client, call, subjects=['orders.*'])
             send_call(client.subscribe('inbox'), 'STREAM.INFO.S')
-            expect([engine.next_call()[0] for _ in range(2)],
-                   ['STREAM.CREATE.NEW', 'CONSUMER.CREATE.S.PULL'])
+            expect(engine.next_call()[0], call)
             assert time.monotonic() - began >= PUBLISH_WAIT_SECONDS
             return arrived_calls(engine) == []
-    retry('calls behind a backlog that does not move', attempt)
+
+    for each in 'STREAM.CREATE.NEW', 'CONSUMER.CREATE.S.PULL':
+        retry('a call behind a backlog that does not move', functools.partial(attempt, each))
 
 
 def test_only_the_response_that_begins_the_deliveries_of_a_push_consumer_passes_at_once():

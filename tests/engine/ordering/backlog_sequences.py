@@ -10,7 +10,6 @@ from tests.engine.ordering.sequences import (ORDERED_PUSH, delete_consumer, list
                                              take_jobs)
 
 PUBLISH_WAIT_SECONDS = 1.5  # behind a longer backlog, a call passes the publishes
-LONG_BURST = 60_000  # outlasts several calls
 
 
 def has_race(sequence):
@@ -82,7 +81,7 @@ def move_subject(trial):
     app, moved = trial.app, f'moved.{next(numbers)}'
     unused, giver, taker = (trial.add_stream() for _ in range(3))
     trial.update_stream(giver, giver, moved)
-    trial.burst(LONG_BURST)
+    trial.burst()
     for _ in range(trial.count):
         app.publish(moved, 'x')
     app.flush()

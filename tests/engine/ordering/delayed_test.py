@@ -12,10 +12,11 @@ from tests.engine.ordering.application import SLOW_LINE, Application
 from tests.engine.ordering.backlog_sequences import BACKLOG_SEQUENCES
 from tests.engine.ordering.relay import Relay, is_idle, wait_until
 from tests.engine.ordering.sequences import SEQUENCES
-from tests.engine.ordering.trial import BURST, Trial, add_streams, seeds
+from tests.engine.ordering.trial import Trial, add_streams, seeds
 from tests.harness import WIREBIRD, Failure, Server, folder, main, newest, retry
 from tests.harness.waits import print_retries
 
+BURST = 6000  # more small messages than the engine may have unread
 ALL_SEQUENCES = SEQUENCES + BACKLOG_SEQUENCES
 RACES_MAX = 10  # a fault of the order shows in each attempt, and a race of the engine in few
 HOLD_SECONDS = 4  # after 5 s, the node lets a call pass without the engine's PONG

@@ -8,7 +8,7 @@ from tests.engine.ordering.application import WrongResult, numbers
 
 KEYS, REVISIONS = 5, 3
 CHUNKS, CHUNK_BYTES = 20, 128 * 1024  # of an object
-BURST = 6000  # more small messages than the engine may have unread
+BACKLOG = 60_000  # small messages, which outlast several calls
 
 
 def seeds():
@@ -55,10 +55,10 @@ class Trial:
     def interlude(self):
         self.setting.interlude(self.random)
 
-    def burst(self, count=BURST):
+    def burst(self):
         """Another connection publishes without acknowledgements, and flushes."""
         shipper = self.connect()
-        shipper.send(f'PUB {self.sink} 1\r\nx\r\n' * count)
+        shipper.send(f'PUB {self.sink} 1\r\nx\r\n' * BACKLOG)
         shipper.flush()
 
     def add_stream(self, name=None):
