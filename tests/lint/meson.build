@@ -13,7 +13,7 @@ foreach slow : ['lint', 'scripts']
     suite: slow == 'lint' ? needs_linters : 'lint', timeout: 120)
 endforeach
 foreach judge : ['rooms', 'tidy', 'summary', 'passed', 'harness',
-  'advisories', 'compatibility']
+  'advisories', 'digests', 'compatibility']
   test(judge + '_judges', find_program('python3'), args: files(judge + '_test.py'), suite: 'lint',
     timeout: 90,
     env: {'PYTHONPATH': meson.project_source_root() / 'tools'})  # they load the tools as modules

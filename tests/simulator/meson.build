@@ -36,6 +36,7 @@ simulator_suites = ['unit', 'simulator']
 # Each scenarios/NAME_test.cc is the program NAME_test and the test simulated_NAME.
 foreach name : [
   'bursts',
+  'eviction',
   'latency',
   'mqtt',
   'mqtt_timers',

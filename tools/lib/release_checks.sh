@@ -1,5 +1,6 @@
 # shellcheck shell=bash disable=SC2154  # variables are shared with the sourcing script
-# The parts of tools/soak that must pass before a release: fresh, released, previous and perf.
+# The parts of tools/soak that compare with other commits or precede a release: fresh, released,
+# previous, digests and perf.
 
 last_release=0070288d
 
@@ -91,6 +92,19 @@ previous() {
   exec python3 -m tests.topology.previous "$clone/build/release/control/wirebird" \
     build/release/control/wirebird --commit "$commit" --results "$results" \
     ${from:+--from "$from"} ${seeds:+--seeds "$seeds"} ${minutes:+--minutes "$minutes"}
+}
+
+# A change that only moves code or makes it faster must change no frame of a simulation.
+digests() {
+  local commit clone programs
+  [[ ${#names[@]} -gt 0 ]] || usage
+  clone_release
+  step 'build of the commit' build_clone "$clone" \
+    tools/lib/test_programs "$clone/build/release" simulator &&
+    step 'release setup' configure build/release -Dbuildtype=release || exit 1
+  mapfile -t programs < <(tools/lib/test_programs build/release simulator)
+  release "${programs[@]}" || exit 1
+  exec tools/lib/digests "$clone/build/release" build/release "${names[@]:1}"
 }
 
 # Shows that every measurement still runs. `manual` regenerates a copy of the performance page.
