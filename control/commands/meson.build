@@ -20,14 +20,22 @@ commands_lib = static_library('commands', 'balancer/balance.cc', 'balancer/rende
   dependencies: [config_dep, jwt_dep, openssl_dep, os_dep, program_options_dep, zlib_dep],
   override_options: control_groups)
 ena_polls = have_port and dpdk_dep.version().version_compare('>=24.03')
+# DPDK needs libarchive for compressed firmware. Zstandard came with 24.07 and two stable releases.
+reads_xz = have_port and cpp.get_define('RTE_HAS_LIBARCHIVE', prefix: '#include <rte_config.h>',
+  dependencies: dpdk_dep) != ''
+reads_zstd = reads_xz and (dpdk_dep.version().version_compare('>=24.07') or
+  (dpdk_dep.version().startswith('23.11.') and dpdk_dep.version().version_compare('>=23.11.2')) or
+  (dpdk_dep.version().startswith('22.11.') and dpdk_dep.version().version_compare('>=22.11.6')))
 host_command_lib = static_library('host_command', 'host/change.cc', 'host/cpu_set.cc',
   'host/host.cc', 'host/interface/ethtool.cc',
   'host/interface/routes.cc', 'host/interface/state.cc', 'host/interface/traffic_control.cc',
   'host/inventory.cc', 'host/journal.cc',
   'host/machine_checks.cc', 'host/nic_checks.cc', 'host/system_files.cc', 'host/users.cc',
-  'host/driver_choice.cc', 'host/stall_checks.cc', 'host/family_checks.cc',
-  include_directories: root_include, link_with: netlink_lib,
-  cpp_args: [control_args, '-DWIREBIRD_ENA_POLLS=' + ena_polls.to_string()],
+  'host/driver_choice.cc', 'host/stall_checks.cc', 'host/family_checks.cc', 'host/port_checks.cc',
+  include_directories: root_include, link_with: [netlink_lib, os_lib],
+  cpp_args: [control_args, '-DWIREBIRD_ENA_POLLS=' + ena_polls.to_string(),
+    '-DWIREBIRD_DPDK_READS_XZ=' + reads_xz.to_string(),
+    '-DWIREBIRD_DPDK_READS_ZSTD=' + reads_zstd.to_string()],
   dependencies: [protocol_dep, program_options_dep], override_options: control_groups)
 # The programs load libcurl at run time. This link makes the package and the image include it.
 commands_dep = declare_dependency(

@@ -51,9 +51,12 @@ struct machine {
 [[nodiscard]] finding check_numa_balancing(const machine&);
 [[nodiscard]] finding check_swap(const machine&);
 [[nodiscard]] finding check_pcie_link(const machine&, const pci_nic&);
-/// Both return nothing for a NIC that they do not concern.
+/// These return nothing for a NIC that they do not concern.
 [[nodiscard]] std::optional<finding> check_ddp_package(const machine&, const pci_nic&);
 [[nodiscard]] std::optional<finding> check_kernel_bond(const machine&, const pci_nic&);
+[[nodiscard]] std::optional<finding> check_write_combining(const machine&, const pci_nic&);
+/// Warnings about other programs that use the ports from which the server dials; usually none.
+[[nodiscard]] std::vector<finding> check_dial_ports(const system_files&);
 
 /// All checks that are not about one NIC.
 [[nodiscard]] std::vector<finding> check_cpus_and_memory(const machine&);

@@ -20,10 +20,6 @@ constexpr std::string_view intel_vfs =
 
 constexpr bool ena_driver_polls = WIREBIRD_ENA_POLLS;
 
-bool is_ena(const system_files& files, const pci_nic& nic) {
-  return files.read(pci_path(nic.address) + "/vendor") == "0x1d0f";
-}
-
 /// Debian's kernels lack this mode. Its parameter only appears once the module is loaded.
 bool has_no_iommu_mode(const system_files& files) {
   const std::string configuration = "/boot/config-" + files.read("/proc/sys/kernel/osrelease");
@@ -41,6 +37,10 @@ bool has_igb_uio(const system_files& files) {
 
 }  // namespace
 
+bool is_ena(const system_files& files, const pci_nic& nic) {
+  return files.read(pci_path(nic.address) + "/vendor") == "0x1d0f";
+}
+
 /// In its no-IOMMU mode, VFIO creates a group with a name of its own.
 bool has_iommu(const system_files& files, const pci_nic& nic) {
   const std::string group = pci_path(nic.address) + "/iommu_group";
@@ -49,7 +49,10 @@ bool has_iommu(const system_files& files, const pci_nic& nic) {
 
 std::string driver_for(const system_files& files, const pci_nic& nic) {
   if (!nic.shared_driver.empty()) return nic.shared_driver;
-  if (has_iommu(files, nic) || has_no_iommu_mode(files)) return "vfio-pci";
+  if (has_iommu(files, nic)) return "vfio-pci";
+  // The stock vfio-pci has no write combining.
+  if (is_ena(files, nic) && has_igb_uio(files)) return "igb_uio";
+  if (has_no_iommu_mode(files)) return "vfio-pci";
   return has_igb_uio(files) ? "igb_uio" : "uio_pci_generic";
 }
 

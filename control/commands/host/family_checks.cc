@@ -1,9 +1,10 @@
 // What only some families of NICs need.
 #include "control/commands/host/checks.hh"
+#include "control/commands/host/driver_choice.hh"
 
+#include <array>
 #include <filesystem>
 #include <string_view>
-#include <utility>
 
 namespace wirebird::commands::host {
 
@@ -16,6 +17,17 @@ constexpr std::string_view intel_800_series =
     "1599 159a 159b 1888 188a 188b 188c 188d 188e 1890 1891 1892 1893 1894 1897 1898 1899 189a "
     "579c "
     "579d 579e 579f";
+
+struct package_format {
+  const char* suffix;
+  const char* unpacker;
+  bool is_read_by_dpdk;  ///< by the DPDK of this build
+};
+
+constexpr std::array<package_format, 3> package_formats{
+    {{"", "", true},
+     {".xz", "xzcat ", WIREBIRD_DPDK_READS_XZ},
+     {".zst", "zstdcat ", WIREBIRD_DPDK_READS_ZSTD}}};
 
 bool needs_ddp_package(const system_files& files, const pci_nic& nic) {
   const std::string id = files.read(pci_path(nic.address) + "/device");
@@ -57,14 +69,16 @@ std::string kernel_bond_of(const system_files& files, const std::string& address
 
 std::optional<finding> check_ddp_package(const machine& host, const pci_nic& nic) {
   if (!needs_ddp_package(host.files, nic)) return std::nullopt;
-  if (const std::string path = find_ddp_package(host.files, ""); !path.empty())
-    return finding{"ddp_package", result::pass, path};
-  for (const auto& [suffix, program] : {std::pair{".xz", "xzcat "}, std::pair{".zst", "zstdcat "}})
-    if (const std::string path = find_ddp_package(host.files, suffix); !path.empty())
-      return finding{"ddp_package", result::warn,
-                     path + " is compressed, and not every build of DPDK can read that",
-                     program + path + " >" + path.substr(0, path.rfind('.'))};
-  return finding{"ddp_package", host.allows_no_ddp ? result::warn : result::fail,
+  const result missing = host.allows_no_ddp ? result::warn : result::fail;
+  for (const package_format& format : package_formats) {
+    const std::string path = find_ddp_package(host.files, format.suffix);
+    if (path.empty()) continue;
+    if (format.is_read_by_dpdk) return finding{"ddp_package", result::pass, path};
+    return finding{"ddp_package", missing,
+                   path + " is compressed, and this build of DPDK cannot read that",
+                   format.unpacker + path + " >" + path.substr(0, path.rfind('.'))};
+  }
+  return finding{"ddp_package", missing,
                  "there is no /lib/firmware/intel/ice/ddp/ice.pkg, so DPDK can drive the NIC only "
                  "in safe mode (--no-ddp)",
                  "apt install firmware-misc-nonfree  # or copy ice.pkg from linux-firmware"};
@@ -83,6 +97,28 @@ std::optional<finding> check_kernel_bond(const machine& host, const pci_nic& nic
                      "wirebird --nic pci:" + nic.address + "+" + other +
                          ",bond=lacp,exclusive  # in place of the kernel's bond"};
   return finding{"kernel_bond", result::pass, shell_word(bond) + " has only ports of this card"};
+}
+
+// Neither module shows whether it combines writes, so these findings cannot be more than warnings.
+std::optional<finding> check_write_combining(const machine& host, const pci_nic& nic) {
+  if (!is_ena(host.files, nic)) return std::nullopt;
+  const std::string best = driver_for(host.files, nic);
+  if (best == "igb_uio" && !nic.is_in_user_space() &&
+      host.files.exists("/sys/bus/pci/drivers/igb_uio"))
+    return finding{"ena_driver", result::warn,
+                   "igb_uio is already loaded, and has write combining only if that was with "
+                   "wc_activate=1",
+                   "modprobe -r igb_uio && modprobe igb_uio wc_activate=1"};
+  if ((nic.is_in_user_space() ? nic.driver : best) != "vfio-pci") return std::nullopt;
+  std::string fix = install_igb_uio;
+  if (has_iommu(host.files, nic))
+    fix = "modinfo -n vfio-pci  # replace this module with one that has AWS's patch";
+  else if (best == "igb_uio")
+    fix = "wirebird host undo && " + host.setup_command(host.allows_no_iommu ? "" : " --no-iommu") +
+          "  # for igb_uio";
+  return finding{"ena_driver", result::warn,
+                 "ENA is slow without write combining, which vfio-pci has only with AWS's patch",
+                 fix};
 }
 
 }  // namespace wirebird::commands::host

@@ -186,7 +186,8 @@ std::vector<finding> findings_for_transport(const system_files& files, const set
 }
 
 int run_check(const system_files& files, const settings& given) {
-  const std::vector<finding> all = findings_for_transport(files, given);
+  std::vector<finding> all = findings_for_transport(files, given);
+  std::ranges::move(check_dial_ports(files), std::back_inserter(all));
   for (const finding& one : all) print_finding(one, given.as_json);
   return std::ranges::count(all, result::fail, &finding::status) > 0 ? exit_failure : exit_done;
 }

@@ -65,7 +65,7 @@ finding check_driver(const machine& host, const pci_nic& nic) {
   if (const char* const obstacle = obstacle_of_driver(host.files, nic, wanted))
     return {"driver", result::fail,
             "without an IOMMU this kernel has only " + wanted + ", but " + obstacle,
-            "apt install linux-headers-$(uname -r) dpdk-kmods-dkms  # for igb_uio"};
+            install_igb_uio};
   finding found{"driver", result::fail,
                 (nic.driver.empty() ? "none" : nic.driver) + ", but DPDK needs " + wanted,
                 host.setup_command()};
@@ -141,7 +141,7 @@ std::vector<finding> check_nics(const machine& host) {
     const std::size_t first = all.size();
     for (const auto check : {check_iommu, check_driver, check_numa, check_queues, check_pcie_link})
       all.push_back(check(host, nic));
-    for (const auto check : {check_ddp_package, check_kernel_bond})
+    for (const auto check : {check_ddp_package, check_kernel_bond, check_write_combining})
       if (auto found = check(host, nic)) all.push_back(std::move(*found));
     for (std::size_t i = first; i < all.size(); ++i) all[i].nic = nic.address;
   }

@@ -62,12 +62,87 @@ def test_setup_does_not_take_an_e810_without_its_ddp_package():
         assert 'ddp_package: there is no /lib/firmware/' in host(tree, 'setup', INTEL, code=1)
         assert not changed(tree, before)
         assert 'vfio-pci/bind' in host(tree, 'setup', '--dry-run', '--no-ddp', INTEL)
-        for path, status in (('intel/ice/ddp/ice.pkg.xz', 'warn'),
-                             ('updates/intel/ice/ddp/ice-00112233445566ff.pkg', 'pass'),
-                             ('intel/ice/ddp/ice.pkg', 'pass')):
+        for path in 'updates/intel/ice/ddp/ice-00112233445566ff.pkg', 'intel/ice/ddp/ice.pkg':
             tree.write('lib/firmware/' + path, '')
-            assert findings(tree, INTEL, code=1)['ddp_package']['status'] == status, path
+            assert findings(tree, INTEL, code=1)['ddp_package']['status'] == 'pass', path
             (tree.root / 'lib/firmware' / path).unlink()
+
+
+def test_a_compressed_ddp_package_counts_only_if_dpdk_can_read_it():
+    # ldd lists the libraries of DPDK, too.
+    reads_it = b'libarchive' in subprocess.check_output(['ldd', harness.WIREBIRD])
+    package = '/lib/firmware/intel/ice/ddp/ice.pkg'
+    for suffix, program in ('.xz', 'xzcat'), ('.zst', 'zstdcat'):
+        with machine() as tree:
+            tree.write(f'{DEVICES}/{INTEL}/device', '0x159b')
+            tree.write(package[1:] + suffix, '')
+            found = findings(tree, INTEL, code=1)['ddp_package']
+            if reads_it:
+                assert found['status'] == 'pass', found
+                continue
+            command = f'{program} {package}{suffix} >{package}'
+            assert (found['status'], found['fix']) == ('fail', command), found
+            before = tree.files()
+            assert command in host(tree, 'setup', INTEL, code=1) and not changed(tree, before)
+            assert findings(tree, '--no-ddp', INTEL, code=1)['ddp_package']['status'] == 'warn'
+            assert 'vfio-pci/bind' in host(tree, 'setup', '--dry-run', '--no-ddp', INTEL)
+            tree.write(package[1:], '')
+            assert findings(tree, INTEL, code=1)['ddp_package']['status'] == 'pass'
+
+
+def test_an_ena_gets_write_combining_or_a_warning_where_vfio_needs_no_iommu():
+    def plan():
+        return host(tree, 'setup', '--dry-run', '--no-iommu', INTEL)
+
+    with machine() as tree:
+        tree.write('proc/sys/kernel/osrelease', '6.8.0')
+        tree.write('boot/config-6.8.0', 'CONFIG_VFIO_NOIOMMU=y')
+        tree.write(f'{DEVICES}/{INTEL}/vendor', '0x1d0f')
+        modules = 'lib/modules/6.8.0/modules.dep'
+        tree.write(modules, 'updates/dkms/igb_uio.ko.zst: uio.ko.zst')
+        assert 'vfio-pci/bind' in plan() and 'write combining' in plan(), 'with an IOMMU'
+        (tree.root / DEVICES / INTEL / 'iommu_group').unlink()
+        assert "modprobe igb_uio 'wc_activate=1'" in plan() and 'igb_uio/bind' in plan()
+        assert 'vfio' not in plan() and 'write combining' not in plan()
+
+        tree.bind(INTEL, 'vfio-pci')
+        assert '/bind' not in plan() and 'modprobe' not in plan()
+        found = findings(tree, INTEL, '--no-iommu', code=1)
+        assert (found['driver']['status'], found['ena_driver']['status']) == ('pass', 'warn')
+        assert found['ena_driver']['fix'].startswith('wirebird host undo && wirebird host setup')
+
+        tree.bind(INTEL, 'ena')
+        tree.write(modules, '')
+        assert 'vfio-pci/bind' in plan()
+        assert 'dpdk-kmods-dkms' in findings(tree, INTEL, code=1)['ena_driver']['fix']
+        tree.bind(INTEL, 'igb_uio')
+        assert 'ena_driver' not in findings(tree, INTEL, code=1)
+        tree.bind(INTEL, 'ena')
+        assert 'igb_uio/bind' in plan() and 'igb_uio is already loaded' in plan()
+        tree.write(f'{DEVICES}/{INTEL}/vendor', '0x8086')
+        assert 'vfio-pci/bind' in plan() and 'write combining' not in plan(), 'another NIC'
+
+
+def test_check_warns_of_programs_that_use_the_ports_for_dialling():
+    def conflicts():
+        found = findings(tree, 'af_xdp:ens1')
+        return {name: found[name] for name in ('local_ports', 'listeners') if name in found}
+
+    with machine() as tree:
+        tree.write('proc/sys/net/ipv4/ip_local_port_range', '32768\t60999')
+        tree.write('proc/net/tcp', 'sl local_address rem_address st\n'
+                   '0: 0100007F:F0B0 00000000:0000 0A\n1: 00000000:0016 00000000:0000 0A\n'
+                   '2: 0A0200C0:F0B1 010200C0:0050 01')
+        assert not conflicts()
+        tree.write('proc/sys/net/ipv4/ip_local_port_range', '1025\t61000')
+        tree.write('proc/sys/net/ipv4/ip_local_reserved_ports', '8080')
+        tree.write('proc/net/tcp6', f'0: {"0" * 32}:F0B0 {"0" * 32}:0000 0A')
+        found = conflicts()
+        assert [one['status'] for one in found.values()] == ['warn', 'warn'], found
+        assert found['local_ports']['fix'].endswith('ip_local_reserved_ports=8080,61000-65535')
+        assert 'listens on port 61616,' in found['listeners']['detail']
+        tree.write('proc/sys/net/ipv4/ip_local_reserved_ports', '8080,61000-65535')
+        assert list(conflicts()) == ['listeners']
 
 
 def test_a_connectx_below_a_kernel_bond_of_two_cards_is_a_warning():
