@@ -53,13 +53,13 @@ def is_running(process):
         return False
 
 
-def interrupt_build(root, number, *flags):
+def interrupt_build(root, number, *flags, path=os.environ['PATH']):
     """Runs tools/run without the right to make a TAP device. Returns its output."""
     unprivileged = ['setpriv', '--bounding-set=-net_admin'] if os.geteuid() == 0 else []
     steps = root / 'steps'
     with shipped.running(*unprivileged, shutil.which('bash'), root / 'tools/run', *flags,
                          stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                         env={**os.environ, 'PATH': f'{root}/bin:{os.environ["PATH"]}'}) as run:
+                         env={**os.environ, 'PATH': f'{root}/bin:{path}'}) as run:
         server.wait_for('the build', lambda: steps.exists() and steps.read_text())
         run.send_signal(number)
         assert run.wait(server.PATIENCE) == 128 + number
@@ -79,6 +79,20 @@ def test_sigint_stops_the_build_and_a_nic_needs_dpdk():
     root = small_project()
     interrupt_build(root, signal.SIGINT, '--nic', 'tap:test')
     assert 'libdpdk-dev' in (root / 'build/setup.log').read_text()
+
+
+def test_without_dpkg_or_apt_the_dependencies_are_named_and_the_build_starts():
+    for absent in 'dpkg-query', 'apt-get':
+        root = small_project()
+        (root / 'bin' / absent).unlink()
+        (root / 'system').mkdir()
+        programs = {each.name: each for directory in reversed(os.get_exec_path())
+                    for each in pathlib.Path(directory).glob('*')}
+        for name in programs.keys() - {absent}:
+            (root / 'system' / name).symlink_to(programs[name])
+        output = interrupt_build(root, signal.SIGTERM, path=root / 'system')
+        assert 'cannot be installed' in output and ' libssl-dev ' in output, output
+        assert not (root / 'build/setup.log').exists()
 
 
 def test_waiting_for_another_build_is_announced():
