@@ -11,6 +11,7 @@ server_base_lib = static_library('server_base',
   'log/line_limit.cc', 'log/log.cc', 'log/log_file.cc', 'log/log_record.cc', 'log/log_stream.cc',
   'log/log_syslog.cc', 'log/log_writer.cc', 'log/shorten.cc', 'process/thread_privileges.cc',
   'network/socket_file.cc', 'process/state_file.cc', 'process/io_uring_probe.cc',
+  'placement/real_time.cc',
   include_directories: root_include, cpp_args: control_args,
   dependencies: server_deps, override_options: control_groups)
 server_lib = static_library('server',

@@ -12,6 +12,7 @@
 #include "control/server/placement/machine.hh"
 #include "control/server/placement/on_node.hh"
 #include "control/server/placement/open_files.hh"
+#include "control/server/placement/real_time.hh"
 #include "control/server/process/io_uring_probe.hh"
 #include "control/server/process/thread_failure.hh"
 #include "control/server/server_class.hh"
@@ -55,6 +56,12 @@ placement place_workers(const config::options& options, const std::string& idle_
   sink.info(in_short(placed, options.idle));
   if (const std::string warning = isolation_warning(options); !warning.empty())
     sink.warning(warning);
+  if (may_poll_on_all_cpus(placed, here.size(), options.idle)) {
+    const std::string warning = give_up_real_time(
+        "its workers would spin on every CPU that it may use, and starve its other threads: allow "
+        "it one CPU more than it has workers");
+    if (!warning.empty()) sink.warning(warning);
+  }
   // Drivers start threads at any time, on the CPUs that DPDK's start has seen. A failure is
   // reported when the call is repeated.
   if (std::ranges::any_of(options.nics, &config::nic_options::is_hardware))
@@ -123,8 +130,7 @@ int server::run(bool tries_io_uring, const std::string& idle_notice) {
   static_cast<void>(auth_service_.judge_by(options_, first.identity));
   tls_service_.open(workers_.all(), first);
   if (tries_io_uring) open_send_rings(workers_);
-  workers_.start(options_.prefault, budget_.memory, first.rules.heap_bytes_max);
-  if (placed.pinned) workers_.pin(placed.workers);
+  workers_.start(options_.prefault, budget_.memory, first.rules.heap_bytes_max, placed);
   accounts_.start();
   announce_readiness();
   if (options_.has_links() && !control_.is_up()) cluster_.log_lack_of_control();

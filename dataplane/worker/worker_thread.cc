@@ -281,6 +281,7 @@ void worker_thread::return_frames(packet_queue& queue) {
   while (!all_ended || !all_back) {
     all_ended = self_.mesh->all_arrived(2);
     all_back = queue.give_back();
+    sched_yield();  // under SCHED_FIFO, another worker may be waiting for this CPU
   }
 }
 

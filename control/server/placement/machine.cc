@@ -23,6 +23,9 @@ void sort_threads(machine& all) {
 machine permitted_threads() {
   hwloc_topology_t topology = nullptr;
   if (hwloc_topology_init(&topology) != 0) return {};
+  // Otherwise hwloc runs this thread on each CPU in turn, and waits forever for one on which a
+  // real-time worker of another server spins.
+  hwloc_topology_set_flags(topology, HWLOC_TOPOLOGY_FLAG_DONT_CHANGE_BINDING);
   machine found;
   if (hwloc_topology_load(topology) == 0) found = machine_of(topology);
   hwloc_topology_destroy(topology);

@@ -2,6 +2,7 @@
 
 #include "control/server/network/identity.hh"
 #include "control/server/placement/on_node.hh"
+#include "control/server/placement/real_time.hh"
 #include "control/server/workers/prefault.hh"
 #include "dataplane/worker/clock.hh"
 #include "dataplane/worker/limits.hh"
@@ -49,9 +50,9 @@ void refuse_huge_pages(const arena& memory) noexcept {
   madvise(const_cast<std::uint8_t*>(blocks.data()), blocks.size(), MADV_NOHUGEPAGE);
 }
 
-/// Runs on the worker's thread. `memory` is null without the option `prefault`.
+/// Runs on the worker's thread, which is already pinned if the worker has a NUMA node. `memory` is
+/// null without the option `prefault`.
 void prepare_memory(worker::worker& self, allocator::free_pages mode, prefault* memory) {
-  const on_node here(self.node);
   allocator::use_own_heap(mode);
   if (memory != nullptr) memory->populate(self);
 }
@@ -96,7 +97,7 @@ std::vector<worker::worker*> worker_pool::all() const {
 }
 
 void worker_pool::start(std::size_t prefault_bytes, const memory_budget& budget,
-                        std::size_t heap_bytes_max) {
+                        std::size_t heap_bytes_max, const placement& placed) {
   allocator::start(free_pages_, heap_bytes_max, workers_.size());
   // No other thread can use a worker's free heap, so it has to fit into what the budget leaves
   // over.
@@ -121,7 +122,7 @@ void worker_pool::start(std::size_t prefault_bytes, const memory_budget& budget,
           [all_have_threads, mode = free_pages_, memory, prepared, &self = each->self] {
             if (!all_have_threads.get()) return false;
             prepare_memory(self, mode, memory.get());
-            prepared->count_down();
+            prepared->arrive_and_wait();
             return true;
           });
     }
@@ -129,10 +130,11 @@ void worker_pool::start(std::size_t prefault_bytes, const memory_budget& budget,
     outcome.set_value(false);
     throw;
   }
+  if (placed.pinned) pin(placed.workers);
+  if (memory) memory->populate_shared();
   outcome.set_value(true);
   prepared->wait();
   if (!memory) return;
-  memory->populate_shared();
   log_.info(memory->summary());
   if (const std::string warning = memory->warning(); !warning.empty()) log_.warning(warning);
 }
@@ -143,6 +145,9 @@ void worker_pool::pin(const std::vector<hardware_thread>& to) {
     if (error == 0) continue;
     log_.warning("cannot pin worker " + std::to_string(i) + " to CPU " +
                  std::to_string(to[i].number) + ": " + std::strerror(error));
+    const std::string warning =
+        give_up_real_time("that worker would spin on the CPUs of its other threads");
+    if (!warning.empty()) log_.warning(warning);
   }
 }
 

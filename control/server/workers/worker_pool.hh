@@ -36,12 +36,14 @@ class worker_pool {
   /// requires: make().
   [[nodiscard]] std::vector<worker::worker*> all() const;
 
+  /// No worker runs before all are pinned and have their memory, because a real-time worker would
+  /// keep its CPU from a thread that still needs that CPU.
   /// With `prefault_bytes`, it returns when the memory is populated, within the budget. Otherwise
   /// unused memory returns to the kernel from now on, unless the workers spin.
   /// Call it after the server has given up its privileges and left the workers' CPUs.
   /// throws: std::system_error if a thread cannot be started; no worker runs then.
-  void start(std::size_t prefault_bytes, const memory_budget&, std::size_t heap_bytes_max);
-  void pin(const std::vector<hardware_thread>& to);
+  void start(std::size_t prefault_bytes, const memory_budget&, std::size_t heap_bytes_max,
+             const placement&);
   /// Sends an order to all workers, without waiting.
   void send(const worker::order&);
   /// Calls the task when the workers have applied the orders so far, or when one of them hangs.
@@ -93,6 +95,7 @@ class worker_pool {
     std::deque<worker::order> backlog;  ///< orders for which its queue had no room
   };
 
+  void pin(const std::vector<hardware_thread>& to);
   void send_backlog();
   void write_left_out(instant now);
 
