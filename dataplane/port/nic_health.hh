@@ -36,6 +36,8 @@ struct nic_health {
   std::uint32_t wire_mbps = 0;    ///< see driver::wire_mbps()
   bool is_resetting = false;
   driver_errors errors;
+  unsigned unread_queues = 0;  ///< receive queues that an AF_XDP interface has got since its claim
+  std::string queue_advice;    ///< with unread_queues: the sentence that would refuse a start
 };
 
 }  // namespace wirebird::port

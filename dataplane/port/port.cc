@@ -366,6 +366,7 @@ nic_health port::health(instant time) {
   for (unsigned index = 0; index < parts_->watchdogs.size(); ++index)
     parts_->watchdogs[index].observe(
         {counts(index).sent.value(), counts(index).send_stalled.value(), has_link}, time);
+  if (parts_->xdp != nullptr) parts_->xdp->count_unread_queues(now);
   now.errors = parts_->eal->log().take_errors();
   return now;
 }

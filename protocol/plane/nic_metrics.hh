@@ -28,10 +28,13 @@ inline constexpr metric resets{"nic_resets_total",
                                "resets that the NIC's driver handled by itself"};
 inline constexpr metric driver_errors{"nic_driver_errors_total",
                                       "errors that DPDK has logged since the start"};
+inline constexpr metric unread_queues{
+    "nic_unread_queues",
+    "receive queues that an AF_XDP interface has gained since the start, and that no worker reads"};
 inline constexpr metric statistic{"nic_statistic",
                                   "an extended statistic, under the driver's name for it"};
 
-inline constexpr std::array all{link_up,      link_active, link_unjoined, link_speed,
-                                link_changes, resets,      driver_errors, statistic};
+inline constexpr std::array all{link_up, link_active,   link_unjoined, link_speed, link_changes,
+                                resets,  driver_errors, unread_queues, statistic};
 
 }  // namespace wirebird::protocol::plane::nic_metrics

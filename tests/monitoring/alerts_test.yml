@@ -2,9 +2,12 @@
 rule_files: [../../tools/monitoring/alerts.yml]
 evaluation_interval: 1m
 tests:
-  # Refusals by allow_networks are intended, and raise no alert.
+  # Refusals by allow_networks are intended, and raise no alert. Neither do packets without a route,
+  # which any scanner in another network causes.
   - interval: 1m
     input_series:
+      - series: wirebird_drops_total{instance="a", what="frame", reason="no_route"}
+        values: 0+1000x20
       - series: wirebird_drops_total{instance="a", what="client", reason="allow_networks"}
         values: 0+1000x20
     promql_expr_test:

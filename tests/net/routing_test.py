@@ -108,7 +108,31 @@ def test_a_black_hole_stays_one():
         client.bind(('10.8.0.5', 0))
         client.connect_ex((SERVER, 4222))
         wait_for('a dropped SYN-ACK', lambda: sum(server.samples('net_output_no_route_total')))
+        server.wait_for_line('because a route makes their destination unreachable')
         expect_greeted('10.9.0.5')
+
+
+def test_without_a_gateway_packets_count_as_drops_and_the_log_names_the_cause_once():
+    for routes, flags, source, address, cause in (
+            ('', [], '10.8.0.5', SERVER, 'it has no IPv4 gateway: set one with --gateway'),
+            (f'ip route add default via {ROUTER}', ['--ip', f'{SERVER}/24,{SERVER_SIX}/64'],
+             CLIENT_SIX, SERVER_SIX, 'it has no IPv6 gateway')):
+        with routed(routes, '-m', '8222', *flags) as server:
+            server.host, server.http_port = SERVER, 8222
+
+            def drops():
+                return sum(server.samples('drops_total', 'what="frame",reason="no_route"'))
+
+            expect(drops(), 0)
+            for _ in range(2):
+                before = drops()
+                with socket.socket(socket.AF_INET6 if ':' in source else socket.AF_INET) as client:
+                    client.setblocking(False)
+                    client.bind((source, 0))
+                    client.connect_ex((address, 4222))
+                    wait_for('a dropped SYN-ACK', lambda: drops() > before)
+                server.wait_for_line('wire drops packets for other networks, because ' + cause)
+        expect(server.log.count('drops packets for other networks'), 1)
 
 
 def test_a_warning_names_the_routes_that_the_stack_cannot_follow():

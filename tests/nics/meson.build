@@ -27,11 +27,15 @@ if have_port
       depends: [wirebird_exe, control_exe, client_exe, wirebird_bench, vhost_switch],
       env: nics_environment, suite: ['system', 'nics'], timeout: 600)
   endforeach
-  foreach name : ['profiles', 'setup', 'events', 'drivers', 'tails', 'clouds']
+  foreach name : ['profiles', 'setup', 'events', 'drivers', 'tails', 'clouds', 'dial_ports']
     test('nics_' + name, find_program('python3'), args: files(name + '_test.py'),
       env: nics_environment, depends: [wirebird_exe, control_exe, fake_nic],
       suite: ['system', 'nics'], timeout: 600)
   endforeach
+  # Its workers take a CPU from every other test.
+  test('nics_real_time', find_program('python3'), args: files('real_time_test.py'),
+    env: nics_environment, depends: [wirebird_exe, control_exe], suite: ['system', 'nics'],
+    timeout: 60, is_parallel: false)
   test('nics_spread', find_program('python3'), args: files('spread_test.py'),
     env: nics_environment, depends: [wirebird_exe, control_exe, fake_nic],
     suite: ['system', 'nics'], timeout: 600)

@@ -22,7 +22,7 @@ class news_of_a_port : public testing::Test {
   }
 
   port_reading seen_;
-  port_news news_{"wb0"};
+  port_news news_{"wb0", "it has no gateway"};
 };
 
 TEST_F(news_of_a_port, lost_frames_are_told_at_once_by_reason_and_summed_over_workers) {
@@ -57,6 +57,14 @@ TEST_F(news_of_a_port, another_host_with_our_address_is_named_also_while_frames_
                           "wb0: another host, 02:00:00:00:00:09, claims our "
                           "address 10.0.0.2: clients may reach it instead of "
                           "us"));
+}
+
+TEST_F(news_of_a_port, the_cause_of_packets_without_a_route_is_logged_once) {
+  seen_.without_route = 1;
+  EXPECT_THAT(news_.tell(seen_, start),
+              ElementsAre("wb0 drops packets for other networks, because it has no gateway"));
+  seen_.without_route = 100;
+  EXPECT_THAT(news_.tell(seen_, start + std::chrono::hours(1)), IsEmpty());
 }
 
 TEST_F(news_of_a_port, open_checksums_are_told_once_and_for_all) {

@@ -68,6 +68,7 @@ inline constexpr drop drops[] = {
     {"net.arp_conflicts", "frame", "address_conflict"},
     {"net.transmit_queue_full", "frame", "transmit_queue_full"},
     {"net.output_too_big", "frame", "mtu"},
+    {"net.output_no_route", "frame", "no_route"},
     {"net.output_unresolved", "frame", "neighbour_unresolved"},
     {"net.output_unreachable", "frame", "neighbour_unreachable"},
     {"port.missed", "frame", "receive_queue_full"},

@@ -1,5 +1,6 @@
 #include "control/server/network/nic_group.hh"
 
+#include <algorithm>
 #include <tuple>
 #include <utility>
 
@@ -21,7 +22,28 @@ path_to_peer path_from(const net::address_plan& plan, const ip_address& peer) {
   return !peer.is_v4() && plan.learns_router() ? path_to_peer::learned_router : path_to_peer::none;
 }
 
+/// Whether the plan has an address of this family, but neither a gateway nor a default route.
+bool lacks_gateway(const net::address_plan& plan, bool is_v4) {
+  const auto is_of_family = [is_v4](const interface_address& one) {
+    return one.address.is_v4() == is_v4;
+  };
+  const auto is_default = [&](const static_route& route) {
+    return is_of_family(route.network) && route.network.prefix_length == 0 &&
+           route.kind != route_kind::unreachable;
+  };
+  return std::ranges::any_of(plan.all(), is_of_family) && !plan.default_gateways()[is_v4 ? 0 : 1] &&
+         std::ranges::none_of(plan.routes(), is_default);
+}
+
 }  // namespace
+
+std::string cause_of_missing_route(const net::link_options& link) {
+  const net::address_plan plan(link);
+  if (lacks_gateway(plan, true)) return "it has no IPv4 gateway: set one with --gateway";
+  if (lacks_gateway(plan, false))
+    return "it has no IPv6 gateway unless a router advertises itself: set one with --gateway";
+  return "a route makes their destination unreachable: /netz lists the routes";
+}
 
 bool nic_group::has(const ip_address& address) const {
   return address == ip_address{} || net::address_plan(link).find(address) != nullptr;

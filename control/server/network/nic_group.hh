@@ -7,6 +7,7 @@
 #include <cstddef>
 #include <memory>
 #include <span>
+#include <string>
 #include <vector>
 
 namespace wirebird::agent {
@@ -19,6 +20,8 @@ struct nic_group {
   net::link_options link;
   port_news news;
   std::shared_ptr<shared_port> port;
+  bool uses_flow_rules = false;  ///< to separate our packets from the kernel's, as NVIDIA's NICs do
+  bool has_dial_ports = false;   ///< they have been taken from the kernel
 
   [[nodiscard]] unsigned first_worker() const noexcept { return workers.front()->number; }
   /// Whether a listener on this address uses the NIC.
@@ -33,6 +36,9 @@ struct nic_group {
   /// Whether its workers have any path to `peer`.
   [[nodiscard]] bool can_dial(const ip_address& peer) const;
 };
+
+/// Why a NIC with these addresses and routes can lack a route for a packet, and the cure.
+[[nodiscard]] std::string cause_of_missing_route(const net::link_options&);
 
 /// The numbers of the workers that should dial `peer`: those whose NIC is in its network, else has
 /// a route to it, else has a gateway. Among equal NICs, those that listen for this kind of link

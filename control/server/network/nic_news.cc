@@ -11,6 +11,7 @@ nic_report nic_news::tell(const port::nic_health& health, instant now) {
   nic_report report;
   report_errors(health.errors, now, report);
   report_reset(health, report);
+  report_queues(health, report);
   report_links(health.links, report);
   report_unjoined(now, report);
   report_throttling(now, report);
@@ -68,6 +69,15 @@ void nic_news::report_reset(const port::nic_health& health, nic_report& report) 
   report.announces = true;
 }
 
+void nic_news::report_queues(const port::nic_health& health, nic_report& report) {
+  if (std::exchange(unread_queues_, health.unread_queues) == health.unread_queues) return;
+  if (unread_queues_ == 0)
+    report.notes.push_back(device_ + ": all receive queues are read again");
+  else
+    report.warnings.push_back("Clients on new receive queues cannot reach the server, because " +
+                              health.queue_advice);
+}
+
 void nic_news::report_errors(const port::driver_errors& errors, instant now, nic_report& report) {
   error_count_ += errors.count;
   for (const std::string& line : errors.lines) {
@@ -121,6 +131,7 @@ std::string nic_news::metrics() const {
     add(names::link_unjoined, link.device, "", known.is_unjoined ? 1 : 0);
   }
   add(names::resets, device_, "", resets_);
+  add(names::unread_queues, device_, "", unread_queues_);
   add(names::driver_errors, device_, "", error_count_);
   // Some drivers use a name twice, and Prometheus refuses a response with two equal series.
   std::set<std::string> seen;

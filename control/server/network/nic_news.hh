@@ -49,6 +49,7 @@ class nic_news {
   void report_links(const std::vector<port::link_state>&, nic_report&);
   void report_unjoined(instant now, nic_report&);
   void report_reset(const port::nic_health&, nic_report&);
+  void report_queues(const port::nic_health&, nic_report&);
   void report_errors(const port::driver_errors&, instant now, nic_report&);
   void report_throttling(instant now, nic_report&);
   [[nodiscard]] std::string metrics() const;
@@ -59,6 +60,7 @@ class nic_news {
   std::vector<port::nic_statistic> statistics_;
   std::uint64_t resets_ = 0;
   bool is_resetting_ = false;
+  unsigned unread_queues_ = 0;
   std::uint64_t error_count_ = 0;
   std::set<std::string> errors_logged_;  ///< in the current period
   instant errors_period_end_ = instant::min();

@@ -40,6 +40,8 @@ std::vector<std::string> port_news::tell(const port_reading& seen, instant now) 
     lines.push_back(device_ +
                     " computes other RSS hashes than its driver reports, so most frames are copied "
                     "between workers");
+  if (seen.without_route > 0 && !std::exchange(no_route_reported_, true))
+    lines.push_back(device_ + " drops packets for other networks, because " + no_route_cause_);
   return lines;
 }
 

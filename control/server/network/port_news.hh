@@ -29,6 +29,7 @@ class port_reading final : public counter_visitor {
   ip_address claimed;                   ///< which one
   std::uint64_t partial_checksums = 0;  ///< segments of a peer that does not compute TCP's checksum
   std::uint64_t hash_mismatches = 0;    ///< SYNs that the NIC hashed differently than we do
+  std::uint64_t without_route = 0;      ///< packets that had no route to their destination
 };
 
 /// Decides which changes of a port's counters the operator should see: a new fault at once, a
@@ -37,8 +38,9 @@ class port_news {
  public:
   static constexpr duration interval = std::chrono::minutes(1);
 
-  /// `device`: as the log names it.
-  explicit port_news(std::string device) : device_(std::move(device)) {}
+  /// `device`: as the log names it. `no_route_cause`: as cause_of_missing_route() returns it.
+  port_news(std::string device, std::string no_route_cause)
+      : device_(std::move(device)), no_route_cause_(std::move(no_route_cause)) {}
 
   /// returns: warnings, one line each.
   [[nodiscard]] std::vector<std::string> tell(const port_reading&, instant now);
@@ -55,10 +57,12 @@ class port_news {
   [[nodiscard]] std::string text_of_losses(const port_reading&);
 
   std::string device_;
+  std::string no_route_cause_;
   topic losses_;
   topic conflicts_;
   bool checksums_told_ = false;
   bool hashes_reported_ = false;
+  bool no_route_reported_ = false;
   std::array<std::uint64_t, port_reading::losses.size()> lost_before_{};
 };
 

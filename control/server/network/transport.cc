@@ -1,6 +1,7 @@
 #include "control/server/network/transport.hh"
 
 #include "control/config/host_port.hh"
+#include "control/os/dial_ports.hh"
 #include "control/server/network/shared_port.hh"
 #include "control/server/placement/on_node.hh"
 #include "control/server/process/listen_address.hh"
@@ -18,6 +19,9 @@ namespace wirebird::agent {
 namespace {
 
 constexpr duration reading_interval = std::chrono::milliseconds(400);
+
+static_assert(dial_ports::first == tcp::limits::ephemeral_port_first &&
+              dial_ports::last - dial_ports::first + 1 == tcp::limits::ephemeral_ports);
 
 /// The words are Go's; tools and operators search for them.
 std::string listen_error(worker::listener_kind kind, const std::string& where,
@@ -50,6 +54,7 @@ port_reading read_counters(std::span<worker::worker* const> workers) {
   for (const worker::worker* const one : workers) {
     one->port->queue.show_counters(seen);
     seen.partial_checksums += one->port->tcp.counts().checksum_partial.value();
+    seen.without_route += one->port->link.counts().output_no_route.value();
     const std::uint64_t conflicts = one->port->link.counts().arp_conflicts.value();
     if (conflicts > 0) {
       const net::address_conflict last = one->port->link.last_conflict();
@@ -93,7 +98,30 @@ std::string transport::open(const config::options& options, const sockets::optio
       notices_.push_back("Clients do not use the NIC: " + options.host +
                          " is an address of the kernel");
   }
+  for (const std::string& warning : take_dial_ports(options)) notices_.push_back(warning);
   return bind(worker::listener_kind::client, options.host, options.port).error;
+}
+
+std::vector<std::string> transport::take_dial_ports(const config::options& options) {
+  // A cluster port or a gateway port is enough, because a server also dials peers that it learns
+  // of.
+  const bool can_dial = !options.is_standalone() || !options.leaf.remotes.empty();
+  std::vector<std::uint16_t> own_ports;
+  for (const served_port& each : bound_) own_ports.push_back(each.port);
+  std::vector<std::string> warnings;
+  for (nic_group& nic : nics_) {
+    // A NIC may refuse a flow rule, which ends the server. That must not happen at a reload.
+    const bool is_needed = nic.link.is_shared && (can_dial || nic.uses_flow_rules);
+    if (!is_needed || std::exchange(nic.has_dial_ports, true)) continue;
+    take_from_kernel(nic, dial_ports::first, dial_ports::last);
+    const ip_address& shared = nic.link.address.address;
+    for (const auto& found : {dial_ports::ephemeral_conflict("/proc"),
+                              dial_ports::listener_conflict("/proc", shared.v4(), own_ports)})
+      if (found)
+        warnings.push_back("On the shared address " + to_string(shared) + ", " + found->problem +
+                           ": " + found->cure);
+  }
+  return warnings;
 }
 
 result<> transport::bind(worker::listener_kind kind, const std::string& host, std::uint16_t port) {

@@ -42,6 +42,10 @@ class transport {
   /// Accepts clients from a listening Unix socket, which it takes over. `rings`: null without
   /// shared memory. returns: errno, 0 on success.
   [[nodiscard]] int adopt_unix_socket(int descriptor, std::unique_ptr<sockets::ring_budget> rings);
+  /// Takes the ports for dialling from the kernel on each shared address, once these options let
+  /// the server dial. The ports are never returned. Call it before the first dial; the workers may
+  /// run. returns: warnings about other programs that use the ports that this call has taken.
+  [[nodiscard]] std::vector<std::string> take_dial_ports(const config::options&);
   [[nodiscard]] const sockets::kernel_buffers& buffers() const noexcept { return buffers_; }
   /// Accepts connections of this kind from now on; on a port of our own, once the workers run.
   /// Without bind() it does nothing.

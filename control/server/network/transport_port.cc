@@ -12,7 +12,6 @@
 #include "dataplane/port/frame_budget.hh"
 #include "dataplane/port/port.hh"
 #include "dataplane/steering/steered_queue.hh"
-#include "dataplane/tcp/limits.hh"
 #include "dataplane/worker/clock.hh"
 #include "dataplane/worker/limits.hh"
 
@@ -160,7 +159,11 @@ std::string transport::add_nic(opening_nic& opening, std::size_t nic_count) {
   const auto made = std::make_shared<shared_port>(std::move(opening.device), opening.key, ours.all,
                                                   workers, nic_count);
   if (workers.size() > 1 && opening.spec.diverts) made->place_by(*loads_, opening.spec.kind);
-  nics_.push_back({workers, ours.link, port_news(nic.device_name()), made});
+  nics_.push_back({.workers = workers,
+                   .link = ours.link,
+                   .news = port_news(nic.device_name(), cause_of_missing_route(ours.link)),
+                   .port = made,
+                   .uses_flow_rules = !opening.spec.kernel_interface.empty()});
   std::string& path = paths_.emplace_back(nic.device_name() + ": " + nic.path());
   if (workers.size() > 1)
     path += ", " + std::to_string(nic.queues()) + " queues for " + std::to_string(workers.size()) +
@@ -212,8 +215,6 @@ void transport::start_stacks(const opening_nic& opening, const sockets::options&
     queue.annotate_from(path.tcp, path.link.addresses());
     queue.wake_by(one.sockets->descriptor());
   }
-  take_from_kernel(nics_.back(), tcp::limits::ephemeral_port_first,
-                   tcp::limits::ephemeral_port_first + (tcp::limits::ephemeral_ports - 1));
   worker::worker& first = *workers.front();
   first.port->link.announce(worker::read_clock());
   first.port->link.watch_gateways(

@@ -53,6 +53,14 @@ int hold_name(unsigned interface_index) {
   return -1;
 }
 
+/// returns: why an interface with `there` receive queues would lose packets, or an empty text.
+std::string advice_on_queues(const nic_spec& spec, unsigned there, unsigned queues) {
+  if (there <= queues || spec.queues_chosen) return {};
+  return "interface " + spec.name + " has " + std::to_string(there) + " receive queues and " +
+         std::to_string(queues) + " would be read: ethtool -L " + spec.name + " combined " +
+         std::to_string(queues) + ", or steer with ethtool -N and say queue=N";
+}
+
 /// What is in the way of reading `queues` of this interface, or an empty text.
 std::string obstacle(const nic_spec& spec, const interface_facts& facts, unsigned queues) {
   const std::string& name = spec.name;
@@ -66,11 +74,7 @@ std::string obstacle(const nic_spec& spec, const interface_facts& facts, unsigne
   if (spec.first_queue + queues > there)
     return "interface " + name + " has " + std::to_string(there) + " receive queues, and queue " +
            std::to_string(spec.first_queue + queues - 1) + " is asked for";
-  if (there > queues && !spec.queues_chosen)
-    return "interface " + name + " has " + std::to_string(there) + " receive queues and " +
-           std::to_string(queues) + " would be read: ethtool -L " + name + " combined " +
-           std::to_string(queues) + ", or steer with ethtool -N and say queue=N";
-  return {};
+  return advice_on_queues(spec, there, queues);
 }
 
 }  // namespace
@@ -84,10 +88,16 @@ result<std::unique_ptr<xdp_claim>> xdp_claim::take(const nic_spec& spec, unsigne
   const int descriptor = hold_name(facts->index);
   if (descriptor < 0)
     return error_result("interface " + spec.name + " is in use by another process");
-  std::unique_ptr<xdp_claim> claim(new xdp_claim(descriptor));
+  std::unique_ptr<xdp_claim> claim(new xdp_claim(descriptor, spec, queues));
   if (std::string why = obstacle(spec, *facts, queues); !why.empty())
     return error_result(std::move(why));
   return {std::move(claim)};
+}
+
+void xdp_claim::count_unread_queues(nic_health& health) const {
+  const unsigned there = receive_queues_of(spec_.name);
+  health.queue_advice = advice_on_queues(spec_, there, queues_);
+  health.unread_queues = health.queue_advice.empty() ? 0 : there - queues_;
 }
 
 }  // namespace wirebird::port
