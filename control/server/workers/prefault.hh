@@ -24,7 +24,7 @@ class prefault {
 
   /// On the worker's thread and NUMA node: its heap, arena, stack and incoming lanes.
   void populate(const worker::worker&);
-  /// On the main thread: the tables that this thread has allocated, and the program's code.
+  /// After all workers: the tables that the main thread has allocated, and the program's code.
   void populate_shared();
 
   [[nodiscard]] std::string summary() const;

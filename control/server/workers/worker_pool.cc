@@ -109,6 +109,7 @@ void worker_pool::start(std::size_t prefault_bytes, const memory_budget& budget,
         std::min(prefault_bytes, budget.arena),
         std::min(prefault_bytes, budget.heap / heap_divisor / workers_.size()));
   const auto prepared = std::make_shared<std::latch>(std::ssize(workers_));
+  const auto populated = std::make_shared<std::latch>(1);
   // A running worker can stop only together with all others, so none runs until each has a thread.
   std::promise<bool> outcome;
   const std::shared_future<bool> all_have_threads = outcome.get_future().share();
@@ -119,10 +120,11 @@ void worker_pool::start(std::size_t prefault_bytes, const memory_budget& budget,
         each->thread.return_unused_memory();
       }
       each->thread.start(
-          [all_have_threads, mode = free_pages_, memory, prepared, &self = each->self] {
+          [all_have_threads, mode = free_pages_, memory, prepared, populated, &self = each->self] {
             if (!all_have_threads.get()) return false;
             prepare_memory(self, mode, memory.get());
-            prepared->arrive_and_wait();
+            prepared->count_down();
+            if (memory) populated->wait();
             return true;
           });
     }
@@ -131,10 +133,11 @@ void worker_pool::start(std::size_t prefault_bytes, const memory_budget& budget,
     throw;
   }
   if (placed.pinned) pin(placed.workers);
-  if (memory) memory->populate_shared();
   outcome.set_value(true);
   prepared->wait();
   if (!memory) return;
+  memory->populate_shared();
+  populated->count_down();
   log_.info(memory->summary());
   if (const std::string warning = memory->warning(); !warning.empty()) log_.warning(warning);
 }

@@ -36,8 +36,8 @@ class worker_pool {
   /// requires: make().
   [[nodiscard]] std::vector<worker::worker*> all() const;
 
-  /// No worker runs before all are pinned and have their memory, because a real-time worker would
-  /// keep its CPU from a thread that still needs that CPU.
+  /// No worker runs before all are pinned and any prefaulting is done, because a real-time worker
+  /// would keep its CPU from the main thread, or from kernel threads that prefaulting waits for.
   /// With `prefault_bytes`, it returns when the memory is populated, within the budget. Otherwise
   /// unused memory returns to the kernel from now on, unless the workers spin.
   /// Call it after the server has given up its privileges and left the workers' CPUs.
