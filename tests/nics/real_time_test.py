@@ -1,5 +1,7 @@
 """The server under `chrt`. Needs two CPUs and the right to use real-time priority."""
 
+import contextlib
+import glob
 import os
 import shlex
 import subprocess
@@ -33,13 +35,11 @@ def threads_of(server):
     """Returns (policy, CPUs) of each worker, and of all other threads, the children's included."""
     workers, others = [], []
     for process in server.child.pid, *descendants_of(server.child.pid):
-        for thread in map(int, os.listdir(f'/proc/{process}/task')):
+        for thread in map(int, glob.glob('*', root_dir=f'/proc/{process}/task')):
             is_worker = name_of(thread).startswith('worker ')
-            try:
-                found = os.sched_getscheduler(thread), os.sched_getaffinity(thread)
-            except ProcessLookupError:  # such as the thread of a reload
-                continue
-            (workers if is_worker else others).append(found)
+            with contextlib.suppress(ProcessLookupError):  # such as the thread of a reload
+                (workers if is_worker else others).append(
+                    (os.sched_getscheduler(thread), os.sched_getaffinity(thread)))
     return workers, others
 
 
