@@ -136,7 +136,7 @@ std::uint64_t call_order::publishes_before(const broker::api_request& request,
   if (api_call_configures_stream(call))
     return deleted_.empty() ? 0 : deleted_.position_before(payload_behind_headers(request.text()));
   if (!api_call_creates_consumer(call)) return 0;
-  const std::uint64_t mark = link.sender_mark(request.sender);
+  const std::uint64_t mark = link.publisher_mark(request.sender);
   if (mark <= confirmed_.position) return 0;
   return asks_for_push_consumer(payload_behind_headers(request.text())) ? 0 : mark;
 }

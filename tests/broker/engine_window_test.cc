@@ -151,6 +151,18 @@ TEST_F(engine_window_filter, only_the_consumer_of_a_waiting_acknowledgement_have
   EXPECT_LE(window.acknowledgement_mark("S.LONG"), window.released());
 }
 
+TEST_F(engine_window_filter, a_request_holds_back_acknowledgements_but_is_no_publish) {
+  fill();
+  window.before_requests(7);
+  write("pull");
+  EXPECT_EQ(&window.acknowledgement_output(7, "$JS.ACK.S.C.1", 1, 0), &window.output());
+  write("acknowledgement");
+  EXPECT_EQ(window.publisher_mark(7), 0U);
+  window.before_messages(7);
+  write("result");
+  EXPECT_GT(window.publisher_mark(7), window.released());
+}
+
 TEST_F(engine_window_filter, no_acknowledgement_passes_while_there_are_too_many_senders) {
   fill();
   const std::uint64_t last = 2 * queue_marks::keys_max;
