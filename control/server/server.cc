@@ -56,10 +56,11 @@ placement place_workers(const config::options& options, const std::string& idle_
   sink.info(in_short(placed, options.idle));
   if (const std::string warning = isolation_warning(options); !warning.empty())
     sink.warning(warning);
-  if (may_poll_on_all_cpus(placed, here.size(), options.idle)) {
-    const std::string warning = give_up_real_time(
+  if (has_workers_on_all_cpus(placed, here.size())) {
+    const std::string warning = avoid_starvation(
+        options.idle,
         "its workers would spin on every CPU that it may use, and starve its other threads: allow "
-        "it one CPU more than it has workers");
+        "it one CPU more than it has workers, or set `idle: sleep`");
     if (!warning.empty()) sink.warning(warning);
   }
   // Drivers start threads at any time, on the CPUs that DPDK's start has seen. A failure is

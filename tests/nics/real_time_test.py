@@ -69,7 +69,7 @@ def test_a_spinning_worker_keeps_its_priority_and_leaves_the_other_cpu_to_all_ot
 def test_workers_that_would_spin_on_every_cpu_lose_the_priority_with_a_warning():
     for cpus, policy, flags in (
             ([SECOND], '--fifo', ['--idle', 'spin']),
-            ([SECOND], '--fifo', ['--idle', 'adaptive', '--cores', str(SECOND)]),
+            ([SECOND], '--fifo', ['--idle', 'spin', '--cores', str(SECOND)]),
             (CPUS, '--rr', ['--idle', 'spin', '--cores', f'{FIRST},{SECOND}']),
             (CPUS, '--fifo', ['--idle', 'spin', '--cores', 'any', '--workers', '2'])):
         with start(cpus, *flags, policy=policy) as server:
@@ -77,6 +77,14 @@ def test_workers_that_would_spin_on_every_cpu_lose_the_priority_with_a_warning()
             expect(server.read_log().count(WARNING), 1)
             workers, others = threads_of(server)
             assert not {each for each, _ in workers + others} & set(POLICIES.values()), flags
+
+
+def test_adaptive_workers_on_every_cpu_keep_the_priority_and_take_turns_with_other_threads():
+    with start([SECOND], '--idle', 'adaptive', '--cores', str(SECOND)) as server:
+        expect_served(server)
+        expect(server.read_log().count('keeps its real-time priority, but under SCHED_RR'), 1)
+        workers, others = threads_of(server)
+        expect({each for each, _ in workers + others}, {os.SCHED_RR})
 
 
 def test_the_priority_stays_beside_a_free_cpu_and_for_workers_that_sleep():

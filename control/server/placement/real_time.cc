@@ -14,30 +14,40 @@ bool is_real_time(int policy) {
   return policy == SCHED_FIFO || policy == SCHED_RR;
 }
 
-}  // namespace
-
-bool may_poll_on_all_cpus(const placement& placed, std::size_t cpus, config::idle_strategy idle) {
-  // An adaptive worker polls for as long as messages arrive steadily.
-  if (idle == config::idle_strategy::sleep) return false;
-  return placed.pinned ? placed.others.empty() : placed.workers.size() >= cpus;
-}
-
-std::string give_up_real_time(const std::string& cause) {
-  const int policy = sched_getscheduler(0);
-  if (!is_real_time(policy)) return "";
-  const sched_param no_priority{};
-  const bool is_lowered = sched_setscheduler(0, SCHED_OTHER, &no_priority) == 0;
+/// returns: whether the calling thread has got the policy.
+bool set_policy_of_all_threads(int policy, const sched_param& priority) {
+  const bool is_set = sched_setscheduler(0, policy, &priority) == 0;
   std::error_code error;
   for (std::filesystem::directory_iterator each("/proc/self/task", error), end;
        !error && each != end; each.increment(error)) {
     const pid_t thread = std::stoi(each->path().filename().string());
-    if (is_real_time(sched_getscheduler(thread)))
-      sched_setscheduler(thread, SCHED_OTHER, &no_priority);
+    if (is_real_time(sched_getscheduler(thread))) sched_setscheduler(thread, policy, &priority);
   }
-  return std::string(is_lowered ? "The server gives up"
-                                : "The server needs to, but cannot, give up") +
-         " its real-time priority (" + (policy == SCHED_FIFO ? "SCHED_FIFO" : "SCHED_RR") +
-         "), because " + cause;
+  return is_set;
+}
+
+}  // namespace
+
+bool has_workers_on_all_cpus(const placement& placed, std::size_t cpus) {
+  return placed.pinned ? placed.others.empty() : placed.workers.size() >= cpus;
+}
+
+std::string avoid_starvation(config::idle_strategy idle, const std::string& cause) {
+  const int policy = sched_getscheduler(0);
+  if (!is_real_time(policy) || idle == config::idle_strategy::sleep) return "";
+  const std::string name = policy == SCHED_FIFO ? "SCHED_FIFO" : "SCHED_RR";
+  sched_param priority{};
+  if (idle == config::idle_strategy::spin)
+    return std::string(set_policy_of_all_threads(SCHED_OTHER, priority)
+                           ? "The server gives up"
+                           : "The server needs to, but cannot, give up") +
+           " its real-time priority (" + name + "), because " + cause;
+  const bool takes_turns =
+      sched_getparam(0, &priority) == 0 && set_policy_of_all_threads(SCHED_RR, priority);
+  return std::string(takes_turns ? "The server keeps its real-time priority, but under SCHED_RR"
+                                 : "The server needs to, but cannot, change from its real-time "
+                                   "policy SCHED_FIFO to SCHED_RR") +
+         ", because under steady traffic " + cause;
 }
 
 }  // namespace wirebird::agent

@@ -11,12 +11,15 @@
 /// processes need a CPU without a worker. Main thread, before the workers run.
 namespace wirebird::agent {
 
-/// Whether the workers may poll on all CPUs of the process, of which there are `cpus`.
-[[nodiscard]] bool may_poll_on_all_cpus(const placement&, std::size_t cpus, config::idle_strategy);
+/// Whether the workers may run on all CPUs of the process, of which there are `cpus`.
+[[nodiscard]] bool has_workers_on_all_cpus(const placement&, std::size_t cpus);
 
-/// Gives all threads of a real-time process the ordinary policy, which later threads and children
-/// inherit. Lowering only the workers would let the other threads starve them instead.
-/// returns: a warning that ends with `cause`; empty if the process has no real-time policy.
-[[nodiscard]] std::string give_up_real_time(const std::string& cause);
+/// Changes the policy of all threads of a real-time process, which later threads and children
+/// inherit. Changing only the workers would let the other threads starve them instead. Workers that
+/// always spin lose the priority. Adaptive ones keep it under SCHED_RR, because they sleep between
+/// messages, and the priority then lets them wake before other programs.
+/// returns: a warning that ends with `cause`; empty if the process has no real-time policy, or if
+/// its workers never poll.
+[[nodiscard]] std::string avoid_starvation(config::idle_strategy, const std::string& cause);
 
 }  // namespace wirebird::agent

@@ -73,7 +73,7 @@ worker_pool::member::member(worker_pool& all, const worker::worker_options& own,
 std::string worker_pool::make(const placement& placed, const worker::snapshot& first,
                               const config::options& options, std::size_t arena_bytes) {
   const std::size_t count = placed.workers.size();
-  idle_ = policy_of(options.idle);
+  idle_ = options.idle;
   free_pages_ = free_pages_of(options);
   if (count > worker::workers_max)
     return std::to_string(count) + " workers asked for, at most " +
@@ -83,7 +83,7 @@ std::string worker_pool::make(const placement& placed, const worker::snapshot& f
     const int node = placed.pinned ? static_cast<int>(placed.workers[number].node) : -1;
     const on_node here(node);
     workers_.push_back(std::make_unique<member>(
-        *this, options_of(arena_bytes, mesh_.get(), number, options, node), first, idle_));
+        *this, options_of(arena_bytes, mesh_.get(), number, options, node), first, policy_of(idle_)));
     if (free_pages_ == allocator::free_pages::returned)
       refuse_huge_pages(workers_.back()->self.memory);
   }
@@ -149,7 +149,7 @@ void worker_pool::pin(const std::vector<hardware_thread>& to) {
     log_.warning("cannot pin worker " + std::to_string(i) + " to CPU " +
                  std::to_string(to[i].number) + ": " + std::strerror(error));
     const std::string warning =
-        give_up_real_time("that worker would spin on the CPUs of its other threads");
+        avoid_starvation(idle_, "that worker would spin on the CPUs of its other threads");
     if (!warning.empty()) log_.warning(warning);
   }
 }

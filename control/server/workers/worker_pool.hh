@@ -105,7 +105,7 @@ class worker_pool {
   line_limit errors_;
   event_feed& feed_;
   client_ids ids_;
-  worker::idle_policy idle_{};
+  config::idle_strategy idle_{};
   allocator::free_pages free_pages_{};
   std::unique_ptr<crossing::mesh> mesh_;
   std::vector<std::unique_ptr<member>> workers_;
