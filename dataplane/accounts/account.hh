@@ -108,6 +108,8 @@ struct account {
   std::shared_ptr<const jwt::account_claims> claims{};
   bool is_expired = false;  ///< the token has expired, so it exports and imports nothing
   bool has_jetstream = false;
+  /// `$JS.DOMAIN.API.` if the account has that domain's mapping only because it imports the API.
+  std::string imported_api_prefix{};
 
   [[nodiscard]] bool operator==(const account&) const = default;
 };

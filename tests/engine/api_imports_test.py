@@ -3,7 +3,7 @@
 
 from tests.engine import engines
 from tests.engine.engines import NEWEST, OLDEST, add_stream, call, insist, settings
-from tests.harness import Server, expect, folder, free_port, main, nodes
+from tests.harness import Server, expect, folder, free_port, main, nodes, wait_for
 from tests.resolver.engine_test import Site, storage
 from tests.resolver.operators import Operator
 
@@ -116,6 +116,7 @@ def test_an_importer_gets_the_domains_mapping_only_if_it_has_no_other_use_for_th
         'named': (f'imports: [{plain}, {renamed % "$JS.hub.API.STREAM.INFO.S"}]', 'T'),
         'mapped': (f'imports: [{plain}], mappings {{ "$JS.*.API.*.*.*": "$JS.API.STREAM.INFO.T" }}',
                    'T'),
+        'exported': (f'imports: [{plain}], exports: [{{service: "$JS.hub.API.>"}}]', None),
         'prefixed': (f'imports: [{renamed % "store.STREAM.INFO.S"}]', None),
         'elsewhere': (f'imports: [{plain}]', None)}
     text = ''.join(f'{name} {{ users: [{{user: {name}, password: {name}}}], {rules} }}\n'
@@ -127,6 +128,24 @@ def test_an_importer_gets_the_domains_mapping_only_if_it_has_no_other_use_for_th
         add_stream(node.client('a'), name)
     expect({name: through_domain(node.client(name)) for name in cases},
            {name: stream for name, (_, stream) in cases.items()})
+
+
+def test_the_domain_leads_no_leaf_connection_around_its_deny_rule():
+    port = free_port()
+    hub = engines.Node(f'''leafnodes {{ listen: "127.0.0.1:{port}" }}, accounts {{
+        A {{ jetstream: true, users: [{{user: a, password: a}}]
+             exports: [{{service: "$JS.API.>"}}] }}
+        B {{ imports: [{{service: {{account: A, subject: "$JS.API.>"}}}}]
+             users: [{{user: b, password: b
+                       permissions {{ publish {{ deny: "$JS.API.STREAM.DELETE.*" }} }} }}] }} }}''',
+                       inside='domain: hub')
+    add_stream(hub.client('a'), 'S')
+    leaf = Server(config=f'leafnodes {{ remotes: [{{url: "nats://b:b@127.0.0.1:{port}"}}] }}')
+    client = leaf.client()
+    wait_for('the call through the domain', lambda: through_domain(client) == 'S')
+    client.publish('$JS.hub.API.STREAM.DELETE.S', '', client.new_inbox())
+    wait_for('the refusal', lambda: sum(hub.samples('broker_publishes_refused_total')) == 1)
+    expect(through_domain(client), 'S')
 
 
 def test_an_importer_with_a_token_gets_the_domains_mapping():

@@ -18,15 +18,18 @@ namespace {
 
 /// Whether an account without JetStream imports plain API calls, and has no other use for the
 /// subjects of this server's domain. nats-server maps the domain in every account, which would take
-/// these subjects away from the account's own imports and mappings.
+/// these subjects away from the account's own imports, exports and mappings.
 bool imports_api_of_domain(const accounts::account& account, const jetstream_options& jetstream) {
   if (!jetstream.is_on || jetstream.domain.empty()) return false;
   if (std::ranges::any_of(jetstream.default_domains,
                           [&account](const auto& each) { return each.first == account.name; }))
     return false;
-  const std::string named = "$JS." + jetstream.domain + ".API.>";
+  const std::string prefix = "$JS." + jetstream.domain + ".API.";
+  const std::string named = prefix + ">";
   for (const protocol::subject_mapping& each : account.mappings.all())
     if (protocol::overlap(each.source(), named)) return false;
+  for (const accounts::export_rule& each : account.service_exports)
+    if (each.subject.starts_with(prefix)) return false;
   bool imports_api = false;
   for (const accounts::import_rule& each : account.service_imports) {
     if (protocol::overlap(each.local(), named)) return false;
@@ -45,6 +48,7 @@ void add_domain_mappings(accounts::account& account, const jetstream_options& je
   for (const auto& [name, usual] : jetstream.default_domains)
     if (!has_api && name == account.name) domain = usual;
   if (domain.empty()) return;
+  if (has_api && !enables_jetstream) account.imported_api_prefix = "$JS." + domain + ".API.";
   std::vector<protocol::subject_mapping> all;
   for (const std::string_view part : {"INFO", "STREAM.>", "CONSUMER.>", "DIRECT.>", "META.>",
                                       "SERVER.>", "ACCOUNT.>", "$KV.>", "$OBJ.>"}) {

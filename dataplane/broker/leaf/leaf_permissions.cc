@@ -156,6 +156,11 @@ bool leaf_permissions::denies(std::string_view subject) const {
          (user_ != nullptr && (covers(user_->publish) || covers(user_->subscribe)));
 }
 
+bool leaf_permissions::denies_input(std::string_view subject) const {
+  return !auth::may_deliver(incoming_, subject, {}) ||
+         (user_ != nullptr && !auth::may_deliver(user_->publish, subject, {}));
+}
+
 bool leaf_permissions::lets_all_ordinary_out() const {
   const auto is_open = [](const auth::permission& rules) {
     return rules.allow.empty() &&

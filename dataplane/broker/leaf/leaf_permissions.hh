@@ -65,6 +65,8 @@ class leaf_permissions {
   [[nodiscard]] bool permits_content(std::string_view subject, bool is_outgoing) const;
   /// Whether any deny rule, for either direction, covers this subject.
   [[nodiscard]] bool denies(std::string_view subject) const;
+  /// Whether a deny rule of this server covers the peer's messages with this subject.
+  [[nodiscard]] bool denies_input(std::string_view subject) const;
 
  private:
   /// Whether the message that MQTT relays under this subject, if any, may pass.

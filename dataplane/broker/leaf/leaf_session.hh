@@ -88,6 +88,9 @@ class leaf_session : public link_session, private loop_listener, private link_fi
   [[nodiscard]] bool denies(std::string_view subject) const final {
     return permissions_.denies(subject);
   }
+  [[nodiscard]] bool denies_input(std::string_view subject) const final {
+    return permissions_.denies_input(subject);
+  }
   [[nodiscard]] bool leads_to_origin(const guarded_copy&, direction) const final;
   [[nodiscard]] bool may_trace_to(std::string_view destination) const final;
   void append_interest_line(std::string& lines, std::string_view account,
