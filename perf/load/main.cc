@@ -3,15 +3,38 @@
 #include "perf/load/comparison/compare.hh"
 #include "perf/load/figures/report.hh"
 #include "perf/load/options.hh"
+#include "perf/load/run/interruption.hh"
 #include "perf/load/run/load_thread.hh"
 #include "perf/load/run/run.hh"
+#include "perf/load/run/run_control.hh"
 
+#include <csignal>
+#include <cstdlib>
 #include <iostream>
+#include <optional>
 
 namespace {
 
 constexpr int exit_fault = 1;
 constexpr int exit_usage = 2;
+
+// A run that has a stream deletes it before a signal ends the process.
+wirebird::load::report run_alone(wirebird::load::options& settings) {
+  using namespace wirebird::load;
+  std::optional<interruption_watch> watch;
+  if (settings.uses_jetstream()) {
+    std::signal(SIGPIPE, SIG_IGN);
+    const auto end_process = [control = settings.control] {
+      control->interrupt();
+      const auto idle = control->delay_exit();
+      control->note("the run was interrupted, and has no result");
+      std::_Exit(exit_fault);
+    };
+    watch.emplace(end_process, true);
+  }
+  if (settings.mode != run_mode::jitter) open_access(settings);
+  return run_once(settings);
+}
 
 }  // namespace
 
@@ -26,8 +49,7 @@ int main(int argument_count, char** arguments) {
     pin_first_thread(*settings);
     if (settings->mode == run_mode::compare)
       return compare_servers(*settings, prepare_access) ? 0 : exit_fault;
-    if (settings->mode != run_mode::jitter) open_access(*settings);
-    const report out = run_once(*settings);
+    const report out = run_alone(*settings);
     if (settings->json) {
       out.print_json(std::cout);
     } else {

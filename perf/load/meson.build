@@ -8,7 +8,7 @@ mixed_traffic_lib = static_library('mixed_traffic', 'mixed/traffic.cc', 'mixed/l
 
 load_lib = static_library('load',
   'options.cc', 'option_rules.cc', 'usage.cc',
-  'run/load_thread.cc', 'run/nodes.cc', 'run/run.cc', 'run/tally.cc', 'run/validity.cc',
+  'run/load_thread.cc', 'run/nodes.cc', 'run/tally.cc', 'run/validity.cc',
   'figures/histogram.cc', 'figures/report.cc', 'figures/server_usage.cc',
   'messages/batch.cc', 'messages/message_reader.cc', 'messages/sequence_check.cc',
   'modes/churn.cc', 'modes/idle.cc', 'modes/jitter.cc', 'modes/latency.cc', 'modes/pubsub.cc',
@@ -18,14 +18,23 @@ load_lib = static_library('load',
   'verify/sweep.cc', 'quantity.cc', 'modes/arrivals.cc',
   include_directories: root_include, cpp_args: off_path_args, link_with: mixed_traffic_lib,
   dependencies: [program_options_dep, protocol_dep, threads_dep], override_options: as_one_unit)
-compare_lib = static_library('load_compare',
+jetstream_load_lib = static_library('load_jetstream',
+  'jetstream/api.cc', 'jetstream/api_response.cc', 'jetstream/call_loop.cc', 'jetstream/calls.cc',
+  'jetstream/client_connection.cc', 'jetstream/consume_load.cc', 'jetstream/kv_load.cc',
+  'jetstream/message_ledger.cc', 'jetstream/own_stream.cc', 'jetstream/placement.cc',
+  'jetstream/stream_size.cc', 'jetstream/workload.cc', 'modes/jetstream.cc',
+  include_directories: root_include, cpp_args: off_path_args,
+  link_with: [load_lib, client_lib, base_lib],
+  dependencies: [protocol_dep, threads_dep], override_options: as_one_unit)
+compare_lib = static_library('load_compare', 'run/run.cc',
   'comparison/charts.cc', 'comparison/circumstances.cc', 'comparison/compare.cc',
   'comparison/data_files.cc', 'comparison/output.cc', 'comparison/page.cc', 'comparison/plan.cc',
   'comparison/results.cc', 'comparison/rows.cc', 'comparison/table.cc', 'comparison/texts.cc',
   'comparison/contender.cc', 'comparison/ranking.cc', 'comparison/summary.cc',
   meson.project_source_root() / 'control/server/placement/cgroups.cc',
   include_directories: root_include, cpp_args: off_path_args,
-  link_with: load_lib, dependencies: [protocol_dep, threads_dep], override_options: as_one_unit)
+  link_with: jetstream_load_lib, dependencies: [protocol_dep, threads_dep],
+  override_options: as_one_unit)
 load_dep = declare_dependency(link_with: [compare_lib, load_lib, client_lib],
   include_directories: root_include,
   dependencies: [signing_dep, openssl_dep, program_options_dep, threads_dep])

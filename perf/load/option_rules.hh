@@ -26,26 +26,34 @@ inline constexpr mode_set mixing =
 inline constexpr mode_set probing = bit(run_mode::quiet);
 inline constexpr mode_set verifying = bit(run_mode::verify);
 inline constexpr mode_set comparing = bit(run_mode::compare);
-inline constexpr mode_set loading = sending | mixing | probing;
+inline constexpr mode_set consuming = bit(run_mode::consume);
+inline constexpr mode_set putting = bit(run_mode::kv);
+inline constexpr mode_set storing = bit(run_mode::stream) | consuming | putting;
+inline constexpr mode_set loading = sending | mixing | probing | storing;
 inline constexpr mode_set with_messages = loading | verifying | comparing;
 inline constexpr mode_set with_server = with_messages | subscribing;
 inline constexpr mode_set with_one_server = with_server & ~comparing;
 inline constexpr mode_set everywhere = with_server | bit(run_mode::jitter);
 
 // What --loads selects from.
-inline constexpr std::array<std::string_view, 5> load_groups{"mixed", "request", "payload",
-                                                             "latency", "fanout"};
+inline constexpr std::array<std::string_view, 6> load_groups{"mixed",   "request", "payload",
+                                                             "latency", "fanout",  "jetstream"};
 
 [[nodiscard]] run_mode mode_named(std::string_view name);
+[[nodiscard]] options defaults_of(run_mode);
 [[nodiscard]] server_address read_server(std::string_view address, std::string_view option);
 [[nodiscard]] std::string_view checked_subject(std::string_view subject, std::string_view option);
 [[nodiscard]] std::string_view checked_login(std::string_view login, std::string_view option);
+[[nodiscard]] std::string_view checked_domain(std::string_view domain, std::string_view option);
+[[nodiscard]] std::vector<int> read_process_ids(std::string_view list, std::string_view option);
 [[nodiscard]] std::vector<std::string> read_load_groups(std::string_view list,
                                                         std::string_view option);
 void check_together(const options& result);
 
-// returns: our name for an option of `nats bench` or `nats-bench`, or nothing.
-[[nodiscard]] std::string_view own_name_for(std::string_view name);
+// `words`: the whole command line. Names our mode if it begins with a command of `nats bench`.
+void refuse_nats_bench_command(const std::vector<std::string>& words);
+// returns: our name in this mode for an option of `nats bench` or `nats-bench`, or nothing.
+[[nodiscard]] std::string_view own_name_for(std::string_view name, run_mode);
 // Whether the value of this option is a secret, or may be one by mistake.
 [[nodiscard]] bool is_secret_option(std::string_view name);
 

@@ -1,6 +1,7 @@
 #include "perf/load/options.hh"
 
 #include "perf/load/option_rules.hh"
+#include "perf/load/run/run_control.hh"
 #include "perf/load/usage.hh"
 #include "protocol/hex.hh"
 #include "protocol/spelling.hh"
@@ -39,6 +40,7 @@ class command_line {
     add_what();
     add_how_long();
     add_how();
+    add_jetstream();
     add_comparison();
   }
 
@@ -57,6 +59,10 @@ class command_line {
       if (found.count("help") > 0) return false;
       refuse_what_means_nothing(found);
       po::notify(found);
+      for (const std::string name : {"replicas", "storage", "domain", "max-bytes"})
+        if (found.count(name) > 0 && !result_.uses_jetstream())
+          refuse("--" + name, "", "has no meaning without --loads jetstream");
+      if (found.count("subject") > 0) result_.jetstream.subject = result_.subject;
       if (found.count("publisher-subject") == 0) result_.publisher_subject = result_.subject;
       if (found.count("publisher-login") == 0) result_.publisher_login = result_.login;
     } catch (const po::unknown_option& error) {
@@ -78,13 +84,15 @@ class command_line {
     for (const std::string& value : given.value)
       result_.shown_options += is_secret_option(given.string_key) ? " REDACTED" : " " + value;
   }
+  [[nodiscard]] std::string hint_for(const std::string& name) const {
+    const std::string own(own_name_for(name, result_.mode));
+    return own.empty() ? "" : "; for this option of the NATS tools, use --" + own;
+  }
   [[noreturn]] void refuse_unknown(const std::string& word) const {
     const std::string token = word.substr(0, word.find('='));  // the value may be a password
     const std::string name(protocol::option_name_in(token));
     const std::string text = "unrecognised option '" + token + "'";
-    if (const std::string_view own = own_name_for(name); !own.empty())
-      throw start_error(text + "; it is one of the NATS tools, and this tool's name for it is --" +
-                        std::string(own));
+    if (const std::string hint = hint_for(name); !hint.empty()) throw start_error(text + hint);
     protocol::nearest_name nearest(name);
     for (const auto& each : all_.options()) nearest.consider(each->long_name());
     throw start_error(
@@ -144,11 +152,13 @@ class command_line {
                "[tls://][USER:PASSWORD@]HOST[:PORT]; of several, separated by commas, the first "
                "gets the load (default: $NATS_URL, --context, or 127.0.0.1:4222)",
                with_one_server);
-    add_switch("spread", mixing, "clients connect to all of these servers in turn", result_.spread);
+    add_switch("spread", mixing | storing, "clients connect to all of these servers in turn",
+               result_.spread);
     add("publish-to", "HOST:PORT", publishing | mixing,
         "publishers connect to this server instead, which has a route to the other",
         [this](auto text, auto option) { result_.publish_to = read_server(text, option); });
-    add("subject", "NAME", with_messages, "default bench",
+    add("subject", "NAME", with_messages & ~putting,
+        "default bench (JetStream: wirebird-bench, to which a random token is added)",
         [this](auto text, auto option) { result_.subject = checked_subject(text, option); });
     add("publisher-subject", "NAME", sending,
         "publishers and requesters use this subject, which the server renames to the other",
@@ -187,7 +197,8 @@ class command_line {
     add_shared_switch("tlsfirst", "begin with the TLS handshake, before the server's INFO");
     add_shared("context", "NAME", "context of the nats CLI; default: none");
     add_shared_switch("no-context", "use no context");
-    add_shared("inbox-prefix", "SUBJECT", "of requesters; default _INBOX", requesting | comparing);
+    add_shared("inbox-prefix", "SUBJECT", "for responses; default _INBOX",
+               requesting | storing | comparing);
     close_group();
   }
 
@@ -210,7 +221,7 @@ class command_line {
                result_.in_groups);
     add_number("requesters", requesting, "default 1000", result_.requesters, 1U, connections_max);
     add_number("responders", requesting, "default 4", result_.responders, 1U, connections_max);
-    add_number("size", sending | probing,
+    add_number("size", sending | probing | storing,
                "payload bytes; default 128, at least 8 (latency: 16); k M and KiB MiB are known",
                result_.size_bytes, std::size_t{8}, std::size_t{64} << 20U);
     add_number(
@@ -221,9 +232,10 @@ class command_line {
                result_.connections, 2U, 10'000U);
     add_number("mtu", verifying, "verify covers this MTU besides the usual ones; default 9216",
                result_.mtu, std::size_t{576}, std::size_t{65'535});
-    add("rate", "N", bit(run_mode::latency),
-        "messages per second over all publishers; default 100k", [this](auto text, auto option) {
-          result_.rate = parse_bounded(text, option, 1, 100'000'000);
+    add("rate", "N", bit(run_mode::latency) | (storing & ~consuming),
+        "messages per second over all publishers; default 100k (stream, kv: closed loop)",
+        [this](auto text, auto option) {
+          result_.jetstream.rate = result_.rate = parse_bounded(text, option, 1, 100'000'000);
         });
     add("churn", "N", closed_loop | mixing, "beside the messages: so many SUB and UNSUB per second",
         [this](auto text, auto option) {
@@ -251,8 +263,8 @@ class command_line {
         });
     add_duration("warm-up", with_server & ~verifying,
                  "sent before and not measured; default 1 (compare: at most 0.3)", result_.warm_up);
-    add("count", "N", sending | mixing, "instead of the two above: N messages or requests in all",
-        [this](auto text, auto option) {
+    add("count", "N", sending | mixing | storing,
+        "instead of the two above: N messages or requests in all", [this](auto text, auto option) {
           result_.count =
               static_cast<std::uint64_t>(parse_bounded(text, option, std::int64_t{1}, endless));
         });
@@ -269,18 +281,49 @@ class command_line {
     add("pin", "CPU", everywhere,
         "run on this CPU only, and further --threads on the next ones; give the server others",
         [this](auto text, auto option) { result_.pin_cpu = parse_bounded(text, option, 0, 1023); });
-    add_switch("spin", sending | mixing | probing,
+    add_switch("spin", loading,
                "poll without ever sleeping: takes wake-up time out of the figures, and a whole "
                "CPU. Always on in the modes latency and quiet. Use it with --pin",
                result_.spin);
     add("server-pid", "PID", with_one_server & ~verifying,
         "also report the server's CPU time and, where the kernel permits perf events, its cycles "
-        "and instructions per delivered message",
-        [this](auto text, auto option) {
-          result_.server_pid = parse_bounded(text, option, 1, std::numeric_limits<int>::max());
-        });
+        "and instructions per delivered message. Commas join several processes. In stream, consume "
+        "and kv, child processes count too",
+        [this](auto text, auto option) { result_.server_pids = read_process_ids(text, option); });
     add_switch("json", everywhere, "one JSON object instead of a table", result_.json);
     group_->add_options()("help,h", "this text");
+    close_group();
+  }
+
+  void add_jetstream() {
+    jetstream_options& wanted = result_.jetstream;
+    open_group("JetStream");
+    add_number("clients", storing, "default 1; one connection each", wanted.clients, 1U, 65'535U);
+    add_number("pending", storing,
+               "calls that each client has under way; default 1 (with --rate: 4000 in all)",
+               wanted.pending, 1U, 1'000'000U);
+    add_number("consumers", consuming,
+               "default 1; each gets all messages, and its clients share them", wanted.consumers,
+               1U, 100U);
+    add_number("batch", consuming, "messages of one fetch; default 500, or fewer large ones",
+               wanted.batch, 1U, 100'000U);
+    add_number("puts", putting, "percentage of puts among the calls, the rest are gets; default 50",
+               wanted.puts_percent, 0U, 100U);
+    add_number("keys", putting, "default 10k, or as many as fit", wanted.keys, 1U, 1'000'000U);
+    add_switch("on-leader", storing, "all clients connect to that --server which is the leader",
+               wanted.is_on_leader);
+    add_number("replicas", storing | comparing, "default 1", wanted.replicas, 1U, 5U);
+    add("storage", "TYPE", storing | comparing, "file (default) or memory",
+        [&wanted](auto text, auto option) {
+          wanted.is_in_memory = text == "memory";
+          if (text != wanted.storage()) refuse(option, text, "file or memory");
+        });
+    add("domain", "NAME", storing | comparing, "the JetStream domain; default: the server's own",
+        [&wanted](auto text, auto option) { wanted.domain = checked_domain(text, option); });
+    add_number("max-bytes", storing | comparing,
+               "the most that the stream may hold; default 256MiB. The limits of the account and "
+               "the server can lower it",
+               wanted.max_bytes, std::uint64_t{4096}, std::uint64_t{1} << 40U);
     close_group();
   }
 
@@ -288,7 +331,8 @@ class command_line {
     open_group("compare");
     add_number("rounds", comparing, "default 5; fewer than 3 rank no server", result_.rounds, 1U,
                1000U);
-    add("loads", "NAMES", comparing, "some of mixed,request,payload,latency,fanout; default all",
+    add("loads", "NAMES", comparing,
+        "some of mixed,request,payload,latency,fanout,jetstream; default: all but jetstream",
         [this](auto text, auto option) { result_.loads = read_load_groups(text, option); });
     add("output", "DIRECTORY", comparing, "for the page and the data; default bench-DATE-TIME",
         [this](auto text, auto) { result_.output = text; });
@@ -299,7 +343,8 @@ class command_line {
   void refuse_what_means_nothing(const po::variables_map& found) const {
     for (const auto& [name, meaning] : meaning_) {
       if (found.count(name) > 0 && (meaning & bit(result_.mode)) == 0) {
-        refuse("--" + name, "", "has no meaning in mode " + std::string(name_of(result_.mode)));
+        refuse("--" + name, "",
+               "has no meaning in mode " + std::string(name_of(result_.mode)) + hint_for(name));
       }
     }
   }
@@ -312,6 +357,10 @@ class command_line {
 };
 
 }  // namespace
+
+bool options::uses_jetstream() const {
+  return (bit(mode) & storing) != 0 || std::ranges::count(loads, "jetstream") > 0;
+}
 
 std::string options::run_tag() const {
   std::string tag = "-";
@@ -335,18 +384,12 @@ std::optional<options> parse_options(int argument_count, char** arguments) {
   const std::vector<std::string> words(arguments + 1, arguments + argument_count);
   if (words.empty()) throw start_error("a mode is wanted; see wirebird-bench --help");
   if (asks_for_help(words[0])) return std::nullopt;
-  options result;
-  result.mode = mode_named(words[0]);
-  if (result.mode == run_mode::fanout) result.subscribers = 1000;
-  if (result.mode == run_mode::verify) result.subscribers = 16;
-  if ((bit(result.mode) & mixing) != 0) result.publishers = 8;
-  if (result.mode == run_mode::latency) result.spin = true;
-  if (result.mode == run_mode::compare) {
-    result.duration = 0;
-    result.warm_up = -1;
-  }
+  refuse_nats_bench_command(words);
+  options result = defaults_of(mode_named(words[0]));
   if (!command_line(result).read({words.begin() + 1, words.end()})) return std::nullopt;
   check_together(result);
+  if (result.uses_jetstream())
+    result.control = std::make_shared<run_control>(result.mode != run_mode::compare);
   return result;
 }
 

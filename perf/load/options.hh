@@ -5,6 +5,7 @@
 #include "perf/load/quantity.hh"
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -24,7 +25,31 @@ enum class run_mode : std::uint8_t {
   replies,
   quiet,
   verify,
-  compare
+  compare,
+  stream,
+  consume,
+  kv
+};
+
+class run_control;
+
+// Of the modes stream, consume and kv. Where a number is 0, the run chooses one that fits.
+struct jetstream_options {
+  std::uint32_t clients = 1;
+  std::uint32_t pending = 0;  // calls that each client has under way
+  double rate = 0;            // calls per second of all clients; 0: closed loop
+  std::uint32_t replicas = 1;
+  bool is_in_memory = false;
+  std::string domain;
+  std::string subject = "wirebird-bench";  // a random token follows
+  std::uint64_t max_bytes = 0;
+  bool is_on_leader = false;  // all clients connect to the leader's node
+  std::uint32_t consumers = 1;
+  std::uint32_t batch = 0;
+  std::uint32_t keys = 0;
+  std::uint32_t puts_percent = 50;
+
+  [[nodiscard]] std::string_view storage() const { return is_in_memory ? "memory" : "file"; }
 };
 
 struct server_address {
@@ -68,6 +93,7 @@ struct options {
   std::uint32_t connections = 512;
   std::size_t size_max = 1024 * 1024;
   std::size_t mtu = 9216;
+  jetstream_options jetstream;
 
   nanoseconds duration = 5 * nanoseconds_per_second;
   nanoseconds warm_up = nanoseconds_per_second;
@@ -84,7 +110,7 @@ struct options {
 
   // Of compare, which chooses `duration` if that is 0, and `warm_up` if that is negative.
   std::vector<std::string> compared_urls;
-  std::vector<std::string> loads;  // names of groups; empty: all
+  std::vector<std::string> loads;  // names of groups; empty: all but jetstream
   std::uint32_t rounds = 5;
   std::string output;         // a directory; empty: a new one below the current directory
   std::string shown_options;  // those of the command line, without secrets
@@ -99,10 +125,13 @@ struct options {
 
   std::uint32_t threads = 1;
   std::optional<int> pin_cpu;  // of the first thread
-  std::optional<int> server_pid;
+  std::vector<int> server_pids;
   bool spin = false;
   bool json = false;
+  // All runs of the process share it. Null unless uses_jetstream().
+  std::shared_ptr<run_control> control;
 
+  [[nodiscard]] bool uses_jetstream() const;
   // Seven characters from `run_key`, for names and payloads.
   [[nodiscard]] std::string run_tag() const;
   // In a queue group that another copy of the tool shares, that copy would get our messages.

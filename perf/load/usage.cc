@@ -1,5 +1,7 @@
 #include "perf/load/usage.hh"
 
+#include "perf/load/option_rules.hh"
+
 #include <algorithm>
 
 namespace wirebird::load {
@@ -12,7 +14,8 @@ constexpr mode_help mode_helps[] = {
      "minutes, prints a table with verdicts, and writes a page with charts. Commas join\n"
      "the nodes of a cluster\n",
      "old:4222 new:4222 --threads 4\n"
-     "old1,old2,old3 new1,new2,new3\n"},
+     "old1,old2,old3 new1,new2,new3\n"
+     "old:4222 new:4222 --loads jetstream\n"},
     {"ticks",
      "8 publishers -> 32 subscribers with wildcards and literals; subject, size and headers\n"
      "change with every message (5,000 subjects, 32 to 224 bytes, 2.3 deliveries each)\n",
@@ -37,6 +40,17 @@ constexpr mode_help mode_helps[] = {
      "the moment a message was due, so a stalled server cannot hide the wait (no\n"
      "coordinated omission)\n",
      "--rate 50k --size 64 --pin 1\n"},
+    {"stream",
+     "JetStream: acknowledged publishes to a stream of its own, in a closed loop or at a\n"
+     "fixed rate. Every message is read back while the clock is stopped\n",
+     "--clients 100 --replicas 3 --server one,two,three --spread\n"
+     "--pending 4000 --size 1KiB --storage memory\n"},
+    {"consume",
+     "JetStream: pull consumers fetch batches from a stream of its own, and acknowledge\n"
+     "each message. A message's latency counts from its fetch\n",
+     "--clients 4 --batch 100\n"},
+    {"kv", "JetStream: puts and direct gets on a key-value bucket of its own\n",
+     "--clients 16 --puts 10\n"},
     {"idle", "publishers and subscribers that say nothing: what a quiet server takes of its CPU\n"},
     {"jitter",
      "no server: how long this machine takes the CPU away from a busy loop. No latency\n"
@@ -53,6 +67,14 @@ exit code: 0 all well, 1 a fault (compare: or a row not measured), 2 wrong usage
 
 units: rates are messages per second; bytes are payload bytes unless the key says wire; latencies
 are microseconds, upper edges of buckets at most 0.8 % wide; cpu_percent 100 is one whole CPU.
+)";
+
+constexpr std::string_view jetstream_remarks = R"(
+The run creates a stream with a random name, and deletes it at the end, also after Ctrl-C. A message
+that is lost, duplicated, reordered or changed is a FAULT. A WARNING says that the figures are
+invalid, because the generator was the limit or lacked CPU time. Latencies are in microseconds.
+exit code: 0 all well; 1 a fault or Ctrl-C; 2 wrong usage, no server, or an obstacle before the
+load, such as a missing permission or a limit of the account.
 )";
 
 constexpr std::string_view comparison_remarks = R"(
@@ -105,8 +127,10 @@ std::string help_after_options(const mode_help* only) {
     if (only == nullptr || only == &each)
       examples += with_prefixes(each.examples, command, command);
   }
-  const bool is_comparison = only != nullptr && only->name == "compare";
-  return std::string(is_comparison ? comparison_remarks : general_remarks) +
+  const mode_set mode = only != nullptr ? bit(mode_named(only->name)) : 0;
+  return std::string(mode == comparing       ? comparison_remarks
+                     : (mode & storing) != 0 ? jetstream_remarks
+                                             : general_remarks) +
          (examples.empty() ? "" : "\nexamples\n") + examples;
 }
 

@@ -94,8 +94,41 @@ TEST(load_options, an_option_that_would_be_ignored_is_refused) {
 }
 
 TEST(load_options, the_options_of_the_nats_tools_lead_to_ours) {
-  EXPECT_TRUE(refusal_of({"throughput", "--msgs", "5"}).ends_with("--count"));
+  EXPECT_EQ(refusal_of({"throughput", "--msgs", "5"}),
+            "unrecognised option '--msgs'; for this option of the NATS tools, use --count");
   EXPECT_TRUE(refusal_of({"ticks", "--duration=5s"}).ends_with("--seconds"));
+  EXPECT_TRUE(refusal_of({"throughput", "--clients", "5"}).ends_with("--publishers"));
+  EXPECT_TRUE(refusal_of({"stream", "--pub", "5"}).ends_with("--clients"));
+  EXPECT_TRUE(refusal_of({"stream", "--batch", "5"}).ends_with("--pending"));
+  EXPECT_TRUE(refusal_of({"kv", "--js-domain", "hub"}).ends_with("--domain"));
+}
+
+TEST(load_options, the_commands_of_nats_bench_lead_to_our_modes) {
+  EXPECT_EQ(refusal_of({"js", "pub", "sync", "orders"}),
+            "js pub is a command of nats bench; here, use the mode stream");
+  EXPECT_TRUE(refusal_of({"js", "fetch"}).ends_with("the mode consume"));
+  EXPECT_TRUE(refusal_of({"kv", "get"}).ends_with("the mode kv --puts 0"));
+  EXPECT_NE(refusal_of({"js"}).find("stream for publishes, consume for"), std::string::npos);
+  for (const char* const command : {"pub", "sub"})
+    EXPECT_NE(refusal_of({command, "orders"}).find("the mode throughput"), std::string::npos);
+}
+
+TEST(load_options, jetstream_is_compared_only_on_request) {
+  EXPECT_FALSE(parse({"compare", "a", "b"})->uses_jetstream());
+  EXPECT_EQ(refusal_of({"compare", "a", "b", "--replicas", "3"}),
+            "--replicas: has no meaning without --loads jetstream");
+  EXPECT_EQ(parse({"compare", "a", "b", "--replicas", "3", "--loads", "mixed,jetstream"})
+                ->jetstream.replicas,
+            3U);
+}
+
+TEST(load_options, jetstream_options_have_limits) {
+  EXPECT_EQ(refusal_of({"stream", "--storage", "disk"}), "--storage disk: file or memory");
+  EXPECT_NE(refusal_of({"kv", "--domain", "a.b"}), "accepted");
+  EXPECT_NE(refusal_of({"kv", "--puts", "101"}), "accepted");
+  EXPECT_NE(refusal_of({"consume", "--consumers", "2"}), "accepted");
+  EXPECT_NE(refusal_of({"stream", "--clients", "1k", "--pending", "2k"}), "accepted");
+  EXPECT_NE(refusal_of({"stream", "--on-leader", "--spread"}), "accepted");
 }
 
 TEST(load_options, a_comparison_shows_its_options_without_secrets) {
@@ -116,7 +149,7 @@ TEST(load_options, threads_are_for_sockets) {
 TEST(load_options, nonsense_is_refused_with_its_name) {
   EXPECT_EQ(refusal_of({"through"}),
             "mode through: compare, ticks, jobs, replies, quiet, verify, throughput, fanout, "
-            "request, latency, idle or jitter; see --help");
+            "request, latency, stream, consume, kv, idle or jitter; see --help");
   EXPECT_EQ(refusal_of({"throughput", "--size", "7"}), "--size 7: between 8 and 67108864");
   EXPECT_EQ(refusal_of({"throughput", "--subject", "a.*"}),
             "--subject a.*: a subject without blanks and wildcards is wanted");

@@ -39,6 +39,8 @@ std::string verdict_on(const std::vector<given_rate>& servers) {
   return given.verdict_of();
 }
 
+const std::string without_jetstream = "JetStream was not measured; --loads jetstream measures it.";
+
 text_list summary_on(const given_comparison& given) {
   return summary_of(given.all, rows_of(given.all));
 }
@@ -156,7 +158,7 @@ TEST(comparison_summary, is_the_same_with_the_servers_swapped) {
   EXPECT_EQ(summary_on(given),
             (text_list{"Throughput: B (new) wins 2 of 5 loads, by factors from 2 to at least 36; "
                        "A (old) wins 1, by a factor of 3; no clear winner in 1.",
-                       "Not ranked: other (the generator limited A)."}));
+                       "Not ranked: other (the generator limited A).", without_jetstream}));
   text_list mirrored = summary_on(given);
   for (std::string& line : mirrored)
     for (char& each : line) each = each == 'A' ? 'B' : each == 'B' ? 'A' : each;
@@ -174,7 +176,7 @@ TEST(comparison_summary, a_row_that_is_not_ranked_is_no_tie) {
   EXPECT_EQ(summary_on(given).front(), "Throughput: no winner in 1 load; 1 not ranked.");
 }
 
-TEST(comparison_summary, has_at_most_five_lines_and_names_what_is_missing_or_unequal) {
+TEST(comparison_summary, has_a_line_for_each_kind_of_row_and_names_what_is_missing_or_unequal) {
   given_comparison given(ticks_load, 3);
   add_rounds(given, {{300}, {100}});
   given.all.servers[2].series[0].failure = "7 messages lost";
@@ -193,7 +195,34 @@ TEST(comparison_summary, has_at_most_five_lines_and_names_what_is_missing_or_une
             (text_list{"Throughput: A wins 1 of 1 load, by a factor of 3.",
                        "Latency: no winner in 2 rows.", "Fan-out: 3 rows not ranked.",
                        "Not ranked: C in ticks (C failed); fan-out (too many clients for all).",
-                       warning}));
+                       warning, without_jetstream}));
+}
+
+TEST(comparison_summary, names_the_winner_of_jetstream_rates_and_latencies) {
+  given_comparison given(
+      {.id = "publish-16", .title = "publishes", .mode = run_mode::stream, .waiting_clients = 16});
+  given.all.servers[1].program = "nats-server 2.15.1";
+  for (std::size_t turn = 0; turn < 6; ++turn) {
+    const bool is_second = turn % 2 == 1;
+    histogram spans;
+    for (int i = 0; i < 1000; ++i) spans.record(is_second ? 50'000 : 100'000);
+    report run;
+    run.add("messages_per_second", is_second ? 2000.0 : 1000.0);
+    run.add("clients_on_leader", std::uint64_t{6});
+    run.keep_latency(spans);
+    given.add(turn % 2, run);
+  }
+  for (std::size_t row = 0; row < 3; ++row) EXPECT_EQ(given.verdict_of(row), "B is 2 times faster");
+  const text_list lines = summary_on(given);
+  ASSERT_EQ(lines.size(), 3U);
+  EXPECT_EQ(lines[0],
+            "JetStream throughput: B (nats-server 2.15.1) wins 1 of 1 load, by a factor of 2.");
+  EXPECT_EQ(lines[1],
+            "JetStream latency: B (nats-server 2.15.1) wins 2 of 2 rows, by a factor of 2.");
+  EXPECT_NE(lines[2].find("sync_interval"), std::string::npos);
+  EXPECT_NE(
+      terminal_text_of(texts_of(given.all, rows_of(given.all))).find("Leader B   6 of 16 clients"),
+      std::string::npos);
 }
 
 TEST(comparison_plan, all_contenders_get_the_clients_of_the_longest_list_across_routes) {

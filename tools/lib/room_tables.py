@@ -109,6 +109,8 @@ FILES = (
     (r'perf/load/access\.cc', ('commands',)),
     # A comparison reads its CPU quota as the server does.
     (r'perf/load/comparison/circumstances\.cc', ('server',)),
+    # The responses of the JetStream API nest deeper than the reader in protocol/ looks.
+    (r'perf/load/jetstream/api_response\.cc', ('boost.json',)),
     # the NIC in memory plays a driver
     (r'perf/nic/memory_nic\.cc', ('dpdk',)),
     # the model around the ice driver is a build of the fake NIC, with clients that speak TLS

@@ -2,10 +2,11 @@
 
 #include "perf/load/comparison/circumstances.hh"
 #include "perf/load/comparison/contender.hh"
-#include "perf/load/comparison/interruption.hh"
 #include "perf/load/comparison/output.hh"
 #include "perf/load/comparison/texts.hh"
+#include "perf/load/run/interruption.hh"
 #include "perf/load/run/run.hh"
+#include "perf/load/run/run_control.hh"
 
 #include <algorithm>
 #include <cmath>
@@ -32,6 +33,8 @@ class comparer {
     all_.times = plan_times(settings, all_.loads);
     all_.rounds = settings.rounds;
     all_.threads = settings.threads;
+    all_.jetstream = settings.jetstream;
+    all_.jetstream.domain = safe_text(settings.jetstream.domain, {});
     all_.date = date_text();
     all_.machine = machine_text();
     std::string command = "wirebird bench compare";
@@ -167,6 +170,7 @@ class comparer {
       // Without this, a silent server would cost a timeout in each of its remaining runs.
       const auto outage = found.failed() ? to.access.outage() : std::nullopt;
       guard.lock();
+      if (settings_.control && settings_.control->is_interrupted()) return;
       if (what.is_fanout() && has_too_many_clients && !outage)
         series.skipped = safe_text(found.faults().front(), secrets_);
       else
@@ -215,14 +219,17 @@ bool compare_servers(const options& settings,
   comparer work(settings, prepare);
   work.begin();
   {
-    const interruption_watch watch([&work] {
+    const auto end_process = [&work, control = settings.control] {
+      if (control) control->interrupt();
       try {
         static_cast<void>(work.present_now(true));
       } catch (const start_error& error) {
         std::cerr << "wirebird-bench: " << error.what() << '\n';
       }
+      const auto idle = control ? control->delay_exit() : std::unique_lock<std::mutex>();
       std::_Exit(1);
-    });
+    };
+    const interruption_watch watch(end_process, settings.uses_jetstream());
     work.measure();
   }
   return work.present_now(false);

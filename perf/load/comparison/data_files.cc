@@ -16,7 +16,7 @@ namespace wirebird::load {
 namespace {
 
 void add_cell(protocol::json_text& json, const table_cell& cell, const compared_server& server,
-              const load_series& series) {
+              const planned_load& load, const load_series& series) {
   json.begin_object();
   json.add("server", std::string(1, server.letter));
   json.add("state", name_of(cell.state));
@@ -32,6 +32,13 @@ void add_cell(protocol::json_text& json, const table_cell& cell, const compared_
     json.add_json("rounds", "[" + rounds + "]");
   }
   json.add_unless_zero("latency_samples", series.latency.count());
+  if (load.is_jetstream() && !series.rounds.empty()) {
+    std::string counts;
+    for (const round_result& each : series.rounds)
+      counts.append(counts.empty() ? "" : ", ").append(std::to_string(each.clients_on_leader));
+    json.add("clients", load.jetstream_clients());
+    json.add_json("clients_on_leader", "[" + counts + "]");
+  }
   if (cell.ratio) json.add("ratio", *cell.ratio);
   if (cell.rank != verdict::none) {
     json.add("verdict", name_of(cell.rank));
@@ -90,7 +97,8 @@ void add_row(protocol::json_text& json, const comparison& all, const table_row& 
   json.add("reference", std::string(1, all.servers[row.reference].letter));
   json.begin_array("results");
   for (std::size_t i = 0; i < row.cells.size(); ++i)
-    add_cell(json, row.cells[i], all.servers[i], all.servers[i].series[row.load]);
+    add_cell(json, row.cells[i], all.servers[i], all.loads[row.load],
+             all.servers[i].series[row.load]);
   json.end_array();
   add_ranking(json, row);
   json.end_object();
@@ -114,6 +122,13 @@ std::string json_of(const comparison& all, const std::vector<table_row>& rows) {
   json.add("jitter_max_us", all.jitter_max_us);
   json.add("jitter_taken_percent", all.jitter_percent);
   json.end_object();
+  if (all.has_jetstream()) {
+    json.begin_object("jetstream");
+    json.add("replicas", all.jetstream.replicas);
+    json.add("storage", all.jetstream.storage());
+    json.add("domain", all.jetstream.domain);
+    json.end_object();
+  }
   json.begin_array("servers");
   for (const compared_server& each : all.servers) {
     json.begin_object();

@@ -52,8 +52,14 @@ range spans the rounds. A server wins only if its range is at least 5 % apart fr
 Where the generator was the limit, the server is at least as fast as its figure, so it can win but
 not lose. The fan-out sends one message at a time to 1,000 subscribers, and times the first, the
 median and the last arrival.</p>
-</body>
-</html>
+)";
+
+constexpr std::string_view jetstream_method = R"(<p>Each JetStream run had a new stream, and every
+message was verified while the clock was stopped. A latency there is the time from a call to its
+response, or from a fetch to each message. Bulk publishes come from one client with 4,000 under
+way. Bulk pulls come from one client with two fetches of 500 messages under way, which acknowledges
+each message. In the other rows, each client waits for its response. Gets are direct gets from a
+bucket of 1,000 keys. Clients go to the nodes in turn, beginning with the leader's node.</p>
 )";
 
 std::string element(const std::string& tag, std::string_view text, std::string_view style = {}) {
@@ -96,30 +102,48 @@ chart_bar bar_of(const table_row& row, const table_cell& cell) {
 }
 
 std::string bars_of(const std::vector<table_row>& rows, const chart_frame& frame,
-                    const auto& is_wanted) {
+                    const auto& is_wanted, const comparison& all) {
   std::vector<bar_group> groups;
   for (const table_row& row : rows) {
     if (!is_wanted(row)) continue;
-    bar_group& group = groups.emplace_back(bar_group{row.title, {}});
+    // The title of a JetStream row is too long for the chart, whose own title names the figure.
+    const planned_load& load = all.loads[row.load];
+    bar_group& group =
+        groups.emplace_back(bar_group{load.is_jetstream() ? load.title : row.title, {}});
     for (const table_cell& cell : row.cells) group.bars.push_back(bar_of(row, cell));
   }
   return groups.empty() ? "" : bar_chart(frame, groups);
 }
 
-std::string throughput_chart(const std::vector<table_row>& rows, std::vector<std::string> labels) {
-  return bars_of(rows,
-                 {"throughput", "Deliveries or requests per second", std::move(labels),
-                  "Longer is better. Each load has its own scale, and a line spans the rounds. "
-                  "Open bar: the generator was the limit."},
-                 [](const table_row& row) { return row.figure == row_figure::per_second; });
+std::string throughput_chart(const comparison& all, const std::vector<table_row>& rows,
+                             std::vector<std::string> labels) {
+  return bars_of(
+      rows,
+      {"throughput", "Deliveries or requests per second", std::move(labels),
+       "Longer is better. Each load has its own scale, and a line spans the rounds. "
+       "Open bar: the generator was the limit."},
+      [](const table_row& row) { return row.figure == row_figure::per_second; }, all);
 }
 
 std::string fanout_chart(const comparison& all, const std::vector<table_row>& rows,
                          std::vector<std::string> labels) {
-  return bars_of(rows,
-                 {"fanout", "Time until a subscriber has the message", std::move(labels),
-                  "Shorter is better. Each group has its own scale, and a line spans the rounds."},
-                 [&all](const table_row& row) { return all.loads[row.load].is_fanout(); });
+  return bars_of(
+      rows,
+      {"fanout", "Time until a subscriber has the message", std::move(labels),
+       "Shorter is better. Each group has its own scale, and a line spans the rounds."},
+      [&all](const table_row& row) { return all.loads[row.load].is_fanout(); }, all);
+}
+
+std::string jetstream_chart(const comparison& all, const std::vector<table_row>& rows,
+                            std::vector<std::string> labels) {
+  return bars_of(
+      rows,
+      {"jetstream-latency", "Median latency of JetStream calls", std::move(labels),
+       "Shorter is better. Each load has its own scale, and a line spans the rounds."},
+      [&all](const table_row& row) {
+        return all.loads[row.load].is_jetstream() && row.figure == row_figure::median;
+      },
+      all);
 }
 
 std::string rate_chart(const comparison& all, const std::vector<table_row>& rows,
@@ -171,7 +195,8 @@ std::string percentile_charts(const comparison& all, const std::vector<table_row
   std::string html;
   for (const table_row& row : rows) {
     const planned_load& load = all.loads[row.load];
-    if (row.figure == row_figure::p99) continue;
+    if (row.figure == row_figure::p99 || (load.is_jetstream() && row.figure == row_figure::median))
+      continue;
     chart_frame frame{"percentiles-" + load.id, load.title, labels};
     std::vector<chart_curve> curves;
     for (std::size_t server = 0; server < row.cells.size(); ++server) {
@@ -199,12 +224,15 @@ std::string page_of(const comparison& all, const std::vector<table_row>& rows,
   for (const auto& [name, value] : texts.facts)
     html += element("dt", name) + element("dd", value) + "\n";
   html += "</dl>\n";
-  html += throughput_chart(rows, labels);
+  html += throughput_chart(all, rows, labels);
   html += rate_chart(all, rows, labels);
   html += fanout_chart(all, rows, labels);
+  html += jetstream_chart(all, rows, labels);
   html += "<h2>Figures</h2>\n" + table_html(rows, texts);
   html += percentile_charts(all, rows, labels);
-  return html.append(page_method);
+  html += page_method;
+  if (all.has_jetstream()) html += jetstream_method;
+  return html.append("</body>\n</html>\n");
 }
 
 }  // namespace wirebird::load

@@ -6,6 +6,33 @@
 
 namespace wirebird::load {
 
+namespace {
+
+void add_jetstream_loads(std::vector<planned_load>& loads) {
+  const auto add_waiting = [&loads](const std::string& id, const std::string& calls, run_mode mode,
+                                    std::uint32_t clients) {
+    loads.push_back({.id = id + "-" + std::to_string(clients),
+                     .title = calls + " by " + counted_text(clients, "client"),
+                     .mode = mode,
+                     .waiting_clients = clients});
+  };
+  for (const std::uint32_t clients : {1U, 16U, 100U})
+    add_waiting("publish", "publishes", run_mode::stream, clients);
+  loads.push_back({"publish-bulk", "bulk publishes", run_mode::stream});
+  loads.push_back({"pull-bulk", "bulk pulls", run_mode::consume});
+  for (const std::uint32_t clients : {1U, 100U}) add_waiting("get", "gets", run_mode::kv, clients);
+}
+
+void set_jetstream_clients(const planned_load& load, jetstream_options& into) {
+  into.clients = load.jetstream_clients();
+  // nats.go allows 4,000 asynchronous publishes, and its Consume() overlaps two fetches.
+  into.pending = load.waiting_clients > 0 ? 1 : load.mode == run_mode::stream ? 4000 : 2;
+  into.puts_percent = 0;
+  into.keys = 1000;
+}
+
+}  // namespace
+
 std::vector<planned_load> plan_loads(const options& settings) {
   const auto includes = [&settings](const char* group) {
     return settings.loads.empty() || std::ranges::count(settings.loads, group) > 0;
@@ -33,6 +60,7 @@ std::vector<planned_load> plan_loads(const options& settings) {
                      run_mode::latency, 128, rate});
   }
   if (includes("fanout")) loads.push_back({"fanout-1000", "fan-out to 1,000", run_mode::fanout});
+  if (settings.uses_jetstream()) add_jetstream_loads(loads);
   return loads;
 }
 
@@ -45,12 +73,15 @@ run_times plan_times(const options& settings, const std::vector<planned_load>& l
   constexpr double warm_up_seconds = 0.27;
   // The 99th percentile of the ladder's first step needs 300 messages.
   constexpr double shortest_seconds = 0.32;
-  const auto steps = std::ranges::count_if(
-      loads, [](const planned_load& each) { return each.rate <= usual_top_rate; });
+  // A JetStream load takes about as long again to fill its stream, or to read it back.
+  const auto steps =
+      std::ranges::count_if(loads,
+                            [](const planned_load& each) { return each.rate <= usual_top_rate; }) +
+      std::ranges::count_if(loads, &planned_load::is_jetstream);
+  const bool has_fanout = std::ranges::any_of(loads, &planned_load::is_fanout);
   const double turns = settings.rounds * static_cast<double>(settings.compared_urls.size());
   const double runs = static_cast<double>(steps) * turns;
-  const double set_up =
-      runs * set_up_seconds + (loads.back().is_fanout() ? turns * fanout_logins_seconds : 0);
+  const double set_up = runs * set_up_seconds + (has_fanout ? turns * fanout_logins_seconds : 0);
   double duration = seconds_of(settings.duration);
   if (settings.duration == 0)
     duration =
@@ -68,7 +99,9 @@ options options_for(const planned_load& load, const run_times& times, options se
   server.size_bytes = load.size_bytes;
   server.warm_up = times.warm_up;
   server.duration = times.duration;
-  if (load.mode == run_mode::request) {
+  if (load.is_jetstream()) {
+    set_jetstream_clients(load, server.jetstream);
+  } else if (load.mode == run_mode::request) {
     server.requesters = 100;
   } else if (load.is_fanout()) {
     server.subscribers = 1000;

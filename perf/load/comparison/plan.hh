@@ -1,9 +1,12 @@
 // The loads of a comparison, and the time that each run gets.
 #pragma once
 
+#include "perf/load/option_rules.hh"
 #include "perf/load/options.hh"
 
+#include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -14,8 +17,11 @@ struct planned_load {
   std::string title;
   run_mode mode = run_mode::throughput;
   std::size_t size_bytes = 128;
-  double rate = 0;  ///< of a step of the latency ladder
+  double rate = 0;                    ///< of a step of the latency ladder
+  std::uint32_t waiting_clients = 0;  ///< of a JetStream load; 0: a bulk load
 
+  [[nodiscard]] bool is_jetstream() const { return (bit(mode) & storing) != 0; }
+  [[nodiscard]] std::uint32_t jetstream_clients() const { return std::max(waiting_clients, 1U); }
   [[nodiscard]] bool is_ladder_step() const { return mode == run_mode::latency; }
   [[nodiscard]] bool is_fanout() const { return mode == run_mode::fanout; }
 };

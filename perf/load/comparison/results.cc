@@ -42,8 +42,10 @@ void load_series::add(const planned_load& load, const report& run) {
   for (const std::string& each : run.faults()) failure += (failure.empty() ? "" : "; ") + each;
   if (run.failed()) return;
   round_result& result = rounds.emplace_back();
-  result.per_second =
-      run.number(load.mode == run_mode::request ? "requests_per_second" : "delivered_per_second");
+  result.per_second = run.number(load.is_jetstream()              ? "messages_per_second"
+                                 : load.mode == run_mode::request ? "requests_per_second"
+                                                                  : "delivered_per_second");
+  result.clients_on_leader = static_cast<std::size_t>(run.number("clients_on_leader"));
   result.is_saturated = falls_behind(load.rate, result.per_second, run.number("measured_seconds"));
   if (!run.warnings().empty()) result.defect = run.warnings().back().kind;
   result.arrivals_us = {run.number("first_us"), run.number("median_us"), run.number("last_us")};
@@ -58,6 +60,10 @@ std::string compared_server::label() const {
   std::string text = std::string(1, letter) + ": " + (program.empty() ? url : program);
   if (nodes.size() > 1) return text + " (" + counted_text(nodes.size(), "node") + ")";
   return name.empty() ? text : text + " (" + name + ")";
+}
+
+bool comparison::has_jetstream() const {
+  return std::ranges::any_of(loads, &planned_load::is_jetstream);
 }
 
 bool comparison::is_complete() const {

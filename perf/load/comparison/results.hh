@@ -20,6 +20,7 @@ struct round_result {
   bool is_saturated = false;
   std::optional<flaw> defect{};
   std::array<double, 3> arrivals_us{};  ///< at the first, median and last subscriber of a fan-out
+  std::size_t clients_on_leader = 0;    ///< of a JetStream load
 };
 
 /// The rounds of one server under one load.
@@ -74,8 +75,10 @@ struct comparison {
   run_times times;
   bool was_interrupted = false;
   std::vector<planned_load> loads;
+  jetstream_options jetstream;
   std::vector<compared_server> servers;
 
+  [[nodiscard]] bool has_jetstream() const;
   /// Whether all rows were measured without a fault.
   [[nodiscard]] bool is_complete() const;
   /// returns: how the contenders' set-ups differ, such as "only B uses TLS".

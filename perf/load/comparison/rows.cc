@@ -137,6 +137,10 @@ std::vector<table_row> rows_of(const comparison& all) {
     } else {
       add(row_figure::per_second, "");
     }
+    if (all.loads[load].is_jetstream()) {
+      add(row_figure::median, ", median");
+      add(row_figure::p99, ", p99");
+    }
   }
   return rows;
 }

@@ -104,12 +104,13 @@ std::string unranked_text(const comparison& all, const std::vector<table_row>& r
 }  // namespace
 
 std::vector<std::string> summary_of(const comparison& all, const std::vector<table_row>& rows) {
-  std::vector<ranking> throughput, latency, fanout;
+  std::vector<ranking> throughput, latency, fanout, stored_rates, stored_latency;
   for (const table_row& row : rows) {
     const planned_load& load = all.loads[row.load];
-    (load.is_ladder_step() ? latency
-     : load.is_fanout()    ? fanout
-                           : throughput)
+    (load.is_jetstream() ? (row.figure == row_figure::per_second ? stored_rates : stored_latency)
+     : load.is_ladder_step() ? latency
+     : load.is_fanout()      ? fanout
+                             : throughput)
         .push_back(ranking_of(row));
   }
   std::vector<std::string> lines;
@@ -119,8 +120,16 @@ std::vector<std::string> summary_of(const comparison& all, const std::vector<tab
   if (!throughput.empty()) add("Throughput: ", winners_text(all, throughput, "load"));
   if (!latency.empty()) add("Latency: ", winners_text(all, latency, "row"));
   if (!fanout.empty()) add("Fan-out: ", winners_text(all, fanout, "row"));
+  if (all.has_jetstream()) {
+    add("JetStream throughput: ", winners_text(all, stored_rates, "load"));
+    add("JetStream latency: ", winners_text(all, stored_latency, "row"));
+  }
   add("Not ranked: ", unranked_text(all, rows));
   add("Warning: the comparison is not like for like: ", joined_text(all.inequalities(), "; "));
+  lines.emplace_back(all.has_jetstream()
+                         ? "The JetStream rows are fair only if the servers have equal disks and "
+                           "an equal sync_interval, which this tool cannot see."
+                         : "JetStream was not measured; --loads jetstream measures it.");
   return lines;
 }
 

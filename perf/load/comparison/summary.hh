@@ -8,8 +8,8 @@
 
 namespace wirebird::load {
 
-/// returns: at most five lines: the winners of throughput, latency and fan-out, the rows that are
-/// not ranked, and how the contenders' set-ups differ.
+/// returns: a line each for the winners of each kind of row, the rows that are not ranked, how the
+/// contenders' set-ups differ, and what the comparison leaves open about JetStream.
 [[nodiscard]] std::vector<std::string> summary_of(const comparison&, const std::vector<table_row>&);
 
 }  // namespace wirebird::load

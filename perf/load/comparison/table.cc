@@ -90,11 +90,38 @@ void add_server_facts(const compared_server& server,
                        node_text(server.nodes[i]));
 }
 
+/// returns: such as "1 of 1, 6 of 16 and 34 of 100". Loads and rounds that agree appear once.
+std::string leader_text(const comparison& all, const compared_server& server) {
+  std::vector<std::string> shares;
+  for (std::size_t load = 0; load < all.loads.size(); ++load) {
+    if (!all.loads[load].is_jetstream()) continue;
+    for (const round_result& round : server.series[load].rounds) {
+      const std::string share = std::to_string(round.clients_on_leader) + " of " +
+                                std::to_string(all.loads[load].jetstream_clients());
+      if (std::ranges::count(shares, share) == 0) shares.push_back(share);
+    }
+  }
+  return list_text(shares);
+}
+
+void add_jetstream_facts(const comparison& all,
+                         std::vector<std::pair<std::string, std::string>>& facts) {
+  const jetstream_options& used = all.jetstream;
+  facts.emplace_back("JetStream", counted_text(used.replicas, "replica") + ", " +
+                                      std::string(used.storage()) + " storage, messages of 128 B" +
+                                      (used.domain.empty() ? "" : ", domain " + used.domain));
+  for (const compared_server& each : all.servers)
+    if (const std::string shares = leader_text(all, each); !shares.empty())
+      facts.emplace_back(std::string("Leader ") + each.letter,
+                         shares + " clients were on the leader's node");
+}
+
 std::vector<std::pair<std::string, std::string>> facts_of(const comparison& all) {
   const auto plain = [](double value) { return rounded_text(value, quantity_kind::plain); };
   std::vector<std::pair<std::string, std::string>> facts{{"Command", all.command},
                                                          {"Date", all.date}};
   for (const compared_server& each : all.servers) add_server_facts(each, facts);
+  if (all.has_jetstream()) add_jetstream_facts(all, facts);
   facts.emplace_back("Generator", std::to_string(all.threads) +
                                       (all.threads == 1 ? " thread on " : " threads on ") +
                                       all.machine);

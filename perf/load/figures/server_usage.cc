@@ -1,5 +1,6 @@
 #include "perf/load/figures/server_usage.hh"
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <ctime>
@@ -99,28 +100,47 @@ std::optional<std::uint64_t> event_counter::read() const {
   return sum;
 }
 
-usage_meter::usage_meter(std::optional<int> server_pid) : server_pid_(server_pid) {
-  if (!server_pid) return;
-  if (!cpu_time_of(*server_pid)) {
-    throw start_error("--server-pid " + std::to_string(*server_pid) + ": no such process");
+std::vector<int> with_descendants(std::vector<int> pids) {
+  for (std::size_t i = 0; i < pids.size(); ++i) {
+    std::error_code error;
+    std::filesystem::directory_iterator task("/proc/" + std::to_string(pids[i]) + "/task", error);
+    for (; task != std::filesystem::directory_iterator(); task.increment(error)) {
+      std::ifstream children(task->path() / "children");
+      // The load tool itself may be a child of a given process.
+      for (int child = 0; children >> child;)
+        if (child != getpid() && std::ranges::count(pids, child) == 0) pids.push_back(child);
+    }
   }
-  cycles_.emplace(*server_pid, PERF_COUNT_HW_CPU_CYCLES);
-  instructions_.emplace(*server_pid, PERF_COUNT_HW_INSTRUCTIONS);
+  return pids;
 }
 
-usage_meter::reading usage_meter::take() const {
-  reading result;
-  result.self = cpu_time_of_self();
-  if (server_pid_) {
-    result.server_seconds = read_cpu_clock(*server_pid_).value_or(0);
-    result.cycles = cycles_->read();
-    result.instructions = instructions_->read();
+usage_meter::usage_meter(const std::vector<int>& server_pids) {
+  for (const int pid : server_pids) {
+    if (!cpu_time_of(pid))
+      throw start_error("--server-pid " + std::to_string(pid) + ": no such process");
+    servers_.push_back({pid, {pid, PERF_COUNT_HW_CPU_CYCLES}, {pid, PERF_COUNT_HW_INSTRUCTIONS}});
   }
-  return result;
 }
 
-cpu_time usage_meter::server_time() const {
-  return server_pid_ ? cpu_time_of(*server_pid_).value_or(cpu_time()) : cpu_time();
+void usage_meter::take(double sign) {
+  own_seconds_ += sign * cpu_time_of_self().seconds;
+  for (process& each : servers_) {
+    each.seconds = read_cpu_clock(each.pid).value_or(each.seconds);
+    server_seconds_ += sign * each.seconds;
+    const std::optional<std::uint64_t> cycles = each.cycles.read();
+    const std::optional<std::uint64_t> instructions = each.instructions.read();
+    has_events_ = has_events_ && cycles && instructions;
+    cycles_ += sign * static_cast<double>(cycles.value_or(0));
+    instructions_ += sign * static_cast<double>(instructions.value_or(0));
+  }
+}
+
+void usage_meter::account(double sign) {
+  for (process& each : servers_) {
+    each.accounted = cpu_time_of(each.pid).value_or(each.accounted);
+    accounted_.seconds += sign * each.accounted.seconds;
+    accounted_.user_seconds += sign * each.accounted.user_seconds;
+  }
 }
 
 void usage_meter::add_to(report& out, double seconds, std::uint64_t messages) const {
@@ -129,25 +149,25 @@ void usage_meter::add_to(report& out, double seconds, std::uint64_t messages) co
     return messages == 0 ? 0.0 : amount / static_cast<double>(messages);
   };
   const auto percent = [seconds](double cpu_seconds) { return 100.0 * cpu_seconds / seconds; };
-  if (server_pid_) {
-    const double all = stop_.server_seconds - start_.server_seconds;
-    const double accounted = accounted_to_.seconds - accounted_from_.seconds;
-    const double accounted_user = accounted_to_.user_seconds - accounted_from_.user_seconds;
-    const double user = accounted > 0 ? all * accounted_user / accounted : 0;
+  if (!servers_.empty()) {
+    const double all = server_seconds_;
+    const double user =
+        accounted_.seconds > 0 ? all * accounted_.user_seconds / accounted_.seconds : 0;
     out.add("server_cpu_percent", percent(all));
     out.add("server_cpu_user_percent", percent(user));
     out.add("server_cpu_ns_per_message", per_message(all * 1e9));
-    if (start_.cycles && stop_.cycles && start_.instructions && stop_.instructions) {
-      const auto cycles = static_cast<double>(*stop_.cycles - *start_.cycles);
-      const auto instructions = static_cast<double>(*stop_.instructions - *start_.instructions);
-      out.add("server_cycles_per_message", per_message(cycles));
-      out.add("server_instructions_per_message", per_message(instructions));
-      if (!cycles_->counts_kernel()) out.add("server_cycles_cover", "user space only");
+    if (has_events_) {
+      out.add("server_cycles_per_message", per_message(cycles_));
+      out.add("server_instructions_per_message", per_message(instructions_));
+      if (!servers_.front().cycles.counts_kernel())
+        out.add("server_cycles_cover", "user space only");
     } else {
-      out.add("server_cycles", "not available: " + cycles_->reason());
+      const process& uncounted = *std::ranges::max_element(
+          servers_, {}, [](const process& each) { return !each.cycles.reason().empty(); });
+      out.add("server_cycles", "not available: " + uncounted.cycles.reason());
     }
   }
-  out.add("generator_cpu_percent", percent(stop_.self.seconds - start_.self.seconds));
+  out.add("generator_cpu_percent", percent(own_seconds_));
 }
 
 }  // namespace wirebird::load

@@ -41,39 +41,45 @@ class event_counter {
   std::string reason_;
 };
 
-// Takes the two ends of the measured time and reports the difference.
+// returns: these processes and all their descendants, each once.
+[[nodiscard]] std::vector<int> with_descendants(std::vector<int> pids);
+
+// Takes the two ends of each measured span and reports the sum of the differences.
 class usage_meter {
  public:
-  // Without a pid only the load tool itself is watched. throws: start_error for an unknown pid.
-  explicit usage_meter(std::optional<int> server_pid);
+  // Without pids only the load tool itself is watched. throws: start_error for an unknown pid.
+  explicit usage_meter(const std::vector<int>& server_pids);
 
   // These two read /proc, which is slow. They enclose begin() and end(), and give the share of the
   // server's CPU time that it has spent in user space.
-  void begin_accounting() { accounted_from_ = server_time(); }
-  void end_accounting() { accounted_to_ = server_time(); }
+  void begin_accounting() { account(-1); }
+  void end_accounting() { account(1); }
   // These two read only clocks and counters.
-  void begin() { start_ = take(); }
-  void end() { stop_ = take(); }
+  void begin() { take(-1); }
+  void end() { take(1); }
   // `messages`: delivered between begin() and end().
   void add_to(report& out, double seconds, std::uint64_t messages) const;
 
  private:
-  struct reading {
-    cpu_time self;
-    double server_seconds = 0;
-    std::optional<std::uint64_t> cycles;
-    std::optional<std::uint64_t> instructions;
+  // A process that has ended keeps its last readings.
+  struct process {
+    int pid;
+    event_counter cycles;
+    event_counter instructions;
+    double seconds = 0;
+    cpu_time accounted{};
   };
-  [[nodiscard]] reading take() const;
-  [[nodiscard]] cpu_time server_time() const;
+  // These two add the current readings to the sums, with the factor `sign`.
+  void take(double sign);
+  void account(double sign);
 
-  std::optional<int> server_pid_;
-  std::optional<event_counter> cycles_;
-  std::optional<event_counter> instructions_;
-  reading start_;
-  reading stop_;
-  cpu_time accounted_from_;
-  cpu_time accounted_to_;
+  std::vector<process> servers_;
+  double own_seconds_ = 0;
+  double server_seconds_ = 0;
+  double cycles_ = 0;
+  double instructions_ = 0;
+  bool has_events_ = true;
+  cpu_time accounted_;
 };
 
 }  // namespace wirebird::load

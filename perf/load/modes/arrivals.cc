@@ -183,7 +183,7 @@ class audience {
 
 void run_arrivals(const options& settings, report& out) {
   constexpr int samples_min = 5;
-  usage_meter usage(settings.server_pid);
+  usage_meter usage(settings.server_pids);
   arrival_times times;
   const auto sum = run_on_threads(settings, 1, usage, [&](load_thread& thread) {
     audience all(settings, thread.result());

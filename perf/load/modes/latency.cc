@@ -55,7 +55,7 @@ void follow_schedule(const options& settings, load_thread& thread) {
 }  // namespace
 
 void run_latency(const options& settings, report& out) {
-  usage_meter usage(settings.server_pid);
+  usage_meter usage(settings.server_pids);
   const auto sum = run_on_threads(settings, settings.publishers + settings.subscribers, usage,
                                   [&](load_thread& thread) { follow_schedule(settings, thread); });
   out.add("threads", std::uint64_t{sum->threads});

@@ -136,7 +136,7 @@ void probe_beside_load(const options& settings, load_thread& thread) {
 }  // namespace
 
 void run_quiet(const options& settings, report& out) {
-  usage_meter usage(settings.server_pid);
+  usage_meter usage(settings.server_pids);
   const auto sum =
       run_on_threads(settings, settings.publishers + settings.subscribers + 1, usage,
                      [&](load_thread& thread) { probe_beside_load(settings, thread); });

@@ -302,7 +302,7 @@ void converse(const options& settings, load_thread& thread) {
 }  // namespace
 
 void run_request(const options& settings, report& out) {
-  usage_meter usage(settings.server_pid);
+  usage_meter usage(settings.server_pids);
   const auto sum = run_on_threads(settings, settings.requesters + settings.responders, usage,
                                   [&](load_thread& thread) { converse(settings, thread); });
   const std::uint64_t answered = sum->measured.delivered;

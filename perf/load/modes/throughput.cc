@@ -86,7 +86,7 @@ void add_rates(report& out, const options& settings, const tally& sum) {
 }  // namespace
 
 void run_throughput(const options& settings, report& out) {
-  usage_meter usage(settings.server_pid);
+  usage_meter usage(settings.server_pids);
   const auto sum =
       run_on_threads(settings, settings.publishers + settings.subscribers, usage,
                      [&](load_thread& thread) { driver(settings, thread).run(settings); });

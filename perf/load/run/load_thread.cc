@@ -73,13 +73,13 @@ thread_times thread_times_now(int cpu) {
   return times;
 }
 
-thread_times times_between(const thread_times& begin, thread_times end) {
+void add_times_between(const thread_times& begin, const thread_times& end, thread_times& sum) {
   for (double thread_times::*const part :
        {&thread_times::wall, &thread_times::cpu, &thread_times::spun, &thread_times::slept,
         &thread_times::time_slices, &thread_times::stolen})
-    end.*part -= begin.*part;
-  if (end.runnable) end.runnable = *end.runnable - begin.runnable.value_or(0);
-  return end;
+    sum.*part += end.*part - begin.*part;
+  if (end.runnable)
+    sum.runnable = sum.runnable.value_or(0) + *end.runnable - begin.runnable.value_or(0);
 }
 
 void pin_thread(const options& settings, std::size_t index) {
@@ -168,16 +168,16 @@ void load_thread::mark_begin(message_counts so_far) {
 }
 
 void load_thread::mark_end(message_counts so_far) {
-  times_measured_ = times_between(times_at_begin_, thread_clocks_now());
+  add_times_between(times_at_begin_, thread_clocks_now(), times_measured_);
   if (index_ == 0) shared_.usage.end();
-  result_.measured = so_far - counts_at_begin_;
+  result_.measured += so_far - counts_at_begin_;
   result_.seconds = times_measured_.wall;
 }
 
 void load_thread::end_accounting() {
-  const thread_times accounted = times_between(accounted_from_, thread_times_now(cpu_));
+  add_times_between(accounted_from_, thread_times_now(cpu_), times_accounted_);
   if (index_ == 0) shared_.usage.end_accounting();
-  result_.generator = load_of(with_waits_of(accounted, times_measured_));
+  result_.generator = load_of(with_waits_of(times_accounted_, times_measured_));
 }
 
 std::unique_ptr<tally> run_on_threads(const options& settings, std::size_t clients,

@@ -42,7 +42,8 @@ class load_thread {
 
   /// The same in four steps, for loads that time messages which are under way at the boundaries.
   /// The outer steps read /proc, which would delay such a message, so they belong before the first
-  /// message and after the last. The inner steps read only clocks and counters.
+  /// message and after the last. The inner steps read only clocks and counters. A run that stops
+  /// its clock in between repeats the four steps, and result() gets the sums.
   void begin_accounting();
   void mark_begin(message_counts);
   void mark_end(message_counts);
@@ -56,6 +57,7 @@ class load_thread {
   thread_times times_at_begin_;
   thread_times times_measured_;
   thread_times accounted_from_;
+  thread_times times_accounted_;
   int cpu_ = 0;  ///< at the begin
 };
 

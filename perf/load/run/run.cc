@@ -26,6 +26,9 @@ void dispatch(const options& settings, report& out) {
     case run_mode::replies: return run_mixed(settings, out);
     case run_mode::quiet: return run_quiet(settings, out);
     case run_mode::verify: return run_verify(settings, out);
+    case run_mode::stream:
+    case run_mode::consume:
+    case run_mode::kv: return run_jetstream(settings, out);
     case run_mode::compare: throw start_error("a comparison consists of several runs");
   }
 }

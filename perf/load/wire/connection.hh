@@ -25,8 +25,8 @@ class connection {
 
   // As wire::connect().
   void set_up(std::string_view subscriptions, std::string_view login = {},
-              bool takes_headers = false) {
-    number_ = the_wire().connect(server_, subscriptions, login, takes_headers);
+              bool takes_headers = false, bool takes_no_responders = false) {
+    number_ = the_wire().connect(server_, subscriptions, login, takes_headers, takes_no_responders);
   }
   [[nodiscard]] int number() const { return number_; }
 

@@ -51,10 +51,7 @@ void wire::configure(settings_source source, std::shared_ptr<client::own_stack> 
   source_ = std::move(source);
   settings_ = source_();
   settings_.name = "wirebird-bench";
-  settings_.profile = {.language = "c++",
-                       .version = "0.8.0",
-                       .takes_cluster_updates = false,
-                       .takes_no_responders = false};
+  settings_.profile = {.language = "c++", .version = "0.8.0", .takes_cluster_updates = false};
   stack_ = std::move(stack);
   if (stack_)
     settings_.open_tcp = [this](const client::server_url& to) { return stack_->connect(to); };
@@ -75,10 +72,11 @@ client::server_url wire::url_of(const server_address& server) const {
 }
 
 int wire::connect(const server_address& server, std::string_view subscriptions,
-                  std::string_view login, bool takes_headers) {
+                  std::string_view login, bool takes_headers, bool takes_no_responders) {
   client::connect_settings own = settings_;
   client::server_url url = url_of(server);
   own.profile.takes_headers = takes_headers;
+  own.profile.takes_no_responders = takes_no_responders;
   // This lets the dialer ask a silent port what it speaks. Later, silence only means load.
   if (!info_ && !stack_) own.on_doubtful_port = [](const std::string&) {};
   if (login.find(':') != login.npos) {

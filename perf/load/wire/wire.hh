@@ -43,7 +43,7 @@ class wire {
   // Waits until the server has accepted the login and the SUB lines. `login`: USER:PASSWORD, or
   // empty for that of the settings. throws: std::runtime_error.
   [[nodiscard]] int connect(const server_address&, std::string_view subscriptions,
-                            std::string_view login, bool takes_headers);
+                            std::string_view login, bool takes_headers, bool takes_no_responders);
   // Of the first connection since configure(). requires: there was one.
   [[nodiscard]] const protocol::server_info& first_info() const { return *info_; }
   // Of the latest connection. requires: there was one.

@@ -67,7 +67,9 @@ COMMANDS: dict[str, list[Example]] = {
          'wirebird lb render nginx --node 192.0.2.1:4222 --node 192.0.2.2:4222')],
     'bench': [
         ('Compare two servers under one load. The load saturates them, so keep it from production:',
-         'wirebird bench compare 192.0.2.10:4222 192.0.2.11:4222 --loads request')],
+         'wirebird bench compare 192.0.2.10:4222 192.0.2.11:4222 --loads request'),
+        ('Measure acknowledged publishes of 100 clients to a JetStream stream with three replicas:',
+         'wirebird bench stream --server 192.0.2.10:4222 --clients 100 --replicas 3')],
     'host': [
         ('Check whether this machine can run four workers on a NIC:',
          'wirebird host check --workers 4 0000:01:00.0'),

@@ -15,10 +15,14 @@ namespace wirebird::load {
 class interruption_watch {
  public:
   /// requires: the process has no other thread yet. The signals stay blocked afterwards.
-  explicit interruption_watch(std::function<void()> on_signal) {
+  /// `takes_hang_up`: also for SIGHUP, unless that is ignored, as under nohup.
+  interruption_watch(std::function<void()> on_signal, bool takes_hang_up) {
     sigemptyset(&signals_);
     sigaddset(&signals_, SIGINT);
     sigaddset(&signals_, SIGTERM);
+    struct sigaction hang_up {};
+    sigaction(SIGHUP, nullptr, &hang_up);
+    if (takes_hang_up && hang_up.sa_handler != SIG_IGN) sigaddset(&signals_, SIGHUP);
     pthread_sigmask(SIG_BLOCK, &signals_, nullptr);
     thread_ = std::thread([this, react = std::move(on_signal)] {
       int number = 0;

@@ -1,0 +1,299 @@
+#include "perf/load/jetstream/own_stream.hh"
+
+#include "perf/load/jetstream/errors.hh"
+#include "protocol/json_writer.hh"
+
+#include <algorithm>
+#include <cctype>
+#include <chrono>
+#include <thread>
+#include <utility>
+
+namespace wirebird::load {
+
+namespace {
+
+constexpr std::string_view stream_name_prefix = "wirebird-bench-";
+constexpr std::chrono::milliseconds retry_interval(100);
+
+/// The text of a note is then safe for a terminal and a shell.
+bool is_name_of_a_run(std::string_view name) {
+  constexpr std::size_t id_size = 22;
+  if (name.starts_with("KV_")) name.remove_prefix(3);
+  return name.starts_with(stream_name_prefix) &&
+         name.size() == stream_name_prefix.size() + id_size &&
+         std::ranges::all_of(name.substr(stream_name_prefix.size()),
+                             [](unsigned char each) { return std::isalnum(each) != 0; });
+}
+
+/// The limit of a server does not show in the account's information, only in these errors.
+bool is_too_large(const api_response& refusal) {
+  const std::int64_t code = refusal.error_code();
+  if (code == api_code::no_peers)
+    return refusal.text("/error/description").find("insufficient") != std::string::npos;
+  return code == api_code::storage_resources || code == api_code::memory_resources ||
+         code == api_code::server_resources || code == api_code::account_resources ||
+         code == api_code::stream_bytes_limit;
+}
+
+/// A run can do without the response to these requests.
+std::optional<api_response> ask_if_permitted(api_client& api, const std::string& operation,
+                                             std::string_view body = {}) {
+  try {
+    return api.ask(operation, body);
+  } catch (const permission_error&) {
+    return std::nullopt;
+  }
+}
+
+}  // namespace
+
+own_stream::own_stream(const options& settings)
+    : settings_(settings), is_bucket_(settings.mode == run_mode::kv) {
+  const std::string id = client::new_id();
+  const std::string plain_name = std::string(stream_name_prefix) + id;
+  name_ = is_bucket_ ? "KV_" + plain_name : plain_name;
+  subject_ = is_bucket_ ? "$KV." + plain_name + "." : settings.jetstream.subject + "." + id;
+}
+
+std::string own_stream::publish_subject() const {
+  const bool has_prefix = is_bucket_ && !settings_.jetstream.domain.empty();
+  return has_prefix ? api_prefix_of(settings_) + subject_ : subject_;
+}
+
+std::string own_stream::get_subject() const {
+  return api_prefix_of(settings_) + "DIRECT.GET." + name_ + "." + subject_;
+}
+
+std::string own_stream::deletion_command(const std::string& stream) const {
+  std::string command = "wirebird req '";
+  for (const char each : api_prefix_of(settings_))
+    command += each == '\'' ? R"('\'')" : std::string(1, each);
+  return command + "STREAM.DELETE." + stream + "' ''";
+}
+
+bool own_stream::request_deletion(api_client& api) const {
+  const api_response response = api.ask("STREAM.DELETE." + name_);
+  if (response.error_code() == api_code::stream_not_found) return false;
+  response.throw_if_error("cannot delete a stream");
+  return true;
+}
+
+bool own_stream::is_listed(api_client& api) const {
+  protocol::json_object_writer filter;
+  filter.add("subject", is_bucket_ ? subject_ + probe_key : subject_);
+  const auto response = ask_if_permitted(api, "STREAM.NAMES", std::move(filter).finish());
+  if (response) response->throw_if_error("cannot list the streams");
+  return response && std::ranges::count(response->texts("/streams"), name_) > 0;
+}
+
+void own_stream::probe(api_client& api) const {
+  api_response(api.reach(publish_subject() + (is_bucket_ ? probe_key : ""), ""))
+      .throw_if_error("a publish was refused");
+}
+
+void own_stream::find_leftovers(api_client& api) {
+  // A page has 1,024 names. The limits keep a faulty server from causing an endless search.
+  constexpr int pages_max = 100;
+  constexpr std::size_t leftovers_max = 100;
+  std::size_t offset = 0;
+  for (int page = 0; page < pages_max; ++page) {
+    const auto response =
+        ask_if_permitted(api, "STREAM.NAMES", R"({"offset":)" + std::to_string(offset) + "}");
+    if (!response) return;
+    const std::vector<std::string> names = response->texts("/streams");
+    for (const std::string& each : names) {
+      if (!is_name_of_a_run(each) || leftovers_.size() == leftovers_max) continue;
+      leftovers_.push_back(each);
+      settings_.control->note("the stream " + each + " at " + settings_.server().text() +
+                              " belongs to another run. If that run has ended, delete it with: " +
+                              deletion_command(each));
+    }
+    offset += names.size();
+    if (names.empty() || std::cmp_greater_equal(offset, response->number("/total"))) return;
+  }
+}
+
+std::string own_stream::configuration(std::uint32_t history) const {
+  protocol::json_object_writer config;
+  config.add("name", name_);
+  config.add("description", "A load test of wirebird bench. Delete it if no run is going on.");
+  config.add("subjects", std::vector{is_bucket_ ? subject_ + ">" : subject_});
+  config.add("storage", settings_.jetstream.storage());
+  config.add("num_replicas", settings_.jetstream.replicas);
+  config.add("max_bytes", max_bytes_);
+  config.add("max_age", message_lifetime);
+  if (is_bucket_) {
+    config.add("max_msgs_per_subject", history);
+    config.add("discard", "new");
+    for (const char* const flag : {"allow_rollup_hdrs", "deny_delete", "allow_direct"})
+      config.add(flag, true);
+  }
+  return std::move(config).finish();
+}
+
+void own_stream::create(api_client& api, stream_needs needs, std::uint32_t history) {
+  max_bytes_ = wanted_stream_bytes(settings_.jetstream, needs);
+  const std::optional<api_response> account = ask_if_permitted(api, "INFO");
+  if (account) account->throw_if_error("cannot read the account's limits");
+  find_leftovers(api);
+  if (const auto allowed =
+          account ? allowed_stream_bytes(settings_.jetstream, *account) : std::nullopt) {
+    if (*allowed < needs.bytes_min())
+      throw start_error("the account's limit of " + std::string(settings_.jetstream.storage()) +
+                        " storage leaves " + std::to_string(*allowed) +
+                        " bytes for a run, and this load needs " +
+                        std::to_string(needs.bytes_min()));
+    max_bytes_ = std::min(max_bytes_, *allowed);
+  }
+  // The stream does not exist yet. This fails if the user could not delete it afterwards.
+  request_deletion(api);
+  // The leader of a new cluster needs a moment to hear from all nodes.
+  const nanoseconds peers_deadline = now_ns() + 3 * nanoseconds_per_second;
+  for (bool is_reduced = false;;) {
+    may_exist_ = true;
+    // After an interruption, the deletion must not overtake this request.
+    const api_response response =
+        api.ask_uninterrupted("STREAM.CREATE." + name_, configuration(history));
+    if (is_too_large(response) && max_bytes_ / 2 >= 2 * needs.bytes_min()) {
+      max_bytes_ /= 2;
+      is_reduced = true;
+      continue;
+    }
+    if (response.error_code() == api_code::no_peers && now_ns() < peers_deadline) {
+      std::this_thread::sleep_for(retry_interval);
+      continue;
+    }
+    response.throw_if_error("cannot create a stream");
+    leader_ = response.text("/cluster/leader");
+    // A reduced stream may have reserved all that was left, so the run fills only half of it.
+    capacity_ = max_bytes_ / needs.message_bytes / (is_reduced ? 2 : 1);
+    return;
+  }
+}
+
+std::uint64_t own_stream::last_sequence(api_client& api) const {
+  const api_response info = api.call("STREAM.INFO." + name_, "", "cannot read the stream's state");
+  return static_cast<std::uint64_t>(info.number("/state/last_seq"));
+}
+
+void own_stream::purge(api_client& api, std::uint64_t last) const {
+  // With the sequence number, a repeated request removes no later message.
+  api.call("STREAM.PURGE." + name_, R"({"seq":)" + std::to_string(last + 1) + "}",
+           "cannot purge the stream");
+}
+
+api_response own_stream::create_consumer(api_client& api, const std::string& consumer,
+                                         const std::string& config) const {
+  return api.ask("CONSUMER.CREATE." + name_ + "." + consumer,
+                 R"({"stream_name":")" + name_ + R"(","config":{"name":")" + consumer +
+                     R"(","inactive_threshold":)" + std::to_string(message_lifetime) + "," +
+                     config + "}}");
+}
+
+pull_consumer own_stream::consumer_of(const std::string& consumer,
+                                      const api_response& response) const {
+  response.throw_if_error("cannot create a consumer");
+  return {consumer, api_prefix_of(settings_) + "CONSUMER.MSG.NEXT." + name_ + "." + consumer,
+          response.text("/cluster/leader"),
+          static_cast<std::uint32_t>(response.number("/config/max_batch"))};
+}
+
+pull_consumer own_stream::add_consumer(api_client& api, std::uint64_t fetches_under_way,
+                                       std::uint64_t messages_under_way) {
+  constexpr std::uint64_t usual_max_waiting = 512;
+  constexpr std::uint64_t usual_max_ack_pending = 1000;
+  const std::string consumer = "consumer-" + std::to_string(++consumers_added_);
+  // With this ack_wait, a slow run causes no redelivery, which would count as a duplicate.
+  const std::string config = R"("durable_name":")" + consumer +
+                             R"(","deliver_policy":"new","ack_policy":"explicit","ack_wait":)" +
+                             std::to_string(message_lifetime) + R"(,"max_waiting":)" +
+                             std::to_string(std::max(2 * fetches_under_way, usual_max_waiting));
+  const std::uint64_t ack_pending = std::max(2 * messages_under_way, usual_max_ack_pending);
+  const api_response response = create_consumer(
+      api, consumer, config + R"(,"max_ack_pending":)" + std::to_string(ack_pending));
+  if (response.error_code() != api_code::ack_pending_limit) return consumer_of(consumer, response);
+  // Without the setting, the server applies its limit or that of the account.
+  return consumer_of(consumer, create_consumer(api, consumer, config));
+}
+
+pull_consumer own_stream::add_reader(api_client& api, std::uint64_t first) {
+  const std::string consumer = "reader-" + std::to_string(++consumers_added_);
+  const std::string config = R"("ack_policy":"none","num_replicas":1,"mem_storage":true,)"
+                             R"("deliver_policy":"by_start_sequence","opt_start_seq":)" +
+                             std::to_string(first);
+  return consumer_of(consumer, create_consumer(api, consumer, config));
+}
+
+void own_stream::remove_consumer(api_client& api, const pull_consumer& consumer) const {
+  const api_response response = api.ask("CONSUMER.DELETE." + name_ + "." + consumer.name);
+  if (response.error_code() != api_code::consumer_not_found)
+    response.throw_if_error("cannot delete a consumer");
+}
+
+api_response own_stream::state_of(api_client& api, const pull_consumer& consumer) const {
+  return api.call("CONSUMER.INFO." + name_ + "." + consumer.name, "",
+                  "cannot read a consumer's state");
+}
+
+std::optional<std::string> own_stream::diagnose() const {
+  // A stream without a leader answers only after a delay.
+  constexpr nanoseconds timeout = 3 * nanoseconds_per_second;
+  for (const server_address& server : settings_.servers) {
+    try {
+      connection_poller poller(nullptr);
+      client_connection link(poller, settings_, server);
+      api_client api(settings_, link, timeout);
+      const api_response info = api.call("STREAM.INFO." + name_, "", "the stream has stopped");
+      if (info.has("/cluster/replicas") && info.text("/cluster/leader").empty())
+        return "the stream has no quorum, and so no leader";
+      const std::string leader = info.text("/cluster/leader");
+      if (!leader_.empty() && leader != leader_)
+        return "the stream's leader has changed during the run";
+      probe(api);
+      return std::nullopt;
+    } catch (const connect_error&) {
+      continue;
+    } catch (const unreachable_stream&) {
+      // After a write error, nats-server 2.15 stores nothing more, and only its log says why.
+      return std::string("the stream takes no more messages, as when ") +
+             (settings_.jetstream.replicas > 1 ? "it has no quorum or " : "") +
+             "the server's disk is full; see the server's log";
+    } catch (const api_error& error) {
+      if (error.code != api_code::not_enabled && error.code != api_code::account_without_jetstream)
+        return error.what();
+      return "JetStream has been switched off during the run, as when the server's disk is full";
+    } catch (const std::runtime_error& error) {
+      return error.what();
+    }
+  }
+  return std::nullopt;
+}
+
+std::optional<std::string> own_stream::remove() {
+  std::string why;
+  const nanoseconds end = now_ns() + api_timeout_of(settings_);
+  // The server may be restarting, or may still count the run's connections against its limit.
+  for (std::size_t attempt = 0; attempt < settings_.servers.size() || now_ns() < end; ++attempt) {
+    try {
+      connection_poller poller(nullptr);
+      client_connection link(poller, settings_,
+                             settings_.servers[attempt % settings_.servers.size()]);
+      api_client api(settings_, link);
+      // A leader that has lost its quorum does not find a stream whose deletion it has proposed.
+      if (!request_deletion(api) && is_listed(api))
+        throw start_error("the cluster does not apply the deletion, as when it has no quorum");
+      may_exist_ = false;
+      return std::nullopt;
+    } catch (const std::runtime_error& error) {
+      why = error.what();
+    }
+    std::this_thread::sleep_for(retry_interval);
+  }
+  settings_.control->note("the stream " + name_ + " at " + settings_.server().text() +
+                          " is left, and its messages expire in 10 minutes. Delete it with: " +
+                          deletion_command(name_));
+  return "the stream could not be deleted: " + why;
+}
+
+}  // namespace wirebird::load
