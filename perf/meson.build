@@ -38,14 +38,8 @@ executable('core_round_trip', 'comparison/core_round_trip.cc',
 mqtt_load = executable('mqtt_load', 'features/mqtt_load.cc', implicit_include_directories: false,
   include_directories: root_include, cpp_args: off_path_args)
 
-executable('jetstream_clients', 'features/jetstream_clients.cc',
-  implicit_include_directories: false, cpp_args: off_path_args,
-  dependencies: [load_dep, protocol_dep])
-
 jetstream_client_dep = dependency('libnats', required: false)
 if jetstream_client_dep.found()
-  executable('jetstream_load', 'features/jetstream_load.cc', implicit_include_directories: false,
-    cpp_args: off_path_args, dependencies: [jetstream_client_dep, threads_dep])
   executable('market_load', 'features/market_load.cc', implicit_include_directories: false,
     cpp_args: off_path_args, dependencies: [libwirebird_dep, jetstream_client_dep, threads_dep])
 endif

@@ -1,8 +1,9 @@
 # mypy: allow-untyped-calls
 """What JetStream costs through Wirebird, beside the same nats-server alone.
 
-Messages have 128 bytes, and go into one file stream over kernel sockets. All servers stay running
-and take short turns, because the speed of a virtual machine drifts by more than they differ.
+The loads are the modes stream, consume and kv of `wirebird bench`. Messages have 128 bytes, and go
+into a file stream over kernel sockets. All servers stay running and take short turns, because the
+speed of a virtual machine drifts by more than they differ.
 
 bulk     Asynchronous publishes and a pull consumer on one server with one worker.
 calls    Publishes and direct gets of clients that each wait for their response, with one replica on
@@ -21,10 +22,10 @@ import itertools
 import json
 import math
 import os
+import statistics
 import threading
 import time
 from collections.abc import Callable, Iterator
-from typing import NamedTuple
 
 from common import go_threads, percentiles, processes, rounds, servers, usage
 from common.options import BEFORE, WIREBIRD, Options, Parser
@@ -39,6 +40,11 @@ from tests.mqtt.brokers import Broker
 LOW_RATES = {1: 2000, 3: 1000}  # calls per second, by the number of replicas
 MESSAGES_PER_TURN = 25_000
 SMALL, LARGE = 128, 128 * 1024  # bytes
+PUBLISHES_UNDER_WAY, BYTES_UNDER_WAY = 4000, 16 << 20
+ROUND_TRIP_INTERVAL_SECONDS = 0.002  # of the mode quiet, at most, if the server answers at once
+GETS_BESIDE_BULK = 50  # within one second
+CALLS: dict[str, tuple[object, ...]] = {'publish': ('stream',),
+                                        'direct get': ('kv', '--puts', 0, '--keys', 1)}
 CORE_LATENCY = Metric('plain round trip beside a saturated stream, median', 'ms')
 LATENCY_RATIO_MAX = 1.15  # to --before
 RATE_RATIO_MIN = 0.95
@@ -48,13 +54,13 @@ CONSUMER_CALL_BESIDE_FLOOD_MS_MAX = 50
 
 def add_options(parser: Parser) -> None:
     parser.servers()
-    parser.program('--load', 'perf/jetstream_load')
-    parser.program('--clients-program', 'perf/jetstream_clients')
+    parser.load_tool()
     parser.rounds()
     parser.number('--messages', 300_000, 2000, 'for bulk')
     parser.number('--round-trips', 1000, 20, 'beside the saturated stream')
     parser.number('--turns', 7, 1, 'of each server, for the calls and the targets')
     parser.number('--seconds', 0.2, 0.05, 'of each turn')
+    parser.number('--warm-up', 0.3, 0.01, 'before each turn; new connections count as quiet ones')
     parser.number('--clients', [1, 16, 100, 1000], [1, 16], 'that wait for their calls')
     parser.number('--workers', [1, 4], [1], 'for the calls')
     parser.number('--cores', [1, 2], about='of the server and its engine, for the targets')
@@ -63,58 +69,69 @@ def add_options(parser: Parser) -> None:
 
 
 def start(options: Options, program: str, replicas: int = 1, workers: int = 1) -> list[Server]:
-    """Returns the servers of the stream BENCH, beginning with its leader."""
     own = '' if program == options.peer() else (
         f'jetstream_engine: "{options.peer()}"\ndataplane {{ workers: {workers}, cores: any }}\n')
-    nodes = servers.cluster(
+    return servers.cluster(
         program, replicas, config=lambda: f'jetstream {{ store_dir: "{harness.folder()}" }}\n{own}')
-    client = nodes[0].client()
-    engines.insist(client, 'STREAM.CREATE.BENCH', name='BENCH', subjects=['bench'],
-                   num_replicas=replicas, allow_direct=True)
-    if replicas > 1:
-        engines.wait_for_direct_gets(nodes, 'BENCH')
-        leader = engines.call(client, 'STREAM.INFO.BENCH')['cluster']['leader']
-        nodes.sort(key=lambda node: bool(node.json_of('/varz')['server_name'] != leader))
-    client.close()
-    return nodes
 
 
-def load(options: Options, server: Server, mode: str, count: int, size: int = SMALL) -> Report:
-    report = processes.run_json(options.path_of('load'), servers.address_of(server), mode, count,
-                                size)
-    return percentiles.screen(report, count)
+def bench(options: Options, nodes: list[Server], *arguments: object) -> Report:
+    """Runs the load tool on the CPUs of this program. The tool fails if a message is lost."""
+    report = processes.run_json(
+        options.path_of('load'), *arguments, '--server', servers.address_of(*nodes), '--json',
+        '--server-pid', ','.join(str(node.child.pid) for node in nodes),
+        timeout=servers.LOAD_TIMEOUT_SECONDS)
+    return percentiles.screen(report, max(report.get(key, 0) for key in servers.SAMPLE_COUNTS))
+
+
+def for_a_turn(options: Options) -> tuple[object, ...]:
+    return '--seconds', f'{options.seconds:.3f}', '--warm-up', f'{options.warm_up:.3f}'
+
+
+def in_bulk(mode: str, size: int = SMALL) -> tuple[object, ...]:
+    """Large messages get a smaller window, because the engine drops what exceeds its queue."""
+    pending = min(PUBLISHES_UNDER_WAY, BYTES_UNDER_WAY // size) if mode == 'stream' else 2
+    return mode, '--size', size, '--pending', pending
 
 
 @contextlib.contextmanager
 def bulk_publisher(options: Options, server: Server) -> Iterator[None]:
-    """It waits for its acknowledgements when 4,000 are open."""
-    publisher = Background(options.path_of('load'), servers.address_of(server), 'publish', 0, SMALL)
+    """Enters the block when the load runs."""
+    def is_running() -> bool:
+        if publisher.child.poll() is not None:
+            raise Failure(f'the publisher that saturates its stream has ended: '
+                          f'{publisher.read_line()}')
+        return bool(server.json_of('/jsz')['messages'] >= stored_before + PUBLISHES_UNDER_WAY)
+
+    stored_before = server.json_of('/jsz')['messages']
+    publisher = Background(options.path_of('load'), *in_bulk('stream'), '--seconds', 600,
+                           '--server', servers.address_of(server))
+    harness.wait_for('the bulk load', is_running)
     yield
-    if publisher.child.poll() is not None:
-        raise Failure('the publisher that saturates the stream has ended')
+    is_running()
     publisher.stop()
 
 
 def core_latency_ms(options: Options, server: Server) -> float:
     with bulk_publisher(options, server):
-        return float(load(options, server, 'core', options.round_trips)['p50_us'] / 1000)
+        report = bench(options, [server], 'quiet', '--publishers', 0, '--warm-up', 0, '--seconds',
+                       f'{options.round_trips * ROUND_TRIP_INTERVAL_SECONDS:.3f}')
+        return float(report['round_trip_p50_us'] / 1000)
 
 
 @processes.scope()
 def bulk_round(options: Options) -> dict[str, Figures]:
-    """What a server does between its turns counts too."""
     nodes = {}
     for name, program in go_threads.with_second_peer(options.servers()).items():
         with go_threads.of_column(name):
             nodes[name] = start(options, program)[0]
     figures: dict[str, Figures] = {name: {} for name in nodes}
     turns = math.ceil(options.messages / MESSAGES_PER_TURN)
-    count = options.messages // turns
-    for mode, item in ('publish', 'asynchronous publish'), ('pull', 'pulled message'):
-        meters = {name: usage.Meter(node) for name, node in nodes.items()}
-        rounds.alternate(turns, nodes, lambda node: load(options, node, mode, count))
-        for name, meter in meters.items():
-            cost = 1e6 * meter.cpu_seconds() / (turns * count)
+    for mode, item in ('stream', 'asynchronous publish'), ('consume', 'pulled message'):
+        reports = rounds.alternate(turns, nodes, lambda node: bench(
+            options, [node], *in_bulk(mode), '--count', options.messages // turns))
+        for name, own in reports.items():
+            cost = statistics.mean(each['server_cpu_ns_per_message'] for each in own) / 1000
             figures[name][Metric(f'CPU per {item}', 'µs')] = cost
     for name, node in nodes.items():
         figures[name][CORE_LATENCY] = core_latency_ms(options, node)
@@ -127,29 +144,16 @@ def bulk(options: Options) -> Table:
     return Table(('Measurement', *options.servers()), rounds.rows_of(options, results))
 
 
-class Tier(NamedTuple):
-    nodes: list[Server]
-    clients: Background
+def turn(options: Options, nodes: list[Server], call: str, clients: int,
+         rate: int) -> tuple[float, float]:
+    """Returns the CPU time of a call in nanoseconds, and the median latency in microseconds."""
+    report = bench(options, nodes, *CALLS[call], '--clients', clients, '--pending', 1,
+                   '--replicas', len(nodes), '--on-leader', *for_a_turn(options),
+                   *(['--rate', rate] if rate else []))
+    return report['server_cpu_ns_per_message'], report['latency_p50_us']
 
 
-def start_tier(options: Options, program: str, replicas: int, workers: int = 1) -> Tier:
-    nodes = start(options, program, replicas, workers)
-    clients = Background(options.path_of('clients_program'), servers.address_of(nodes[0]),
-                         max(options.clients))
-    clients.read_line('connected')
-    return Tier(nodes, clients)
-
-
-def turn(options: Options, tier: Tier, call: str, clients: int, rate: int) -> tuple[float, float]:
-    """Returns the CPU time of a call, and the median latency."""
-    began = usage.cpu_seconds(*tier.nodes)
-    print(call, clients, options.seconds, rate, file=tier.clients.child.stdin, flush=True)
-    report = json.loads(tier.clients.read_line('"calls"'))
-    return (rounds.ratio(usage.cpu_seconds(*tier.nodes) - began, report['calls']),
-            percentiles.screen(report, report['calls'])['latency_p50_us'])
-
-
-def call_cells(options: Options, tiers: dict[str, Tier], call: str, clients: int,
+def call_cells(options: Options, tiers: dict[str, list[Server]], call: str, clients: int,
                rate: int) -> dict[str, str]:
     """Returns the cell of each tier of Wirebird. The better nats-server gives the larger ratio."""
     def ratio(name: str, peer: str, figure: int) -> float:
@@ -166,17 +170,17 @@ def call_cells(options: Options, tiers: dict[str, Tier], call: str, clients: int
 @processes.scope()
 def call_rows(options: Options, replicas: int) -> list[Row]:
     tiers = {f'workers: {count}{", before" if name == BEFORE else ""}':
-             start_tier(options, program, replicas, count) for count in options.workers
+             start(options, program, replicas, count) for count in options.workers
              for name, program in options.servers(with_peer=False).items()}
     for name in go_threads.PEERS:
         with go_threads.of_column(name):
-            tiers[name] = start_tier(options, options.peer(), replicas)
+            tiers[name] = start(options, options.peer(), replicas)
     loads = [(count, 0) for count in options.clients]
     loads.append((max(options.clients), LOW_RATES[replicas]))
     rows: list[Row] = []
-    for title, call in ('publish', 'put'), ('direct get', 'get'):
+    for call in CALLS:
         columns = [call_cells(options, tiers, call, *load) for load in loads]
-        rows += [(f'{title}, replicas: {replicas}, {name}', *(each[name] for each in columns))
+        rows += [(f'{call}, replicas: {replicas}, {name}', *(each[name] for each in columns))
                  for name in columns[0]]
     return rows
 
@@ -217,9 +221,6 @@ class Caller:
     def put(self) -> None:
         self.ask('key', '{' + (SMALL - 2) * ' ' + '}', b'"seq"')
 
-    def get(self) -> None:
-        self.ask('$JS.API.DIRECT.GET.KV.key', '', b'Nats-Sequence')
-
     def mqtt_publish(self) -> None:
         self.device.publish('topic', SMALL * 'x', qos=1)
 
@@ -252,32 +253,39 @@ class Caller:
             self.client, 'STREAM.INFO.BENCH')['state']['messages'] >= messages)
 
 
-def lone(name: str, call: Callable[[Caller], None], caller: Caller) -> Figures:
+def lone_figures(name: str, cost_us: float, latency_ms: float) -> Figures:
+    return {Metric(f'lone {name}, CPU', 'µs', before_target=LATENCY_RATIO_MAX): cost_us,
+            Metric(f'lone {name}, median', 'ms', before_target=LATENCY_RATIO_MAX): latency_ms}
+
+
+def lone(name: str, call: str, caller: Caller) -> Figures:
+    cost_ns, latency_us = turn(caller.options, [caller.server], call, 1, 0)
+    return lone_figures(name, cost_ns / 1000, latency_us / 1000)
+
+
+def lone_mqtt_publish(caller: Caller) -> Figures:
     began = usage.cpu_seconds(caller.server)
-    latency, count = caller.median_ms(call)
+    latency, count = caller.median_ms(Caller.mqtt_publish)
     cost = 1e6 * (usage.cpu_seconds(caller.server) - began) / count
-    return {Metric(f'lone {name}, CPU', 'µs', before_target=LATENCY_RATIO_MAX): cost,
-            Metric(f'lone {name}, median', 'ms', before_target=LATENCY_RATIO_MAX): latency}
+    return lone_figures('MQTT publish at QoS 1', cost, latency)
 
 
 def get_beside_bulk(caller: Caller) -> Figures:
     with bulk_publisher(caller.options, caller.server):
-        caller.wait_for_load(MESSAGES_PER_TURN)
-        latency, _ = caller.median_ms(Caller.get, pause=0.001)
-    caller.purge()
+        report = bench(caller.options, [caller.server], *CALLS['direct get'], '--count',
+                       GETS_BESIDE_BULK, '--rate', GETS_BESIDE_BULK)
     return {Metric('get beside a bulk publisher, median', 'ms', before_target=LATENCY_RATIO_MAX):
-            latency}
+            report['latency_p50_us'] / 1000}
 
 
 def bulk_rates(size: int, caller: Caller) -> Figures:
     count = caller.options.bulk_bytes // max(size, 2048)
     label = f'{size} B' if size < 1024 else f'{size // 1024} KiB'
-    figures = {Metric(f'{name} of {label} per second', before_target=RATE_RATIO_MIN,
-                      more_is_better=True):
-               count / load(caller.options, caller.server, mode, count, size)['seconds']
-               for mode, name in (('publish', 'publishes'), ('pull', 'pulls'))}
-    caller.purge()
-    return figures
+    return {Metric(f'{name} of {label} per second', before_target=RATE_RATIO_MIN,
+                   more_is_better=True):
+            bench(caller.options, [caller.server], *in_bulk(mode, size), '--count',
+                  count)['messages_per_second']
+            for mode, name in (('stream', 'publishes'), ('consume', 'pulls'))}
 
 
 IDLE_CONSUMER_CALL = Metric('SUB and a new consumer, median', 'ms')
@@ -309,8 +317,8 @@ def consumer_call_beside_flood(caller: Caller) -> Figures:
 
 
 TARGET_LOADS: list[Callable[[Caller], Figures]] = [
-    functools.partial(lone, 'put', Caller.put), functools.partial(lone, 'get', Caller.get),
-    functools.partial(lone, 'MQTT publish at QoS 1', Caller.mqtt_publish), get_beside_bulk,
+    functools.partial(lone, 'put', 'publish'), functools.partial(lone, 'get', 'direct get'),
+    lone_mqtt_publish, get_beside_bulk,
     functools.partial(bulk_rates, SMALL), functools.partial(bulk_rates, LARGE), consumer_call,
     consumer_call_beside_flood]
 
