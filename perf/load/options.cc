@@ -158,7 +158,7 @@ class command_line {
         "publishers connect to this server instead, which has a route to the other",
         [this](auto text, auto option) { result_.publish_to = read_server(text, option); });
     add("subject", "NAME", with_messages & ~putting,
-        "default bench (JetStream: wirebird-bench, to which a random token is added)",
+        "default bench (JetStream: wbench, to which a random token is added)",
         [this](auto text, auto option) { result_.subject = checked_subject(text, option); });
     add("publisher-subject", "NAME", sending,
         "publishers and requesters use this subject, which the server renames to the other",

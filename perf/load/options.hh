@@ -41,7 +41,7 @@ struct jetstream_options {
   std::uint32_t replicas = 1;
   bool is_in_memory = false;
   std::string domain;
-  std::string subject = "wirebird-bench";  // a random token follows
+  std::string subject = "wbench";  // a random token follows
   std::uint64_t max_bytes = 0;
   bool is_on_leader = false;  // all clients connect to the leader's node
   std::uint32_t consumers = 1;

@@ -13,15 +13,17 @@ namespace wirebird::load {
 
 namespace {
 
-constexpr std::string_view stream_name_prefix = "wirebird-bench-";
+/// Each pulled message and its acknowledgement carry the names of the stream and of the consumer.
+/// Names of 37 characters cost nats-server a tenth of its rate, so these are short.
+constexpr std::string_view stream_name_prefix = "wbench-";
+constexpr std::size_t stream_id_size = 10;
 constexpr std::chrono::milliseconds retry_interval(100);
 
 /// The text of a note is then safe for a terminal and a shell.
 bool is_name_of_a_run(std::string_view name) {
-  constexpr std::size_t id_size = 22;
   if (name.starts_with("KV_")) name.remove_prefix(3);
   return name.starts_with(stream_name_prefix) &&
-         name.size() == stream_name_prefix.size() + id_size &&
+         name.size() == stream_name_prefix.size() + stream_id_size &&
          std::ranges::all_of(name.substr(stream_name_prefix.size()),
                              [](unsigned char each) { return std::isalnum(each) != 0; });
 }
@@ -50,7 +52,7 @@ std::optional<api_response> ask_if_permitted(api_client& api, const std::string&
 
 own_stream::own_stream(const options& settings)
     : settings_(settings), is_bucket_(settings.mode == run_mode::kv) {
-  const std::string id = client::new_id();
+  const std::string id = client::new_id().substr(0, stream_id_size);
   const std::string plain_name = std::string(stream_name_prefix) + id;
   name_ = is_bucket_ ? "KV_" + plain_name : plain_name;
   subject_ = is_bucket_ ? "$KV." + plain_name + "." : settings.jetstream.subject + "." + id;
@@ -203,7 +205,7 @@ pull_consumer own_stream::add_consumer(api_client& api, std::uint64_t fetches_un
                                        std::uint64_t messages_under_way) {
   constexpr std::uint64_t usual_max_waiting = 512;
   constexpr std::uint64_t usual_max_ack_pending = 1000;
-  const std::string consumer = "consumer-" + std::to_string(++consumers_added_);
+  const std::string consumer = "c" + std::to_string(++consumers_added_);
   // With this ack_wait, a slow run causes no redelivery, which would count as a duplicate.
   const std::string config = R"("durable_name":")" + consumer +
                              R"(","deliver_policy":"new","ack_policy":"explicit","ack_wait":)" +
@@ -218,7 +220,7 @@ pull_consumer own_stream::add_consumer(api_client& api, std::uint64_t fetches_un
 }
 
 pull_consumer own_stream::add_reader(api_client& api, std::uint64_t first) {
-  const std::string consumer = "reader-" + std::to_string(++consumers_added_);
+  const std::string consumer = "r" + std::to_string(++consumers_added_);
   const std::string config = R"("ack_policy":"none","num_replicas":1,"mem_storage":true,)"
                              R"("deliver_policy":"by_start_sequence","opt_start_seq":)" +
                              std::to_string(first);

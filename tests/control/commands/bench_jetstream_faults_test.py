@@ -96,7 +96,7 @@ def obstacle(url, *words):
 def test_an_obstacle_is_named_before_the_load(binary):
     assert 'the server has no JetStream' in obstacle(url_of(Server(binary)))
     denied = ['$JS.API.STREAM.CREATE.', '$JS.API.STREAM.DELETE.', '$JS.API.STREAM.PURGE.',
-              '$JS.API.CONSUMER.CREATE.', 'wirebird-bench.']
+              '$JS.API.CONSUMER.CREATE.', 'wbench.']
     users = ', '.join(
         f'{{user: u{i}, password: p, permissions: {{publish: {{deny: ["{each}>"]}}}}}}'
         for i, each in enumerate(denied))

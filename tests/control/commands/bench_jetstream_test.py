@@ -101,11 +101,14 @@ def test_three_replicas_and_the_clients_on_the_leaders_node(binary):
 
 
 @on_both
-def test_a_run_with_tls_fits_the_limits_of_its_account_and_server(binary):
+def test_a_run_with_tls_fits_its_permissions_and_the_limits_of_account_and_server(binary):
     server = storing(binary, certificates.block() + '''authorization { timeout: 30 }
-        accounts { A { users: [{user: a, password: a}], jetstream: {
-          max_file: 1MB, max_streams: 1, max_consumers: 1, max_ack_pending: 10,
-          max_bytes_required: true } } }''', 'max_mem: 4MB, limits { max_request_batch: 50 }')
+        accounts { A {
+          users: [{user: a, password: a, permissions: {
+            publish: ["$JS.>", "$KV.>", "wbench.*"], subscribe: "_INBOX.>"}}]
+          jetstream: {max_file: 1MB, max_streams: 1, max_consumers: 1, max_ack_pending: 10,
+                      max_bytes_required: true} } }''',
+                     'max_mem: 4MB, limits { max_request_batch: 50 }')
     words = '-s', 'a:a@' + url_of(server), '--tlsca', certificates.pair('ca')[0]
     for report in run_modes(*words):
         assert report['max_bytes'] <= 1 << 19, report
