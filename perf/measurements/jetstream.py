@@ -97,18 +97,16 @@ def in_bulk(mode: str, size: int = SMALL) -> tuple[object, ...]:
 @contextlib.contextmanager
 def bulk_publisher(options: Options, server: Server) -> Iterator[None]:
     """Enters the block when the load runs."""
-    def is_running() -> bool:
-        if publisher.child.poll() is not None:
-            raise Failure(f'the publisher that saturates its stream has ended: '
-                          f'{publisher.read_line()}')
-        return bool(server.json_of('/jsz')['messages'] >= stored_before + PUBLISHES_UNDER_WAY)
+    def stored_messages() -> int:
+        return int(server.json_of('/jsz')['messages'])
 
-    stored_before = server.json_of('/jsz')['messages']
+    wanted = stored_messages() + PUBLISHES_UNDER_WAY
     publisher = Background(options.path_of('load'), *in_bulk('stream'), '--seconds', 600,
                            '--server', servers.address_of(server))
-    harness.wait_for('the bulk load', is_running)
+    harness.wait_for('the bulk load', lambda: stored_messages() >= wanted)
     yield
-    is_running()
+    if publisher.child.poll() is not None:
+        raise Failure('the publisher that saturates the stream has ended')
     publisher.stop()
 
 
