@@ -111,10 +111,15 @@ def bulk_publisher(options: Options, server: Server) -> Iterator[None]:
 
 
 def core_latency_ms(options: Options, server: Server) -> float:
+    """The mode quiet runs for a given time, so a slow server needs a longer run."""
+    seconds = options.round_trips * ROUND_TRIP_INTERVAL_SECONDS
     with bulk_publisher(options, server):
-        report = bench(options, [server], 'quiet', '--publishers', 0, '--warm-up', 0, '--seconds',
-                       f'{options.round_trips * ROUND_TRIP_INTERVAL_SECONDS:.3f}')
-        return float(report['round_trip_p50_us'] / 1000)
+        while True:
+            report = bench(options, [server], 'quiet', '--publishers', 0, '--warm-up', 0,
+                           '--seconds', f'{seconds:.3f}')
+            if report['round_trips'] >= options.round_trips:
+                return float(report['round_trip_p50_us'] / 1000)
+            seconds *= 1.2 * options.round_trips / max(report['round_trips'], 1)
 
 
 @processes.scope()
