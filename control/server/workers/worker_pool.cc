@@ -82,8 +82,9 @@ std::string worker_pool::make(const placement& placed, const worker::snapshot& f
   for (unsigned number = 0; number < count; ++number) {
     const int node = placed.pinned ? static_cast<int>(placed.workers[number].node) : -1;
     const on_node here(node);
-    workers_.push_back(std::make_unique<member>(
-        *this, options_of(arena_bytes, mesh_.get(), number, options, node), first, policy_of(idle_)));
+    workers_.push_back(
+        std::make_unique<member>(*this, options_of(arena_bytes, mesh_.get(), number, options, node),
+                                 first, policy_of(idle_)));
     if (free_pages_ == allocator::free_pages::returned)
       refuse_huge_pages(workers_.back()->self.memory);
   }
