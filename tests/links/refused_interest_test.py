@@ -128,6 +128,26 @@ test_gateway = functools.partial(check_link, 'gateway')
 test_leaf_connection = functools.partial(check_link, 'leaf')
 
 
+def test_leaf_connection_at_the_limit_of_its_account():
+    own, other = configurations('leaf')
+    limited = ACCOUNTS.replace('SHOP { ', 'SHOP { limits { max_subscriptions: 30 }, ')
+    hub = Server(config=limited + own, workers=2)
+    publisher, service = hub.client('shop'), Server(config=ACCOUNTS + other).client('shop')
+    settle([publisher, service], [publisher, service])
+    expect(refusing(hub), [])
+    subscribe_all(service, wanted := subjects('many', 40))
+    wait_for('the gauge', lambda: refusing(hub) == ['leaf'])
+    hub.wait_for_line('maximum subscriptions exceeded')
+    assert hub.reload_with('max_subscriptions: 30', 'max_subscriptions: 300')
+    expect(refusing(hub), ['leaf'])
+    [link] = hub.json_of('/leafz')['leafs']
+    nodes.operator_of(hub).ask(f'SERVER.{hub.id}.KICK', cid=link['id'])
+    wait_for('a new link', lambda: [
+        each for each in hub.json_of('/leafz')['leafs'] if each['id'] != link['id']])
+    expect_delivery(publisher, service, wanted)
+    expect(refusing(hub), [])
+
+
 def test_link_of_the_engine():
     node = Server(config=ACCOUNTS + SMALL + engines.settings(folder()), workers=2)
     client = node.client('shop').subscribe('answers')

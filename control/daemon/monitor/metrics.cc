@@ -248,7 +248,7 @@ void add_silent_ip_gateways(metrics_text& out, const snapshot& from) {
 
 void add_refused_interest(metrics_text& out, const snapshot& from) {
   out.begin("links_with_refused_interest", metric_type::gauge,
-            "open links on which subscriptions of the peer were ignored for lack of memory");
+            "open links on which subscriptions of the peer were ignored: memory or a limit");
   for (const auto& [kind, count] : links_with_refused_interest(from))
     out.add({{"kind", kind}}, count);
 }

@@ -31,10 +31,10 @@ const link_kinds = {route: 'route', gateway: 'gateway', leaf: 'leaf connection',
 function of_refused_interest(node) {
   const links = node.status?.links_with_refused_interest || {};
   return Object.keys(link_kinds).filter(kind => links[kind] > 0).map(kind =>
-    finding('bad', 'Node ', node_link(node), ' lacked the memory for subscriptions on',
+    finding('bad', 'Node ', node_link(node), ' has ignored subscriptions on',
       ` ${plural(links[kind], link_kinds[kind])}, so`,
       kind === 'engine' ? ' streams and consumers' : ' subscribers on other servers',
-      ' can miss messages. Free memory, and then reconnect each link that its log names.'));
+      ' can miss messages. Its log names the cause and each link to reconnect.'));
 }
 
 function of_node(node, tier) {

@@ -239,6 +239,7 @@ void accepted_leaf::on_subscribe(const protocol::route_subscribe_op& op, instant
   // An error would make the peer close the connection.
   flow_.counts.subscriptions_exceeded.add();
   flow_.events.on_refusal(identity(), "maximum subscriptions exceeded");
+  on_interest_ignored();
 }
 
 void accepted_leaf::publish(publication& message, std::string_view queues, instant now) {

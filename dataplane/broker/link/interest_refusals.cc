@@ -25,10 +25,7 @@ std::string refusing_link_text(const client_identity& link) {
 void interest_refusals::add(const client_identity& link, std::string_view account_name,
                             const account_state* known) {
   flow_.counts.route_interest_refused.add();
-  if (count_ == nullptr) {
-    count_ = &census_.of(link.link);
-    ++*count_;
-  }
+  count_link(link.link);
   if (std::ranges::find(logged_, known) != logged_.end()) return;
   logged_.push_back(known);
   flow_.events.on_notice("Account " + std::string(account_name) +
@@ -36,6 +33,12 @@ void interest_refusals::add(const client_identity& link, std::string_view accoun
                          "servers get no messages from this server. Free memory, and then "
                          "reconnect the " +
                          refusing_link_text(link));
+}
+
+void interest_refusals::count_link(link_class of) noexcept {
+  if (count_ != nullptr) return;
+  count_ = &census_.of(of);
+  ++*count_;
 }
 
 void interest_refusals::on_closed() noexcept {

@@ -13,8 +13,9 @@ namespace wirebird::broker {
 struct flow_control;
 
 /// Shows the operator that one link has refused interest of its peer for lack of memory
-/// (flow/memory/interest_charges.hh). The peer does not repeat that interest, so its subscribers
-/// can miss messages until the link closes. Lives in the link's session.
+/// (flow/memory/interest_charges.hh), or at the limit of a leaf connection. The peer does not
+/// repeat that interest, so its subscribers can miss messages until the link closes. Lives in the
+/// link's session.
 ///
 /// Invariant: the worker's census counts the link once, from its first refusal until on_closed().
 class interest_refusals {
@@ -25,6 +26,8 @@ class interest_refusals {
   /// Counts the refusal, and logs the first one of each account. The accounts that this server
   /// lacks, for which `known` is null, count as one. requires: the link is open.
   void add(const client_identity& link, std::string_view account_name, const account_state* known);
+  /// Only includes the link in the census. requires: the link is open.
+  void count_link(link_class) noexcept;
   void on_closed() noexcept;
 
  private:

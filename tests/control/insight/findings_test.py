@@ -36,7 +36,7 @@ def test_a_saturated_worker_beside_idle_ones_is_a_finding():
 def test_a_link_with_refused_interest_is_a_finding():
     """tests/links/refused_interest_test.py shows that a server reports its links in this form."""
     page = page_with('Object.assign(status.links_with_refused_interest, {leaf: 2, engine: 1});')
-    page.wait_for_text('#findings', 'n1 lacked the memory for subscriptions on 2 leaf connections',
+    page.wait_for_text('#findings', 'n1 has ignored subscriptions on 2 leaf connections',
                        '1 storage engine link, so streams and consumers can miss messages')
     page.wait_for_text('#state', 'subscriptions ignored')
 
