@@ -216,6 +216,8 @@ class broker final : public stream::acceptor {
   [[nodiscard]] std::size_t subscriptions() const noexcept;
 
  private:
+  friend class invariant_checks;
+
   struct parts;
 
   [[nodiscard]] stream::handler* accept_client(stream::connection&, bool is_mqtt, instant now);

@@ -163,6 +163,7 @@ void simulation::settle() {
     }
     wait_for_silence();
   }
+  checks.known().on_silence();
   if (!run_while_active([this] { return checks.is_satisfied(); }, delivery_stall_max))
     checks.report_violations();
   checks.begin_period();

@@ -17,6 +17,7 @@ class heap_charge {
   ~heap_charge() { release(); }
 
   [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
+  [[nodiscard]] const accounts::account_record* payer() const noexcept { return payer_.get(); }
   /// Replaces the previous charge.
   void set(const std::shared_ptr<accounts::account_record>& payer, std::size_t bytes) noexcept {
     if (payer != payer_) {

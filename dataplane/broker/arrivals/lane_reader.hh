@@ -63,6 +63,8 @@ class lane_reader {
   route_signal_listener* route_signals = nullptr;
 
  private:
+  friend class invariant_checks;
+
   /// Bytes of records between two readings of the clock. A short record takes as long as one of
   /// `record_cost_bytes`.
   static constexpr std::size_t bytes_per_step = std::size_t{16} * 1024;

@@ -5,13 +5,6 @@
 
 namespace wirebird::broker {
 
-namespace {
-
-/// What a client adds to the heap memory of its account, besides its subscriptions.
-constexpr std::size_t member_bytes = sizeof(client_session) + sizeof(protocol::connect_options);
-
-}  // namespace
-
 void client_session::admit(instant now) {
   if (login_ == nullptr) static_cast<void>(join(flow_.tenants.global(), now));
 }
@@ -19,7 +12,7 @@ void client_session::admit(instant now) {
 bool client_session::join(account_state& next, instant now) {
   if (is_member_ && &next == &account()) return true;
   const std::size_t charged = flow_.tenants.charged_heap_bytes(next);
-  if (charged > 0 && !flow_.heap.may_take(charged, member_bytes)) {
+  if (charged > 0 && !flow_.heap.may_take(charged, member_bytes())) {
     refuse_for_memory(now);
     return false;
   }
@@ -36,7 +29,7 @@ bool client_session::join(account_state& next, instant now) {
   terms_.account = &next;
   if (listed_ != nullptr) listed_->account.store(next.id, std::memory_order_relaxed);
   is_member_ = is_counted_in_account_ = true;
-  next.record->heap_bytes.fetch_add(member_bytes, std::memory_order_relaxed);
+  next.record->heap_bytes.fetch_add(member_bytes(), std::memory_order_relaxed);
   ++next.clients;
   ++next.total_clients;
   if (is_counted_out_) release_connection_slots();
@@ -56,7 +49,7 @@ void client_session::announce(instant now) {
 
 void client_session::leave_account() noexcept {
   if (!is_member_) return;
-  account().record->heap_bytes.fetch_sub(member_bytes, std::memory_order_relaxed);
+  account().record->heap_bytes.fetch_sub(member_bytes(), std::memory_order_relaxed);
   --account().clients;
   if (is_counted_in_account_) account().release();
 }

@@ -82,6 +82,8 @@ class client_login final : public login_party, public list_hook<review_tag> {
   void restart_review() noexcept { review_cursor_ = 0; }
 
  private:
+  friend class invariant_checks;
+
   /// Checks the subscriptions against new permissions. The client reads nothing meanwhile.
   void review_step(instant now);
   /// returns: whether all subscriptions were checked.

@@ -123,6 +123,7 @@ class client_session final : public publisher {
   std::uint32_t position = 0;  ///< in the broker's table of sessions
 
  private:
+  friend class invariant_checks;
   friend class client_input;
   friend class client_login;
   friend class dialect_port;
@@ -147,6 +148,10 @@ class client_session final : public publisher {
   }
 
   // client_account.cc: membership in an account.
+  /// What a client adds to the heap memory of its account, besides its subscriptions.
+  [[nodiscard]] static constexpr std::size_t member_bytes() noexcept {
+    return sizeof(client_session) + sizeof(protocol::connect_options);
+  }
   /// Moves it into the account. returns: false if that is full; then the client is closed.
   /// requires: no subscription, unless it is a member already.
   [[nodiscard]] bool join(account_state&, instant now);

@@ -64,6 +64,8 @@ class pending_login final : private timer, public list_hook<login_tag> {
   [[nodiscard]] const std::string& refusal() const noexcept { return refusal_; }
 
  private:
+  friend class invariant_checks;
+
   void on_timer(instant now) override;
 
   login_party& party_;

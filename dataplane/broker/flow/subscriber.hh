@@ -260,6 +260,7 @@ class subscriber : public stream::handler,
   instant last_input_;
 
  private:
+  friend class invariant_checks;
   friend class overflow_policy;
   enum class phase : std::uint8_t { open, closing, ended };
 

@@ -44,6 +44,8 @@ class engine_host final : public engine_port {
   }
 
  private:
+  friend class invariant_checks;
+
   std::unique_ptr<engine_link> open_link(stream::connection& peer, bool is_route,
                                          engine_handler& handler, trace_collector& traces,
                                          instant now) override {

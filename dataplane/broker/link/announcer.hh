@@ -61,6 +61,8 @@ class announcer final : private share_listener, private stream::task {
   [[nodiscard]] bool send_some(link_session&, subject_walk&);
 
  private:
+  friend class invariant_checks;
+
   struct audience {
     std::vector<interest_view> views;
     class_set shown = 0;  ///< to any that it has had

@@ -42,6 +42,8 @@ class link_input {
   }
 
  private:
+  friend class invariant_checks;
+
   /// A message that the arena cannot hold. If it is a server's reply, an error replaces it.
   struct oversized_message {
     std::string subject;

@@ -32,6 +32,8 @@ class link_succession final : private timer {
   void on_closed() noexcept;
 
  private:
+  friend class invariant_checks;
+
   void on_timer(instant now) override;
   [[nodiscard]] bool has_predecessor() const noexcept;
 

@@ -148,6 +148,8 @@ class fanout final : private stream::task {
   }
 
  private:
+  friend class invariant_checks;
+
   /// How far the subscribers of an item have been served.
   struct cursor : selection {
     waiter waits = waiter::connection;

@@ -79,6 +79,14 @@ inline bool match_cache::is_right(const slot& at) const noexcept {
   return true;
 }
 
+[[gnu::cold]] void match_cache::for_each_current(
+    const std::function<void(const match_result&)>& visit) const {
+  if (shared_ != nullptr && shared_->directory().changes != shared_changes_) return;
+  for (const slot& each : slots_)
+    if (each.shape != unused_shape && each.result && (each.right_at == changes_ || is_right(each)))
+      visit(*each.result);
+}
+
 [[gnu::noinline]] bool match_cache::revalidate(slot& at) noexcept {
   if (!is_right(at)) {
     invalidate(at);

@@ -8,6 +8,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -118,6 +119,9 @@ class match_cache {
   /// Goes on with a walk over the cached subjects, by `count` slots, leaving out one account.
   /// returns: whether it is at its end.
   [[nodiscard]] bool walk_some(cache_walk&, std::size_t count, account_id hidden) const noexcept;
+
+  /// Visits the results that find() would return, unless a refresh() is due.
+  void for_each_current(const std::function<void(const match_result&)>& visit) const;
 
   static constexpr std::size_t slots = 8192;
   /// Eight results of 128 Ki subscriptions, or some of everything else in all slots.

@@ -1,5 +1,6 @@
 #include "tests/simulator/nodes/host.hh"
 
+#include "dataplane/broker/broker_checks.hh"
 #include "dataplane/tcp/limits.hh"
 #include "dataplane/worker/poll_loop.hh"
 
@@ -34,6 +35,15 @@ tcp::options tcp_options_of(const host& owner) {
 const worker::snapshot& default_snapshot() {
   static const worker::snapshot defaults{};
   return defaults;
+}
+
+/// The cost model charges each written byte as a copy, but the subscribers of a large message share
+/// its payload. The model also charges each freed byte of an account as a byte of a subscription,
+/// although a policy frees a dropped message without reading it.
+duration allowance_for_bytes(const broker::counters& counts) {
+  constexpr std::uint64_t written_bytes_per_ns = 20;
+  return duration(counts.out_bytes.value() / written_bytes_per_ns +
+                  counts.policy_dropped_bytes.value());
 }
 
 }  // namespace
@@ -136,6 +146,20 @@ bool core::iterate(instant now) {
   return is_busy;
 }
 
+void core::verify_invariants() {
+  /// The checks visit so many objects in about a fifth of the real time of an iteration.
+  constexpr std::size_t visits_per_iteration = 16;
+  if (iterations_until_check_ > 0) {
+    --iterations_until_check_;
+    return;
+  }
+  std::vector<broker::broker*> workers;
+  for (core& each : host_.cores) workers.push_back(&each.self.broker);
+  iterations_until_check_ = (broker::invariant_checks::verify_worker(self.broker) +
+                             broker::invariant_checks::verify_heap(workers)) /
+                            visits_per_iteration;
+}
+
 bool core::falls_asleep() {
   if (self.port->waits_for_wire()) return false;
   if (self.mesh != nullptr) {
@@ -156,13 +180,19 @@ void core::run(instant now) {
   costs_.skip_other_workers();
   const duration work_before = costs_.work();
   const duration overhead_before = costs_.overhead();
+  const duration for_bytes_before = allowance_for_bytes(self.broker.counts());
   clock_origin_ = now - (work_before + overhead_before) * host_.options.slowdown;
   host_.running_ = this;
   const bool is_busy = iterate(now);
   const instant end = host_.is_server ? local_time() : now + machine_interval;
   host_.running_ = nullptr;
+  if (is_checking_build && host_.is_server && is_busy) verify_invariants();
   const duration work = costs_.work() - work_before;
-  longest_iteration = std::max(longest_iteration, work + costs_.overhead() - overhead_before);
+  const duration length = work + costs_.overhead() - overhead_before;
+  longest_iteration = std::max(longest_iteration, length);
+  const duration for_bytes = allowance_for_bytes(self.broker.counts()) - for_bytes_before;
+  longest_iteration_apart_from_bytes =
+      std::max(longest_iteration_apart_from_bytes, length - time_.costs.bound(for_bytes));
   block_until(end);
 
   if (!is_busy && falls_asleep()) {

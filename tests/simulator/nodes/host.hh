@@ -34,10 +34,14 @@ class core final : public actor,
   std::optional<steering::steered_queue> steering;
   std::optional<tcp::dialer> dialer;
   duration longest_iteration{};  ///< without the slowdown
+  /// The same without the allowance for the bytes that this very iteration has written or dropped.
+  duration longest_iteration_apart_from_bytes{};
 
  private:
   void run(instant now) override;
   [[nodiscard]] bool iterate(instant now);
+  /// Runs the broker's invariant_checks, less often the longer they take.
+  void verify_invariants();
   [[nodiscard]] bool falls_asleep();
   instant read() noexcept override;
   instant local_time() override;
@@ -51,6 +55,7 @@ class core final : public actor,
   std::vector<std::function<void(worker::worker&, instant)>> posted_;
   instant clock_origin_{};  ///< the local time at which the total cost would be zero
   duration spin_pause_{};
+  std::size_t iterations_until_check_ = 0;
   bool is_asleep_ = false;
   bool is_preempted_ = false;
 };

@@ -42,6 +42,8 @@ class interest_charges {
                  bool is_added);
 
  private:
+  friend class invariant_checks;
+
   struct share {
     heap_charge charge;
     std::size_t excess_bytes = 0;  ///< admitted since the account last had space in its share

@@ -121,6 +121,8 @@ class memory_budget final : public timer {
   [[nodiscard]] const memory_shares& shares() const noexcept { return shares_; }
 
  private:
+  friend class invariant_checks;
+
   void on_timer(instant now) override;
   [[nodiscard]] bool has_room_for_message(const account_state* payer,
                                           std::size_t payload_bytes) const noexcept;

@@ -50,6 +50,8 @@ class partial_input {
   void release(publisher& owner) noexcept;
 
  private:
+  friend class invariant_checks;
+
   slice line_;
   account_state* line_payer_ = nullptr;  ///< a CONNECT in this line may change the account
   stored_handle message_;

@@ -130,6 +130,8 @@ class held_messages {
   void charge_to(const std::shared_ptr<accounts::account_record>&) noexcept;
 
  private:
+  friend class invariant_checks;
+
   [[nodiscard]] std::uint32_t hash_of(std::string_view subject,
                                       std::string_view sid) const noexcept;
   /// Sets the hash of the entry. returns: the last one with the same key, or null.
