@@ -10,24 +10,30 @@ import unittest
 import unittest.mock
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+LINTER = 'tools/lint', 'tools/lib/tidy_results.py'
 UNTYPED = 'def twice(value):\n    return 2 * value\n'
 NULL_AS_ZERO = 'inline int* nothing() { return 0; }\n'
 
 
 class LintTest(unittest.TestCase):
+    def setUp(self):
+        self.cache = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.enterContext(unittest.mock.patch.dict(os.environ, XDG_CACHE_HOME=str(self.cache)))
+
     def lint(self, linter, files, exempt=()):
         """Returns the exit code and the output for a repository without history."""
         with tempfile.TemporaryDirectory() as folder:
             root = pathlib.Path(folder).resolve()
             commands = [{'file': '../../a/main.cc',
                          'command': 'clang++ -I../.. -std=gnu++20 -c ../../a/main.cc'}]
-            for path, text in {'tools/lib/unlinted.txt': '\n'.join(['tools/lint', *exempt]),
+            for path, text in {'tools/lib/unlinted.txt': '\n'.join([*LINTER, *exempt]),
                                'build/test/compile_commands.json': json.dumps(commands),
                                **files}.items():
                 (root / path).parent.mkdir(parents=True, exist_ok=True)
                 (root / path).write_text(text)
-            for path in ('tools/lint', '.clang-tidy', '.eslintrc.json'):
-                shutil.copy(ROOT / path, root / path)
+            for path in (*LINTER, '.clang-tidy', '.eslintrc.json'):
+                if path not in files:
+                    shutil.copy(ROOT / path, root / path)
             subprocess.run(['git', 'init', '-q', folder], check=True)
             done = subprocess.run([root / 'tools/lint', linter], check=False, text=True,
                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
@@ -85,6 +91,23 @@ class LintTest(unittest.TestCase):
         files = {'a/old.hh': NULL_AS_ZERO, 'a/main.cc': '#include "a/old.hh"\n'}
         self.assertEqual(self.lint('clang-tidy', files, ['a/old.hh']),
                          (0, 'clang-tidy: 1 files, clean\n'))
+
+    def test_clang_tidy_repeats_a_target_only_after_a_change_of_what_it_reads(self):
+        """Each run has a work tree of its own. An exempt header decides the finding."""
+        files = {'a/old.hh': 'using result = int;\n',
+                 'a/main.cc': '#include "a/old.hh"\nresult nothing() { return 0; }\n'}
+
+        def passed():
+            return {each: each.stat().st_mtime_ns for each in self.cache.glob('*/*/*')}
+
+        self.assertEqual(self.lint('clang-tidy', files, ['a/old.hh'])[0], 0)
+        [first] = passed()
+        os.utime(first, ns=(0, 0))
+        self.assertEqual(self.lint('clang-tidy', files, ['a/old.hh'])[0], 0)
+        self.assertEqual(passed(), {first: 0})
+        stricter = "Checks: '-*,modernize-use-trailing-return-type'\nWarningsAsErrors: '*'\n"
+        for change in 2 * [{'a/old.hh': 'using result = int*;\n'}, {'.clang-tidy': stricter}]:
+            self.assert_reported(*self.lint('clang-tidy', files | change, ['a/old.hh']))
 
     def test_file_that_does_not_compile_fails(self):
         code, output = self.lint('clang-tidy', {'a/main.cc': '#include "a/missing.hh"\n'})
