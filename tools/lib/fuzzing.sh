@@ -52,5 +52,6 @@ coverage() {
   done
   export WIREBIRD_CORPUS=${names[0]:-tests/fuzz/corpus/workers}
   LLVM_PROFILE_FILE=$results/corpus-%p.profraw count $replay timed corpus_test $build/$replay
+  grep -h 'inputs keep the rule' "$results"/corpus_test*.log
   count 'coverage' tools/lib/line_coverage "$results" $build/$replay "${random[@]/#/$build/}"
 }

@@ -108,6 +108,7 @@ void checker::begin_period() {
   record.has_link_fault = false;
   record.planned_grace.reset();
   for (const auto& [name, each] : rules_) each->on_new_period(world_);
+  known_->on_new_period();
 }
 
 void checker::finish() {

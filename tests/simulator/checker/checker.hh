@@ -22,6 +22,28 @@ class rule {
   virtual void on_new_period(const simulation&) {}
 };
 
+/// What a scenario knows beyond the history: the permissions, and the events that excuse a missing
+/// or late delivery. Without one, everything is permitted and nothing is excused.
+class exceptions {
+ public:
+  exceptions() = default;
+  exceptions(const exceptions&) = delete;
+  exceptions& operator=(const exceptions&) = delete;
+  virtual ~exceptions() = default;
+
+  [[nodiscard]] virtual bool may_publish(const message&) const { return true; }
+  /// requires: history::matches().
+  [[nodiscard]] virtual bool may_deliver(const message&, const subscription&) const { return true; }
+  /// Whether an event excuses a violation of this rule that concerns this message or a later one.
+  [[nodiscard]] virtual bool is_waived(std::string_view /*rule_name*/, const message&,
+                                       const subscription&) {
+    return false;
+  }
+  /// The traffic of a period has ended, and rule::at_rest() follows.
+  virtual void on_silence() {}
+  virtual void on_new_period() {}
+};
+
 /// Applies all rules to every run, and fails the running test with the first violation of each.
 class checker {
  public:
@@ -30,6 +52,9 @@ class checker {
   void add(std::string name, std::unique_ptr<rule>);
   /// The scenario does something that this rule does not model, so the rule is not applied.
   void waive(const std::string& rule_name);
+  /// lifetime: until the next call. Null restores the default.
+  void follow(exceptions* known) { known_ = known != nullptr ? known : &no_exceptions_; }
+  [[nodiscard]] exceptions& known() const { return *known_; }
   /// Fails the test, unless expected_failures.cc lists this rule for it.
   void fail(const std::string& rule_name, const std::string& description);
   [[nodiscard]] bool has_failed() const { return has_failed_; }
@@ -53,6 +78,8 @@ class checker {
   [[nodiscard]] bool is_violated(std::string_view rule_name) const;
 
   simulation& world_;
+  exceptions no_exceptions_;
+  exceptions* known_ = &no_exceptions_;
   std::vector<std::pair<std::string, std::unique_ptr<rule>>> rules_;
   std::vector<std::string> violated_;
   bool has_failed_ = false;

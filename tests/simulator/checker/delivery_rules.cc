@@ -12,9 +12,9 @@ namespace wirebird::simulator {
 
 namespace {
 
-/// A subscription with a maximum can end in any period after its UNSUB.
+/// A subscription with a maximum lasts beyond its UNSUB, until it has got that many messages.
 bool was_gone_in_period(const history& record, const subscription& member) {
-  return member.max == 0 && member.ended < record.period_start;
+  return (member.max == 0 ? member.ended : member.gone) < record.period_start;
 }
 
 /// Whether a server may have chosen this queue member for the message, and then found it gone.

@@ -58,6 +58,7 @@ struct subscription {
   moment confirmed{};  ///< by a PONG
   moment ended{};      ///< by UNSUB with or without a maximum, or with the connection
   moment end_confirmed{};
+  moment gone{};  ///< its server has it no more, or will not once it has read the input so far
   std::size_t max = 0;  ///< of its UNSUB; 0: none
   moment max_confirmed{};
   std::size_t received = 0;

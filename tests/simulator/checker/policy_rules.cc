@@ -30,15 +30,20 @@ class interval_rule final : public rule {
     // The network can only delay a value, so this is the earliest time at which it may have left.
     instant left = got.what.sent.time;
     const auto [last, is_first] = left_.try_emplace({got.to.sid, std::string(got.subject)}, left);
+    const message* const earlier =
+        std::exchange(values_.try_emplace(last->first, &got.what).first->second, &got.what);
     const bool is_released = reader.awaits_answer() || got.to.ended || reader.home.is_leaving();
     if (!is_first && !is_released) left = std::max(left, last->second + reader.policy.interval);
     // Readers share the phase of an interval, which an early release to one of them does not move.
     if (is_first || !is_released) last->second = left;
-    return got.at.time < left ? "came within the interval of the previous value" : "";
+    if (got.at.time >= left || world.checks.known().is_waived("interval", *earlier, got.to))
+      return "";
+    return "came within the interval of the previous value";
   }
 
   [[nodiscard]] std::string at_rest(const simulation& world) const override {
     const history& record = world.record;
+    exceptions& known = world.checks.known();
     for (const subscription& to : record.subscriptions) {
       const auth::slow_consumer_rule& policy = to.owner->policy;
       if (policy.subjects.empty() || policy.max_pending != 0 || to.ended ||
@@ -48,13 +53,16 @@ class interval_rule final : public rule {
       for (std::size_t i = record.first_message; i < record.messages.size(); ++i)
         newest[record.messages[i].subject] = &record.messages[i];
       for (const auto& [subject, sent] : newest)
-        if (record.matches(*sent, to) && has_interval(record, *sent, to) && !to.has(*sent))
+        if (record.matches(*sent, to) && has_interval(record, *sent, to) && !to.has(*sent) &&
+            known.may_publish(*sent) && known.may_deliver(*sent, to) &&
+            !known.is_waived("interval", *sent, to))
           return describe(*sent, to) + " is the newest value, and has not arrived";
     }
     return "";
   }
 
   std::map<std::pair<std::size_t, std::string>, instant> left_;
+  std::map<std::pair<std::size_t, std::string>, const message*> values_;  ///< the last of each
 };
 
 /// A notice names exactly the gap in front of its message. Only the messages of one publisher have
@@ -63,8 +71,12 @@ class loss_notice_rule final : public rule {
   std::string on_delivery(const simulation& world, const delivery& got) override {
     const auth::slow_consumer_rule& policy = got.to.owner->policy;
     const std::size_t named = reported_loss(got.headers);
-    if (!policy.report_loss || !got.to.owner->options.has_headers)
-      return named == 0 ? "" : "has a notice without report_loss";
+    exceptions& known = world.checks.known();
+    if (!got.to.owner->options.has_headers) return named == 0 ? "" : "has a notice without headers";
+    if (!policy.report_loss)
+      return named == 0 || known.is_waived("loss notice", got.what, got.to)
+                 ? ""
+                 : "has a notice without report_loss";
     if (policy.policy == protocol::slow_consumer_policy::keep_last || !got.to.queue.empty())
       return "";
     const message* const previous = std::exchange(previous_[got.to.sid], &got.what);
@@ -72,11 +84,15 @@ class loss_notice_rule final : public rule {
     std::size_t gap = 0;
     for (std::size_t i = previous->number + 1; i < got.what.number; ++i) {
       const message& between = world.record.messages[i];
-      if (!world.record.matches(between, got.to)) continue;
+      if (!world.record.matches(between, got.to) || !known.may_publish(between) ||
+          !known.may_deliver(between, got.to))
+        continue;
       if (between.publisher != got.what.publisher) return "";
       ++gap;
     }
-    if (named == gap || world.record.has_link_fault) return "";
+    if (named == gap || world.record.has_link_fault ||
+        known.is_waived("loss notice", *previous, got.to))
+      return "";
     return "reports " + std::to_string(named) + " behind a gap of " + std::to_string(gap);
   }
 

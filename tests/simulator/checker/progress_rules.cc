@@ -50,9 +50,11 @@ bool must_be_processed(const message& sent) {
 
 /// Whether the publisher's node knew the subscription (guarantee 4), and no connection on the way
 /// has ended.
-bool is_owed(const history& record, const message& sent, const subscription& to) {
+bool is_owed(const simulation& world, const message& sent, const subscription& to) {
+  const history& record = world.record;
   const bool is_local = &sent.publisher->home == &to.owner->home;
   if (to.ended || (!is_local && record.has_link_fault)) return false;
+  if (!world.checks.known().may_deliver(sent, to)) return false;
   // If storage fails, an unacknowledged MQTT message may reach only some subscribers.
   if (sent.qos > 0U && !sent.confirmed && sent.publisher->was_closed()) return false;
   if (to.sent < record.period_start) return true;
@@ -75,14 +77,20 @@ bool may_have_taken(const history& record, const message& sent, const subscripti
 /// A rule that allows as many losses in a period as the servers have counted.
 class counted_loss_rule : public rule {
  protected:
-  explicit counted_loss_rule(std::vector<const char*> reasons) : reasons_(std::move(reasons)) {}
+  counted_loss_rule(std::string_view name, std::vector<const char*> reasons)
+      : name_(name), reasons_(std::move(reasons)) {}
 
   struct losses {
     void add(const message& sent, const subscription& to) {
-      if (count++ == 0) first = describe(sent, to);
+      if (!is_waived(sent, to) && count++ == 0) first = describe(sent, to);
     }
+    [[nodiscard]] bool is_waived(const message& sent, const subscription& to) const {
+      return known.is_waived(rule_name, sent, to);
+    }
+    exceptions& known;
+    std::string_view rule_name;
     std::uint64_t count = 0;
-    std::string first;
+    std::string first{};
   };
   /// Adds the losses of one message. returns: a violation of another kind, or an empty text.
   virtual std::string examine(const simulation&, const message&, audience_index&,
@@ -92,10 +100,10 @@ class counted_loss_rule : public rule {
   std::string at_rest(const simulation& world) const override {
     const history& record = world.record;
     audience_index audiences(record);
-    losses lost;
+    losses lost{world.checks.known(), name_};
     for (std::size_t i = record.first_message; i < record.messages.size(); ++i) {
       const message& sent = record.messages[i];
-      if (!must_be_processed(sent)) continue;
+      if (!must_be_processed(sent) || !world.checks.known().may_publish(sent)) continue;
       if (const std::string wrong = examine(world, sent, audiences, lost); !wrong.empty())
         return describe(sent) + " " + wrong;
     }
@@ -111,6 +119,7 @@ class counted_loss_rule : public rule {
     return sum;
   }
 
+  std::string_view name_;
   std::vector<const char*> reasons_;
   std::uint64_t counted_before_ = 0;
 };
@@ -119,7 +128,8 @@ class counted_loss_rule : public rule {
 class no_loss_rule final : public counted_loss_rule {
  public:
   no_loss_rule()
-      : counted_loss_rule({"policy_dropped_msgs", "deliveries_no_memory", "deliveries_refused",
+      : counted_loss_rule("no loss",
+                          {"policy_dropped_msgs", "deliveries_no_memory", "deliveries_refused",
                            "publishes_refused", "worker_messages_no_memory", "import_messages_lost",
                            "policy_conflated_msgs"}) {}
 
@@ -127,8 +137,7 @@ class no_loss_rule final : public counted_loss_rule {
   std::string examine(const simulation& world, const message& sent, audience_index& audiences,
                       losses& lost) const override {
     for (const subscription* const to : audiences.of(sent))
-      if (to->queue.empty() && !to->has(sent) && is_owed(world.record, sent, *to))
-        lost.add(sent, *to);
+      if (to->queue.empty() && !to->has(sent) && is_owed(world, sent, *to)) lost.add(sent, *to);
     return "";
   }
 };
@@ -136,7 +145,8 @@ class no_loss_rule final : public counted_loss_rule {
 /// The same for queue groups, which also prefer the publisher's cluster.
 class queue_group_rule final : public counted_loss_rule {
  public:
-  queue_group_rule() : counted_loss_rule({"queue_messages_lost"}) {}
+  queue_group_rule()
+      : counted_loss_rule("queue groups", {"queue_messages_lost", "policy_dropped_msgs"}) {}
 
  private:
   std::string examine(const simulation& world, const message& sent, audience_index& audiences,
@@ -144,7 +154,7 @@ class queue_group_rule final : public counted_loss_rule {
     const subscription_list& audience = audiences.of(sent);
     subscription_list unserved;
     for (const subscription* const member : audience) {
-      if (member->queue.empty() || !is_owed(world.record, sent, *member)) continue;
+      if (member->queue.empty() || !is_owed(world, sent, *member)) continue;
       const auto is_fellow = [member](const subscription* each) {
         return is_in_group(*each, *member);
       };
@@ -160,11 +170,12 @@ class queue_group_rule final : public counted_loss_rule {
             !any_fellow([&](const subscription& each) {
               return each.ended || world.record.period_start < each.sent;
             }) &&
-            !world.record.has_link_fault && !may_have_refused(world, sent, *member))
+            !world.record.has_link_fault && !may_have_refused(world, sent, *member) &&
+            !lost.is_waived(sent, *member))
           return "has left a cluster with a member of " + member->queue;
       } else if (std::ranges::none_of(unserved, is_fellow) &&
                  !any_fellow([&](const subscription& each) {
-                   return may_have_taken(world.record, sent, each);
+                   return may_have_taken(world.record, sent, each) || lost.is_waived(sent, each);
                  })) {
         unserved.push_back(member);
         lost.add(sent, *member);
@@ -177,7 +188,10 @@ class queue_group_rule final : public counted_loss_rule {
 /// A request is either delivered or gets one 503.
 class no_responders_rule final : public counted_loss_rule {
  public:
-  no_responders_rule() : counted_loss_rule({"worker_notices_lost", "no_responders_skipped"}) {}
+  no_responders_rule()
+      : counted_loss_rule("no responders",
+                          {"worker_notices_lost", "no_responders_skipped", "policy_dropped_msgs"}) {
+  }
 
  private:
   std::string examine(const simulation& world, const message& sent, audience_index& audiences,
@@ -187,7 +201,7 @@ class no_responders_rule final : public counted_loss_rule {
     if (sent.no_responders == 1) return sent.first_delivered ? "was delivered and got a 503" : "";
     if (!sent.first_delivered && !sent.inbox->ended &&
         std::ranges::none_of(audiences.of(sent), [&](const subscription* each) {
-          return may_have_taken(world.record, sent, *each);
+          return may_have_taken(world.record, sent, *each) || lost.is_waived(sent, *each);
         }))
       lost.add(sent, *sent.inbox);
     return "";

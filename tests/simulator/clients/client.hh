@@ -27,6 +27,7 @@ class client : protected actor, private stream::handler {
   [[nodiscard]] bool is_open() const {
     return connection_ != nullptr && !has_left_ && !was_closed_;
   }
+  [[nodiscard]] const endpoint& local() const { return local_; }
   [[nodiscard]] bool is_open_at_server() const;
   /// Whether the server or the network has ended the connection first.
   [[nodiscard]] bool was_closed() const { return was_closed_; }

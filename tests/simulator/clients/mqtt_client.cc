@@ -204,6 +204,10 @@ void mqtt_client::on_publish(unsigned flags, std::string_view body) {
   if (what != nullptr ? body != payload_of(*what) : !body.empty() && !accepts_unrecorded)
     return world_.checks.fail("intact", describe(*this) + " got a changed payload on " + got.topic);
   if (what != nullptr && !got.is_retained && login.is_checked) report(got, *what, body);
+  if (what == nullptr && login.is_checked && on_unrecorded)
+    for (const auto& [filter, each] : filters_)
+      if (protocol::matches(each->subject, subject_of(got.topic)))
+        on_unrecorded(*each, subject_of(got.topic), body);
   received.push_back(got);
   if (acknowledges) acknowledge(got);
   if (on_message) on_message(got);

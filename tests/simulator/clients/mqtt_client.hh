@@ -54,6 +54,8 @@ class mqtt_client final : public client {
 
   const mqtt_options login;
   std::function<void(const mqtt_delivery&)> on_message;
+  /// Gets the subject and the payload of a message that is not in the history, if `is_checked`.
+  std::function<void(subscription&, std::string_view, std::string_view)> on_unrecorded;
   std::vector<mqtt_delivery> received;
   std::optional<unsigned> connack;  ///< its return code
   bool has_session = false;

@@ -46,11 +46,12 @@ subscription& nats_client::serve(const std::string& subject, const std::string& 
   return made;
 }
 
-void nats_client::unsubscribe(subscription& gone) {
-  if (gone.ended && (gone.max == 0 || gone.end_confirmed)) return;
-  if (!gone.ended) gone.ended = world_.record.stamp();
-  send("UNSUB " + std::to_string(gone.sid) + "\r\n");
-  unconfirmed_.push_back(&gone.end_confirmed);
+void nats_client::unsubscribe(subscription& left) {
+  if (left.ended && (left.max == 0 || left.end_confirmed)) return;
+  if (!left.ended) left.ended = world_.record.stamp();
+  if (!left.gone) left.gone = left.max == 0 ? left.ended : world_.record.stamp();
+  send("UNSUB " + std::to_string(left.sid) + "\r\n");
+  unconfirmed_.push_back(&left.end_confirmed);
 }
 
 void nats_client::unsubscribe_after(subscription& limited, std::size_t max) {
@@ -126,8 +127,10 @@ void nats_client::drop_callbacks() {
 }
 
 void nats_client::on_end() {
-  for (subscription* const each : subscriptions)
+  for (subscription* const each : subscriptions) {
     if (!each->ended) each->ended = world_.record.stamp();
+    if (!each->gone) each->gone = each->max == 0 ? each->ended : world_.record.stamp();
+  }
 }
 
 void nats_client::on_pong() {
@@ -212,6 +215,8 @@ std::size_t nats_client::parse_message(std::string_view line, std::string_view b
   // Messages in front of the PONG may have left before the server read the UNSUB.
   if (to->max_confirmed && to->received + to->received_unrecorded >= to->max)
     world_.checks.fail("maximum", describe(*this) + " got one more " + std::string(line));
+  if (to->max != 0 && !to->gone && to->received + to->received_unrecorded + 1 >= to->max)
+    to->gone = record.stamp();
   if (what == nullptr) {
     ++to->received_unrecorded;
     if (on_unrecorded) on_unrecorded(*to, words[1], reply, payload);

@@ -42,7 +42,8 @@ class nats_client final : public client {
       on_unrecorded;
   std::vector<subscription*> subscriptions;
   std::size_t received = 0;
-  std::vector<std::string> errors;  ///< its -ERR lines
+  std::vector<std::string> errors;        ///< its -ERR lines
+  std::size_t refused_subscriptions = 0;  ///< for which one of these errors stands
   bool has_seen_lame_duck = false;
   duration longest_ping{};
 

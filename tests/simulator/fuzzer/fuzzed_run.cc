@@ -1,6 +1,7 @@
 #include "tests/simulator/fuzzer/fuzzed_run.hh"
 
 #include "dataplane/broker/options.hh"
+#include "tests/simulator/nodes/host.hh"
 #include "tests/simulator/storage/storage_engine.hh"
 
 #include <algorithm>
@@ -22,38 +23,34 @@ constexpr duration reply_lifetime = 2min + 10s;
 /// The MQTT module keeps and charges some memory for this long. A stop does not release it.
 constexpr duration mqtt_cache_lifetime = 35s;
 
-/// The cost model charges each written byte as a copy, but the subscribers of a large message share
-/// its payload. The model also charges each freed byte of an account as a byte of a subscription,
-/// although a policy frees a dropped message without reading it. So this rule allows for these two
-/// charges, unlike the simulator's "short iterations".
+/// Unlike the simulator's "short iterations", this rule allows for written and dropped bytes.
 class short_iteration_rule final : public rule {
   std::string at_rest(const simulation& world) const override {
-    constexpr std::uint64_t written_bytes_per_ns = 20;
-    for (const auto& each : world.nodes) {
-      const duration for_bytes(each->count("out_bytes") / written_bytes_per_ns +
-                               each->count("policy_dropped_bytes"));
-      if (each->longest_iteration() > world.time.costs.bound(1ms + for_bytes))
-        return "an iteration of " + each->name + " took " +
-               std::to_string(each->longest_iteration() / 1us) + " us";
-    }
+    for (const auto& each : world.nodes)
+      for (const core& worker : each->machine().cores)
+        if (worker.longest_iteration_apart_from_bytes > world.time.costs.bound(1ms))
+          return "an iteration of " + each->name + " took " +
+                 std::to_string(worker.longest_iteration_apart_from_bytes / 1us) +
+                 " us apart from its bytes";
     return "";
   }
 };
 
 }  // namespace
 
-void play(std::span<const std::uint8_t> input) {
+std::set<std::string> play(std::span<const std::uint8_t> input) {
   std::vector<std::uint64_t> records(std::min<std::size_t>(input.size() / 8, records_max));
   if (!records.empty()) std::memcpy(records.data(), input.data(), records.size() * 8);
   fuzzed_run run(records);
   for (std::size_t i = first_operation_record; i < records.size(); ++i) run.perform(records[i]);
   run.finish();
+  return run.waived_rules();
 }
 
 fuzzed_run::fuzzed_run(std::span<const std::uint64_t> records)
     : setup_(records), sim_(setup_.seed, setup_.nodes, setup_.accounts, setup_.machine) {
   for (const auto& each : sim_.nodes) heap_.add(*each->rules().account_table);
-  waive_rules();
+  choose_rules();
   if (setup_.has_engine()) engine_ = &sim_.keep<storage_engine>(sim_, 0U);
   gauges_at_start_ = read_gauges(true);
 }
@@ -107,29 +104,14 @@ void fuzzed_run::perform(std::uint64_t record) {
   }
 }
 
-/// The rules about single deliveries hold for every input. Those about what must arrive, and when,
-/// apply only if the input has no feature that the rule does not model.
-void fuzzed_run::waive_rules() {
-  using enum feature;
-  const auto waive = [this](const char* rule_name, std::initializer_list<feature> reasons) {
-    if (std::ranges::any_of(reasons, [this](feature each) { return has(each); }))
-      sim_.checks.waive(rule_name);
-  };
-  waive("short iterations", {always});
+/// The rules in this list need a scenario that is made for them. The others hold for every input,
+/// apart from the waivers for single events.
+void fuzzed_run::choose_rules() {
+  for (const char* const each :
+       {"short iterations", "isolation", "planned stop", "light publishers", "no standstill",
+        "newest value", "redelivery order", "no loss in a session"})
+    sim_.checks.waive(each);
   sim_.checks.add("short iterations apart from bytes", std::make_unique<short_iteration_rule>());
-  waive("isolation", {always});
-  waive("planned stop", {always});
-  waive("light publishers", {always});
-  waive("no standstill", {always});
-  waive("no loss", {small_limits, small_memory, reloads, permissions, export_options});
-  for (const char* const each : {"queue groups", "no responders"})
-    waive(each, {small_limits, small_memory, reloads, permissions, export_options, policies});
-  waive("no responders", {mqtt});
-  waive("interval", {requests});
-  for (const char* const each : {"interval", "loss notice"})
-    waive(each, {small_limits, small_memory, reloads, permissions, special_messages, mqtt});
-  for (const char* const each : {"newest value", "redelivery order", "no loss in a session"})
-    waive(each, {always});
 }
 
 void fuzzed_run::pass_time(duration length) {
@@ -166,10 +148,48 @@ void fuzzed_run::adopt(client& added, unsigned user) {
   all_clients_.push_back(&added);
 }
 
+/// A subscription with a maximum ends, because only its server knows how many messages it has left.
+void fuzzed_run::end_shortages() {
+  heap_.is_empty = true;
+  for (client* const each : all_clients_) each->bytes_per_second = 0;
+  for (subscription& each : sim_.record.subscriptions)
+    if (each.max != 0 && !each.gone) static_cast<nats_client*>(each.owner)->unsubscribe(each);
+  if (engine_ != nullptr) engine_->delay = {};
+  reload_nodes([this](const node& each) { return waivers_.is_stale(each); });
+  for (const node* const each : sim_.running_nodes())
+    if (close_refusing_links(sim_, *each)) engine_->restart(1ms, 0);
+  sim_.run(2ms);
+  choices none(0);
+  settle(none);
+}
+
+bool fuzzed_run::run_audit(bool is_final) {
+  if (sim_.checks.has_failed()) return true;
+  waivers_.on_unrecorded(">");
+  audit_.emplace(sim_, setup_).publish();
+  for (nats_client* const each : audit_->publishers()) {
+    all_clients_.push_back(each);
+    each->close();
+  }
+  const bool is_conclusive = is_final || !audit_->has_met_a_limit();
+  if (is_conclusive) audit_->verify();
+  audit_.reset();
+  if (sim_.checks.has_failed()) print_counters(sim_);
+  return is_conclusive;
+}
+
 void fuzzed_run::finish() {
   if (sim_.checks.has_failed()) return;
   choices none(0);
   settle(none);
+  end_shortages();
+  if (!run_audit(false)) {
+    setup_.has_limits = false;
+    reload_nodes([](const node&) { return true; });
+    end_shortages();
+    run_audit(true);
+  }
+  if (sim_.checks.has_failed()) return;
   for (client* const each : all_clients_) each->number % 2 == 0 ? each->close() : each->reset();
   sim_.settle();
   // A server keeps its own subscriptions for responses, and those of the MQTT module.

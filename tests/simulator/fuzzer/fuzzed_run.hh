@@ -1,8 +1,10 @@
 #pragma once
 
 #include "tests/simulator/clients/mqtt_client.hh"
+#include "tests/simulator/fuzzer/audit.hh"
 #include "tests/simulator/fuzzer/modelled_heap.hh"
 #include "tests/simulator/fuzzer/setup.hh"
+#include "tests/simulator/fuzzer/waivers.hh"
 #include "tests/simulator/simulation.hh"
 
 namespace wirebird::simulator {
@@ -12,7 +14,8 @@ class storage_engine;
 namespace wirebird::simulator::fuzzer {
 
 /// Plays one input. A violated rule is reported as a failure of GoogleTest.
-void play(std::span<const std::uint8_t> input);
+/// returns: the rules for which an event of the input has opened a waiver.
+std::set<std::string> play(std::span<const std::uint8_t> input);
 
 /// The simulation of one input. Each operation reads its arguments from one record. Operations take
 /// no time unless their record adds a pause, so several of them often arrive in one read.
@@ -21,8 +24,12 @@ class fuzzed_run {
   explicit fuzzed_run(std::span<const std::uint64_t> records);
 
   void perform(std::uint64_t record);
-  /// Lets the traffic end, closes all clients, stops the nodes, and checks each of these steps.
+  /// Lets the traffic end, audits the delivery, closes all clients, stops the nodes, and checks
+  /// each of these steps.
   void finish();
+  [[nodiscard]] const std::set<std::string>& waived_rules() const {
+    return waivers_.waived_rules();
+  }
 
  private:
   struct operation {
@@ -42,10 +49,13 @@ class fuzzed_run {
 
   // fuzzed_run.cc
   [[nodiscard]] static std::span<const operation> operations();
-  void waive_rules();
-  /// For an operation that publishes on checked subjects without entries in the history. Such a
-  /// message can carry a loss notice, or be counted in one.
-  void allow_for_unrecorded_messages() { sim_.checks.waive("loss notice"); }
+  void choose_rules();
+  /// Does what an operator would do before the audit: frees the heap, completes a reload, and
+  /// reconnects the links that report refused interest.
+  void end_shortages();
+  /// returns: false if a limit or a policy has interfered, and `is_final` is not set. The audit
+  /// then has to be repeated without them.
+  bool run_audit(bool is_final);
   /// Ends early if the workers have used up the input's iterations.
   void pass_time(duration);
   /// returns: false if the input has used up its bytes or messages.
@@ -96,6 +106,7 @@ class fuzzed_run {
   void mqtt_misbehave(choices&);
 
   // server_operations.cc
+  void reload_nodes(const std::function<bool(const node&)>& is_chosen);
   [[nodiscard]] node& any_node(choices&) const;
   void pause(choices&);
   void settle(choices&);
@@ -111,6 +122,8 @@ class fuzzed_run {
   setup setup_;
   modelled_heap heap_;
   simulation sim_;
+  waivers waivers_{sim_, setup_};
+  std::optional<audit> audit_;  ///< while it runs
   storage_engine* engine_ = nullptr;
   std::vector<client*> all_clients_;  ///< without the links of the engine
   std::array<nats_client*, client_slots> clients_{};

@@ -28,6 +28,7 @@ modelled_heap::modelled_heap() {
 }
 
 modelled_heap::~modelled_heap() {
+  is_empty = false;
   check(committed_bytes() == other_bytes && reclaimable_heap_bytes() == 0,
         "all charges have ended");
   only_heap = nullptr;
@@ -39,6 +40,7 @@ void modelled_heap::add(const accounts::account_table& table) {
 }
 
 std::size_t modelled_heap::committed_bytes() const {
+  if (is_empty) return 0;
   std::size_t sum = other_bytes;
   for (const auto& each : records_) sum += each->heap_bytes.load(std::memory_order_relaxed);
   return sum;

@@ -21,6 +21,7 @@ class modelled_heap {
   [[nodiscard]] std::size_t committed_bytes() const;
 
   std::size_t other_bytes = 0;
+  bool is_empty = false;  ///< the workers see no charges either
 
  private:
   std::vector<std::shared_ptr<accounts::account_record>> records_;

@@ -44,6 +44,13 @@ void fuzzed_run::open_device(unsigned slot, choices& draw) {
   const std::size_t node = sim_[node_for(place)].options.has_mqtt ? node_for(place) : 0;
   devices_.at(slot) = &sim_.connect_as<mqtt_client>(node, options_for(place, node), session);
   adopt(*devices_.at(slot), place % user_count);
+  devices_.at(slot)->on_unrecorded = [this](const subscription& to, std::string_view subject,
+                                            std::string_view payload) {
+    if (audit_) audit_->on_unrecorded(to, subject, payload);
+  };
+  // The server's own messages, and a will, reach NATS subscriptions at times that no client knows.
+  waivers_.on_unrecorded("$MQTT.>", true);
+  if (!session.will_topic.empty()) waivers_.on_unrecorded("a.x", true);
 }
 
 /// A client with the ID of an earlier one takes its session over.
@@ -62,6 +69,7 @@ void fuzzed_run::mqtt_subscribe(choices& draw) {
     filter = filter.starts_with("a/") ? "a/+" : "b/x";
   else if (has(feature::queue_groups))
     filter.insert(0, group);
+  if (!device.login.is_checked) waivers_.on_unrecorded_subscription(device);
   const unsigned qos = draw.below(3);
   if (draw.one_in(3) && !device.login.is_checked && device.has_filter(filter))
     device.unsubscribe(filter);
@@ -77,6 +85,7 @@ void fuzzed_run::mqtt_publish(choices& draw) {
   const std::size_t bytes = any_size(draw);
   const std::string properties = any_properties(draw);
   const bool is_recorded = device.login.is_checked && setup_.is_predictable() && topic[1] == '/';
+  if (!is_recorded) waivers_.on_unrecorded(">");
   for (unsigned left = draw.among({1U, 1U, 3U, 20U}); left > 0 && may_send(bytes); --left) {
     if (is_recorded)
       device.publish(topic, qos, retains, bytes);

@@ -17,13 +17,6 @@ const char* any_pattern(choices& draw) {
                      "inbox.>"});
 }
 
-std::optional<auth::permissions> permissions_of(const client& one, const account_options& all) {
-  auth::user login;
-  for (const user_options& each : all.users)
-    if (each.name == one.user && each.configure) each.configure(login);
-  return login.may;
-}
-
 }  // namespace
 
 std::string publish_text(const std::string& subject, const std::string& reply,
@@ -56,13 +49,14 @@ nats_client& fuzzed_run::open_client(std::size_t node, unsigned user,
 /// A message may have left before a reload took the permission away.
 void fuzzed_run::check_permission(const subscription& to, std::string_view subject) {
   if (!has(feature::permissions) || reloads_ > 0) return;
-  const std::optional<auth::permissions> may = permissions_of(*to.owner, sim_.accounts);
+  const std::optional<auth::permissions> may = setup_.permissions_of(*to.owner);
   if (may && !auth::may_deliver(*may, subject, to.queue))
     sim_.checks.fail("permitted", describe(*to.owner) + " got " + std::string(subject));
 }
 
 void fuzzed_run::on_unrecorded(nats_client& reader, subscription& to, std::string_view subject,
                                std::string_view reply, std::string_view payload) {
+  if (audit_) audit_->on_unrecorded(to, subject, payload);
   if (payload == forbidden_payload && reloads_ == 0)
     sim_.checks.fail("permitted", "a refused message on " + std::string(subject) + " has arrived");
   // A delivery from a stream has the subject under which the message was stored. As in nats-server,
@@ -97,21 +91,23 @@ void fuzzed_run::send_message(nats_client& from, message content, bool is_reques
   if (!from.is_open() || !may_send(content.bytes)) return;
   content.has_headers = content.has_headers && from.options.has_headers;
   const std::string& subject = content.subject;
-  const auto may = has(feature::permissions) ? permissions_of(from, sim_.accounts) : std::nullopt;
+  const auto may = setup_.permissions_of(from);
   if (may && !auth::may_publish(*may, subject) && content.alias.empty()) {
     // With `allow_responses`, a request that the client has received may permit this subject.
     const bool may_be_response = may->responses && subject == busy_reply_subject;
+    if (may_be_response || reloads_ > 0) waivers_.on_unrecorded(subject);
     return from.send(
         publish_text(subject, "", "", std::string(may_be_response ? "" : forbidden_payload)));
   }
   // A client without headers gets no 503, which the checker would miss.
   if (!setup_.is_predictable() || (is_request && !from.options.has_headers)) {
     if (is_request) from.subscribe("inbox.other");
-    allow_for_unrecorded_messages();
+    waivers_.on_unrecorded(is_request ? ">" : subject);
     return from.send(publish_text(subject, is_request ? "inbox.other" : "",
                                   std::string(content.has_headers ? message_headers : ""),
                                   std::string(content.bytes, 'x')));
   }
+  if (is_request && has(feature::export_options)) waivers_.on_unrecorded("b.latency");
   if (is_request)
     from.request(subject, content.bytes);
   else

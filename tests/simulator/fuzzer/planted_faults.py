@@ -16,6 +16,7 @@ import tempfile
 from tests.simulator.planted_faults import Faults, link_with_faults
 
 CPU_SECONDS_MAX = 600
+LOSS = 'violates "(audit|no loss|queue groups|no responders)"'
 FAULTS: Faults = {
     # A queue member of an importing account leaves its entries in the exporter's account behind.
     'dangling_import': ('broker/client/stream_shadows.cc', 'stream_shadows::remove',
@@ -28,6 +29,19 @@ FAULTS: Faults = {
     'exceeded_maximum': ('broker/publish/client_delivery.cc', 'client_delivery::deliver_imported',
                          'if (auto& max = source_of(shadow).original->max; max == 2) ++max;',
                          'violates "maximum"'),
+    # A link that has refused interest does not tell the operator, who never reconnects it.
+    'unreported_refusal': ('broker/link/interest_refusals.cc', 'interest_refusals::count_link',
+                           'return;', LOSS),
+    # Other servers do not learn of new subscribers of one subject.
+    'unannounced_interest': ('broker/link/announcer.cc', 'announcer::on_share',
+                             'if (changed.subject.ends_with("b.x")) return;', LOSS),
+    # Other workers do not learn of a queue group on a pattern.
+    'unshared_group': ('broker/peers/worker_links_interest.cc', 'worker_links::on_interest',
+                       "if (!changed.queue.empty() && changed.subject.ends_with('>')) return;",
+                       LOSS),
+    # A queue member gets no imported messages.
+    'member_without_imports': ('broker/client/stream_shadows.cc', 'stream_shadows::update',
+                               'if (original.group != nullptr) return;', LOSS),
 }
 
 

@@ -67,15 +67,25 @@ void fuzzed_run::reload(choices& draw) {
   const std::size_t changed = server_record + draw.below(first_operation_record - server_record);
   const unsigned left_out = draw.below(8);
   const unsigned low_bits = draw.byte();
-  if (low_bits != 0) setup_.records.at(changed) = random(low_bits << 8U | draw.byte()).next();
-  for (std::size_t i = 0; i < sim_.nodes.size(); ++i) {
-    if (sim_[i].is_leaving() || i + 1 == left_out) continue;
-    sim_[i].reload([this](broker::options& rules) {
+  if (low_bits != 0) {
+    setup_.records.at(changed) = random(low_bits << 8U | draw.byte()).next();
+    waivers_.on_record_changed(changed);
+  }
+  reload_nodes([&](const node& each) {
+    return left_out == 0 || left_out > sim_.nodes.size() || &each != &sim_[left_out - 1];
+  });
+}
+
+void fuzzed_run::reload_nodes(const std::function<bool(const node&)>& is_chosen) {
+  for (const auto& each : sim_.nodes) {
+    if (each->is_leaving() || !is_chosen(*each)) continue;
+    each->reload([this](broker::options& rules) {
       // A reload cannot change these.
       const broker::route_rules route = rules.route;
       setup_.configure(rules);
       rules.route = route;
     });
+    waivers_.on_reloaded(*each);
   }
 }
 
@@ -113,6 +123,7 @@ void fuzzed_run::inject_fault(choices& draw) {
 void fuzzed_run::fill_heap(choices& draw) {
   heap_.other_bytes =
       small_heap_bytes / 100 * draw.among<std::size_t>({0, 50, 80, 90, 97, 99, 101, 120});
+  if (heap_.other_bytes > 0) waivers_.on_heap_shortage();
 }
 
 void fuzzed_run::monitor(choices& draw) {
@@ -137,24 +148,16 @@ std::uint64_t fuzzed_run::iterations() const {
 }
 
 fuzzed_run::gauges fuzzed_run::read_gauges(bool has_interest) const {
-  // A node with a full heap may have refused another node's interest in responses. That node's MQTT
-  // module then cannot reach its stream, and asks for it once a second until the node stops.
-  const bool may_poll_stream =
-      has(feature::mqtt) && std::ranges::any_of(sim_.nodes, [](const auto& one) {
-        return one->count("route_interest_refused") > 0;
-      });
   gauges all;
   for (const auto& one : sim_.nodes) {
     const auto add = [&](const char* name, std::uint64_t value) {
       all[one->name + ": " + name] += value;
     };
-    const bool has_open_requests = may_poll_stream && one->is_running();
     const accounts::account_table& table = *one->rules().account_table;
     for (accounts::account_id id = 0; id < table.size(); ++id) {
       add("connections of accounts", table.record(id).connections);
-      if (!has_open_requests)
-        add("steps of reply bytes",
-            table.record(id).reply_bytes / (one->options.workers * reply_step_bytes + 1));
+      add("steps of reply bytes",
+          table.record(id).reply_bytes / (one->options.workers * reply_step_bytes + 1));
       if (has_interest) add("heap bytes of accounts", table.record(id).heap_bytes);
     }
     for (const core& each : one->machine().cores) {
@@ -168,7 +171,7 @@ fuzzed_run::gauges fuzzed_run::read_gauges(bool has_interest) const {
         const broker::account_summary account =
             of.account(place).value_or(broker::account_summary{});
         add("clients of accounts", account.clients);
-        if (!has_open_requests) add("open responses", account.open_responses);
+        add("open responses", account.open_responses);
         if (has_interest) add("subscriptions of accounts", account.subscriptions);
       }
     }

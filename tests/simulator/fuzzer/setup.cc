@@ -2,6 +2,7 @@
 
 #include "dataplane/broker/leaf_rules.hh"
 #include "dataplane/broker/options.hh"
+#include "tests/simulator/clients/client.hh"
 
 #include <algorithm>
 
@@ -86,6 +87,15 @@ void configure_service(accounts::export_rule& offer, choices& draw) {
     offer.latency = {static_cast<std::uint8_t>(tracking >= 6 ? 0 : 100), "b.latency"};
 }
 
+void lift_limits(broker::options& rules) {
+  const broker::options defaults;
+  rules.max_pending = defaults.max_pending;
+  rules.write_deadline = defaults.write_deadline;
+  rules.no_fast_producer_stall = defaults.no_fast_producer_stall;
+  rules.max_connections = defaults.max_connections;
+  rules.max_subscriptions = defaults.max_subscriptions;
+}
+
 }  // namespace
 
 setup::setup(std::span<const std::uint64_t> input) {
@@ -154,6 +164,7 @@ void setup::configure(broker::options& rules) const {
   rules.trace = draw.one_in(8) && has(feature::monitoring);
   if (has(feature::small_memory)) rules.heap_bytes_max = small_heap_bytes;
   if (!has(feature::small_limits)) return;
+  if (!has_limits) return lift_limits(rules);
   rules.max_pending = draw.among<std::uint64_t>({1024 * kibi, 256 * kibi, 32 * kibi, 4 * kibi});
   // The configuration reader refuses a max_payload above max_pending.
   rules.limits.max_payload = static_cast<std::uint32_t>(
@@ -173,7 +184,7 @@ auth::flow_rules setup::flow_rules_of(choices& draw) const {
   auth::flow_rules made;
   const bool has_policy = !draw.one_in(3);
   const auth::slow_consumer_rule policy = dropping_policy(draw, has(feature::intervals));
-  if (has_policy && has(feature::policies)) made.slow_consumer = policy;
+  if (has_policy && has(feature::policies) && has_limits) made.slow_consumer = policy;
   const unsigned rate = draw.below(8);
   if (has(feature::rate_limits) && rate >= 4 && rate != 5)
     made.rate.messages = std::make_shared<auth::rate_bucket>(rate == 4 ? 200 : 20'000);
@@ -187,6 +198,20 @@ void setup::configure(unsigned user, auth::user& made) const {
   choices draw(records.at(first_user_record + user));
   made.flow = flow_rules_of(draw);
   if (draw.one_in(2) && has(feature::permissions)) made.may = any_permissions(draw);
+}
+
+std::optional<auth::permissions> setup::permissions_of(const client& one) const {
+  auth::user login;
+  for (unsigned user = 0; user < user_count && has(feature::permissions); ++user)
+    if (applies_to(first_user_record + user, one)) configure(user, login);
+  return login.may;
+}
+
+bool setup::applies_to(std::size_t record, const client& one) const {
+  if (accounts.users.empty()) return false;
+  return record < first_account_record
+             ? one.user == accounts.users.at(record - first_user_record).name
+             : one.account == account_names.at(record - first_account_record);
 }
 
 auth::slow_consumer_rule setup::policy_of(unsigned user) const {
@@ -210,7 +235,7 @@ void setup::configure(accounts::account& made) const {
   if (draw.one_in(2) && has(feature::special_messages)) made.trace = {"b.trace", 50};
   const auto limits = draw.among<accounts::account_limits>(
       {{}, {}, {}, {.connections = 2}, {.subscriptions = 3}, {.payload = 1000}});
-  if (has(feature::small_limits)) made.limits = limits;
+  if (has(feature::small_limits) && has_limits) made.limits = limits;
   if (has(feature::imports)) configure_imports(made, draw);
 }
 

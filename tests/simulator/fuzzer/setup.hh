@@ -1,11 +1,17 @@
 #pragma once
 
 #include "dataplane/auth/flow_rules.hh"
+#include "dataplane/auth/rules.hh"
 #include "tests/simulator/fuzzer/input.hh"
 #include "tests/simulator/options.hh"
 
 #include <array>
+#include <optional>
 #include <span>
+
+namespace wirebird::simulator {
+class client;
+}
 
 namespace wirebird::simulator::fuzzer {
 
@@ -32,6 +38,13 @@ class setup {
   /// returns: the policy of the user, or else that of its account.
   [[nodiscard]] auth::slow_consumer_rule policy_of(unsigned user) const;
 
+  /// returns: those of the client's user; nothing if it may do everything.
+  [[nodiscard]] std::optional<auth::permissions> permissions_of(const client&) const;
+  /// Whether this record describes the client's user or its account.
+  [[nodiscard]] bool applies_to(std::size_t record, const client&) const;
+
+  /// Without them, a reload lifts the features `small_limits` and `policies`.
+  bool has_limits = true;
   std::array<std::uint64_t, first_operation_record> records{};
   std::uint64_t seed = 1;
   std::vector<node_options> nodes;

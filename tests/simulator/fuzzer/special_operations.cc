@@ -38,6 +38,8 @@ void fuzzed_run::publish_special(choices& draw) {
   const auto reply =
       draw.among<std::string>({"", "", "inbox.other", "inbox.other", "_INBOX.many.1", busy});
   if (draw.one_in(2) && !reply.empty()) from.subscribe(reply);
+  // Mappings, imports, responses, traces and latency reports lead to further subjects.
+  waivers_.on_unrecorded(">");
   const std::string payload(any_size(draw), 'x');
   const std::string text =
       publish_text(subject, reply, from.options.has_headers ? headers : "", payload);
@@ -50,7 +52,7 @@ void fuzzed_run::publish_many_subjects(choices& draw) {
   const auto prefix = draw.among<std::string>({"a.", "a.x.", "b.", "_INBOX.many."});
   const unsigned count = draw.among({20U, 100U, 400U});
   const std::string payload(any_size(draw) % 1000, 'x');
-  allow_for_unrecorded_messages();
+  waivers_.on_unrecorded(prefix + "*");
   for (unsigned i = 0; i < 2 * count && may_send(payload.size()); ++i)
     from.send(publish_text(prefix + std::to_string(i % count), "", "", payload));
 }
@@ -66,7 +68,7 @@ void fuzzed_run::publish_in_parts(choices& draw) {
   from.send(R"(CONNECT {"verbose":false,"pass":"secret","user":")" + from.user + "\"}\r\n");
   const auto front =
       draw.among<std::size_t>({text.size() / 2, 6, text.size() - 1, text.size() - 2});
-  allow_for_unrecorded_messages();
+  waivers_.on_unrecorded("a.y");
   from.send(text.substr(0, front));
   if (const auto delay = draw.among<duration>({100us, 5ms, 3s, 0s}); delay != 0s)
     sim_.script.after(delay, [&from, rest = text.substr(front)] { from.send(rest); });
@@ -78,6 +80,8 @@ void fuzzed_run::call_jetstream(choices& draw) {
   const auto call = [&](const std::string& subject, const std::string& payload) {
     if (may_send(payload.size())) from.send(publish_text(subject, "inbox.other", "", payload));
   };
+  waivers_.on_unrecorded("inbox.*", true);  // a consumer delivers again at any time
+  waivers_.on_unrecorded("stored.x");
   const unsigned kind = draw.below(8);
   if (draw.one_in(2)) from.subscribe("inbox.other");
   if (kind < 2) {
@@ -97,6 +101,7 @@ void fuzzed_run::call_jetstream(choices& draw) {
 
 void fuzzed_run::send_other_verb(choices& draw) {
   nats_client& from = any_client(draw);
+  waivers_.on_unrecorded("a.y");
   from.send(draw.among({"PONG\r\n", "INFO {}\r\n", "+OK\r\n", "UNSUB unknown 3\r\n",
                         "CONNECT {\"name\":\"again\"}\r\n", "sub\ta.y  other\r\npub a.y 0\r\n\r\n",
                         "UNSUB other\r\n", "SUB a.> other\r\nUNSUB other 2\r\nUNSUB other 5\r\n"}));
