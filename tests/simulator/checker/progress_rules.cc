@@ -45,7 +45,10 @@ bool must_be_processed(const message& sent) {
   if (sent.confirmed || sent.first_delivered || from.is_open()) return true;
   if (sent.stream_end > from.acknowledged_bytes() || from.was_closed() || from.home.is_leaving())
     return false;
-  return !from.may_be_closed || !from.close_reason().starts_with("Slow Consumer");
+  // A client that has left first does not learn that its server has refused or closed it.
+  const std::string_view reason = from.close_reason();
+  return !from.may_be_closed ||
+         !(reason.starts_with("Slow Consumer") || reason.ends_with("Connections Exceeded"));
 }
 
 /// Whether the publisher's node knew the subscription (guarantee 4), and no connection on the way
@@ -233,7 +236,9 @@ class prompt_503_rule final : public rule {
     const history& record = world.record;
     std::vector<const message*> late;
     for (std::size_t i = record.first_message; i < record.messages.size(); ++i)
-      if (const message& one = record.messages[i]; one.refused && one.confirmed < one.refused)
+      if (const message& one = record.messages[i];
+          one.refused && one.confirmed < one.refused &&
+          !world.checks.known().is_waived("prompt 503", one, *one.inbox))
         late.push_back(&one);
     // In this order, the oldest unused delay is the one that other requests can best do without.
     std::ranges::sort(late, {}, [](const message* one) { return one->confirmed.sequence; });

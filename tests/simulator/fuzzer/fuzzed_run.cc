@@ -44,6 +44,7 @@ std::set<std::string> play(std::span<const std::uint8_t> input) {
   fuzzed_run run(records);
   for (std::size_t i = first_operation_record; i < records.size(); ++i) run.perform(records[i]);
   run.finish();
+  run.explain_failure();
   return run.waived_rules();
 }
 
@@ -174,7 +175,6 @@ bool fuzzed_run::run_audit(bool is_final) {
   const bool is_conclusive = is_final || !audit_->has_met_a_limit();
   if (is_conclusive) audit_->verify();
   audit_.reset();
-  if (sim_.checks.has_failed()) print_counters(sim_);
   return is_conclusive;
 }
 
@@ -198,6 +198,10 @@ void fuzzed_run::finish() {
   for (const auto& each : sim_.nodes) each->stop();
   sim_.run_until([this] { return std::ranges::all_of(sim_.nodes, &node::has_stopped); }, 10min);
   expect_gauges({}, !has(feature::mqtt) || !has(feature::stops), "stop");
+}
+
+void fuzzed_run::explain_failure() const {
+  if (sim_.checks.has_failed()) print_counters(sim_);
 }
 
 void fuzzed_run::expect_gauges(gauges highest, bool has_interest, const std::string& event) {

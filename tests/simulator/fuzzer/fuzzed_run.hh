@@ -27,6 +27,8 @@ class fuzzed_run {
   /// Lets the traffic end, audits the delivery, closes all clients, stops the nodes, and checks
   /// each of these steps.
   void finish();
+  /// Prints the servers' counters if a rule has been violated.
+  void explain_failure() const;
   [[nodiscard]] const std::set<std::string>& waived_rules() const {
     return waivers_.waived_rules();
   }

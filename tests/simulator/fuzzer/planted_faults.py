@@ -9,6 +9,7 @@ import os
 import pathlib
 import re
 import resource
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -56,6 +57,11 @@ def search(program: pathlib.Path, name: str) -> bool:
                                 env={**os.environ, name: '1'}, preexec_fn=limit_cpu_time,
                                 stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                                 errors='replace', check=False).stdout
+        for each in pathlib.Path(folder).glob('crash-*'):
+            if subprocess.run([program, each], capture_output=True, check=False).returncode != 0:
+                kept = shutil.copy(each, program.parent)
+                print(f'{name}: {kept} also fails without the planted fault', flush=True)
+                return False
     ended = os.times()
     seconds = (ended.children_user + ended.children_system
                - began.children_user - began.children_system)

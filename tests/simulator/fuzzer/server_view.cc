@@ -2,6 +2,7 @@
 
 #include "dataplane/broker/link_census.hh"
 #include "protocol/subject.hh"
+#include "tests/simulator/clients/mqtt_client.hh"
 #include "tests/simulator/nodes/host.hh"
 #include "tests/simulator/simulation.hh"
 
@@ -13,43 +14,55 @@ namespace wirebird::simulator::fuzzer {
 
 namespace {
 
-class sid_collector final : public broker::subscription_sink {
+class listed_subscriptions final : public broker::subscription_sink {
  public:
   void on_subscription(const broker::subscription_summary& one) noexcept override {
     sids.emplace(one.sid);
+    subjects.emplace(one.subject);
   }
 
   std::set<std::string> sids;
+  std::set<std::string> subjects;
 };
 
 /// returns: nothing if the server does not have the connection.
-std::optional<std::set<std::string>> listed_sids(const client& owner) {
+std::optional<listed_subscriptions> listed_for(const client& owner) {
   for (const core& each : owner.home.machine().cores) {
     const broker::broker& of = each.self.broker;
     for (std::size_t place = 0; place < of.places(); ++place) {
       const std::optional<broker::session_summary> found = of.summary(place);
       if (!found || found->remote != owner.local()) continue;
-      sid_collector listed;
+      listed_subscriptions listed;
       for (broker::subscription_walk walk;
            !of.list_subscriptions_of(found->id, walk, 4096, listed);)
         continue;
-      return listed.sids;
+      return listed;
     }
   }
   return std::nullopt;
 }
 
 void end_refused_subscriptions(simulation& world, nats_client& owner) {
-  const std::optional<std::set<std::string>> listed = listed_sids(owner);
+  const std::optional<listed_subscriptions> listed = listed_for(owner);
   if (!listed) return;
   for (subscription* const each : owner.subscriptions) {
-    if (each->gone || listed->contains(std::to_string(each->sid))) continue;
+    if (each->gone || listed->sids.contains(std::to_string(each->sid))) continue;
     each->gone = world.record.stamp();
     if (each->ended) continue;  // it has reached its maximum, perhaps with dropped messages
     each->ended = each->gone;
     world.expect(++owner.refused_subscriptions <= owner.errors.size(), "no silent refusal",
                  "SUB " + each->subject + " of " + describe(owner) + " has ended without an error");
   }
+}
+
+/// A known fault: MQTT has no packet that tells a client of a subscription which a reload has
+/// revoked, and the subscription does not return with the permission.
+void end_revoked_filters(simulation& world, const mqtt_client& owner) {
+  if (owner.home.count("subscriptions_revoked") == 0) return;
+  const std::optional<listed_subscriptions> listed = listed_for(owner);
+  for (subscription& each : world.record.subscriptions)
+    if (listed && each.owner == &owner && !each.ended && !listed->subjects.contains(each.subject))
+      each.gone = each.ended = world.record.stamp();
 }
 
 bool is_exported(const std::vector<accounts::export_rule>& offers, std::string_view subject) {
@@ -128,10 +141,13 @@ void print_counters(const simulation& world) {
 }
 
 void end_refused_subscriptions(simulation& world) {
-  for (const auto& each : world.clients)
-    if (auto* const owner = dynamic_cast<nats_client*>(each.get());
-        owner != nullptr && owner->is_open() && !owner->awaits_answer())
+  for (const auto& each : world.clients) {
+    if (!each->is_open() || each->awaits_answer()) continue;
+    if (auto* const owner = dynamic_cast<nats_client*>(each.get()))
       end_refused_subscriptions(world, *owner);
+    else if (const auto* const device = dynamic_cast<const mqtt_client*>(each.get()))
+      end_revoked_filters(world, *device);
+  }
 }
 
 }  // namespace wirebird::simulator::fuzzer

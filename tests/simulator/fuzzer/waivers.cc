@@ -141,6 +141,9 @@ void waivers::follow_counters() {
       open("an ended reply mapping", {no_loss}, [](const message& sent, const subscription& to) {
         return sent.response_to != nullptr && sent.publisher->account != to.owner->account;
       });
+    // A PONG does not wait for the lane on which another worker reports a missing responder.
+    if (at.options.workers > 1 && has_risen(at, {"fanouts_split"}))
+      open("a busy lane", {"prompt 503"}, [](const message&, const subscription&) { return true; });
     if (!has_risen(at, {"policy_dropped_msgs", "policy_conflated_msgs"})) continue;
     if (at.rules().no_fast_producer_stall && world_.nodes.size() > 1)
       open("drops for the links of " + at.name, all_rules,
