@@ -78,6 +78,14 @@ TEST(jetstream_reply, both_forms_have_the_sequence_number_of_the_stream) {
     EXPECT_FALSE(stream_sequence_in(wrong)) << wrong;
 }
 
+TEST(jetstream_size, a_load_that_needs_more_than_the_default_needs_the_option) {
+  const stream_needs needs{1024 * 1024, 257};
+  jetstream_options wanted;
+  EXPECT_THROW(static_cast<void>(wanted_stream_bytes(wanted, needs)), start_error);
+  wanted.max_bytes = needs.bytes_min();
+  EXPECT_EQ(wanted_stream_bytes(wanted, needs), needs.bytes_min());
+}
+
 TEST(jetstream_size, a_run_takes_half_of_what_the_account_has_free) {
   const auto allowed = [](std::uint32_t replicas, std::string_view info) {
     jetstream_options wanted;

@@ -8,11 +8,11 @@ namespace wirebird::load {
 std::uint64_t wanted_stream_bytes(const jetstream_options& wanted, const stream_needs& needs) {
   // A million messages of 128 bytes, which a fast server stores in a few seconds.
   constexpr std::uint64_t usual_bytes = 256 * 1024 * 1024;
-  if (wanted.max_bytes != 0 && wanted.max_bytes < needs.bytes_min())
-    refuse("--max-bytes", std::to_string(wanted.max_bytes),
+  const std::uint64_t most = wanted.max_bytes != 0 ? wanted.max_bytes : usual_bytes;
+  if (most < needs.bytes_min())
+    refuse("--max-bytes", std::to_string(most),
            "this load needs at least " + std::to_string(needs.bytes_min()));
-  return std::clamp(wanted.max_bytes != 0 ? wanted.max_bytes : usual_bytes, needs.bytes_min(),
-                    needs.messages_max * needs.message_bytes);
+  return std::clamp(most, needs.bytes_min(), needs.messages_max * needs.message_bytes);
 }
 
 std::optional<std::uint64_t> allowed_stream_bytes(const jetstream_options& wanted,

@@ -116,6 +116,7 @@ def test_an_obstacle_is_named_before_the_load(binary):
     assert 'the account has no JetStream' in obstacle(f'none:p@{url}')
     for words, cause in ((('stream', '--replicas', 3), 'too few nodes'),
                          (('stream', '--size', 1001), 'max_payload is only 1000'),
+                         (('kv', '--keys', '1M', '--size', 1000), '--max-bytes'),
                          (('kv', '--domain', 'far'), 'no JetStream with the domain far')):
         assert cause in obstacle(f'a:a@{url}', *words), words
     expect(streams_of(server.client('a')), [])
