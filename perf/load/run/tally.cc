@@ -5,6 +5,18 @@
 
 namespace wirebird::load {
 
+namespace {
+
+std::string garbled_text(run_mode mode, std::uint64_t count) {
+  // Scripts may match the text of the modes without JetStream.
+  if (mode != run_mode::stream && mode != run_mode::consume && mode != run_mode::kv)
+    return std::to_string(count) + " messages that were not sent like that";
+  return std::to_string(count) + (count == 1 ? " message differs" : " messages differ") +
+         " from what was sent";
+}
+
+}  // namespace
+
 void tally::merge(const tally& other) {
   threads += other.threads;
   seconds = std::max(seconds, other.seconds);
@@ -55,8 +67,7 @@ void add_message_faults(const options& settings, tally& sum, report& out) {
   if (found.lost > 0) out.fault(std::to_string(found.lost) + " messages lost");
   if (found.duplicated > 0) out.fault(std::to_string(found.duplicated) + " messages duplicated");
   if (found.reordered > 0) out.fault(std::to_string(found.reordered) + " messages out of order");
-  if (sum.garbled > 0)
-    out.fault(std::to_string(sum.garbled) + " messages that were not sent like that");
+  if (sum.garbled > 0) out.fault(garbled_text(settings.mode, sum.garbled));
 }
 
 }  // namespace wirebird::load
