@@ -104,5 +104,16 @@ TEST(jetstream_size, a_run_takes_half_of_what_the_account_has_free) {
             100U);
 }
 
+TEST(jetstream_size, the_check_of_a_server_reserves_twice_the_stream_and_the_unreserved_use) {
+  const auto reservation = [](std::string_view info) {
+    return room_check_for({}, api_response(info)).reservation_for(100);
+  };
+  EXPECT_EQ(reservation(R"({"storage": 50, "memory": 7, "limits": {"max_storage": -1}})"), 250U);
+  EXPECT_EQ(reservation(R"({"storage": 50, "reserved_storage": 30})"), 220U);
+  EXPECT_EQ(reservation(R"({"storage": 50, "reserved_storage": 80})"), 200U);
+  EXPECT_EQ(reservation(R"({"storage": 50, "limits": {"max_storage": 250}})"), 200U);
+  EXPECT_EQ(reservation(R"({"limits": {"storage_max_stream_bytes": 120}})"), 120U);
+}
+
 }  // namespace
 }  // namespace wirebird::load

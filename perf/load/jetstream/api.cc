@@ -67,6 +67,11 @@ api_client::outcome api_client::exchange(const std::string& subject, std::string
   return result;
 }
 
+bool api_client::is_single_server() const {
+  return link_.info().cluster.empty() && link_.info().jetstream &&
+         settings_.jetstream.domain.empty();
+}
+
 api_response api_client::ask(const std::string& operation, std::string_view body) {
   const std::string subject = api_prefix_of(settings_) + operation;
   const auto has_leader = [](std::string_view text) {
@@ -74,10 +79,9 @@ api_response api_client::ask(const std::string& operation, std::string_view body
   };
   std::string response;
   const outcome result = exchange(subject, body, false, has_leader, response);
-  const bool is_alone = link_.info().cluster.empty() && link_.info().jetstream;
   if (result == outcome::silence)
     throw start_error(std::string("JetStream does not answer, as when ") +
-                      (is_alone ? "the server's disk is full" : "it has no quorum") +
+                      (is_single_server() ? "the server's disk is full" : "it has no quorum") +
                       ": no response to " + subject + " within " +
                       std::to_string(timeout_ / nanoseconds_per_second) + " s");
   if (result == outcome::answered) return api_response(response);
@@ -90,9 +94,14 @@ api_response api_client::ask(const std::string& operation, std::string_view body
 
 api_response api_client::ask_uninterrupted(const std::string& operation, std::string_view body) {
   link_.poller().defers_interruption = true;
-  api_response response = ask(operation, body);
-  link_.poller().defers_interruption = false;
-  return response;
+  try {
+    api_response response = ask(operation, body);
+    link_.poller().defers_interruption = false;
+    return response;
+  } catch (...) {
+    link_.poller().defers_interruption = false;
+    throw;
+  }
 }
 
 api_response api_client::call(const std::string& operation, std::string_view body,

@@ -36,6 +36,8 @@ class api_client {
   /// Waits until the connection's node knows the responder of a subject of a new stream or
   /// consumer. returns: the payload of the response.
   std::string reach(const std::string& subject, std::string_view body);
+  /// Whether JetStream is known to be that of the connection's server, and not of a cluster.
+  [[nodiscard]] bool is_single_server() const;
 
  private:
   enum class outcome : std::uint8_t { answered, no_responders, silence };

@@ -48,6 +48,19 @@ std::optional<api_response> ask_if_permitted(api_client& api, const std::string&
   }
 }
 
+/// returns: the sum of max_bytes over the account's streams on the first page of their list.
+std::uint64_t listed_reservations(api_client& api, std::string_view storage) {
+  const auto list = ask_if_permitted(api, "STREAM.LIST");
+  std::uint64_t sum = 0;
+  for (std::size_t i = 0; list && list->has("/streams/" + std::to_string(i)); ++i) {
+    const std::string config = "/streams/" + std::to_string(i) + "/config/";
+    const std::int64_t bytes = list->number(config + "max_bytes");
+    if (bytes > 0 && list->text(config + "storage") == storage)
+      sum += static_cast<std::uint64_t>(bytes);
+  }
+  return sum;
+}
+
 }  // namespace
 
 own_stream::own_stream(const options& settings)
@@ -116,14 +129,14 @@ void own_stream::find_leftovers(api_client& api) {
   }
 }
 
-std::string own_stream::configuration(std::uint32_t history) const {
+std::string own_stream::configuration(std::uint64_t max_bytes, std::uint32_t history) const {
   protocol::json_object_writer config;
   config.add("name", name_);
   config.add("description", "A load test of wirebird bench. Delete it if no run is going on.");
   config.add("subjects", std::vector{is_bucket_ ? subject_ + ">" : subject_});
   config.add("storage", settings_.jetstream.storage());
   config.add("num_replicas", settings_.jetstream.replicas);
-  config.add("max_bytes", max_bytes_);
+  config.add("max_bytes", max_bytes);
   config.add("max_age", message_lifetime);
   if (is_bucket_) {
     config.add("max_msgs_per_subject", history);
@@ -150,27 +163,62 @@ void own_stream::create(api_client& api, stream_needs needs, std::uint32_t histo
   }
   // The stream does not exist yet. This fails if the user could not delete it afterwards.
   request_deletion(api);
-  // The leader of a new cluster needs a moment to hear from all nodes.
+  room_check check = account ? room_check_for(settings_.jetstream, *account) : room_check{};
+  // nats-server 2.9 does not report the account's reservations.
+  if (account && !account->has("/reserved_storage") && check.unreserved_bytes > 0 &&
+      api.is_single_server())
+    check.unreserved_bytes -=
+        std::min(check.unreserved_bytes, listed_reservations(api, settings_.jetstream.storage()));
+  if (reserve(api, check, needs.bytes_min(), history) > max_bytes_) release_surplus(api, history);
+  capacity_ = max_bytes_ / needs.message_bytes;
+}
+
+api_response own_stream::request_creation(api_client& api, std::uint64_t max_bytes,
+                                          std::uint32_t history, bool is_last_try) {
+  // A cluster's leader needs a moment to hear of all nodes, and of storage that they have released.
   const nanoseconds peers_deadline = now_ns() + 3 * nanoseconds_per_second;
-  for (bool is_reduced = false;;) {
-    may_exist_ = true;
+  may_exist_ = true;
+  while (true) {
     // After an interruption, the deletion must not overtake this request.
-    const api_response response =
-        api.ask_uninterrupted("STREAM.CREATE." + name_, configuration(history));
-    if (is_too_large(response) && max_bytes_ / 2 >= 2 * needs.bytes_min()) {
-      max_bytes_ /= 2;
-      is_reduced = true;
-      continue;
-    }
-    if (response.error_code() == api_code::no_peers && now_ns() < peers_deadline) {
-      std::this_thread::sleep_for(retry_interval);
-      continue;
-    }
-    response.throw_if_error("cannot create a stream");
+    api_response response =
+        api.ask_uninterrupted("STREAM.CREATE." + name_, configuration(max_bytes, history));
     leader_ = response.text("/cluster/leader");
-    // A reduced stream may have reserved all that was left, so the run fills only half of it.
-    capacity_ = max_bytes_ / needs.message_bytes / (is_reduced ? 2 : 1);
-    return;
+    if (response.error_code() != api_code::no_peers || (is_too_large(response) && !is_last_try) ||
+        now_ns() > peers_deadline)
+      return response;
+    std::this_thread::sleep_for(retry_interval);
+  }
+}
+
+std::uint64_t own_stream::reserve(api_client& api, room_check check, std::uint64_t bytes_min,
+                                  std::uint32_t history) {
+  for (const std::uint64_t wanted = max_bytes_;;) {
+    const std::uint64_t reservation = check.reservation_for(max_bytes_);
+    const bool is_last_try = max_bytes_ == bytes_min && check.unreserved_bytes == 0;
+    const api_response response = request_creation(api, reservation, history, is_last_try);
+    if (is_too_large(response) && max_bytes_ > bytes_min) {
+      max_bytes_ = std::max(max_bytes_ / 2, bytes_min);
+    } else if (is_too_large(response) && check.unreserved_bytes > 0 && !api.is_single_server()) {
+      // An account may store more than one node holds. A cluster counts each node's use itself.
+      check.unreserved_bytes = 0;
+      max_bytes_ = wanted;
+    } else {
+      response.throw_if_error(is_too_large(response)
+                                  ? "cannot create a stream of " + std::to_string(bytes_min) +
+                                        " bytes and leave as much to other streams"
+                                  : "cannot create a stream");
+      return reservation;
+    }
+  }
+}
+
+void own_stream::release_surplus(api_client& api, std::uint32_t history) {
+  try {
+    api.ask_uninterrupted("STREAM.UPDATE." + name_, configuration(max_bytes_, history))
+        .throw_if_error("cannot reduce the stream");
+  } catch (const permission_error&) {
+    request_deletion(api);
+    request_creation(api, max_bytes_, history, true).throw_if_error("cannot create a stream");
   }
 }
 

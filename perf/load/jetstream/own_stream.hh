@@ -78,7 +78,15 @@ class own_stream {
   bool request_deletion(api_client&) const;
   [[nodiscard]] bool is_listed(api_client&) const;
   void find_leftovers(api_client&);
-  [[nodiscard]] std::string configuration(std::uint32_t history) const;
+  [[nodiscard]] std::string configuration(std::uint64_t max_bytes, std::uint32_t history) const;
+  [[nodiscard]] api_response request_creation(api_client&, std::uint64_t max_bytes,
+                                              std::uint32_t history, bool is_last_try);
+  /// Creates the stream, and lowers max_bytes_ until the check passes. returns: the reservation.
+  [[nodiscard]] std::uint64_t reserve(api_client&, room_check, std::uint64_t bytes_min,
+                                      std::uint32_t history);
+  /// Reduces the reservation to max_bytes_. Until then, the server may refuse another new stream,
+  /// but no publish: it compares those with the use.
+  void release_surplus(api_client&, std::uint32_t history);
   [[nodiscard]] api_response create_consumer(api_client&, const std::string& consumer,
                                              const std::string& config) const;
   [[nodiscard]] pull_consumer consumer_of(const std::string& consumer, const api_response&) const;

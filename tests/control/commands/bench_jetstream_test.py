@@ -7,7 +7,7 @@ import signal
 
 from tests.control.commands.bench_compare_test import BRIEF, compare, results_in
 from tests.control.commands.bench_test import bench, url_of
-from tests.control.commands.invoking import FAILED, finish, start
+from tests.control.commands.invoking import FAILED, USAGE, finish, start
 from tests.control.insight.browser import Browser
 from tests.engine import engines
 from tests.harness import (OLDEST, WIREBIRD, Server, certificates, expect, folder,
@@ -115,6 +115,33 @@ def test_a_run_with_tls_fits_its_permissions_and_the_limits_of_account_and_serve
     assert bench('stream', '--count', 10, '--storage', 'memory', *words)['max_bytes'] <= 4 << 20
     expect(bench('consume', '--count', 60, *words)['batch'], 50)
     assert bench('kv', '--count', 10, *words)['keys'] < 10_000
+
+
+def test_a_run_leaves_half_of_what_the_server_has_free_to_other_streams():
+    users = '''authorization { timeout: 30, users: [{user: a, password: a},
+        {user: b, password: b, permissions: {publish: {deny: "$JS.API.STREAM.UPDATE.*"}}}] }'''
+    for binary in WIREBIRD, newest(), OLDEST:
+        server = storing(binary, users, 'max_file: 4MB, max_mem: 4MB')
+        client, url = server.client('a'), url_of(server)
+        for storage in 'file', 'memory':
+            engines.add_stream(client, storage, subjects=[storage], storage=storage)
+            for _ in range(6):
+                engines.store_message(client, storage, 'x' * (1 << 19))
+            words = '--storage', storage, '--size', '16KiB'
+            for user in 'a:a@', 'b:b@':
+                report = bench('stream', *words, '--count', 100, '-s', user + url)
+                assert 1 << 17 < report['max_bytes'] <= 1 << 19, report
+            _, notes = finish(start('bench', 'kv', *words, '--keys', 20, '--puts', 0,
+                                    '-s', 'a:a@' + url), USAGE)
+            assert 'leave as much to other streams' in notes, notes
+        expect(sorted(streams_of(client)), ['file', 'memory'])
+        # What a stream stores within its reservation counts only once.
+        engines.call(client, 'STREAM.DELETE.file')
+        engines.add_stream(client, 'file', max_bytes=3 << 20)
+        for _ in range(5):
+            engines.store_message(client, 'file', 'x' * (1 << 19))
+        report = bench('stream', '--count', 1, '-s', 'a:a@' + url)
+        assert 1 << 17 < report['max_bytes'] <= 1 << 19, report
 
 
 def test_a_domain_is_reached_through_a_leaf_node():
