@@ -48,7 +48,7 @@ bool must_be_processed(const message& sent) {
   // A client that has left first does not learn that its server has refused or closed it.
   const std::string_view reason = from.close_reason();
   return !from.may_be_closed ||
-         !(reason.starts_with("Slow Consumer") || reason.ends_with("Connections Exceeded"));
+         !(reason.starts_with("Slow Consumer") || reason.ends_with(" Exceeded"));
 }
 
 /// Whether the publisher's node knew the subscription (guarantee 4), and no connection on the way

@@ -18,6 +18,8 @@ constexpr std::size_t sent_bytes_max = std::size_t{3} << 20U;
 constexpr std::size_t sent_messages_max = 1500;
 constexpr std::uint64_t iterations_max = 20'000;
 
+constexpr duration arena_wait_max = 1min;
+
 /// The longest time for which a server remembers the way back for a response.
 constexpr duration reply_lifetime = 2min + 10s;
 /// The MQTT module keeps and charges some memory for this long. A stop does not release it.
@@ -162,6 +164,15 @@ void fuzzed_run::end_shortages() {
   sim_.run(2ms);
   choices none(0);
   settle(none);
+  // A link that waits for the arena is silent, but counts each retry. The wait has to end when the
+  // server closes the connections that keep their input incomplete.
+  const instant limit = sim_.now() + arena_wait_max;
+  for (std::uint64_t retries = 0; retries < sim_.count("reads_paused_no_memory");) {
+    retries = sim_.count("reads_paused_no_memory");
+    if (sim_.now() > limit) return sim_.checks.fail("audit", "a connection still waits for memory");
+    sim_.run(100ms);
+    settle(none);
+  }
 }
 
 bool fuzzed_run::run_audit(bool is_final) {
