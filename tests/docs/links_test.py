@@ -103,18 +103,21 @@ class AlertsTest(unittest.TestCase):
 class PauseReasonsTest(unittest.TestCase):
     def setUp(self):
         page = (manual.ROOT / 'dataplane/FLOW_CONTROL.md').read_text()
-        table = page.partition('## Why a connection pauses')[2]
-        self.rows = [[cell.strip() for cell in line.strip('|').split('|')]
-                     for line in table.splitlines() if line.startswith('| `')]
+        self.rows, self.life = (
+            [[cell.strip() for cell in line.strip('|').split('|')]
+             for line in page.partition(heading)[2].partition('\n## ')[0].splitlines()
+             if line.startswith('| `')]
+            for heading in ('## Why a connection pauses', '## The life of a connection'))
 
     def test_every_reason_has_one_complete_row(self):
         sources = ''.join(path.read_text() for path in manual.ROOT.glob('dataplane/**/*.hh'))
         (body,) = re.findall(r'enum class pause_reason\b[^;{]*\{(.*?)\}',
                              re.sub(r'//.*', '', sources), re.DOTALL)
         reasons = re.findall(r'(?:^|,)\s*(\w+)', body)
-        self.assertCountEqual([row[0].strip('`') for row in self.rows], reasons)
-        for row in self.rows:
-            self.assertEqual(len([cell for cell in row if cell]), 7, row)
+        for rows, columns in (self.rows, 7), (self.life, 4):
+            self.assertCountEqual([row[0].strip('`') for row in rows], reasons)
+            for row in rows:
+                self.assertEqual(len([cell for cell in row if cell]), columns, row)
 
     def test_every_counter_is_a_metric(self):
         metrics = (manual.ROOT / 'docs/metrics.md').read_text()
