@@ -9,6 +9,8 @@ endif
 
 test('run_script', find_program('python3'), suite: 'lint',
   args: files('run_test.py'), env: python_path, timeout: 60)
+test('engine_notice', find_program('python3'), suite: 'lint',
+  args: files('engine_notice_test.py'), env: python_path, timeout: 60)
 run_script_environment = pages_environment
 run_script_environment.set('WIREBIRD_HAVE_PORT', have_port ? 'yes' : 'no')
 test('run_script_server', find_program('python3'), args: files('run_server_test.py'),

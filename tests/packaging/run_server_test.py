@@ -32,7 +32,9 @@ def clone():
         (root / path).parent.mkdir(parents=True, exist_ok=True)
         (root / path).write_text(f'#!/bin/sh\n{body}\n')
         (root / path).chmod(0o755)
-    for path in 'tools/run', 'tools/setup', 'tools/lib/run_settings.sh':
+    for path in ('tools/run', 'tools/setup', 'tools/lib/run_settings.sh',
+                 'tools/packaging/engine_package/update_notice.sh'):
+        (root / path).parent.mkdir(parents=True, exist_ok=True)
         shutil.copy(ROOT / path, root / path)
     return root
 

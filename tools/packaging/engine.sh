@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # The storage engine, for tools/image, tools/appliance and tools/package.
 
+# shellcheck source=tools/packaging/engine_package/update_notice.sh
+source "${BASH_SOURCE[0]%/*}/engine_package/update_notice.sh"
+
 # install_engine PROGRAM|newest PREFIX [EMULATOR...]: puts nats-server where wirebird looks for it
 # first. With an emulator, the program is one for arm64.
 install_engine() {
@@ -11,6 +14,7 @@ install_engine() {
   version=$(WIREBIRD_IS_ENGINE=1 "${@:3}" "$(realpath -- "$program")" --version) || true
   [[ $version == 'nats-server: v'* ]] ||
     fail "--engine: $program is not nats-server${3:+ for arm64}"
+  print_update_condition "$version" # the engine that an image will replace is unknown
   install -D "$program" "$2/libexec/wirebird/nats-server"
   mkdir -p "$2/share/doc/nats-server"
   printf '%s\n' "$version" 'Copyright The NATS Authors, https://github.com/nats-io/nats-server' \
@@ -30,6 +34,13 @@ newest_engine_package() {
     realpath -e "${program%/*}/packages/${program##*/}.deb"
 }
 
+# write_preinst RELEASE: prints the script that runs before wirebird-engine is unpacked.
+write_preinst() {
+  local templates=${BASH_SOURCE[0]%/*}/engine_package
+  sed -e "s/@release@/$1/" -e "/@update_notice@/{r $templates/update_notice.sh" -e 'd}' \
+    "$templates/preinst"
+}
+
 # pack_engine DEBIAN_PACKAGE WORK OUTPUT: repacks the program and its licence as wirebird-engine,
 # without Debian's service, and prints the path of the new package.
 pack_engine() {
@@ -47,7 +58,7 @@ pack_engine() {
     dpkg-deb --field "$1" Depends | sed -n 's/.*\(libc6[^,]*\).*/Depends: \1/p'
     echo "Installed-Size: $(du -sk --apparent-size "$root/usr" | cut -f 1)"
   } >"$root/DEBIAN/control"
-  sed "s/@release@/${version%%-*}/" "$templates/preinst" >"$root/DEBIAN/preinst"
+  write_preinst "${version%%-*}" >"$root/DEBIAN/preinst"
   chmod 755 "$root/DEBIAN/preinst"
   (cd "$root" && find usr -type f | sort | xargs md5sum >DEBIAN/md5sums)
   dpkg-deb --root-owner-group -Zgzip -z3 --build "$root" "$made" >/dev/null
