@@ -14,6 +14,9 @@ test('docs_samples', find_program('python3'), args: files('samples_test.py'),
 test('docs_migration', find_program('python3'), args: files('migration_test.py'),
   env: pages_environment, depends: [wirebird_exe, control_exe, client_exe],
   suite: ['system', 'docs'], timeout: 600)
+test('docs_engine_update', find_program('python3'), args: files('engine_update_test.py'),
+  env: pages_environment, depends: [wirebird_exe, control_exe, client_exe],
+  suite: ['system', 'docs'], timeout: 600)
 market_data_environment = pages_environment
 market_data_environment.set('WIREBIRD_LIBRARY', client_libraries[0].full_path())
 test('docs_market_data', find_program('python3'), args: files('market_data_test.py'),

@@ -100,6 +100,13 @@ def main(*words):
         case ('disable', '--now', _):
             (WANTED / unit).unlink()
             stop(unit)
+        case ('stop', _):
+            stop(unit)
+        case ('start' | 'restart', _) if not is_masked(unit):
+            if words[0] == 'restart':
+                stop(unit)
+            if not pid_file(unit).exists():
+                start(unit)
         case _:
             sys.exit(f'systemctl refuses {words}')
 
