@@ -3,6 +3,7 @@
 import base64
 import contextlib
 import itertools
+import re
 import shutil
 import subprocess
 
@@ -58,6 +59,27 @@ def replace(node, number, title, program):
     node.expect('ls /etc/systemd/system/multi-user.target.wants', f'{program}.service\n')
 
 
+def measure(nodes):
+    """The balancer fills the switched node, and both kinds of node report their usage."""
+    with contextlib.ExitStack() as clients:
+        def is_sent_to_the_new_node():
+            with contextlib.closing(through_balancer()) as client:
+                return client.info['server_name'] == 'n1'
+
+        def place():
+            client = clients.enter_context(contextlib.closing(through_balancer()))
+            return client.info['server_name'], client
+        retry('the health check of HAProxy', is_sent_to_the_new_node, most=120, pause=0.25)
+        for name, client in [place() for _ in range(30)]:
+            if name == 'n1':
+                client.close()
+        # HAProxy may learn of the last closed connections only after the first new ones.
+        assert [place()[0] for _ in range(9)].count('n1') >= 6
+    for node in nodes[1], nodes[2]:
+        code, output = node.run(manual.blocks(section('Measure the node'), 'sh')[0])
+        assert code == 0 and re.match(r'\d+ s of CPU time\n.*"mem": [1-9]', output, re.S), output
+
+
 def test_a_cluster_moves_to_wirebird_and_back_with_its_stream():
     if not is_privileged() or not all(map(shutil.which, ('jq', 'curl', HAPROXY))):
         raise Skipped('important: needs jq, curl, HAProxy, and root for namespaces')
@@ -76,6 +98,8 @@ def test_a_cluster_moves_to_wirebird_and_back_with_its_stream():
     steps = ('Switch one node', 'wirebird'), ('Roll back', 'nats-server')
     for (title, program), (number, node) in itertools.product(steps, nodes.items()):
         replace(node, number, title, program)
+        if (program, number) == ('wirebird', 1):
+            measure(nodes)
         orders[store(f'{program}-{number}')] = f'{program}-{number}'
 
     expect(list(orders), list(range(1, 8)))
