@@ -26,8 +26,9 @@ def page_of(number, path):
 
 
 def call(client, subject, body=''):
+    """The status of a mirror can hold an error of its own, which is no failure of the call."""
     return repeat(client, f'$JS.API.STREAM.{subject}', lambda answer: answer.body and
-                  not answer.error_code, body, despite=(machines.NO_PEERS,)).json
+                  'error' not in answer.json, body, despite=(machines.NO_PEERS,)).json
 
 
 def lead_the_mirror(client, name):
