@@ -1,5 +1,6 @@
 #include "control/config/option_list.hh"
 
+#include "control/config/letters.hh"
 #include "control/config/rows/row.hh"
 
 #include <algorithm>
@@ -31,6 +32,13 @@ std::string plain(std::string_view text) {
   return result;
 }
 
+/// A link to the section with this title.
+std::string link_to(std::string_view title) {
+  std::string anchor = lower_case(std::string(title));
+  std::ranges::replace(anchor, ' ', '-');
+  return "[" + std::string(title) + "](#" + anchor + ")";
+}
+
 std::string_view reload_of(const reload_rule& rule) {
   switch (rule.what()) {
     case reload_rule::action::apply: return "changes";
@@ -45,7 +53,7 @@ std::string_view reload_of(const reload_rule& rule) {
 /// The columns from Value on.
 std::string cells_of(const option& row, const reload_rule& rule, const void* defaults) {
   std::string type(row.type.name);
-  if (row.inner != nullptr) type.append("; see ").append(row.inner->title);
+  if (row.inner != nullptr) type.append("; see ").append(link_to(row.inner->title));
   const std::string usual =
       row.default_text.empty() ? code(row.printed_default(defaults)) : code(row.default_text);
   return " | " + type + " | " + usual + " | " + std::string(reload_of(rule)) + " | " +
@@ -73,10 +81,9 @@ struct block_index {
 
 std::string option_list() {
   std::string text =
-      "# Options\n\nThis page is generated from the tables in `control/config/rows/`. To "
-      "regenerate it, run\n`WIREBIRD_WRITE_OPTIONS=1 meson test -C BUILD config`, where `BUILD` is "
-      "your build directory.\n\nA reload (SIGHUP) that changes a refused option changes nothing "
-      "and says so.\n";
+      "# Options\n\nThis page lists every option of the [configuration file](configuration.md), "
+      "with its flag if it has one.\n\nA reload (SIGHUP) that changes a refused option changes "
+      "nothing and says so.\n";
   block_index index;
   for (const option_table& table : all_options()) {
     index.add(table.title, table.rows);

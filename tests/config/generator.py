@@ -27,7 +27,8 @@ def read_manual():
         elif line.startswith('In the block'):
             blocks[section] = line.split('`')[1]
         elif re.match(r'\| [` ]', line):
-            cells = [each.strip().replace('`', '') for each in line.split('|')[1:]]
+            text = re.sub(r'\[([\w ]+)\]\(#[\w-]+\)', r'\1', line)
+            cells = [each.strip().replace('`', '') for each in text.split('|')[1:]]
             flags = cells.pop(1).split() if section in blocks else []
             inner = re.search(r'; see ([A-Z].*)', cells[1])
             row = Row(section, cells[0].split(), flags, cells[1], inner and inner[1])

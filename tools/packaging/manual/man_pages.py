@@ -120,7 +120,8 @@ def configuration_page(markdown: str, release: tuple[str, str]) -> list[str]:
                      '"wirebird -t -c FILE". A reload that changes a refused option changes '
                      'nothing.')]
     columns: list[str] = []
-    for line in markdown[markdown.index('\n## '):].replace('`', '').splitlines():
+    without_links = re.sub(r'\[([\w ]+)\]\(#[\w-]+\)', r'\1', markdown)
+    for line in without_links[markdown.index('\n## '):].replace('`', '').splitlines():
         cells = [cell.strip().replace('\\', '') for cell in re.split(r'(?<!\\)\|', line)[1:-1]]
         if line.startswith('### '):
             lines.append(f'.SS "{line[4:]}"')
