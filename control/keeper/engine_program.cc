@@ -97,7 +97,8 @@ engine_program choose_engine(const std::vector<std::string>& candidates,
                       " or later as its storage engine, but ";
   if (configured.empty())
     error += "none is installed" + rejected + ". Install the package wirebird-engine, or set " +
-             "jetstream_engine to the path of " + safe_engine;
+             "jetstream_engine to the path of " + safe_engine +
+             ". In a container, use the image whose tag ends in -jetstream";
   else
     error += "jetstream_engine names " + configured +
              (exists ? ", which is not one" : ", which was not found") + rejected +

@@ -76,6 +76,13 @@ def test_rotated_files_and_syslog_messages_are_json():
     assert entry_with('Rotated log', entries) and 'fatal' in {each['level'] for each in entries}
 
 
+def test_an_unwritable_log_file_names_the_setting_of_the_service():
+    """Not even root can create a file in /sys."""
+    ended = subprocess.run([BINARY, '-a', '127.0.0.1', '-p', '-1', '-l', '/sys/wirebird.log'],
+                           capture_output=True, text=True, check=False, timeout=server.PATIENCE)
+    assert ended.returncode == 1 and 'ReadWritePaths' in ended.stderr, ended
+
+
 def test_another_format_is_refused():
     ended = subprocess.run([BINARY, '--log_format', 'xml', '--effective'], capture_output=True,
                            text=True, check=False, timeout=server.PATIENCE)

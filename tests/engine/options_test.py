@@ -6,7 +6,8 @@ import subprocess
 
 from tests.engine import engines
 from tests.engine.engines import NEWEST, OLDEST, Node, add_stream, api, call, pretending, settings
-from tests.harness import PATIENCE, WIREBIRD, Server, Skipped, expect, folder, nodes, on_both
+from tests.harness import (PATIENCE, WIREBIRD, Server, Skipped, expect, folder, is_privileged,
+                           nodes, on_both)
 
 FLAGS = 'feature_flags { js_ack_fc_v2: true }\n'
 
@@ -123,6 +124,22 @@ def test_the_check_warns_of_an_absent_engine_and_of_options_without_effect():
     check(settings(folder(), folder() / 'absent'), 0, 'warning: on this machine, JetStream needs')
     check(settings(folder(), OLDEST) + FLAGS, 0, 'warning: feature_flags has no effect')
     check('store_dir: here', 0, 'warning: store_dir has no effect')
+
+
+def test_the_note_on_pool_size_gives_the_rule_for_connections_per_peer():
+    cluster = 'cluster {{ name: c, listen: "127.0.0.1:6222", {} }}'
+    check(cluster.format('pool_size: 3'), 0, 'set connections_per_peer to the number of workers')
+    assert 'connections_per_peer' not in check(cluster.format('accounts: [A]'), 0, 'not pooled')
+
+
+def test_the_check_names_the_image_with_an_engine_if_none_is_installed():
+    if not is_privileged():
+        raise Skipped('needs root to hide the installed engine')
+    hide = 'mount -t tmpfs tmpfs /usr/sbin; PATH=/absent exec "$0" -t -c "$1"'
+    file = nodes.configuration(f'jetstream {{ store_dir: "{folder()}" }}')
+    done = subprocess.run(['unshare', '--mount', 'sh', '-ec', hide, WIREBIRD, file], text=True,
+                          capture_output=True, timeout=PATIENCE, check=False)
+    assert 'the image whose tag ends in -jetstream' in done.stderr, done
 
 
 def test_the_check_says_that_the_limits_of_accounts_do_not_fit():

@@ -1,5 +1,6 @@
 // Block `cluster`: routes to other servers.
 #include "control/config/host_port.hh"
+#include "control/config/letters.hh"
 #include "control/config/rows/address.hh"
 #include "control/config/rows/allow_networks.hh"
 #include "control/config/rows/authorization.hh"
@@ -166,7 +167,12 @@ void judge_route_tls(reload_plan& plan, const options& now, const options& next)
 /// Options of routes between servers of 2.10 or later. With other peers, and so with us, those
 /// servers do without.
 void pass_over(reading& to, const entry& one) {
-  to.note("cluster " + one.key + " has no effect: routes to nats-server are not pooled");
+  std::string text = "cluster " + one.key + " has no effect: routes to nats-server are not pooled";
+  if (lower_case(one.key) == "pool_size")
+    text +=
+        ". If clients come through a balancer that ignores their source address, set "
+        "connections_per_peer to the number of workers for routes between Wirebird servers";
+  to.note(text);
 }
 
 constexpr auto cluster_rows = rows_for<options, &options::cluster>({

@@ -63,7 +63,8 @@ function of_routes(node, workers) {
   if (workers.length === 0) return [];
   return [finding('warn', `Routes have saturated worker${workers.length > 1 ? 's' : ''}`,
     ` ${workers.join(', ')} on `, node_link(node), ' in the last minute.',
-    ' If no application needs the order between publishers, raise connections_per_peer',
+    ' If clients come through a balancer that ignores their source address, or need no order',
+    ' between publishers, raise connections_per_peer to the number of workers',
     ' on the Wirebird servers at both ends.')];
 }
 

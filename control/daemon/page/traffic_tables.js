@@ -41,6 +41,7 @@ class RateTable extends Table {
 const unless_brief = (options, ...some) => options.is_brief ? [] : some;
 
 export function clients_table(title, has_subject, options = {}) {
+  const activity = has_subject ? 'publishing' : 'receiving messages';
   return new RateTable(title, rate_column => [
     text_column('Client', client_name, {show: (_, row) => client_link(row)}),
     node_column,
@@ -49,7 +50,7 @@ export function clients_table(title, has_subject, options = {}) {
       minor(text_column('Address', peer_address))),
     rate_column,
     minor(bytes_column),
-  ], {empty: `No client is ${has_subject ? 'publishing' : 'receiving messages'}.`, ...options});
+  ], {empty: `No client of a Wirebird node is ${activity}.`, ...options});
 }
 
 // A client that has just published there.
