@@ -54,8 +54,10 @@ def mirror_a_gap(number):
         for index, subject in enumerate(('orders.other', 'orders.other', 'orders.kept')):
             last = repeat(client, subject, lambda answer: '"seq"' in answer.body and
                           not answer.error_code, 'lamp', {'Nats-Msg-Id': f'{number}-{index}'})
+        # In a mixed cluster, a new leader of the mirror can need several attempts to resume it.
         wait_for('the order on all replicas of the mirror',
-                 lambda: all(last_mirrored_by(each) == [last.json['seq']] for each in (1, 2, 3)))
+                 lambda: all(last_mirrored_by(each) == [last.json['seq']] for each in (1, 2, 3)),
+                 6 * PATIENCE)
         expect(call(client, 'INFO.COPY')['cluster']['leader'], f'n{number}')
 
 
