@@ -108,7 +108,7 @@ class ScriptsTest(unittest.TestCase):
         code, lines = run_script('.ci/run', SCHEDULE, arguments=['--fill-cache'])
         self.assertEqual(re.findall(r'^== (.*): (ok|FAILED),', '\n'.join(lines), re.M),
                          [('sanitised build', 'ok'), ('release build', 'ok'), ('tsan build', 'ok'),
-                          ('fuzz build', 'FAILED'), ('no-dpdk build', 'ok')])
+                          ('fuzz build', 'FAILED'), ('no-dpdk build', 'ok'), ('clang-tidy', 'ok')])
         self.assertEqual(code, 1)
 
     def test_a_test_that_outgrows_its_timeout_is_named(self):
