@@ -106,9 +106,9 @@ def test_only_a_stream_with_a_subject_of_a_deleted_one_waits(node, engine, link)
 @within_the_wait
 def test_only_the_creation_of_a_pull_consumer_waits_for_its_own_publishes(node, engine, link):
     worker, tool = prepare(node, engine, link), node.client('a')
+    link.lines_after('LS+ $JS.API.CONSUMER.MSG.NEXT.S.OLD\r\n')
     fill_window(engine, node.client('a'))
     worker.publish('orders.new', 'job')
-    link.lines_after('LS+ $JS.API.CONSUMER.MSG.NEXT.S.OLD\r\n')
     for subject in '$JS.API.CONSUMER.MSG.NEXT.S.OLD', '$JS.ACK.S.OLD.1':
         tool.publish(subject)
     began = time.monotonic()
