@@ -4,10 +4,12 @@
 WIREBIRD_STARTS=N adds N fresh starts of each driver and idle mode with the whole of `wirebird bench
 verify`; WIREBIRD_VERIFY gives that command further arguments. WIREBIRD_SEEDS is the first seed."""
 
+import contextlib
 import functools
 import json
 import os
 import random
+import socket
 import subprocess
 import sys
 
@@ -96,10 +98,17 @@ def test_ixgbe_drops_frames_for_a_full_ring_unless_it_sends_pause_frames():
 
 
 def test_the_hash_in_a_receive_descriptor_reaches_the_server():
+    """Both hashes are linear, so they can agree on the worker for a whole run of nearby ports."""
+    def is_reported(bench):
+        with socket.socket() as client, contextlib.suppress(OSError):  # the port may be in use
+            client.bind(('', random.randrange(1024, 65536)))
+            client.connect((IPV4, 4222))
+        return bench.has_logged('computes other RSS hashes')
+
     for driver in DRIVERS:
         with running(driver, workers=2, **rings(driver, FIRST_SEED, {'OTHER_HASH': 1})) as bench:
             deliver(IPV4, [10], subscribers=40)
-            bench.wait_for_line('computes other RSS hashes')
+            harness.wait_for('the warning', functools.partial(is_reported, bench))
 
 
 def test_verify_fails_with_the_default_threshold_of_the_driver():
