@@ -154,6 +154,7 @@ void core::verify_invariants() {
     return;
   }
   std::vector<broker::broker*> workers;
+  workers.reserve(host_.cores.size());
   for (core& each : host_.cores) workers.push_back(&each.self.broker);
   iterations_until_check_ = (broker::invariant_checks::verify_worker(self.broker) +
                              broker::invariant_checks::verify_heap(workers)) /
