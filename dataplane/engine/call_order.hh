@@ -59,9 +59,12 @@ class call_order {
   void on_pong(const tracked_calls&);
   /// The positions of one link mean nothing to the next.
   void forget_positions() noexcept;
-  /// The result has to exist from the call that deletes streams until its response passes.
-  [[nodiscard]] deleted_subjects::deletion begin_deletion() noexcept {
+  /// These results have to exist from the call that changes streams until its response passes.
+  [[nodiscard]] deleted_subjects::open_call begin_deletion() noexcept {
     return deleted_.begin_deletion();
+  }
+  [[nodiscard]] deleted_subjects::open_call begin_update() noexcept {
+    return deleted_.begin_update();
   }
   /// The engine has withdrawn its interest in this subject from the link.
   void on_withdrawn(std::string_view subject, broker::engine_link&);

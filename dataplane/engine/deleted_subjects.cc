@@ -11,17 +11,22 @@
 namespace wirebird::engine {
 
 deleted_subjects::~deleted_subjects() {
-  WIREBIRD_ASSERT(deletions_ == 0);
+  WIREBIRD_ASSERT(deletions_ == 0 && updates_ == 0);
 }
 
-deleted_subjects::deletion deleted_subjects::begin_deletion() noexcept {
+deleted_subjects::open_call deleted_subjects::begin_deletion() noexcept {
   ++deletions_;
-  return deletion(this);
+  return open_call(&deletions_);
+}
+
+deleted_subjects::open_call deleted_subjects::begin_update() noexcept {
+  ++updates_;
+  return open_call(&updates_);
 }
 
 void deleted_subjects::on_withdrawn(std::string_view subject, std::uint64_t position) {
   // The subjects below `$JS.` are those of consumers, sources and direct gets.
-  if (deletions_ == 0 || subject.starts_with("$JS.")) return;
+  if (deletions_ == 0 || updates_ > 0 || subject.starts_with("$JS.")) return;
   WIREBIRD_ASSERT(entries_.empty() || entries_.back().position <= position);
   if (entries_.size() < subjects_max)
     entries_.push_back({std::string(subject), position});

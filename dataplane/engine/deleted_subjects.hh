@@ -13,12 +13,13 @@ namespace wirebird::engine {
 /// That backlog may hold messages for the deleted streams, which the next stream with such a
 /// subject must not store. The engine names these subjects only by withdrawing its interest, so a
 /// withdrawal counts while a deletion is in progress. A subject that an update moves to another
-/// stream does not count, because its messages in the backlog would be lost.
+/// stream does not count, because its messages in the backlog would be lost. So no withdrawal
+/// counts while an update is in progress too.
 ///
 /// Invariants: at most subjects_max subjects are known, and their positions do not decrease.
 class deleted_subjects {
-  struct deletion_end {
-    void operator()(deleted_subjects* owner) const noexcept { --owner->deletions_; }
+  struct call_end {
+    void operator()(std::size_t* calls) const noexcept { --*calls; }
   };
 
  public:
@@ -27,15 +28,16 @@ class deleted_subjects {
   /// Bounds the time of position_before(). A stream that needs more waits for all known subjects.
   static constexpr std::size_t comparisons_max = 16 * subjects_max;
 
-  /// A deletion is in progress for as long as this exists. It must not outlive its owner.
-  using deletion = std::unique_ptr<deleted_subjects, deletion_end>;
+  /// A deletion or an update is in progress while this exists. It must not outlive its owner.
+  using open_call = std::unique_ptr<std::size_t, call_end>;
 
   deleted_subjects() = default;
   ~deleted_subjects();
   deleted_subjects(const deleted_subjects&) = delete;
   deleted_subjects& operator=(const deleted_subjects&) = delete;
 
-  [[nodiscard]] deletion begin_deletion() noexcept;
+  [[nodiscard]] open_call begin_deletion() noexcept;
+  [[nodiscard]] open_call begin_update() noexcept;
   /// The engine has withdrawn its interest in the subject while the backlog ended at this position.
   void on_withdrawn(std::string_view subject, std::uint64_t position);
   /// The engine has read the backlog up to this position.
@@ -56,6 +58,7 @@ class deleted_subjects {
 
   std::vector<entry> entries_;
   std::size_t deletions_ = 0;
+  std::size_t updates_ = 0;
 };
 
 }  // namespace wirebird::engine

@@ -15,9 +15,9 @@ struct tracked_call {
   accounts::account_id account = 0;
   bool may_end_interest = false;
   bool describes_consumer = false;
-  bool precedes_withdrawal = false;       ///< of that consumer's inbox, which is deferred
-  bool may_begin_deliveries = false;      ///< it creates a consumer, and is not for MQTT
-  deleted_subjects::deletion deletion{};  ///< set if the call deletes streams
+  bool precedes_withdrawal = false;      ///< of that consumer's inbox, which is deferred
+  bool may_begin_deliveries = false;     ///< it creates a consumer, and is not for MQTT
+  deleted_subjects::open_call change{};  ///< set if the call deletes or updates streams
   instant expires;
 };
 

@@ -16,8 +16,8 @@ TEST(deleted_subjects, a_withdrawal_counts_only_during_a_deletion) {
   deleted_subjects subjects;
   subjects.on_withdrawn("before", 10);
   {
-    deleted_subjects::deletion first = subjects.begin_deletion();
-    const deleted_subjects::deletion second = subjects.begin_deletion();
+    deleted_subjects::open_call first = subjects.begin_deletion();
+    const deleted_subjects::open_call second = subjects.begin_deletion();
     first.reset();
     subjects.on_withdrawn("during", 20);
     subjects.on_withdrawn("$JS.ACK.S.C.>", 20);
@@ -28,9 +28,20 @@ TEST(deleted_subjects, a_withdrawal_counts_only_during_a_deletion) {
     EXPECT_EQ(subjects.position_before(stream_with(other)), 0U) << other;
 }
 
+TEST(deleted_subjects, no_withdrawal_counts_during_an_update) {
+  deleted_subjects subjects;
+  const deleted_subjects::open_call deletion = subjects.begin_deletion();
+  deleted_subjects::open_call update = subjects.begin_update();
+  subjects.on_withdrawn("moved", 10);
+  update.reset();
+  subjects.on_withdrawn("deleted", 20);
+  EXPECT_EQ(subjects.position_before(stream_with("moved")), 0U);
+  EXPECT_EQ(subjects.position_before(stream_with("deleted")), 20U);
+}
+
 TEST(deleted_subjects, a_stream_follows_the_latest_subject_that_it_overlaps_until_that_is_read) {
   deleted_subjects subjects;
-  const deleted_subjects::deletion deletion = subjects.begin_deletion();
+  const deleted_subjects::open_call deletion = subjects.begin_deletion();
   subjects.on_withdrawn("orders.*", 10);
   subjects.on_withdrawn("NAME", 20);
   subjects.on_withdrawn("bills.new", 30);
@@ -47,7 +58,7 @@ TEST(deleted_subjects, a_stream_follows_the_latest_subject_that_it_overlaps_unti
 
 TEST(deleted_subjects, a_request_that_the_engine_will_refuse_does_not_wait) {
   deleted_subjects subjects;
-  const deleted_subjects::deletion deletion = subjects.begin_deletion();
+  const deleted_subjects::open_call deletion = subjects.begin_deletion();
   subjects.on_withdrawn(">", 10);
   for (const char* const body : {"", "{", "{}", R"({"subjects":7})", R"({"subjects":["a..b"]})"})
     EXPECT_EQ(subjects.position_before(body), 0U) << body;
@@ -55,7 +66,7 @@ TEST(deleted_subjects, a_request_that_the_engine_will_refuse_does_not_wait) {
 
 TEST(deleted_subjects, beyond_its_limits_every_stream_waits) {
   deleted_subjects subjects;
-  const deleted_subjects::deletion deletion = subjects.begin_deletion();
+  const deleted_subjects::open_call deletion = subjects.begin_deletion();
   constexpr std::size_t limit = deleted_subjects::subjects_max;
   for (std::size_t i = 1; i <= limit; ++i) subjects.on_withdrawn(std::to_string(i), i);
   std::string many = "other";
