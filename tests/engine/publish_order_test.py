@@ -89,8 +89,8 @@ def prepare(node, engine, link):
 def test_only_a_stream_with_a_subject_of_a_deleted_one_waits(node, engine, link):
     client = prepare(node, engine, link)
     withdraw_by('STREAM.UPDATE.ALL', node, engine, client, 'moved')
-    send_call(client, 'STREAM.UPDATE.HEIR', name='HEIR', subjects=['moved'])
-    expect(arrived_calls(engine), ['STREAM.UPDATE.HEIR'])
+    send_call(client, 'STREAM.CREATE.HEIR', name='HEIR', subjects=['moved'])
+    expect(arrived_calls(engine), ['STREAM.CREATE.HEIR'])
     withdraw_by('STREAM.DELETE.OLD', node, engine, client, 'orders.*')
     send_call(client, 'STREAM.CREATE.OLD', name='OLD', subjects=['unrelated'])
     expect(arrived_calls(engine), ['STREAM.CREATE.OLD'])
