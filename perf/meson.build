@@ -18,6 +18,9 @@ segment_path = executable('segment_path', 'counts/segment_path.cc',
 executable('scaling_path', 'counts/scaling_path.cc',
   include_directories: root_include, implicit_include_directories: false, cpp_args: off_path_args,
   link_with: mixed_traffic_lib, dependencies: [broker_dep, threads_dep], build_by_default: false)
+ring_path = executable('ring_path', 'counts/ring_path.cc',
+  include_directories: root_include, implicit_include_directories: false, cpp_args: off_path_args,
+  dependencies: [worker_dep, libwirebird_dep, threads_dep], build_by_default: false)
 subdir('nic')
 
 # Counts are exact, so a busy machine cannot fail these tests. The baselines are for this build.
@@ -26,6 +29,8 @@ if get_option('buildtype') == 'release' and get_option('march') == 'auto'
     args: ['instructions', '--program', message_path])
   test('tcp_instructions', find_program('run'), suite: 'counts', timeout: 500,
     args: ['instructions', '--tcp', '--program', segment_path])
+  test('ring_instructions', find_program('run'), suite: 'counts', timeout: 500,
+    args: ['ring_instructions', '--program', ring_path])
   if have_port
     test('nic_instructions', find_program('run'), suite: 'counts', timeout: 500,
       args: ['nic_instructions', '--program', nic_path])
