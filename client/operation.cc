@@ -1,7 +1,7 @@
 #include "client/operation.hh"
 
 #include "client/failure.hh"
-#include "protocol/arguments.hh"
+#include "client/plain_message.hh"
 
 #include <algorithm>
 #include <charconv>
@@ -36,7 +36,9 @@ std::size_t parse_payload(std::string_view input, std::size_t line_size,
   return size;
 }
 
-std::size_t parse_any_operation(std::string_view input, operation& into) {
+}  // namespace
+
+[[gnu::noinline]] std::size_t parse_any_operation(std::string_view input, operation& into) {
   protocol::parser parser(protocol::role::reads_server, server_limits);
   std::string_view rest = input;
   into.kind = parser.next(rest);
@@ -56,19 +58,9 @@ std::size_t parse_any_operation(std::string_view input, operation& into) {
   return into.bytes.size();
 }
 
-}  // namespace
-
 std::size_t parse_operation(std::string_view input, operation& into) {
-  // The usual message skips the parser's search for the verb.
-  constexpr std::string_view verb = "MSG ";
-  if (input.starts_with(verb)) {
-    const std::size_t end = input.find('\n');
-    protocol::message_op line;
-    if (end != input.npos && input[end - 1] == '\r' &&
-        protocol::read_arguments(input.substr(verb.size(), end - 1 - verb.size()), false, line))
-      return parse_payload(input, end + 1, line, into);
-  }
-  return parse_any_operation(input, into);
+  const std::size_t size = plain_message_parser(input).parse(into);
+  return size != 0 ? size : parse_any_operation(input, into);
 }
 
 }  // namespace wirebird::client

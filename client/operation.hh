@@ -20,5 +20,7 @@ struct operation {
 /// Parses the start of `input` in place. returns: the size of the operation. If that is above the
 /// size of `input`, it is a lower bound, and `into` is not valid. Throws a failure.
 [[nodiscard]] std::size_t parse_operation(std::string_view input, operation& into);
+/// The same with the general parser alone, which handles all that plain_message_parser declines.
+[[nodiscard]] std::size_t parse_any_operation(std::string_view input, operation& into);
 
 }  // namespace wirebird::client

@@ -1,3 +1,6 @@
+test('client_parser', executable('parser_test', 'parser_test.cc', cpp_args: test_args,
+  link_with: client_lib, dependencies: [protocol_dep, base_dep, gtest_dep]), timeout: 60)
+
 # The shared libraries, through their public headers.
 client_driver = executable('driver', 'allocations.cc', 'driver.cc', cpp_args: test_args,
   dependencies: libwirebird_dep)

@@ -3,7 +3,7 @@ fuzz_args = ['-fsanitize=fuzzer,address,undefined', '-fno-sanitize=vptr',
   '-fno-sanitize-recover=all']
 
 fuzz_seeds = {
-  'parser_fuzz': ['session', 'headers', 'long_line', 'server', 'wrong'],
+  'parser_fuzz': ['session', 'headers', 'long_line', 'server', 'wrong', 'messages'],
   'batch_fuzz': ['client', 'route', 'leaf'],
   'connect_fuzz': ['usual', 'odd'],
   'info_fuzz': ['usual'],
@@ -34,7 +34,7 @@ fuzz_text_lib = static_library('fuzz_text',
     '../../control/daemon/plane/older_accounts.cc', '../../control/daemon/plane/network_view.cc',
     '../../control/common/go_text.cc', '../../dataplane/accounts/exports.cc',
     '../../protocol/credentials/password_hash.cc',
-    '../../control/server/control_link/control_connection.cc',
+    '../../control/server/control_link/control_connection.cc', '../../client/operation.cc',
     '../../dataplane/sockets/listening/descriptor_message.cc', '../../control/common/host_port.cc'),
   include_directories: root_include, cpp_args: test_args + fuzz_lib_args + version_args,
   override_options: in_groups)

@@ -1,4 +1,5 @@
 #include "protocol/parser.hh"
+#include "tests/client/parser_comparison.hh"
 
 #include <algorithm>
 #include <cstdint>
@@ -109,5 +110,13 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     rest.remove_prefix(std::min(rest.size(), length));
   }
   if (whole.text() != cut.text()) std::abort();
+
+  // The client library's fast parser must agree with its general one at the start of each line.
+  for (std::size_t line = 0; line < bytes.size();) {
+    using wirebird::client::parser_verdict;
+    if (wirebird::client::compare_parsers(bytes.substr(line)) == parser_verdict::different)
+      std::abort();
+    line = std::min(bytes.find('\n', line), bytes.size()) + 1;
+  }
   return 0;
 }
