@@ -185,7 +185,7 @@ void connection::step(instant now) {
   if (send_due_) send(now);
   if (phase_ == phase::open) turn_while_open(now);
   if (phase_ != phase::open) unread_.clear(shared_);
-  shared_.block.release();
+  shared_.release_block();
   if (phase_ == phase::open) return;
 
   if (reason_ == stream::end_reason::aborted_by_us) reset_socket();

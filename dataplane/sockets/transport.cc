@@ -71,7 +71,7 @@ void transport::wait(duration longest) noexcept {
 
 void transport::dispatch_events(instant now) {
   host_.pace.on_poll(now);
-  host_.block.release();  // its last slices may have been freed since a connection read
+  host_.release_block();  // its last slices may have been freed since a connection read
   for (std::size_t i = 0; i < collects_per_poll; ++i) {
     // A ring that ended a wait() has done its work; one that is found here must end the next.
     const bool waited = !poller_.events().empty();

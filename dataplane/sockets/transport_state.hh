@@ -60,6 +60,10 @@ struct transport_state {
     return unread_bytes + read_blocks_max * arena::block_bytes_max <=
            memory.limit_bytes() / unread_fraction_max / 2;
   }
+  /// While rings carry traffic, the read block stays, so that no message waits for the arena.
+  void release_block() noexcept {
+    if (!rings.has_traffic()) block.release();
+  }
 
   transport& owner;
   arena& memory;

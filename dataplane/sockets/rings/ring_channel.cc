@@ -108,17 +108,8 @@ ssize_t ring_channel::write(stream::send_queue& output, std::size_t unsent_max,
     keep_polling(now);
     return fail_with(EAGAIN);
   }
-  const std::size_t most = std::min(wanted, space.size());
-  std::array<byte_view, 8> runs;
-  std::size_t count = 0;
-  while (count < most) {
-    const std::size_t found = output.gather(output.begin_position() + count, runs);
-    for (std::size_t i = 0; i < found && count < most; ++i) {
-      const std::size_t size = std::min(runs[i].size(), most - count);
-      std::memcpy(space.data() + count, runs[i].data(), size);
-      count += size;
-    }
-  }
+  const std::size_t count = std::min(wanted, space.size());
+  output.read(output.begin_position(), space.first(count));
   out_.commit(count);
   if (out_.publish()) wake_client();
   return static_cast<ssize_t>(count);
