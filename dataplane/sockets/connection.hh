@@ -69,6 +69,7 @@ class connection final : public stream::connection,
   void reset_socket() noexcept;
   [[nodiscard]] std::uint32_t slot() const noexcept { return slot_; }
   [[nodiscard]] int descriptor() const noexcept { return descriptor_; }
+  [[nodiscard]] bool is_background() const noexcept { return precedence_ == precedence::second; }
   void mark_due() noexcept { shared_.tasks.wake(*this); }
 
   // For the send_batch, of which the connection is a member.

@@ -52,7 +52,7 @@ std::size_t connection::receive(instant now) {
   std::size_t bytes_max = meter_.quantum(shared_.tasks);
   if (precedence_ == precedence::second && shared_.tasks.has_quiet_clients())
     bytes_max = std::min(bytes_max, second_read_bytes_max);
-  const bool may_ask_for_rings = !has_spoken_ && process_.is_local && !rings_;
+  const bool may_ask_for_rings = !has_spoken_ && process_.is_local && !rings_ && !is_background();
   const bool saves_memory = unread_.empty() && shared_.has_much_unread();
   // Bytes that stayed in a ring could change before the handler sees them again.
   const bool peeks = saves_memory && !rings_ && !may_ask_for_rings;

@@ -13,6 +13,9 @@ namespace wirebird::sockets {
 class poll_pace {
  public:
   static constexpr duration interval_max = std::chrono::microseconds(5);
+  /// Applies while no client or link announces its input on a socket. Only new connections, the
+  /// ends of connections and background work then wait for the system call.
+  static constexpr duration rare_interval_max = std::chrono::microseconds(100);
   /// Sockets are quiet below one event in this time, apart from a burst of events.
   static constexpr duration event_gap = std::chrono::milliseconds(1);
   static constexpr int burst_events = 32;
@@ -23,10 +26,11 @@ class poll_pace {
     return is_requested_.load(std::memory_order_relaxed);
   }
 
-  /// For a worker that polls rings.
-  [[nodiscard]] bool is_due(instant now) const noexcept {
+  /// For a worker that polls rings. `has_socket_clients`: a client or a link depends on its socket.
+  [[nodiscard]] bool is_due(instant now, bool has_socket_clients) const noexcept {
+    const duration longest = has_socket_clients ? interval_max : rare_interval_max;
     return is_requested() ||
-           now - polled_at_ >= std::min(interval_max, (now - active_at_) / quiet_time_divisor);
+           now - polled_at_ >= std::min(longest, (now - active_at_) / quiet_time_divisor);
   }
   /// For a worker that polls a NIC. `is_watched`: a quiet_watcher waits for the next event.
   [[nodiscard]] bool is_due_beside_nic(instant now, bool is_watched) const noexcept {

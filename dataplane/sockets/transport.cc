@@ -186,6 +186,7 @@ connection* transport::place_connection(precedence which, int descriptor, const 
   place& at = places_[slot];
   first_free_ = at.next_free;
   ++in_use_;
+  if (which == precedence::first) ++first_in_use_;
   at.occupant = std::make_unique<connection>(host_, which, descriptor, remote, local, slot);
   connection& fresh = *at.occupant;
   // The socket pairs of our own processes have no name.
@@ -233,6 +234,7 @@ void transport::end(connection& ended, instant now) {
 void transport::release(connection& gone) noexcept {
   const std::uint32_t slot = gone.slot();
   place& at = places_[slot];
+  if (!gone.is_background()) --first_in_use_;
   at.occupant.reset();
   if (++at.generation == 0) at.generation = 1;
   at.next_free = first_free_;

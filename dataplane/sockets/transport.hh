@@ -2,6 +2,7 @@
 
 #include "dataplane/base/address.hh"
 #include "dataplane/base/arena.hh"
+#include "dataplane/base/check.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/sockets/connection.hh"
 #include "dataplane/sockets/counters.hh"
@@ -109,8 +110,9 @@ class transport {
 
   /// Wakes the tasks of the sockets and rings that are ready. Never waits.
   void poll(instant now) {
-    const bool is_due = watcher_ ? host_.pace.is_due_beside_nic(now, watcher_->is_watching())
-                                 : !host_.rings.has_traffic() || host_.pace.is_due(now);
+    const bool is_due =
+        watcher_ ? host_.pace.is_due_beside_nic(now, watcher_->is_watching())
+                 : !host_.rings.has_traffic() || host_.pace.is_due(now, has_socket_clients());
     if (is_due || !poller_.events().empty()) dispatch_events(now);
     if (!host_.rings.empty()) host_.rings.poll(now);
   }
@@ -152,6 +154,11 @@ class transport {
     std::size_t self;  ///< this worker's place among the others
   };
 
+  /// Whether a client or a link uses a socket, or a ring that has to wake the worker through one.
+  [[nodiscard]] bool has_socket_clients() const noexcept {
+    WIREBIRD_ASSERT(host_.rings.size() <= first_in_use_);
+    return first_in_use_ > host_.rings.size();
+  }
   void dispatch(const epoll_event&, instant now);
   [[nodiscard]] int add_listener(listener::kind, precedence, int descriptor, stream::acceptor&);
   [[nodiscard]] bool is_for_another(listener&, const accepted_socket&) noexcept;
@@ -172,6 +179,7 @@ class transport {
   std::vector<place> places_;
   std::uint32_t first_free_;
   std::size_t in_use_ = 0;
+  std::size_t first_in_use_ = 0;  ///< those of precedence::first; only they can have rings
   std::size_t connections_ = 0;
   intrusive_list<connection, aside_tag> lingering_;   ///< oldest first
   std::vector<std::unique_ptr<listener>> listeners_;  ///< null: stopped

@@ -3,6 +3,7 @@
 #include "tests/support/scratch_folder.hh"
 
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
@@ -43,6 +44,28 @@ class shared_rings : public testing::Test {
     home_.run();
     home_.skip(std::chrono::milliseconds(200));
     home_.run();
+  }
+  /// Keeps the first ring busy while all sockets are quiet, and ends with a poll of the kernel.
+  void pass_quiet_time() {
+    for (int i = 0; i < 5; ++i) {
+      write("x");
+      home_.skip(std::chrono::milliseconds(50));
+      home_.run();
+    }
+  }
+  /// returns: how long the transport takes to notice something that a socket has announced.
+  [[nodiscard]] duration time_until(const std::function<bool()>& is_noticed) {
+    const instant start = home_.now();
+    while (!is_noticed() && home_.now() - start < std::chrono::milliseconds(1)) {
+      home_.skip(std::chrono::microseconds(1));
+      home_.run(3);
+    }
+    return home_.now() - start;
+  }
+  [[nodiscard]] duration time_until_accepted(std::unique_ptr<support::ring_client>& made) {
+    const std::size_t before = home_.handlers.size();
+    made = std::make_unique<support::ring_client>(std::string(folder_.path()) + "/socket");
+    return time_until([&] { return home_.handlers.size() > before; });
   }
   [[nodiscard]] const counters& counts() const { return home_.transport.counts(); }
 
@@ -98,6 +121,34 @@ TEST_F(shared_rings, a_quiet_ring_does_not_delay_sockets) {
   ASSERT_TRUE(other.await_acknowledged());
   home_.run();
   EXPECT_EQ(home_.last().received, "x");
+}
+
+TEST_F(shared_rings, the_kernel_is_asked_rarely_only_while_all_clients_are_polled) {
+  home_.transport.offer_rings(large_budget_);
+  std::unique_ptr<support::ring_client> second;
+  pass_quiet_time();
+  EXPECT_EQ(time_until_accepted(second), poll_pace::rare_interval_max);
+  home_.run();
+  second->read_socket();
+  ASSERT_TRUE(second->has_rings);
+
+  pass_quiet_time();  // the second ring is not polled any more
+  second->out.writable(1)[0] = 'q';
+  second->publish(1);
+  EXPECT_EQ(time_until([&] { return home_.last().received == "q"; }), poll_pace::interval_max);
+
+  home_.last().wire().abort(home_.now());  // while its ring is polled
+  pass_quiet_time();
+  ASSERT_TRUE(home_.last().ended());
+  EXPECT_EQ(time_until_accepted(second), poll_pace::rare_interval_max);
+}
+
+TEST_F(shared_rings, a_client_on_a_socket_keeps_the_polls_frequent) {
+  client other = home_.connect();
+  pass_quiet_time();
+  ASSERT_EQ(other.write("s"), 1U);
+  ASSERT_TRUE(other.await_acknowledged());
+  EXPECT_EQ(time_until([&] { return home_.last().received == "s"; }), poll_pace::interval_max);
 }
 
 TEST_F(shared_rings, a_spinning_worker_keeps_the_rings_that_became_quiet_last) {
@@ -209,14 +260,16 @@ TEST(kernel_polling, slows_down_while_sockets_are_quiet) {
   const instant now(std::chrono::hours(1));
   poll_pace pace;
   pace.on_poll(now);
-  EXPECT_FALSE(pace.is_due(now + microseconds(4)));
-  EXPECT_TRUE(pace.is_due(now + microseconds(5)));
+  EXPECT_FALSE(pace.is_due(now + microseconds(4), true));
+  EXPECT_TRUE(pace.is_due(now + microseconds(5), true));
+  EXPECT_FALSE(pace.is_due(now + microseconds(99), false));
+  EXPECT_TRUE(pace.is_due(now + microseconds(100), false));
   pace.request_poll();
-  EXPECT_TRUE(pace.is_due(now));
+  EXPECT_TRUE(pace.is_due(now, true));
   pace.on_poll(now);
-  EXPECT_FALSE(pace.is_due(now + microseconds(1)));
+  EXPECT_FALSE(pace.is_due(now + microseconds(1), true));
   pace.on_activity(now);
-  EXPECT_TRUE(pace.is_due(now + microseconds(1)));
+  EXPECT_TRUE(pace.is_due(now + microseconds(1), false));
 }
 
 TEST(kernel_polling, leaves_sockets_to_the_watcher_unless_events_are_frequent) {

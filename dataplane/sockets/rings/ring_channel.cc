@@ -45,6 +45,7 @@ result<std::unique_ptr<ring_channel>> ring_channel::open(std::string_view reques
 }
 
 ring_channel::~ring_channel() {
+  shared_.rings.remove(*this);
   if (is_corrupt()) shared_.counts.shm_corrupt.add();
   shared_.ring_memory->give_back();
 }

@@ -23,21 +23,25 @@ ring_poller::~ring_poller() = default;
 
 void ring_poller::add(ring_channel& channel) noexcept {
   has_traffic_ = true;
-  if (!channel.is_linked()) polled_.push_back(channel);
+  if (channel.is_linked()) return;
+  polled_.push_back(channel);
+  ++size_;
+}
+
+void ring_poller::remove(ring_channel& channel) noexcept {
+  if (!channel.is_linked()) return;
+  channel.unlink();
+  --size_;
 }
 
 void ring_poller::poll(instant now) noexcept {
-  std::size_t count = 0;
-  polled_.for_each([&count](ring_channel& each) {
-    each.poll();
-    ++count;
-  });
+  polled_.for_each([](ring_channel& each) { each.poll(); });
   if (now < next_removal_) return;
   next_removal_ = now + polling_time_of_many;
-  remove_idle(now - (count <= few_rings + quiet_ ? polling_time_of_few : polling_time_of_many));
+  remove_idle(now - (size_ <= few_rings + quiet_ ? polling_time_of_few : polling_time_of_many));
 }
 
-void ring_poller::remove_idle(instant used_before) noexcept {
+[[gnu::noinline]] void ring_poller::remove_idle(instant used_before) noexcept {
   intrusive_list<ring_channel, polled_tag> all;
   intrusive_list<ring_channel, polled_tag> used;
   all.splice_back(polled_);
@@ -50,7 +54,10 @@ void ring_poller::remove_idle(instant used_before) noexcept {
   }
   for (; quiet_ > quiet_max_; --quiet_) {
     ring_channel& oldest = polled_.pop_front();
-    if (!oldest.prepare_wait()) used.push_back(oldest);
+    if (oldest.prepare_wait())
+      --size_;
+    else
+      used.push_back(oldest);
   }
   has_traffic_ = !used.empty();
   polled_.splice_back(used);
