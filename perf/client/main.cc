@@ -6,8 +6,10 @@
 
 #include <csignal>
 #include <cstdio>
+#include <utility>
 #include <vector>
 
+#include <dlfcn.h>
 #include <sched.h>
 #include <sys/prctl.h>
 #include <unistd.h>
@@ -62,10 +64,13 @@ void measure_latency(path& through, std::string& payload, nanoseconds duration,
     }
     if (sent == received) through.serve_publisher();
   }
-  std::printf("{\"latency_p50_us\": %.3f, \"latency_p99_us\": %.3f, \"unqueued_p99_us\": %.3f}\n",
-              static_cast<double>(latency->percentile_ns(50)) / 1000,
-              static_cast<double>(latency->percentile_ns(99)) / 1000,
-              static_cast<double>(unqueued->percentile_ns(99)) / 1000);
+  std::printf(
+      "{\"latency_p50_us\": %.3f, \"latency_p99_us\": %.3f, "
+      "\"unqueued_p50_us\": %.3f, \"unqueued_p99_us\": %.3f}\n",
+      static_cast<double>(latency->percentile_ns(50)) / 1000,
+      static_cast<double>(latency->percentile_ns(99)) / 1000,
+      static_cast<double>(unqueued->percentile_ns(50)) / 1000,
+      static_cast<double>(unqueued->percentile_ns(99)) / 1000);
 }
 
 /// Closed loop, in batches of 64 KiB with up to 512 KiB on their way.
@@ -87,6 +92,55 @@ void measure_rate(path& through, std::string& payload, nanoseconds duration) {
               static_cast<double>(received - before) / load::seconds_of(duration));
 }
 
+/// Quiet clients take turns in sending a message to themselves, while `busy` carries a message in
+/// each `interval`. This thread drives both.
+void measure_quiet_clients(path& busy, std::string& payload, nanoseconds duration,
+                           nanoseconds interval, const char* url) {
+  // Each client pauses for 112 ms, and a worker polls a ring for 100 ms. More than 16 rings,
+  // including the busy pair, would shorten that time. The pause is no multiple of the interval, so
+  // that the messages meet the busy pair in every phase.
+  constexpr std::size_t client_count = 14;
+  constexpr nanoseconds pause = 8'001'300, first_cycle = client_count * pause;
+  std::vector<std::unique_ptr<path>> clients(client_count);
+  for (std::size_t i = 0; i < client_count; ++i)
+    clients[i] = through_one_connection(url, "quiet." + std::to_string(i));
+  const auto round_trips = std::make_unique<load::histogram>();
+  const nanoseconds measured_from = now_ns() + first_cycle + warm_up;
+  nanoseconds busy_due = now_ns(), asked_at = busy_due;
+  std::int64_t sent = 0, received = 0;
+  path* waiting = nullptr;
+  for (std::size_t turn = 0; waiting != nullptr || asked_at < measured_from + duration;) {
+    const nanoseconds now = now_ns();
+    require(now < asked_at + timeout, "a quiet client gets no answer");
+    if (waiting == nullptr && now >= asked_at + pause) {
+      waiting = clients[turn++ % client_count].get();
+      asked_at = now;
+      waiting->send(payload, false);
+    }
+    if (waiting != nullptr && waiting->receive()) {
+      if (asked_at >= measured_from) round_trips->record(now_ns() - asked_at);
+      waiting = nullptr;
+    }
+    if (sent > received) {
+      if (const auto number = busy.receive()) require(*number == received++, "a message was lost");
+    } else if (now >= busy_due) {
+      send_number(busy, payload, sent++, false);
+      busy_due = std::max(busy_due + interval, now);
+    }
+  }
+  require(received > duration / interval / 10, "the busy pair has stalled");
+  std::printf("{\"samples\": %s, \"round_trip_p50_us\": %.3f}\n",
+              std::to_string(round_trips->count()).c_str(),
+              static_cast<double>(round_trips->percentile_ns(50)) / 1000);
+}
+
+/// Prints the file of the libwirebird that the dynamic linker has chosen.
+void print_library() {
+  Dl_info found{};
+  require(dladdr(dlsym(RTLD_DEFAULT, "wirebird_publish"), &found) != 0, "libwirebird is missing");
+  std::puts(found.dli_fname);
+}
+
 /// Keeps idle subscribers until standard input ends.
 void hold_idle_clients(const char* url, std::size_t count) {
   std::vector<connection> clients(count);
@@ -103,10 +157,14 @@ void hold_idle_clients(const char* url, std::size_t count) {
 void run(std::vector<const char*> words) {
   if (words.size() == 3 && words[0] == std::string_view("idle"))
     return hold_idle_clients(words[1], std::stoul(words[2]));
-  require(words.size() == 5 || words.size() == 7,
+  if (words.size() == 1 && words[0] == std::string_view("library")) return print_library();
+  const bool is_quiet = !words.empty() && words[0] == std::string_view("quiet");
+  require(is_quiet ? words.size() == 6 : words.size() == 5 || words.size() == 7,
           "usage: client_path latency|light|rate BYTES SECONDS "
           "library|libnats|zeromq|iceoryx|rings URL "
-          "[NIC IP], or client_path idle URL COUNT");
+          "[NIC IP], client_path quiet BYTES SECONDS library URL QUIET_URL, "
+          "client_path idle URL COUNT, or client_path library");
+  const char* const quiet_url = is_quiet ? std::exchange(words[5], nullptr) : nullptr;
   words.resize(7);
   std::string payload(std::max(std::stoul(words[1]), sizeof(std::int64_t)), 'x');
   const std::string_view mode = words[0], kind = words[3];
@@ -116,12 +174,14 @@ void run(std::vector<const char*> words) {
   if (kind == "zeromq") through = through_zeromq(words[4]);
   if (kind == "iceoryx") through = through_iceoryx(payload.size());
   if (kind == "rings") through = through_bare_rings(payload.size());
-  require(through && (mode == "rate" || mode == "latency" || mode == "light"),
+  require(through && (is_quiet || mode == "rate" || mode == "latency" || mode == "light"),
           "unknown mode or path");
   await_path(*through, payload);
   const auto duration = static_cast<nanoseconds>(std::stod(words[2]) * 1e9);
   if (mode == "rate") return measure_rate(*through, payload, duration);
-  measure_latency(*through, payload, duration, mode == "light" ? 200'000 : 50'000);
+  const nanoseconds interval = mode == "light" ? 200'000 : 50'000;
+  if (is_quiet) return measure_quiet_clients(*through, payload, duration, interval, quiet_url);
+  measure_latency(*through, payload, duration, interval);
 }
 
 }  // namespace

@@ -9,6 +9,13 @@ namespace {
 
 namespace shm = protocol::shm;
 
+std::optional<std::int64_t> poll(connection& from, message& received) {
+  const wirebird_status status = from.next(received, {});
+  if (status == WIREBIRD_TIMEOUT) return std::nullopt;
+  from.check(status);
+  return number_in(received.payload().data());
+}
+
 class library_path final : public path {
  public:
   library_path(const char* url, const char* nic, const char* ip) {
@@ -22,18 +29,28 @@ class library_path final : public path {
   void send(std::string_view payload, bool more_follows) override {
     publisher_.check(publisher_.publish({"bench", payload}, more_follows ? WIREBIRD_MORE : 0));
   }
-  std::optional<std::int64_t> receive() override { return poll(subscriber_); }
-  void serve_publisher() override { poll(publisher_); }
+  std::optional<std::int64_t> receive() override { return poll(subscriber_, received_); }
+  void serve_publisher() override { poll(publisher_, received_); }
 
  private:
-  std::optional<std::int64_t> poll(connection& from) {
-    const wirebird_status status = from.next(received_, {});
-    if (status == WIREBIRD_TIMEOUT) return std::nullopt;
-    from.check(status);
-    return number_in(received_.payload().data());
-  }
-
   connection publisher_, subscriber_;
+  message received_;
+};
+
+class echo_path final : public path {
+ public:
+  echo_path(const char* url, std::string subject) : client_(url), subject_(std::move(subject)) {
+    client_.subscribe(subject_.c_str());
+    client_.check(client_.flush(std::chrono::seconds(10)));
+  }
+  void send(std::string_view payload, bool) override {
+    client_.check(client_.publish({subject_, payload}));
+  }
+  std::optional<std::int64_t> receive() override { return poll(client_, received_); }
+
+ private:
+  connection client_;
+  std::string subject_;
   message received_;
 };
 
@@ -89,6 +106,10 @@ class ring_path final : public path {
 
 std::unique_ptr<path> through_library(const char* url, const char* nic, const char* ip) {
   return std::make_unique<library_path>(url, nic, ip);
+}
+
+std::unique_ptr<path> through_one_connection(const char* url, std::string subject) {
+  return std::make_unique<echo_path>(url, std::move(subject));
 }
 
 std::unique_ptr<path> through_bare_rings(std::size_t payload_bytes) {

@@ -25,6 +25,8 @@ class path {
 /// `nic` and `ip` are null for the kernel's sockets.
 [[nodiscard]] std::unique_ptr<path> through_library(const char* url, const char* nic,
                                                     const char* ip);
+/// One connection of libwirebird, which receives its own messages.
+[[nodiscard]] std::unique_ptr<path> through_one_connection(const char* url, std::string subject);
 [[nodiscard]] std::unique_ptr<path> through_bare_rings(std::size_t payload_bytes);
 [[nodiscard]] std::unique_ptr<path> through_libnats(const char* url);
 [[nodiscard]] std::unique_ptr<path> through_zeromq(const std::string& url);

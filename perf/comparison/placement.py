@@ -5,12 +5,16 @@ grows severalfold, and the cost of a message can double.
 """
 
 import statistics
+from collections.abc import Callable, Iterable, Sequence
+from typing import TypeVar
 
 from common.processes import Report
 from comparison.workloads import Results
 
 KEY = 'core_round_trips_us'  # of a report: the times before and after its run
 SIMILAR_RATIO_MAX = 2
+
+Item = TypeVar('Item')
 
 
 def describe(results: Results) -> str:
@@ -35,3 +39,19 @@ def comparable(before: list[Report], after: list[Report],
     choices = [(runs_at(before, time), runs_at(after, time)) for time in times]
     return max((pair for pair in choices if min(map(len, pair)) >= runs_min),
                key=lambda pair: sum(map(len, pair)), default=(before, after))
+
+
+def is_similar(times: Sequence[float]) -> bool:
+    return max(times) <= SIMILAR_RATIO_MAX * min(times)
+
+
+def groups(items: Iterable[Item], times_of: Callable[[Item], Sequence[float]]) -> list[list[Item]]:
+    """Returns the items of each placement, the nearest first. An item whose own times differ
+    belongs to none."""
+    found: list[list[Item]] = []
+    for item in sorted(items, key=lambda each: min(times_of(each))):
+        if found and is_similar([*times_of(found[-1][0]), *times_of(item)]):
+            found[-1].append(item)
+        elif is_similar(times_of(item)):
+            found.append([item])
+    return found

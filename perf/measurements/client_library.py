@@ -5,14 +5,22 @@ One thread publishes and receives. The server, or a relay for the paths that hav
 another CPU. Latency is for 20,000 messages of 64 B per second, from the moment at which a message
 was due. Higher rates overload TCP on a slow core. libnats and ZeroMQ pass each message between
 threads, and get 5,000, so that no queue is measured. memif needs root.
+
+With --before, two builds take turns on shared memory, each with its own libwirebird under the same
+client_path. The bare rings run before and after each turn, and show the placement of the cores.
+Each placement gets its own row, and is judged if it has three rounds. A round in which the cores
+moved is left out. The quiet clients send 125 messages a second in all, and each of them pauses for
+112 ms, so that a worker with the default --idle no longer polls its ring. The pair of rings beside
+them carries 20,000 messages a second. The targets refer to release 0.7.0. Against any other
+version, a row may take 1.1 times as long.
 """
 
 from collections.abc import Callable
 
 from common import go_threads, percentiles, processes, rounds, servers
-from common.options import Options, Parser
+from common.options import Options, Parser, existing_file
 from common.tables import Output, Table, number
-from comparison import paths
+from comparison import client_path, library_turns, paths
 from tests import harness
 
 MESSAGES_PER_SECOND = {'latency': 20_000, 'light': 5000}  # by the mode of client_path
@@ -21,29 +29,27 @@ LIBNATS = 'libnats and nats-server, at 5,000 per second'
 
 
 def add_options(parser: Parser) -> None:
-    parser.servers(before=False)
+    parser.servers()
+    for flag, server in ('--library', '--binary'), ('--before-library', '--before'):
+        parser.add_argument(flag, type=existing_file, metavar='PATH',
+                            help=f'with --before; default: {library_turns.LIBRARY} of the build '
+                                 f'that has {server}')
     parser.program('--program', 'perf/client/client_path')
     parser.rounds(5)
     parser.seconds(1)
-    parser.rows(PATHS)
-
-
-def run(options: Options, mode: str, size: int, *path: str) -> processes.Report:
-    return processes.run_json('taskset', '-c', processes.GENERATOR_CPU, options.path_of('program'),
-                              mode, size, options.seconds, *path, timeout=60 + options.seconds)
+    parser.rows([*PATHS, *library_turns.TARGETS])
 
 
 def latency(options: Options, *path: str, mode: str = 'latency') -> list[float]:
     samples = int(options.seconds * MESSAGES_PER_SECOND[mode])
-    return [percentiles.screen(run(options, mode, 64, *path), samples)['latency_p50_us']]
+    return [percentiles.screen(client_path.run(options, mode, *path), samples)['latency_p50_us']]
 
 
 def library(options: Options, scheme: str, sizes: tuple[int, ...] = ()) -> list[float]:
-    socket = harness.folder() / 'nats.sock'
-    server = servers.start(options.path_of('binary'), '--idle', 'spin', '--unix_socket', socket)
-    url = servers.address_of(server) if scheme == 'tcp' else f'{scheme}://{socket}'
+    url = client_path.start_server(options.path_of('binary'), *client_path.SPIN)[scheme]
     return latency(options, 'library', url) + [
-        run(options, 'rate', 1024 * size, 'library', url)['per_second'] for size in sizes]
+        client_path.run(options, 'rate', 'library', url, size=1024 * size)['per_second']
+        for size in sizes]
 
 
 def memif(options: Options) -> list[float]:
@@ -82,6 +88,9 @@ PATHS: dict[str, Callable[[Options], list[float]]] = {
 
 
 def measure(options: Options) -> Output:
+    if options.before:
+        yield from library_turns.compare(options)
+        return
     chosen = {name: processes.scope()(PATHS[name]) for name in options.select(PATHS)}
     if LIBNATS in chosen:
         chosen[go_threads.TWO_THREADS] = processes.scope()(lambda options: libnats(options, 2))
