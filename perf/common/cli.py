@@ -65,7 +65,9 @@ def run(name: str, arguments: list[str]) -> int:
             print(line, file=results, flush=True)
     for target in options.missed_targets:
         print(f'MISSED: {target}')
-    return 1 if options.missed_targets else 0
+    for cause in options.disturbances:
+        print(f'DISTURBED: {cause}')
+    return 1 if options.missed_targets or options.disturbances else 0
 
 
 def main(command: list[str]) -> int:

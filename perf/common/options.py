@@ -21,12 +21,13 @@ Item = TypeVar('Item')
 
 
 class Options(argparse.Namespace):
-    """The parsed options of one run, which also collect the targets that it misses."""
+    """The parsed options of one run, which also collect its missed targets and disturbances."""
 
     def __init__(self, targets: dict[str, str]) -> None:
         super().__init__()
         self.targets = targets
         self.missed_targets: list[str] = []
+        self.disturbances: list[str] = []
 
     def path_of(self, option: str, rebuild: bool = False) -> str:
         """Returns a program that Parser.program() has declared. With `rebuild`, it is brought up
@@ -71,6 +72,12 @@ class Options(argparse.Namespace):
         if not is_met:
             self.missed_targets.append(target)
         return 'met' if is_met else 'MISSED'
+
+    def report_disturbance(self, cause: str) -> None:
+        """Records that the figures describe something else than the servers, so that `manual` does
+        not publish them."""
+        if not self.brief:
+            self.disturbances.append(cause)
 
 
 def matching(names: list[str], patterns: list[str]) -> list[str]:

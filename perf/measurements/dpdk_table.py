@@ -10,11 +10,16 @@ latency  The latency between two real processes, on sockets, virtio-user and mem
 With --before, the first two compare both builds on the rings, and judge the targets. Those for
 time refer to release 0.3.0, or to 0.5.0 for a fan-out. Against any other version, a row may take
 1.1 times as long.
+
+Each round of a row also times bare forwarding of one fixed load. The run counts as disturbed if
+that takes twice as long beside one row as beside another, or if bare forwarding of a relay takes
+twice as long as with more clients.
 """
 
 import functools
+import itertools
 import pathlib
-from collections.abc import Callable
+from collections.abc import Callable, Iterator, Mapping
 from typing import NamedTuple
 
 from common import machine, rounds
@@ -27,6 +32,8 @@ PARTS = ('times', 'counts', 'latency')
 RATIO_MAX = 1.1
 PATHS = {paths.LOOPBACK: 'Kernel sockets', paths.VIRTIO: 'virtio-user', paths.MEMIF: 'memif'}
 PACKETS = 'Packets in / out'
+REFERENCE = 'relay senders=1000'
+DISTURBED_RATIO = 2
 
 
 class Load(NamedTuple):
@@ -35,6 +42,13 @@ class Load(NamedTuple):
     instructions_max: int | None = None
     key: str = 'ns'
     release: str = '0.3.0'  # to which ratio_max refers
+
+
+class Baseline(NamedTuple):
+    """The µs of bare forwarding during the rounds of a row."""
+
+    own: float  # with the row's load
+    reference: float  # with REFERENCE
 
 
 ROWS = {
@@ -70,7 +84,10 @@ def add_options(parser: Parser) -> None:
     parser.rows(ROWS)
 
 
-def times(options: Options, title: str) -> Row:
+def times(options: Options, title: str, baselines: dict[str, Baseline]) -> Row:
+    def bare(settings: str) -> ice.Figures:
+        return ice.on_rings(options, f'{settings} bare=1 ms=30 warm_ms=10', program)
+
     def median(name: str, key: str) -> float:
         return rounds.median(run[key] for run in results[name])
 
@@ -85,7 +102,7 @@ def times(options: Options, title: str) -> Row:
     columns: dict[str, Callable[[], ice.Figures]] = {
         BEFORE: lambda: on_rings(options.before), WIREBIRD: lambda: on_rings(program),
     } if options.before else {
-        'bare': lambda: ice.on_rings(options, f'{load.settings} bare=1 ms=30 warm_ms=10', program),
+        'reference': lambda: bare(REFERENCE), 'bare': lambda: bare(load.settings),
         WIREBIRD: lambda: on_rings(program),
         # CPU time must not include polling, but a round trip is taken as users get it.
         'sockets': lambda: on_sockets(program, *(['--idle', 'sleep'] if load.key == 'ns' else [])),
@@ -94,13 +111,38 @@ def times(options: Options, title: str) -> Row:
     medians = rounds.with_better_peer({name: median(name, load.key) for name in results})
     # Bare forwarding fills the wire, so its round trip would be that of a queue, and no floor.
     cells = ['' if name == 'bare' and load.key != 'ns' else digits(medians[name] / 1000)
-             for name in columns]
+             for name in columns if name != 'reference']
     if options.before:
         ratio = rounds.median(now[load.key] / before[load.key]
                               for before, now in zip(results[BEFORE], results[WIREBIRD]))
         most = load.ratio_max if machine.version_of(options.before) == load.release else RATIO_MAX
         cells += [f'{ratio:.2f}', f'{most}: {options.check(ratio <= most, title)}']
+    else:
+        baselines[title] = Baseline(median('bare', 'ns') / 1000, median('reference', 'ns') / 1000)
     return title, *cells, ' → '.join(map(packets, results if options.before else [WIREBIRD]))
+
+
+def disturbances(baselines: Mapping[str, Baseline]) -> Iterator[str]:
+    """Only equal loads must take equal times. More clients may take longer, but never less."""
+    references = {title: each.reference for title, each in baselines.items()}
+    fastest = min(references, key=references.__getitem__, default='')
+    for title, time in references.items():
+        if time > DISTURBED_RATIO * references[fastest]:
+            yield (f'bare forwarding of one load took {digits(time)} µs beside "{title}", and '
+                   f'{digits(references[fastest])} beside "{fastest}"')
+    relays = [title for title in baselines if title.startswith('relay, ')]
+    for fewer, more in itertools.pairwise(relays):
+        if baselines[fewer].own > DISTURBED_RATIO * baselines[more].own:
+            yield (f'bare forwarding took {digits(baselines[fewer].own)} µs in "{fewer}", and '
+                   f'{digits(baselines[more].own)} in "{more}"')
+
+
+def rows_of_times(options: Options, titles: list[str]) -> Iterator[Row]:
+    baselines: dict[str, Baseline] = {}
+    for title in titles:
+        yield times(options, title, baselines)
+    for cause in disturbances(baselines):
+        options.report_disturbance(cause)
 
 
 def counts(options: Options, title: str) -> Row:
@@ -127,8 +169,7 @@ def measure(options: Options) -> Output:
     if 'times' in options.parts:
         columns = (('Before', 'Now', 'Ratio', 'Target') if options.before else
                    ('Bare forwarding', 'ice rings (model)', 'Kernel sockets', NATS_SERVER))
-        yield Table(('µs for each delivery', *columns, PACKETS),
-                    (times(options, title) for title in titles))
+        yield Table(('µs for each delivery', *columns, PACKETS), rows_of_times(options, titles))
     if 'counts' in options.parts:
         yield Table(('For each delivery on the ice rings', 'Instructions', 'Cache misses'),
                     (counts(options, title) for title in titles if ROWS[title].key == 'ns'))

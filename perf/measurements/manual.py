@@ -22,6 +22,10 @@ Plots go into plots/ beside the page. If a measurement fails, its blocks stay as
 exit code is 1. ROW selects blocks by their commands. Figures get two significant digits, and a
 median needs three rounds.
 
+A measurement fails too if its baseline shows a disturbed run in each of its --attempts. The core
+round trip before and after a block only goes into its caption, because a virtual machine may move
+its cores without being disturbed.
+
 A brief run writes to copies in build/results/perf/, unless --page names another copy.
 """
 
@@ -33,6 +37,7 @@ import textwrap
 import time
 import traceback
 from collections.abc import Iterable
+from typing import NamedTuple
 
 from common import blocks, cli, machine, processes
 from common.options import NATS_SERVER, ROOT, Options, Parser
@@ -49,10 +54,18 @@ ROUNDS_MIN = 3
 Places = list[tuple[pathlib.Path, blocks.Block]]  # that show the results of the same commands
 
 
+class Result(NamedTuple):
+    tables: list[Table]
+    plots: list[Plot | Picture]
+    round_trips_us: list[float]  # between the cores, before and after the run
+    disturbances: list[str]
+
+
 def add_options(parser: Parser) -> None:
     parser.servers(before=False)
     parser.program('--core-round-trip', 'perf/core_round_trip')
     parser.add_argument('--page', type=pathlib.Path, help='only this page, or a copy of one')
+    parser.number('--attempts', 2, about='of a measurement whose run is disturbed')
     parser.rows()
     parser.epilog = 'rows, one for each block:\n' + '\n'.join(
         textwrap.fill(name, 100, initial_indent='  ', subsequent_indent='      ',
@@ -68,13 +81,13 @@ def places_in(pages: Iterable[pathlib.Path]) -> dict[str, Places]:
     return places
 
 
-def run(options: Options, command: str) -> tuple[list[Table], list[Plot | Picture]]:
+def run(options: Options, command: str) -> Result:
     print(f'manual: {command}, at {time.strftime("%T")}', file=sys.stderr)
     name, *arguments = shlex.split(command)
     own = cli.inherit(options, name, arguments)
     if getattr(own, 'rounds', ROUNDS_MIN) < ROUNDS_MIN and not own.brief:
         raise Failure(f'"{command}" has fewer than {ROUNDS_MIN} rounds, which give no median')
-    tables, plots = [], []
+    tables, plots, round_trip = [], [], machine.core_round_trip_us(options)
     with two_digits():
         for item in cli.output_of(name, own):
             if isinstance(item, Table):
@@ -85,7 +98,17 @@ def run(options: Options, command: str) -> tuple[list[Table], list[Plot | Pictur
     print(*lines_of(tables), sep='\n', file=sys.stderr)
     for target in own.missed_targets:
         print(f'MISSED: {target}', file=sys.stderr)
-    return tables, plots
+    for cause in own.disturbances:
+        print(f'DISTURBED: {cause}', file=sys.stderr)
+    return Result(tables, plots, [round_trip, machine.core_round_trip_us(options)],
+                  own.disturbances)
+
+
+def run_undisturbed(options: Options, command: str) -> Result:
+    for _ in range(options.attempts):
+        if not (result := run(options, command)).disturbances:
+            return result
+    raise Failure(f'"{command}" was disturbed: ' + '; '.join(result.disturbances))
 
 
 def join(tables: list[Table]) -> Table:
@@ -115,14 +138,15 @@ def caption(options: Options, commands: list[str], round_trips: list[float]) -> 
 def regenerate(options: Options, places: Places) -> str:
     """Changes files only after all measurements, plots and rules of the blocks have succeeded."""
     commands, setup = places[0][1].commands, setup_of(options)
-    round_trip = machine.core_round_trip_us(options)
-    outputs = {command: run(options, command) for command in commands}
-    below = caption(options, commands, [round_trip, machine.core_round_trip_us(options)])
-    found = [table for tables, _ in outputs.values() for table in tables]
+    results = [run_undisturbed(options, command) for command in commands]
+    below = caption(options, commands,
+                    [results[0].round_trips_us[0], results[-1].round_trips_us[1]])
+    found = [table for each in results for table in each.tables]
     tables = [join(found)] if len(commands) > 1 else found
-    images = {plot.name: plot.svg() for _, plots in outputs.values() for plot in plots}
-    links = [f'![{plot.description}](plots/{plot.name}.svg)\n' for _, plots in outputs.values()
-             for plot in plots if isinstance(plot, Picture)]
+    plots = [plot for each in results for plot in each.plots]
+    images = {plot.name: plot.svg() for plot in plots}
+    links = [f'![{plot.description}](plots/{plot.name}.svg)\n' for plot in plots
+             if isinstance(plot, Picture)]
     texts = {page: blocks.with_setup(page.read_text('utf-8'), setup) for page, _ in places}
     for page, block in places:
         # A brief run lacks some rows.

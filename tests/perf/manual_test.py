@@ -78,7 +78,7 @@ class PublishedPagesTest(unittest.TestCase):
                              (plots.Bar(0, own), plots.Bar(0, peer)))
 
     def test_the_rules_for_the_dpdk_path_name_rows_that_it_measures(self) -> None:
-        self.enterContext(mock.patch.object(dpdk_table, 'times', lambda _, title: (title,)))
+        self.enterContext(mock.patch.object(dpdk_table, 'times', lambda _, title, __: (title,)))
         options = cli.parser_of('dpdk_table').read(['--parts', 'times'])
         for _, rules in manual.places_in(manual.PAGES)['dpdk_table --parts times']:
             table, = dpdk_table.measure(options)
@@ -114,7 +114,8 @@ class RegenerationTest(unittest.TestCase):
         self.page, self.readme = self.folder / 'page.md', self.folder / 'README.md'
         self.readme.touch()
         self.runs: list[str] = []
-        self.enterContext(contextlib.redirect_stderr(io.StringIO()))
+        self.disturbed_runs = 0
+        self.log = self.enterContext(contextlib.redirect_stderr(io.StringIO()))
         self.enterContext(mock.patch.object(cli, 'output_of', self.output_of))
         self.enterContext(mock.patch.multiple(manual, PAGES=(self.page, self.readme),
                                               BRIEF_FOLDER=self.folder / 'brief'))
@@ -122,9 +123,11 @@ class RegenerationTest(unittest.TestCase):
             machine, hardware=lambda: 'a CPU', version_of=lambda _: '1.2.3',
             core_round_trip_us=lambda _: 0.1))
 
-    def output_of(self, name: str, _options: Options) -> Iterator[tables.Table | plots.Picture]:
+    def output_of(self, name: str, options: Options) -> Iterator[tables.Table | plots.Picture]:
         self.runs.append(name)
         yield tables.Table(('Measurement', 'Wirebird'), [(name, 1)])
+        if len(self.runs) <= self.disturbed_runs:
+            options.report_disturbance('the baseline has doubled')
         if name == 'tls':
             raise AssertionError('a message was lost')
         if name == 'bench_compare':
@@ -173,6 +176,22 @@ class RegenerationTest(unittest.TestCase):
         before = self.page.read_text()
         self.assertRaisesRegex(Failure, 'earlier figures: wan$', self.regenerate)
         self.assertEqual(self.page.read_text(), before)
+
+    def test_a_disturbed_run_is_repeated(self) -> None:
+        self.write_page(block('perf/run wan'))
+        self.disturbed_runs = 1
+        self.regenerate()
+        self.assertEqual(self.runs, ['wan', 'wan'])
+        self.assertIn('| wan | 1 |', self.page.read_text('utf-8'))
+
+    def test_a_block_whose_attempts_are_all_disturbed_keeps_its_figures(self) -> None:
+        self.write_page(block('perf/run bench_compare'))
+        before, self.disturbed_runs = self.page.read_text(), 3
+        self.assertRaisesRegex(Failure, 'earlier figures: bench_compare$', self.regenerate)
+        self.assertEqual(len(self.runs), 2)
+        self.assertIn('was disturbed: the baseline has doubled', self.log.getvalue())
+        self.assertEqual(self.page.read_text(), before)
+        self.assertFalse((self.folder / 'plots').exists())
 
     def test_a_brief_run_changes_only_copies_and_may_lack_rows(self) -> None:
         self.write_page(block('perf/run bench_compare', 'omit: absent'))
