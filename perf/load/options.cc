@@ -290,6 +290,9 @@ class command_line {
         "and instructions per delivered message. Commas join several processes. In stream, consume "
         "and kv, child processes count too",
         [this](auto text, auto option) { result_.server_pids = read_process_ids(text, option); });
+    add_switch("histogram", bit(run_mode::latency),
+               "also report all latencies as NANOSECONDS:COUNT, so that runs can be merged",
+               result_.shows_histogram);
     add_switch("json", everywhere, "one JSON object instead of a table", result_.json);
     group_->add_options()("help,h", "this text");
     close_group();

@@ -128,6 +128,7 @@ struct options {
   std::vector<int> server_pids;
   bool spin = false;
   bool json = false;
+  bool shows_histogram = false;
   // All runs of the process share it. Null unless uses_jetstream().
   std::shared_ptr<run_control> control;
 

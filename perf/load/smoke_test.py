@@ -154,6 +154,15 @@ class WorksTest(unittest.TestCase):
             self.assertEqual(code, 0)
             self.assertGreater(report['requests_per_second'], 100)
 
+    def test_the_histogram_has_every_measured_message(self):
+        with reference_broker() as server:
+            arguments = 'latency', '--rate', '10k', '--count', '200'
+            self.assertNotIn('latency_histogram_ns', bench(server.port, *arguments)[1])
+            _, report = bench(server.port, *arguments, '--histogram')
+        buckets = [[*map(int, each.split(':'))] for each in report['latency_histogram_ns'].split()]
+        self.assertEqual(sum(count for _, count in buckets), 200)
+        self.assertAlmostEqual(buckets[-1][0] / report['latency_max_us'], 1000, delta=10)
+
     def test_jitter_needs_no_server(self):
         done = subprocess.run([BENCH, 'jitter', '--seconds', '0.1', '--json'],
                               capture_output=True, text=True, check=True)

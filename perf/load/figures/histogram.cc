@@ -71,4 +71,14 @@ std::uint64_t histogram::count_above(std::int64_t value_ns) const {
   return above;
 }
 
+std::string histogram::buckets_text() const {
+  std::string text;
+  for (std::size_t bucket = 0; bucket < bucket_count; ++bucket) {
+    if (buckets_[bucket] == 0) continue;
+    if (!text.empty()) text += ' ';
+    text += std::to_string(upper_edge(bucket)) + ':' + std::to_string(buckets_[bucket]);
+  }
+  return text;
+}
+
 }  // namespace wirebird::load

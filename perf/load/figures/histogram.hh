@@ -7,6 +7,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 
 namespace wirebird::load {
 
@@ -28,6 +29,8 @@ class histogram {
   [[nodiscard]] std::int64_t percentile_ns(double percent) const;
   // How many values lie in buckets wholly above `value_ns`.
   [[nodiscard]] std::uint64_t count_above(std::int64_t value_ns) const;
+  // "EDGE:COUNT" for each bucket that has values, in ascending order and separated by spaces.
+  [[nodiscard]] std::string buckets_text() const;
 
  private:
   static constexpr unsigned sub_bucket_bits = 7;

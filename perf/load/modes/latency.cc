@@ -69,6 +69,7 @@ void run_latency(const options& settings, report& out) {
   out.add("measured_messages", sum->latency.count());
   add_percentiles(out, "latency", sum->latency);
   out.keep_latency(sum->latency);
+  if (settings.shows_histogram) out.add("latency_histogram_ns", sum->latency.buckets_text());
   // What of it the load tool caused itself, because it got to send (or could send) too late.
   add_percentiles(out, "sent_late", sum->lateness);
   usage.add_to(out, sum->seconds, sum->measured.delivered);
