@@ -23,6 +23,10 @@ using load::now_ns;
 
 constexpr nanoseconds warm_up = 100'000'000, timeout = 10 * load::nanoseconds_per_second;
 
+double percentile_us(const load::histogram& spans, double percent) {
+  return static_cast<double>(spans.percentile_ns(percent)) / 1000;
+}
+
 void send_number(path& through, std::string& payload, std::int64_t number, bool more_follows) {
   std::memcpy(payload.data(), &number, sizeof number);
   through.send(payload, more_follows);
@@ -65,12 +69,10 @@ void measure_latency(path& through, std::string& payload, nanoseconds duration,
     if (sent == received) through.serve_publisher();
   }
   std::printf(
-      "{\"latency_p50_us\": %.3f, \"latency_p99_us\": %.3f, "
-      "\"unqueued_p50_us\": %.3f, \"unqueued_p99_us\": %.3f}\n",
-      static_cast<double>(latency->percentile_ns(50)) / 1000,
-      static_cast<double>(latency->percentile_ns(99)) / 1000,
-      static_cast<double>(unqueued->percentile_ns(50)) / 1000,
-      static_cast<double>(unqueued->percentile_ns(99)) / 1000);
+      "{\"latency_p50_us\": %.3f, \"latency_p99_us\": %.3f, \"unqueued_p50_us\": %.3f, "
+      "\"unqueued_p99_us\": %.3f, \"latency_histogram_ns\": \"%s\"}\n",
+      percentile_us(*latency, 50), percentile_us(*latency, 99), percentile_us(*unqueued, 50),
+      percentile_us(*unqueued, 99), latency->buckets_text().c_str());
 }
 
 /// Closed loop, in batches of 64 KiB with up to 512 KiB on their way.
@@ -130,8 +132,7 @@ void measure_quiet_clients(path& busy, std::string& payload, nanoseconds duratio
   }
   require(received > duration / interval / 10, "the busy pair has stalled");
   std::printf("{\"samples\": %s, \"round_trip_p50_us\": %.3f}\n",
-              std::to_string(round_trips->count()).c_str(),
-              static_cast<double>(round_trips->percentile_ns(50)) / 1000);
+              std::to_string(round_trips->count()).c_str(), percentile_us(*round_trips, 50));
 }
 
 /// Prints the file of the libwirebird that the dynamic linker has chosen.

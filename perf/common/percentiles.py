@@ -11,6 +11,11 @@ from common.processes import Report
 TAIL_SAMPLES_MIN = 3
 # With 20 samples, the true median lies between their quartiles in 95 % of the runs.
 SAMPLES_MIN = 20
+# A table of the tail is read for its last column, which therefore needs more samples above it.
+TAIL_TABLE_SAMPLES_MIN = 20
+TAIL_TABLE = {'Median': 0.5, '99th percentile': 0.99, '99.9th percentile': 0.999}
+
+Histogram = Mapping[float, int]
 
 
 def samples_needed(fraction: float) -> int:
@@ -29,7 +34,7 @@ def screen(report: Report, samples: int) -> Report:
             for key, value in report.items()} | {'samples': samples}
 
 
-def of_histogram(counts: Mapping[float, int], fraction: float) -> float:
+def of_histogram(counts: Histogram, fraction: float) -> float:
     total, seen = sum(counts.values()), 0
     if total >= samples_needed(fraction):
         for value in sorted(counts):
@@ -41,3 +46,18 @@ def of_histogram(counts: Mapping[float, int], fraction: float) -> float:
 
 def of(values: Iterable[float], fraction: float) -> float:
     return of_histogram(collections.Counter(values), fraction)
+
+
+def merged(reports: Iterable[Report]) -> Histogram:
+    """Returns the latencies of all these runs, in µs."""
+    counts: collections.Counter[float] = collections.Counter()
+    for report in reports:
+        for bucket in report['latency_histogram_ns'].split():
+            edge_ns, count = map(int, bucket.split(':'))
+            counts[edge_ns / 1000] += count
+    return counts
+
+
+def of_tail(counts: Histogram, fraction: float) -> float:
+    is_enough = round(sum(counts.values()) * (1 - fraction)) >= TAIL_TABLE_SAMPLES_MIN
+    return of_histogram(counts, fraction) if is_enough else math.nan

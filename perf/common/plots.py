@@ -2,9 +2,10 @@
 
 import dataclasses
 import subprocess
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 
 BAR_COLOURS = ('#0072b2', '#d55e00')  # as on the page of `wirebird bench compare`
+LINE_COLOURS = (8, 6, 2, 4, 7)  # gnuplot's black, blue, green, orange and red
 
 
 @dataclasses.dataclass(frozen=True)
@@ -27,6 +28,7 @@ class Plot:
     commands: Sequence[str]
     height: int = 520
     font_size: int = 13
+    description: str = ''  # With one, its block of the manual gets a link to it.
 
     def svg(self) -> bytes:
         script = [f'set terminal svg size 900,{self.height} font "sans,{self.font_size}" '
@@ -56,6 +58,18 @@ def panel(title: str, x_label: str, y_label: str, curves: Iterable[Curve]) -> It
             yield from (f'$curve{index} << END', *points, 'END')
             drawn.append(f'$curve{index} lt {curve.colour} dt {curve.dash} title "{curve.title}"')
     yield 'plot ' + (', '.join(drawn) or '[1:10] [1:10] NaN title "too few samples"')
+
+
+def by_percentile(title: str, latencies: Mapping[str, Callable[[float], float]]) -> Iterator[str]:
+    """Yields the commands for curves that give the µs for a fraction p of the messages. Both the
+    latency and 1 / (1 - p) are logarithmic."""
+    places = [2 * 5000 ** (step / 48) for step in range(49)]
+    yield 'set logscale xy; set style data lines; set xrange [2:10000]'
+    yield 'set xtics ("50" 2, "90" 10, "99" 100, "99.9" 1000, "99.99" 10000)'
+    yield 'set for [line = 1:8] linetype line linewidth 2; set key outside right top Left reverse'
+    yield from panel(title, 'percentile', 'latency (µs)', [
+        Curve(name, [(place, latency(1 - 1 / place)) for place in places], colour)
+        for colour, (name, latency) in zip(LINE_COLOURS, latencies.items())])
 
 
 def paired_bars(title: str, legend: tuple[str, str],

@@ -2,13 +2,19 @@
 """Runs perf/client/client_path, and the server for it."""
 
 import os
+from collections.abc import Callable
+from typing import TypeVar
 
 from common import processes, servers
 from common.options import Options
 from common.processes import Failure, Report
+from comparison import placement
 from tests import harness
 
 SPIN = ('--idle', 'spin')
+FLOOR_SECONDS = 0.05
+
+Subject = TypeVar('Subject')
 
 
 def start_server(program: str, *flags: str) -> dict[str, str]:
@@ -36,3 +42,20 @@ def run(options: Options, mode: str, *path: str, size: int = 64, seconds: float 
     seconds = seconds or options.seconds
     return processes.run_json(*command(options, library), mode, size, seconds, *path,
                               timeout=60 + seconds)
+
+
+def between_bare_rings(options: Options,
+                       measure: Callable[[Subject], Report]) -> Callable[[Subject], Report]:
+    """Returns a function that adds the medians of the bare rings before and after each of its
+    turns, as the placement of the cores. Only messages without a queue count, so that a pause does
+    not pass for a placement. `measure` must leave the server's core free."""
+    def floor() -> float:
+        return float(run(options, 'latency', 'rings', '', seconds=FLOOR_SECONDS)['unqueued_p50_us'])
+
+    def turn(subject: Subject) -> Report:
+        report = measure(subject)
+        floors.append(floor())
+        return report | {placement.KEY: floors[-2:]}
+
+    floors = [floor()]
+    return turn

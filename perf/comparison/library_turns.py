@@ -1,5 +1,6 @@
 """Compares two builds on shared memory, as `perf/run client_library --help` describes."""
 
+import functools
 import pathlib
 import statistics
 from collections.abc import Iterator
@@ -15,8 +16,6 @@ LIBRARY = 'client/api/libwirebird.so.1'
 RELEASE = '0.7.0'  # to which the targets refer
 RATIO_MAX = 1.1  # for the time of any other version
 ROUNDS_MIN = 3
-FLOOR_SECONDS = 0.05
-FLOORS = 'floors_us'  # of a report: the medians of the bare rings before and after its turn
 RATE = 'per_second'
 
 
@@ -38,7 +37,8 @@ class Target(NamedTuple):
     is_above_floor: bool = False
 
     def figure(self, turn: Report) -> float:
-        return float(turn[self.key] - (statistics.mean(turn[FLOORS]) if self.is_above_floor else 0))
+        floor = statistics.mean(turn[placement.KEY]) if self.is_above_floor else 0
+        return float(turn[self.key] - floor)
 
 
 class Round(NamedTuple):
@@ -46,7 +46,7 @@ class Round(NamedTuple):
     now: Report
 
     def floors(self) -> list[float]:
-        return [*self.before[FLOORS], *self.now[FLOORS]]
+        return [*self.before[placement.KEY], *self.now[placement.KEY]]
 
 
 def quiet(scheme: str, flags: tuple[str, ...] = client_path.SPIN) -> Target:
@@ -78,18 +78,7 @@ def run(options: Options, load: Load, build: Build) -> Report:
 
 
 def take_turns(options: Options, load: Load, before: Build, now: Build) -> list[Round]:
-    """The relay of the bare rings needs the server's core, so it runs between two servers.
-    Only its messages without a queue count, so that a pause does not pass for a placement."""
-    def floor() -> float:
-        return float(client_path.run(options, 'latency', 'rings', '',
-                                     seconds=FLOOR_SECONDS)['unqueued_p50_us'])
-
-    def turn(build: Build) -> Report:
-        report = run(options, load, build)
-        floors.append(floor())
-        return report | {FLOORS: floors[-2:]}
-
-    floors = [floor()]
+    turn = client_path.between_bare_rings(options, functools.partial(run, options, load))
     turns = rounds.alternate(options.rounds, dict(enumerate((before, now))), turn)
     return [Round(*pair) for pair in zip(*turns.values())]
 

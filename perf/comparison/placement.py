@@ -5,9 +5,11 @@ grows severalfold, and the cost of a message can double.
 """
 
 import statistics
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from typing import TypeVar
 
+from common import rounds
+from common.options import Options
 from common.processes import Report
 from comparison.workloads import Results
 
@@ -42,7 +44,8 @@ def comparable(before: list[Report], after: list[Report],
 
 
 def is_similar(times: Sequence[float]) -> bool:
-    return max(times) <= SIMILAR_RATIO_MAX * min(times)
+    """A time of 0 means that the machine was too busy for any sample."""
+    return 0 < max(times) <= SIMILAR_RATIO_MAX * min(times)
 
 
 def groups(items: Iterable[Item], times_of: Callable[[Item], Sequence[float]]) -> list[list[Item]]:
@@ -55,3 +58,30 @@ def groups(items: Iterable[Item], times_of: Callable[[Item], Sequence[float]]) -
         elif is_similar(times_of(item)):
             found.append([item])
     return found
+
+
+def alternate(options: Options, subjects: Mapping[str, Item],
+              measure: Callable[[Item], Report]) -> dict[str, list[Report]]:
+    """As rounds.alternate(), but all runs that it returns had the same placement. It repeats the
+    others, up to once for each round. If that is not enough, it reports a disturbance and returns
+    all runs."""
+    def at_usual_placement() -> dict[str, list[Report]]:
+        every = [(name, report) for name, reports in results.items() for report in reports]
+        found = groups(every, lambda run: list(run[1][KEY]))
+        usual = max(found, key=len) if found else []
+        return {name: [report for owner, report in usual if owner == name] for name in subjects}
+
+    def lacking() -> list[str]:
+        return [name for name, runs in at_usual_placement().items() if len(runs) < options.rounds]
+
+    results = rounds.alternate(options.rounds, subjects, measure)
+    for _ in range(0 if options.brief else options.rounds):
+        for name in lacking():
+            results[name].append(measure(subjects[name]))
+    if not lacking():
+        return at_usual_placement()
+    times = [time for reports in results.values() for report in reports for time in report[KEY]]
+    options.report_disturbance(
+        f'the round trip between the cores varied from {min(times):.2f} to {max(times):.2f} µs, '
+        f'and these have too few runs with the usual one: {"; ".join(lacking())}')
+    return results

@@ -5,7 +5,10 @@ It needs root. The parts are:
 
 times    Microseconds for each delivery. On sockets, that is the server's CPU time.
 counts   Instructions and misses of a 1 MiB cache for each delivery, from Callgrind.
-latency  The latency between two real processes, on sockets, virtio-user and memif.
+latency  The latency between two real processes, on sockets, virtio-user and memif, at 100,000
+         messages a second. It counts from the moment at which a message was due, and merges rounds
+         that had the same placement of the cores. A generator that lacked CPU time is a
+         disturbance.
 
 With --before, the first two compare both builds on the rings, and judge the targets. Those for
 time refer to release 0.3.0, or to 0.5.0 for a fan-out. Against any other version, a row may take
@@ -22,11 +25,12 @@ import pathlib
 from collections.abc import Callable, Iterator, Mapping
 from typing import NamedTuple
 
-from common import machine, rounds
+from common import machine, percentiles, rounds
 from common.options import BEFORE, NATS_SERVER, WIREBIRD, Options, Parser
-from common.tables import Output, Row, Table, digits, number, series
-from comparison import ice, paths, runs, summary
-from comparison.workloads import WORKLOADS
+from common.processes import Report
+from common.tables import Output, Row, Table, digits, series
+from comparison import ice, paths, placement, runs
+from comparison.workloads import LATENCY, Workload
 
 PARTS = ('times', 'counts', 'latency')
 RATIO_MAX = 1.1
@@ -34,6 +38,8 @@ PATHS = {paths.LOOPBACK: 'Kernel sockets', paths.VIRTIO: 'virtio-user', paths.ME
 PACKETS = 'Packets in / out'
 REFERENCE = 'relay senders=1000'
 DISTURBED_RATIO = 2
+STARVED_PERCENT = 10  # above which the load tool calls a run invalid
+OPEN_LOOP = Workload('open loop', 'latency --size 128 --rate 100k --histogram', LATENCY)
 
 
 class Load(NamedTuple):
@@ -156,12 +162,22 @@ def counts(options: Options, title: str) -> Row:
                     for key in ('instructions', 'misses'))
 
 
-def latency(options: Options) -> Row:
-    results = runs.run(options, [runs.Contender(WIREBIRD, options.path_of('binary'), path=path)
-                                 for path in PATHS], WORKLOADS['open loop 100k/s'])
-    runs.require_no_faults(results)
-    return 'median latency at 100,000 messages per second', *(
-        number(summary.median(reports, 'latency_p50_us'), 'µs') for reports in results.values())
+def latency(options: Options) -> list[Row]:
+    def turn(contender: runs.Contender) -> Report:
+        report = runs.run_once(options, contender, OPEN_LOOP)
+        runs.require_no_faults({(contender.path, contender.name, OPEN_LOOP): [report]})
+        return report
+
+    program = options.path_of('binary')
+    results = placement.alternate(
+        options, {path: runs.Contender(WIREBIRD, program, path=path) for path in PATHS}, turn)
+    for path, reports in results.items():
+        if (share := max(run['generator_starved_percent'] for run in reports)) > STARVED_PERCENT:
+            options.report_disturbance(
+                f'{PATHS[path]}: the generator lacked CPU time for {share:.0f} % of a run')
+    histograms = [percentiles.merged(reports) for reports in results.values()]
+    return [(name.lower(), *(digits(percentiles.of_tail(each, fraction)) for each in histograms))
+            for name, fraction in percentiles.TAIL_TABLE.items()]
 
 
 def measure(options: Options) -> Output:
@@ -174,4 +190,4 @@ def measure(options: Options) -> Output:
         yield Table(('For each delivery on the ice rings', 'Instructions', 'Cache misses'),
                     (counts(options, title) for title in titles if ROWS[title].key == 'ns'))
     if 'latency' in options.parts and not options.before:
-        yield Table(('Two real processes', *PATHS.values()), [latency(options)])
+        yield Table(('Two real processes, µs', *PATHS.values()), latency(options))

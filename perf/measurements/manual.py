@@ -18,13 +18,13 @@ The block that begins with <!-- setup --> has the versions and the hardware of t
 table that was measured with others names its own. A page without that block only quotes figures,
 and gets no captions.
 
-Plots go into plots/ beside the page. If a measurement fails, its blocks stay as they are, and the
-exit code is 1. ROW selects blocks by their commands. Figures get two significant digits, and a
-median needs three rounds.
+Plots go into plots/ beside the first page that names the command. If a measurement fails, its
+blocks stay as they are, and the exit code is 1. ROW selects blocks by their commands. Figures get
+two significant digits, and a median needs three rounds.
 
 A measurement fails too if its baseline shows a disturbed run in each of its --attempts. The core
-round trip before and after a block only goes into its caption, because a virtual machine may move
-its cores without being disturbed.
+round trip before and after it is a baseline for all of them. It may change, because a virtual
+machine moves between near and far cores, but more than 2 µs means that the cores were busy.
 
 A brief run writes to copies in build/results/perf/, unless --page names another copy.
 """
@@ -50,6 +50,7 @@ PAGES = (PAGE, CHECKS, README)
 BRIEF_FOLDER = ROOT / 'build/results/perf'
 PAGE_COLUMNS = 120
 ROUNDS_MIN = 3
+CORE_ROUND_TRIP_MAX_US = 2
 
 Places = list[tuple[pathlib.Path, blocks.Block]]  # that show the results of the same commands
 
@@ -98,10 +99,12 @@ def run(options: Options, command: str) -> Result:
     print(*lines_of(tables), sep='\n', file=sys.stderr)
     for target in own.missed_targets:
         print(f'MISSED: {target}', file=sys.stderr)
+    round_trips = [round_trip, machine.core_round_trip_us(options)]
+    if max(round_trips) > CORE_ROUND_TRIP_MAX_US:
+        own.report_disturbance(f'the core round trip took {max(round_trips):.2f} µs')
     for cause in own.disturbances:
         print(f'DISTURBED: {cause}', file=sys.stderr)
-    return Result(tables, plots, [round_trip, machine.core_round_trip_us(options)],
-                  own.disturbances)
+    return Result(tables, plots, round_trips, own.disturbances)
 
 
 def run_undisturbed(options: Options, command: str) -> Result:
@@ -146,17 +149,19 @@ def regenerate(options: Options, places: Places) -> str:
     plots = [plot for each in results for plot in each.plots]
     images = {plot.name: plot.svg() for plot in plots}
     links = [f'![{plot.description}](plots/{plot.name}.svg)\n' for plot in plots
-             if isinstance(plot, Picture)]
+             if plot.description]
+    first_page = places[0][0]
     texts = {page: blocks.with_setup(page.read_text('utf-8'), setup) for page, _ in places}
     for page, block in places:
         # A brief run lacks some rows.
         lines = lines_of(block.excerpt(table, is_strict=not options.brief) for table in tables)
-        body = '\n'.join([*links, *lines, below if blocks.SETUP_BLOCK.search(texts[page]) else ''])
+        body = '\n'.join([*(links if page == first_page else []), *lines,
+                          below if blocks.SETUP_BLOCK.search(texts[page]) else ''])
         texts[page] = blocks.with_body(texts[page], block, body.rstrip())
+    for name, image in images.items():
+        (first_page.parent / 'plots').mkdir(exist_ok=True)
+        (first_page.parent / f'plots/{name}.svg').write_bytes(image)
     for page, text in texts.items():
-        for name, image in images.items():
-            (page.parent / 'plots').mkdir(exist_ok=True)
-            (page.parent / f'plots/{name}.svg').write_bytes(image)
         page.write_text(text, 'utf-8')
     return '\n'.join([*lines_of(tables), below])
 

@@ -5,8 +5,8 @@ from unittest import mock
 
 from common import cli, processes
 from common.processes import Failure
-from comparison import client_path, library_turns
-from comparison.library_turns import FLOORS, TARGETS, Round
+from comparison import client_path, library_turns, placement
+from comparison.library_turns import TARGETS, Round
 
 MEDIAN, TAIL, RATE, QUIET, *_ = TARGETS
 NEAR, FAR = 0.16, 0.55
@@ -14,7 +14,7 @@ NEAR, FAR = 0.16, 0.55
 
 def round_of(title: str, before: float, now: float, floors: tuple[float, float]) -> Round:
     """`floors` has the bare rings' median during each of the two turns."""
-    return Round(*({TARGETS[title].key: figure, FLOORS: [floor, floor]}
+    return Round(*({TARGETS[title].key: figure, placement.KEY: [floor, floor]}
                    for figure, floor in zip((before, now), floors)))
 
 

@@ -170,6 +170,13 @@ class RegenerationTest(unittest.TestCase):
         self.assertIn('| wan | 1 |\n\n*`perf/run wan`; core round trip 0.10 µs.*', text)
         self.assertEqual(blocks.SETUP.findall(text), [NEW_SETUP])
 
+    def test_only_the_first_page_gets_the_plot(self) -> None:
+        self.write_page(block('perf/run bench_compare'))
+        self.readme.write_text(block('perf/run bench_compare'))
+        self.regenerate()
+        self.assertIn('![A chart.](plots/chart.svg)', self.page.read_text('utf-8'))
+        self.assertNotIn('chart', self.readme.read_text())
+
     def test_a_rule_that_fails_changes_no_page(self) -> None:
         self.write_page(block('perf/run wan'))
         self.readme.write_text(block('perf/run wan', 'rows: renamed'))
@@ -192,6 +199,13 @@ class RegenerationTest(unittest.TestCase):
         self.assertIn('was disturbed: the baseline has doubled', self.log.getvalue())
         self.assertEqual(self.page.read_text(), before)
         self.assertFalse((self.folder / 'plots').exists())
+
+    def test_the_cores_may_move_but_must_not_be_busy(self) -> None:
+        self.write_page(block('perf/run wan'))
+        with mock.patch.object(machine, 'core_round_trip_us', side_effect=[0.4, 3.57, 0.05, 0.45]):
+            self.regenerate()
+        self.assertIn('DISTURBED: the core round trip took 3.57 µs', self.log.getvalue())
+        self.assertIn('core round trip 0.05 to 0.45 µs', self.page.read_text('utf-8'))
 
     def test_a_brief_run_changes_only_copies_and_may_lack_rows(self) -> None:
         self.write_page(block('perf/run bench_compare', 'omit: absent'))
