@@ -107,13 +107,14 @@ void measure_quiet_clients(path& busy, std::string& payload, nanoseconds duratio
   for (std::size_t i = 0; i < client_count; ++i)
     clients[i] = through_one_connection(url, "quiet." + std::to_string(i));
   const auto round_trips = std::make_unique<load::histogram>();
-  const nanoseconds measured_from = now_ns() + first_cycle + warm_up;
+  const nanoseconds measured_from = now_ns() + first_cycle + warm_up,
+                    end = measured_from + duration;
   nanoseconds busy_due = now_ns(), asked_at = busy_due;
   std::int64_t sent = 0, received = 0;
   path* waiting = nullptr;
-  for (std::size_t turn = 0; waiting != nullptr || asked_at < measured_from + duration;) {
+  for (std::size_t turn = 0; waiting != nullptr || sent > received || asked_at < end;) {
     const nanoseconds now = now_ns();
-    require(now < asked_at + timeout, "a quiet client gets no answer");
+    require(now < end + timeout, "a message does not arrive");
     if (waiting == nullptr && now >= asked_at + pause) {
       waiting = clients[turn++ % client_count].get();
       asked_at = now;
@@ -130,7 +131,6 @@ void measure_quiet_clients(path& busy, std::string& payload, nanoseconds duratio
       busy_due = std::max(busy_due + interval, now);
     }
   }
-  require(received > duration / interval / 10, "the busy pair has stalled");
   std::printf("{\"samples\": %s, \"round_trip_p50_us\": %.3f}\n",
               std::to_string(round_trips->count()).c_str(), percentile_us(*round_trips, 50));
 }

@@ -89,6 +89,8 @@ def rows_of(options: Options, title: str, results: list[Round], version: str) ->
     is_rate = target.key == RATE
     bound = target.ratio if version == RELEASE else 1 / RATIO_MAX if is_rate else RATIO_MAX
     groups = placement.groups(results, Round.floors)
+    if not groups:
+        yield title, 'unsteady', f'0 of {len(results)}'
     for group in groups:
         ratio = rounds.median(rounds.ratio(target.figure(now), target.figure(before))
                               for before, now in group)
