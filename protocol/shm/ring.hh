@@ -69,6 +69,15 @@ inline bool await(const std::atomic<std::uint64_t>& index, std::uint64_t known,
   return index.load(std::memory_order_relaxed) == known;
 }
 
+/// Reads a byte some pages beyond `index` until the ring has wrapped for the first time. The kernel
+/// then maps that page, and usually its neighbours.
+inline void map_ahead(const ring& shared, std::uint64_t index) noexcept {
+  constexpr std::size_t lead_bytes = ring_bytes_min / 4;
+  if (index >= shared.size) return;
+  const volatile std::uint8_t* const later = shared.data + index + lead_bytes;
+  [[maybe_unused]] const std::uint8_t ignored = *later;
+}
+
 }  // namespace detail
 
 /// The writing end. It keeps its own index privately and validates the consumer's.
@@ -94,6 +103,9 @@ class producer {
   [[nodiscard]] bool publish() noexcept {
     return detail::advance(ring_.state->written, written_, ring_.state->consumer_waits);
   }
+
+  /// Takes the page faults of later messages now.
+  void map_ahead() const noexcept { detail::map_ahead(ring_, written_); }
 
   /// Whether the consumer has moved since writable() last read its index.
   [[nodiscard]] bool has_new_space() const noexcept {
@@ -141,6 +153,9 @@ class consumer {
   [[nodiscard]] bool release() noexcept {
     return detail::advance(ring_.state->consumed, consumed_, ring_.state->producer_waits);
   }
+
+  /// Takes the page faults of later messages now.
+  void map_ahead() const noexcept { detail::map_ahead(ring_, consumed_); }
 
   /// Whether the producer has moved since the last readable().
   [[nodiscard]] bool has_new_bytes() const noexcept {

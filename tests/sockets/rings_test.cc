@@ -151,6 +151,26 @@ TEST_F(shared_rings, a_client_on_a_socket_keeps_the_polls_frequent) {
   EXPECT_EQ(time_until([&] { return home_.last().received == "s"; }), poll_pace::interval_max);
 }
 
+TEST_F(shared_rings, pages_are_mapped_before_messages_reach_them) {
+  const auto page_bytes = static_cast<std::size_t>(sysconf(_SC_PAGESIZE));
+  const auto exists = [&](const protocol::shm::ring& ring, std::size_t offset) {
+    unsigned char state = 0;
+    EXPECT_EQ(mincore(ring.data + offset / page_bytes * page_bytes, 1, &state), 0);
+    return (state & 1U) != 0;
+  };
+  const std::string text(1000, 'x');
+  for (std::size_t used = 0; used + 2 * text.size() < ring_bytes; used += text.size()) {
+    if (used > ring_bytes / 4) {
+      ASSERT_TRUE(exists(peer_->memory.to_server(), used + text.size())) << used;
+      ASSERT_TRUE(exists(peer_->memory.to_client(), used + text.size())) << used;
+    }
+    write(text);
+    home_.last().say(text);
+    home_.skip(std::chrono::milliseconds(1));
+    home_.run(3);
+  }
+}
+
 TEST_F(shared_rings, a_spinning_worker_keeps_the_rings_that_became_quiet_last) {
   constexpr std::size_t kept = ring_poller::quiet_rings_max;
   peer_.reset();

@@ -50,7 +50,10 @@ void ring_poller::poll(instant now) noexcept {
     ring_channel& each = all.pop_front();
     const bool is_quiet = each.used_at() < used_before;
     (is_quiet ? polled_ : used).push_back(each);
-    if (is_quiet) ++quiet_;
+    if (is_quiet)
+      ++quiet_;
+    else
+      each.map_ahead();
   }
   for (; quiet_ > quiet_max_; --quiet_) {
     ring_channel& oldest = polled_.pop_front();
