@@ -158,12 +158,12 @@ void connection::end(stream::end_reason reason) {
   mark_due();
 }
 
-void connection::lose(stream::end_reason reason) {
+[[gnu::noinline]] void connection::lose(stream::end_reason reason) {
   close_socket();
   end(reason);
 }
 
-stream::end_reason connection::pending_error() const noexcept {
+[[gnu::noinline]] stream::end_reason connection::pending_error() const noexcept {
   if (failure_) return *failure_;
   int error = 0;
   socklen_t size = sizeof error;
@@ -171,11 +171,11 @@ stream::end_reason connection::pending_error() const noexcept {
   return to_end_reason(error);
 }
 
-void connection::wait_for_memory(instant now) {
+[[gnu::noinline]] void connection::wait_for_memory(instant now) {
   if (!list_hook<aside_tag>::is_linked()) shared_.starved.add(*this, now);
 }
 
-void connection::step(instant now) {
+[[gnu::flatten]] void connection::step(instant now) {
   if (!shared_.batch.empty()) {
     shared_.batch.submit();
     dequeue();  // this step does what the result of its own send asks for
@@ -184,10 +184,13 @@ void connection::step(instant now) {
   if (shared_.tasks.reassign(*this, class_at(now))) return;
   if (send_due_) send(now);
   if (phase_ == phase::open) turn_while_open(now);
-  if (phase_ != phase::open) unread_.clear(shared_);
+  if (phase_ != phase::open) return turn_after_close(now);
   shared_.release_block();
-  if (phase_ == phase::open) return;
+}
 
+[[gnu::noinline]] void connection::turn_after_close(instant now) {
+  unread_.clear(shared_);
+  shared_.release_block();
   if (reason_ == stream::end_reason::aborted_by_us) reset_socket();
   if (ready_.is_readable() && descriptor_ >= 0) discard();
   if (phase_ == phase::closing && (failure_ || output().empty())) finish_close(now);
@@ -196,7 +199,7 @@ void connection::step(instant now) {
 }
 
 // The first event of a socket that connects tells that it has, or why not.
-bool connection::finish_connecting() {
+[[gnu::noinline]] bool connection::finish_connecting() {
   int error = 0;
   socklen_t size = sizeof error;
   if (!failure_) getsockopt(descriptor_, SOL_SOCKET, SO_ERROR, &error, &size);

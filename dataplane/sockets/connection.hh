@@ -94,6 +94,7 @@ class connection final : public stream::connection,
   /// returns: whether the connection is established.
   [[nodiscard]] bool finish_connecting();
   void turn_while_open(instant now);
+  void turn_after_close(instant now);
   [[nodiscard]] bool may_read() const noexcept;
   /// Nothing can be sent any more, and no input arrives beyond what the kernel holds.
   [[nodiscard]] bool is_peer_gone() const noexcept { return ready_.is_hung_up() || failure_; }

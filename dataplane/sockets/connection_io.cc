@@ -91,7 +91,7 @@ bool connection::may_read_long(instant now) const noexcept {
          class_at(now) == stream::work_class::input && shared_.has_room_for_long_read();
 }
 
-std::size_t connection::receive_long(mutable_bytes room, std::size_t bytes_max, instant now) {
+[[gnu::noinline]] std::size_t connection::receive_long(mutable_bytes room, std::size_t bytes_max, instant now) {
   std::array<slice, read_blocks_max> blocks;  // the first piece lies in the shared block
   std::array<iovec, read_blocks_max> pieces{{{room.data(), room.size()}}};
   std::size_t piece_count = 1;
@@ -125,7 +125,7 @@ std::size_t connection::receive_long(mutable_bytes room, std::size_t bytes_max, 
   return size;
 }
 
-void connection::on_nothing_received(int error, instant now) {
+[[gnu::noinline]] void connection::on_nothing_received(int error, instant now) {
   if (error == EINTR) return;
   ready_.on_read_failed();
   if (failure_ || error == EAGAIN) return;
@@ -160,7 +160,7 @@ void connection::offer(std::size_t new_bytes, instant now) {
   if (phase_ == phase::open) unread_.settle(shared_);
 }
 
-void connection::take_peeked() {
+[[gnu::noinline]] void connection::take_peeked() {
   const bool leaves_rest = paused_ && !unread_.empty();
   if (leaves_rest) ready_.on_bytes_left();
   std::size_t left = unread_.end_peek(leaves_rest);
@@ -219,7 +219,7 @@ void connection::on_batched_send(ssize_t result, instant now) {
   if (batched_bytes_ < wanted) on_send_error(EAGAIN, now);
 }
 
-void connection::send(instant now) {
+[[gnu::noinline, gnu::flatten]] void connection::send(instant now) {
   if (!rings_ && ready_.is_writable() && !output().empty()) shared_.batch.submit();
   leave_batch();
   send_due_ = false;
@@ -244,7 +244,7 @@ void connection::on_sent(std::size_t bytes) noexcept {
   mark_due();
 }
 
-ssize_t connection::write_to_socket(instant now) noexcept {
+[[gnu::noinline]] ssize_t connection::write_to_socket(instant now) noexcept {
   std::array<iovec, send_runs_max> pieces;
   // The kernel checks its limit only when it begins a packet, which can grow to 64 KiB. MSG_EOR
   // ends the packet, so one half of `unsent_max_` is the limit and the other is the last packet.
@@ -269,7 +269,7 @@ std::size_t connection::send_some(instant now) {
   return static_cast<std::size_t>(sent);
 }
 
-void connection::on_send_error(int error, instant now) {
+[[gnu::noinline]] void connection::on_send_error(int error, instant now) {
   switch (error) {
     case EAGAIN:  // EPOLLOUT will tell
       shared_.counts.sends_blocked.add();
@@ -298,7 +298,7 @@ void connection::on_send_error(int error, instant now) {
   ready_.on_send_failed();
 }
 
-void connection::drop_output() noexcept {
+[[gnu::noinline]] void connection::drop_output() noexcept {
   output().clear();
   progress_due_ = true;
   mark_due();

@@ -22,7 +22,7 @@ void connection::on_local_events(std::uint32_t events) noexcept {
   on_ready(rings_ ? rings_->on_socket_events(events) : events & ~std::uint32_t{EPOLLHUP});
 }
 
-void connection::switch_to_rings(std::string_view request, instant now) {
+[[gnu::noinline]] void connection::switch_to_rings(std::string_view request, instant now) {
   send(now);
   if (failure_ || ready_.has_end()) return lose(stream::end_reason::peer_closed);
   auto opened = ring_channel::open(request, *this, shared_, descriptor_);

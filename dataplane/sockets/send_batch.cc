@@ -19,7 +19,7 @@ bool send_batch::admit(connection& member) noexcept {
   return true;
 }
 
-void send_batch::submit_members() noexcept {
+[[gnu::noinline]] void send_batch::submit_members() noexcept {
   const std::size_t count = std::exchange(size_, 0);
   const instant began = tasks_.exact_time();
   for (std::size_t i = 0; i < count; ++i) members_[i]->describe_batched_send(requests_[i]);

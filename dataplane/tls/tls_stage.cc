@@ -74,7 +74,11 @@ void tls_stage::hand_over() {
 }
 
 void tls_stage::flush() {
-  if (connections_.size() == 0) return;
+  if (connections_.size() != 0) flush_connections();
+}
+
+// A worker has several stages without connections, which would each pay for this function's frame.
+[[gnu::noinline]] void tls_stage::flush_connections() {
   connections_.sweep();
   if (!first_steps_.empty() || !later_steps_.empty()) hand_over();
   if ((queued_ > 0 && !steps_.done.empty()) || to_review_ > 0)

@@ -74,6 +74,7 @@ class tls_stage final : public stream::filter_stage,
   [[nodiscard]] tls_connection& add(stream::connection&);
   /// The connection has input for a step.
   void enqueue(tls_connection&);
+  void flush_connections();
   void hand_over();
 
   stream::acceptor& inside_;

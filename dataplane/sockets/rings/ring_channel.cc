@@ -55,7 +55,7 @@ void ring_channel::keep_polling(instant now) noexcept {
   shared_.rings.add(*this);
 }
 
-void ring_channel::wake_client() noexcept {
+[[gnu::noinline]] void ring_channel::wake_client() noexcept {
   shared_.counts.shm_wakeups_sent.add();
   owes_wake_up_ = !protocol::shm::wake_peer(socket_);
   if (owes_wake_up_) shared_.rings.add(*this);

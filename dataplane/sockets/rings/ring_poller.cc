@@ -34,7 +34,7 @@ void ring_poller::remove(ring_channel& channel) noexcept {
   --size_;
 }
 
-void ring_poller::poll(instant now) noexcept {
+[[gnu::flatten]] void ring_poller::poll(instant now) noexcept {
   polled_.for_each([](ring_channel& each) { each.poll(); });
   if (now < next_removal_) return;
   next_removal_ = now + polling_time_of_many;
