@@ -33,7 +33,7 @@ class byte_queue {
 
  private:
   /// Leaves as many bytes free as it has moved, so that each byte moves once on average.
-  void make_space(std::size_t count) {
+  [[gnu::noinline]] void make_space(std::size_t count) {
     const std::string_view kept = view();
     std::unique_ptr<char[]> previous;
     if (const std::size_t needed = 2 * kept.size() + count; needed > capacity_) {

@@ -38,11 +38,11 @@ void connection::enter(stage next) {
   deadline_ = clock::now() + (is_established() ? settings_.ping_interval : settings_.timeout);
 }
 
-void connection::reject_headers() {
+[[gnu::noinline]] void connection::reject_headers() {
   throw failure(cause::invalid, "the server does not support headers");
 }
 
-connection::event connection::poll() {
+[[gnu::flatten]] connection::event connection::poll() {
   if (stage_ == stage::opening) [[unlikely]] {
     if (!io_.below().open()) return on_idle();
     continue_handshake();
@@ -64,7 +64,7 @@ bool connection::needs_tls_now() const {
   return is_wanted;
 }
 
-void connection::continue_handshake() {
+[[gnu::noinline]] void connection::continue_handshake() {
   if (needs_tls_now()) {
     io_.add_tls(server_, settings_);
     is_secure_ = true;
@@ -106,7 +106,7 @@ void connection::on_info() {
   if (!std::exchange(has_info_, true)) continue_handshake();
 }
 
-connection::event connection::on_control_line() {
+[[gnu::noinline]] connection::event connection::on_control_line() {
   switch (last_.kind) {
     case protocol::event::info: on_info(); break;
     case protocol::event::ping:
@@ -128,7 +128,7 @@ connection::event connection::on_control_line() {
   return event::progress;
 }
 
-connection::event connection::on_idle() {
+[[gnu::noinline]] connection::event connection::on_idle() {
   io_.send();
   const clock::time_point now = clock::now();
   if (io_.below().advance(now)) return event::progress;

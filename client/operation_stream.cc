@@ -34,7 +34,8 @@ std::size_t encoded_bytes_max(const protocol::message_view& message) noexcept {
   out = protocol::put_argument(put(put(out, "PUB "), message.subject), message.reply);
   if (has_headers) out = put_size(out, message.headers.size());
   out = put(put_size(out, message.headers.size() + message.body.size()), "\r\n");
-  return put(put(put(out, message.headers), message.body), "\r\n");
+  if (has_headers) out = put(out, message.headers);
+  return put(put(out, message.body), "\r\n");
 }
 
 }  // namespace
@@ -106,7 +107,7 @@ bool operation_stream::fetch() {
   return unparsed_.size() > known;
 }
 
-bool operation_stream::fetch_copy() {
+[[gnu::noinline]] bool operation_stream::fetch_copy() {
   std::span<char> space = input_.reserve(read_bytes_min);
   // The copy from a ring stops at the end of a long message, so the next one is read in place.
   if (const std::size_t missing = needed_ - input_.size(); rings_ != nullptr && missing > 1)
@@ -118,7 +119,7 @@ bool operation_stream::fetch_copy() {
   return count > 0;
 }
 
-void operation_stream::end(int error) const {
+[[gnu::noinline]] void operation_stream::end(int error) const {
   throw failure(cause::ended, channel_->explain_end(error), error == 0 ? "" : std::strerror(error));
 }
 
@@ -126,7 +127,7 @@ void operation_stream::write(std::string_view operations) {
   output_.append(operations);
 }
 
-void operation_stream::write(const protocol::message_view& message) {
+[[gnu::flatten]] void operation_stream::write(const protocol::message_view& message) {
   const std::size_t most = encoded_bytes_max(message);
   char* const in_ring = rings_ != nullptr && output_.empty() ? rings_->reserve(most) : nullptr;
   char* const begin = in_ring != nullptr ? in_ring : output_.reserve(most).data();
@@ -141,6 +142,11 @@ void operation_stream::write(const protocol::message_view& message) {
 
 void operation_stream::send_output() {
   unsent_ = 0;
+  if (!output_.empty()) send_buffered();
+  channel_->flush();
+}
+
+[[gnu::noinline]] void operation_stream::send_buffered() {
   while (!output_.empty() && write_error_ == 0) {
     const ssize_t count = channel_->write(output_.view());
     if (count <= 0) {
@@ -151,7 +157,6 @@ void operation_stream::send_output() {
     output_.consume(static_cast<std::size_t>(count));
     if (std::exchange(is_blocked_, false)) has_progress_ = true;
   }
-  channel_->flush();
 }
 
 std::optional<pollfd> operation_stream::prepare_wait() {

@@ -53,6 +53,7 @@ class operation_stream {
 
  private:
   void send_output();
+  void send_buffered();
   void consume_parsed() noexcept;
   /// These return whether `unparsed_` has changed.
   [[nodiscard]] bool fetch();

@@ -62,12 +62,17 @@ class plain_message_parser {
   /// Takes up to nine digits and the `separator` behind them.
   [[nodiscard, gnu::always_inline]] bool take_number(std::uint32_t& value,
                                                      char separator) noexcept {
+    const auto digit_at = [](const char* at) {
+      return static_cast<unsigned char>(*at) - std::uint32_t{'0'};
+    };
     const char* const first = at_;
-    value = 0;
-    for (; at_ != end_; ++at_) {
-      const std::uint32_t digit = static_cast<unsigned char>(*at_) - std::uint32_t{'0'};
-      if (digit > 9) return at_ != first && at_ - first <= digits_max && *at_++ == separator;
-      value = value * 10 + digit;
+    if (at_ == end_) return false;
+    value = digit_at(at_);
+    if (value > 9) return false;
+    while (++at_ != end_) {
+      if (*at_ == separator) return at_++ - first <= digits_max;
+      if (digit_at(at_) > 9) break;
+      value = value * 10 + digit_at(at_);
     }
     return false;
   }

@@ -24,8 +24,13 @@ std::string_view view_of(wirebird_bytes bytes) {
   return {bytes.data, bytes.size};
 }
 
+[[noreturn, gnu::cold, gnu::noinline]] void reject_payload(std::size_t limit) {
+  throw payload_failure(limit);
+}
+
 /// The server would answer each of these mistakes by closing the connection, or misread the line.
-message_view checked_message(const wirebird_message* given, const session& to) {
+[[gnu::always_inline]] inline message_view checked_message(const wirebird_message* given,
+                                                           const session& to) {
   require(given != nullptr, "the message is null");
   const message_view message{view_of(given->subject), view_of(given->reply),
                              view_of(given->headers), view_of(given->payload)};
@@ -37,7 +42,7 @@ message_view checked_message(const wirebird_message* given, const session& to) {
           "a header block must start with NATS/1.0 and end with an empty line");
   const std::size_t most = to.max_payload();
   if (message.body.size() > most || message.headers.size() > most - message.body.size())
-    throw payload_failure(most);
+    reject_payload(most);
   return message;
 }
 

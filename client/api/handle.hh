@@ -1,6 +1,7 @@
 #pragma once
 
 #include "client/session.hh"
+#include "protocol/gaps.hh"
 
 #include <array>
 #include <cstdio>
@@ -48,9 +49,7 @@ inline void require(bool condition, const char* otherwise) {
 
 /// Whether the text can be one argument of a control line.
 [[nodiscard]] inline bool is_one_word(std::string_view text) noexcept {
-  for (const char each : text)
-    if (static_cast<unsigned char>(each) <= ' ') return false;
-  return true;
+  return !protocol::has_gap(text);
 }
 
 }  // namespace wirebird::client

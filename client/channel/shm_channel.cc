@@ -110,7 +110,7 @@ void shm_channel::flush() {
   if (::poll(&end, 1, 0) > 0) has_ended_ = true;
 }
 
-void shm_channel::release() noexcept {
+[[gnu::noinline]] void shm_channel::release() noexcept {
   unreleased_ = 0;
   if (input_.release()) wake_server();
 }
