@@ -159,16 +159,17 @@ TEST_F(shared_rings, pages_are_mapped_before_messages_reach_them) {
     return (state & 1U) != 0;
   };
   const std::string text(1000, 'x');
-  for (std::size_t used = 0; used + 2 * text.size() < ring_bytes; used += text.size()) {
-    if (used > ring_bytes / 4) {
-      ASSERT_TRUE(exists(peer_->memory.to_server(), used + text.size())) << used;
-      ASSERT_TRUE(exists(peer_->memory.to_client(), used + text.size())) << used;
+  const auto check = [&](const protocol::shm::ring& ring, const auto& send) {
+    for (std::size_t used = 0; used + 2 * text.size() < ring_bytes; used += text.size()) {
+      ASSERT_TRUE(used <= ring_bytes / 4 || exists(ring, used + text.size())) << used;
+      send();
+      home_.skip(std::chrono::milliseconds(1));
+      home_.run(3);
     }
-    write(text);
-    home_.last().say(text);
-    home_.skip(std::chrono::milliseconds(1));
-    home_.run(3);
-  }
+  };
+  check(peer_->memory.to_server(), [&] { write(text); });
+  become_idle();  // the ring of a client that only receives is not polled
+  check(peer_->memory.to_client(), [&] { home_.last().say(text); });
 }
 
 TEST_F(shared_rings, a_spinning_worker_keeps_the_rings_that_became_quiet_last) {

@@ -113,6 +113,7 @@ ssize_t ring_channel::write(stream::send_queue& output, std::size_t unsent_max,
   output.read(output.begin_position(), space.first(count));
   out_.commit(count);
   if (out_.publish()) wake_client();
+  out_.map_ahead();
   return static_cast<ssize_t>(count);
 }
 

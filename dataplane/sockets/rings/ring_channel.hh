@@ -42,11 +42,9 @@ class ring_channel : public list_hook<polled_tag> {
   /// Asks the client for wake-ups until the next poll(). returns: false if poll() has work.
   [[nodiscard]] bool prepare_wait() noexcept;
   /// The server maps the pages of a ring on first use, so that an idle client costs it little. A
-  /// page fault takes longer than several messages, and this call takes it between two of them.
-  void map_ahead() const noexcept {
-    in_.map_ahead();
-    out_.map_ahead();
-  }
+  /// page fault takes longer than several messages, and this call takes those of the input between
+  /// two messages. write() does the same for the output, after it has published its bytes.
+  void map_input_ahead() const noexcept { in_.map_ahead(); }
   [[nodiscard]] instant used_at() const noexcept { return used_at_; }
 
  private:

@@ -53,7 +53,7 @@ void ring_poller::remove(ring_channel& channel) noexcept {
     if (is_quiet)
       ++quiet_;
     else
-      each.map_ahead();
+      each.map_input_ahead();
   }
   for (; quiet_ > quiet_max_; --quiet_) {
     ring_channel& oldest = polled_.pop_front();
