@@ -45,7 +45,10 @@ class shm_channel final : public channel {
     const auto space = output_.writable(size);
     return space.size() < size ? nullptr : reinterpret_cast<char*>(space.data());
   }
-  void commit(std::size_t size) noexcept { output_.commit(size); }
+  void commit(std::size_t size) noexcept {
+    output_.commit(size);
+    output_.prefetch_ahead();
+  }
 
  private:
   /// A busy reader returns space in steps, so that the server rarely reloads the index.

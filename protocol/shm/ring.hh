@@ -26,6 +26,9 @@ inline constexpr std::size_t ring_bytes_max = std::size_t{64} << 20;
   return std::has_single_bit(bytes) && bytes >= ring_bytes_min && bytes <= ring_bytes_max;
 }
 
+/// The distance at which a stream of short messages prefetches.
+inline constexpr std::size_t stream_lead_bytes = 1024;
+
 /// The shared state of one ring. The fields are 128 bytes apart, because CPUs fetch cache lines in
 /// pairs.
 struct ring_state {
@@ -50,6 +53,15 @@ struct ring {
 };
 
 namespace detail {
+
+inline void prefetch_to_write(const void* line) noexcept {
+#if defined(__x86_64__)
+  // x86-64-v2 lacks this instruction, and each CPU of that level runs it or ignores it.
+  asm volatile("prefetchw %0" : : "m"(*static_cast<const char*>(line)));
+#else
+  __builtin_prefetch(line, 1);
+#endif
+}
 
 /// Stores an index. returns: whether the peer waited for that. The fence pairs with the one below:
 /// either this side sees the flag, or the peer sees the index.
@@ -96,6 +108,10 @@ class producer {
       consumed_ = consumed;
     }
     return {ring_.data + (written_ & (ring_.size - 1)), free_bytes()};
+  }
+  /// Requests the cache line that a stream of short messages will reach soon.
+  void prefetch_ahead() const noexcept {
+    detail::prefetch_to_write(ring_.data + (written_ & (ring_.size - 1)) + stream_lead_bytes);
   }
   /// Adds the first `bytes` of writable(). The consumer sees them after publish().
   void commit(std::size_t bytes) noexcept { written_ += bytes; }
