@@ -191,10 +191,12 @@ class consumer {
   [[nodiscard]] const std::uint8_t* at(std::uint64_t index) const noexcept {
     return ring_.data + (index & (ring_.size - 1));
   }
-  /// Lets the cache misses of the next bytes overlap with that of the index.
+  /// Lets the cache misses of the next bytes overlap with that of the index. With its control line,
+  /// a payload of 64 bytes can touch three cache lines.
   void prefetch() const noexcept {
     __builtin_prefetch(at(written_));
     __builtin_prefetch(at(written_) + 64);
+    __builtin_prefetch(at(written_) + 128);
   }
 
   ring ring_;
