@@ -70,8 +70,9 @@ std::optional<std::string> load_reporter::report(const totals& done, instant now
   return "Routes saturate worker " + std::to_string(worker_) + ": it is " +
          std::to_string(percent) + " % busy, and routes carry " +
          std::to_string(route_rate * 100 / std::max(rate, route_rate)) +
-         " % of its traffic. If no application needs the order between publishers, raise "
-         "cluster { connections_per_peer } on the Wirebird servers at both ends";
+         " % of its traffic. If clients come through a balancer that ignores their source "
+         "address, or need no order between publishers, raise cluster { connections_per_peer } to "
+         "the number of workers on the Wirebird servers at both ends";
 }
 
 }  // namespace wirebird::worker
