@@ -126,7 +126,7 @@ class invariant_checks::of_worker {
     using enum pause_reason;
     const bool waits_for_memory = one.list_hook<memory_wait_tag>::is_linked();
     WIREBIRD_ASSERT(one.is_paused_for(memory) == waits_for_memory);
-    WIREBIRD_ASSERT(!waits_for_memory || all_.flow.memory_use.is_armed());
+    WIREBIRD_ASSERT(!waits_for_memory || all_.flow.inputs.is_armed());
     WIREBIRD_ASSERT(waits_for_memory || one.pending_replies_ == nullptr);
     WIREBIRD_ASSERT(one.is_paused_for(subscriber) == (one.awaited() != nullptr));
     if (one.paced_ != nullptr)
@@ -148,7 +148,7 @@ class invariant_checks::of_worker {
     WIREBIRD_ASSERT(!one.list_hook<memory_wait_tag>::is_linked());
     WIREBIRD_ASSERT(!one.list_hook<partial_input_tag>::is_linked());
     WIREBIRD_ASSERT(!one.list_hook<waiting_tag>::is_linked());
-    WIREBIRD_ASSERT(all_.flow.memory_use.reserve_holder_ != &one);
+    WIREBIRD_ASSERT(all_.flow.inputs.reserve_holder_ != &one);
     WIREBIRD_ASSERT(!one.barrier_.is_linked() && one.awaited() == nullptr);
     WIREBIRD_ASSERT(!one.keepalive_.is_armed() && !one.write_watch_.is_armed());
     WIREBIRD_ASSERT(one.drain_ == nullptr && !one.has_policy() && one.charged_bytes_ == 0);

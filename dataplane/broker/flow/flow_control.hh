@@ -9,6 +9,7 @@
 #include "dataplane/broker/events.hh"
 #include "dataplane/broker/flow/flush_queue.hh"
 #include "dataplane/broker/flow/flushed_ages.hh"
+#include "dataplane/broker/flow/input_waits.hh"
 #include "dataplane/broker/flow/memory/eviction.hh"
 #include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/flow/memory/memory_budget.hh"
@@ -58,7 +59,8 @@ struct flow_control : flow_collaborators {
   /// `has_paced_link`: some of the publishers are behind a link, which need not be a route.
   [[nodiscard]] std::uint64_t under_way_max(bool has_paced_link) const noexcept;
 
-  memory_budget memory_use{memory, heap, timers, limits.max_payload};
+  memory_budget memory_use{memory, heap, limits.max_payload};
+  input_waits inputs{memory_use, timers};
   stored_message_pool messages{memory, memory_use};
   std::size_t input_drains = 0;  ///< connections that process their last input
   std::size_t paced_routes = 0;  ///< open routes of all workers whose peers speak FLOW

@@ -133,10 +133,9 @@ bool link_input::take_event(link_session& owner, protocol::route_event found, in
 
 bool link_input::extend_line(link_session& owner, std::string_view input, instant now) {
   if (!owner.is_registered() || !parser().needs_long_line(input)) return true;
-  memory_budget& budget = owner.flow().memory_use;
-  if (budget.lines_are_full(owner.terms().account)) return false;
+  if (owner.flow().memory_use.lines_are_full(owner.terms().account)) return false;
   long_line_ = std::make_unique_for_overwrite<char[]>(protocol::long_line_bytes);
-  budget.on_line(owner, protocol::long_line_bytes, now);
+  owner.flow().inputs.on_line(owner, protocol::long_line_bytes, now);
   parser().lend_long_line(long_line_.get());
   return true;
 }
@@ -145,8 +144,7 @@ void link_input::release_long_line(publisher& owner) noexcept {
   if (long_line_ == nullptr) return;
   long_line_.reset();
   // The first buffer of the line is still lent, so the input stays partial.
-  owner.flow().memory_use.on_whole_line(owner, owner.terms().account, protocol::long_line_bytes,
-                                        true);
+  owner.flow().inputs.on_whole_line(owner, owner.terms().account, protocol::long_line_bytes, true);
 }
 
 void link_input::begin_message(link_session& owner, instant now) {

@@ -1,8 +1,7 @@
 #pragma once
 
 #include "dataplane/base/arena.hh"
-#include "dataplane/base/intrusive_list.hh"
-#include "dataplane/base/timer_wheel.hh"
+#include "dataplane/base/time.hh"
 #include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/flow/memory/memory_shares.hh"
 #include "dataplane/broker/tenants/account_state.hh"
@@ -14,36 +13,24 @@
 
 namespace wirebird::broker {
 
-class publisher;
-struct memory_wait_tag;
-struct partial_input_tag;
-
-/// Decides which connections may take arena memory for input that has arrived in part, and which
-/// wait when the arena runs short.
+/// Counts the arena memory of unfinished messages, unfinished lines and output, and says whether
+/// each may take more. It knows no connection; input_waits makes those wait that get nothing.
 ///
 /// Unfinished messages hold memory and need more, so together they could fill their share with none
-/// of them complete. Therefore the last `reserve` bytes are for one message at a time, until it is
-/// complete. All other connections stop reading, so their peers' windows close, and try again every
-/// retry_time. Replies and control lines that need memory wait the same way; none of them is lost.
+/// of them complete. Therefore the last reserve_bytes() are kept for one message at a time.
 ///
 /// A message also leaves a multiple of its own size free, up to an eighth of the share. So large
 /// messages cannot stop a client whose small message happens to arrive in two pieces.
 ///
-/// While any connection waits, one that has held half a message or half a line for longer than
-/// half_time, although it could read, is closed, the oldest first.
-///
 /// Where there are several client accounts, the clients of one may hold as much of each share as is
 /// still free, as with the heap (heap_rules.hh). One worker.
-class memory_budget final : public timer {
+class memory_budget {
  public:
   static constexpr duration retry_time = std::chrono::milliseconds(5);
-  static constexpr duration half_time = std::chrono::seconds(5);
-  static constexpr std::size_t retries_per_turn = 64;
-  static constexpr std::size_t spare_fraction = 8;        ///< of what is left, for one subscriber
-  static constexpr std::size_t looked_at_per_turn = 256;  ///< connections with unfinished input
+  static constexpr std::size_t spare_fraction = 8;  ///< of what is left, for one subscriber
 
   /// `message_bytes_max`: the largest payload.
-  memory_budget(arena&, const heap_rules&, timer_wheel&, std::uint32_t message_bytes_max) noexcept;
+  memory_budget(arena&, const heap_rules&, std::uint32_t message_bytes_max) noexcept;
 
   /// From now on.
   void set_message_bytes_max(std::uint32_t) noexcept;
@@ -52,28 +39,31 @@ class memory_budget final : public timer {
   void set_divided(bool is_divided) noexcept { is_divided_ = is_divided; }
   [[nodiscard]] bool is_divided() const noexcept { return is_divided_; }
 
-  /// returns: whether this connection may take a block for its unfinished message; it may get the
-  /// reserve for that.
-  [[nodiscard]] bool may_gather(publisher&, std::size_t payload_bytes) noexcept;
+  /// Whether an unfinished message may take a block without the reserve. `payer`: null for a link.
+  [[nodiscard]] bool has_room_for_message(const account_state* payer,
+                                          std::size_t payload_bytes) const noexcept;
+  [[nodiscard]] std::size_t reserve_bytes() const noexcept { return reserve_bytes_; }
   /// There is so much memory that unfinished messages may hold more than they need.
   [[nodiscard]] bool has_plenty() const noexcept {
     return 2 * message_bytes_ < shares_.messages && !output_is_full();
   }
-  /// The connection took a block of `bytes` for a message, or for a line, that has arrived in part.
-  void on_grown(publisher&, std::size_t bytes, instant now) noexcept;
-  void on_line(publisher&, std::size_t bytes, instant now) noexcept;
-  /// The connection's message, or line, is complete or given up; its blocks had so many bytes.
-  /// `has_message`: the line announced a message that the connection has not received whole.
-  void on_whole_message(publisher&, std::size_t bytes) noexcept;
-  /// `payer`: the account that the connection was in when the line began.
-  void on_whole_line(publisher&, account_state* payer, std::size_t bytes,
-                     bool has_message) noexcept;
-  /// The connection reads again, so its half_time starts again.
-  void on_resumed(publisher&, instant now) noexcept;
-  /// The connection is closed: it waits for nothing any more.
-  void forget(publisher&) noexcept;
-  /// Calls publisher::on_memory() soon. requires: the connection has stopped reading.
-  void wait(publisher&, instant now) noexcept;
+  // The blocks of messages and lines that have arrived in part. `payer`: null for a link.
+  void charge_message(account_state* payer, std::size_t bytes) noexcept {
+    message_bytes_ += bytes;
+    if (payer != nullptr) payer->message_bytes += bytes;
+  }
+  void refund_message(account_state* payer, std::size_t bytes) noexcept {
+    message_bytes_ -= bytes;
+    if (payer != nullptr) payer->message_bytes -= bytes;
+  }
+  void charge_line(account_state* payer, std::size_t bytes) noexcept {
+    line_bytes_ += bytes;
+    if (payer != nullptr) payer->line_bytes += bytes;
+  }
+  void refund_line(account_state* payer, std::size_t bytes) noexcept {
+    line_bytes_ -= bytes;
+    if (payer != nullptr) payer->line_bytes -= bytes;
+  }
 
   /// Control lines that have arrived in part have reached their share, or those of this account
   /// have reached theirs. `payer`: null for a link.
@@ -123,18 +113,8 @@ class memory_budget final : public timer {
  private:
   friend class invariant_checks;
 
-  void on_timer(instant now) override;
-  [[nodiscard]] bool has_room_for_message(const account_state* payer,
-                                          std::size_t payload_bytes) const noexcept;
-  /// Whether memory is short for this connection, and not only for other accounts.
-  [[nodiscard]] bool is_short_for(const publisher&) const noexcept;
-  void close_oldest_halves(instant now);
-  void on_half(publisher&, instant now) noexcept;
-  void on_whole(publisher&) noexcept;
-
   arena& memory_;
   const heap_rules& heap_;
-  timer_wheel& timers_;
   memory_shares shares_;
   std::size_t reserve_bytes_ = 0;
   std::size_t margin_bytes_ = 0;
@@ -142,10 +122,6 @@ class memory_budget final : public timer {
   std::size_t line_bytes_ = 0;     ///< of unfinished lines
   std::size_t pinned_bytes_ = 0;   ///< the sum of on_output()
   bool is_divided_ = false;
-  intrusive_list<publisher, memory_wait_tag> waiting_;
-  intrusive_list<publisher, partial_input_tag>
-      partial_inputs_;  ///< by partial_since, the oldest first
-  publisher* reserve_holder_ = nullptr;
 };
 
 }  // namespace wirebird::broker

@@ -19,7 +19,7 @@ struct memory_shares {
 ///   Bytes that kernel sockets have received and sessions have not read count here too, 1/32 of the
 ///   arena at most. The TCP stack has memory of its own for them, and leaves as much here.
 /// - messages, 3/8: 384 unfinished messages of max_payload (1 MiB). The room of one is reserved, so
-///   that one can be finished; the others wait (memory_budget.hh).
+///   that one can be finished; the others wait (input_waits.hh).
 /// - lines, 1/16: 16,384 unfinished control lines of max_control_line (4 KiB); more of them wait.
 ///   So a client that has not sent its whole CONNECT holds 4 KiB beside its session of less than
 ///   1 KiB.

@@ -23,12 +23,12 @@ std::span<char> partial_input::lend_line(publisher& owner, std::uint32_t bytes, 
                             : shared.memory.take(std::max<std::uint32_t>(bytes, 1));
   if (block == nullptr) return {};
   line_ = slice(*block, block->bytes, 0);
-  shared.memory_use.on_line(owner, line_.footprint(), now);
+  shared.inputs.on_line(owner, line_.footprint(), now);
   return {reinterpret_cast<char*>(block->bytes), bytes};
 }
 
 void partial_input::return_line(publisher& owner) noexcept {
-  owner.flow().memory_use.on_whole_line(owner, line_payer_, line_.footprint(), has_message());
+  owner.flow().inputs.on_whole_line(owner, line_payer_, line_.footprint(), has_message());
   line_ = slice();
 }
 
@@ -57,28 +57,28 @@ partial_input::room partial_input::make_room(publisher& owner, const slice& piec
       is_long && size == input.size() ? static_cast<std::uint32_t>(size) : message.missing();
   if (!stays && !message.needs_block()) return room::copied;
   const bool needs_block = !stays || !message.has_block();
-  if (!shared.memory_use.may_gather(owner, message.total_size()) ||
+  if (!shared.inputs.may_gather(owner, message.total_size()) ||
       (needs_block && !message.grow(shared.memory, stays ? 0 : copied)))
     return room::none;
-  if (needs_block) shared.memory_use.on_grown(owner, message.last_block_bytes(), now);
+  if (needs_block) shared.inputs.on_grown(owner, message.last_block_bytes(), now);
   if (!stays) return room::copied;
   input = input.substr(0, size);
   const auto begin = static_cast<std::size_t>(as_bytes(input).data() - piece.data());
   message.refer(piece.part(static_cast<std::uint32_t>(begin),  //
                            static_cast<std::uint32_t>(input.size())));
-  shared.memory_use.on_grown(owner, message.last_block_bytes(), now);
+  shared.inputs.on_grown(owner, message.last_block_bytes(), now);
   return room::referred;
 }
 
 stored_handle partial_input::finish(publisher& owner) noexcept {
   message_->finish();
-  owner.flow().memory_use.on_whole_message(owner, message_->block_bytes());
+  owner.flow().inputs.on_whole_message(owner, message_->block_bytes());
   return std::move(message_);
 }
 
 void partial_input::release(publisher& owner) noexcept {
   if (has_line()) return_line(owner);
-  if (has_message()) owner.flow().memory_use.on_whole_message(owner, message_->block_bytes());
+  if (has_message()) owner.flow().inputs.on_whole_message(owner, message_->block_bytes());
   message_.reset();
 }
 
