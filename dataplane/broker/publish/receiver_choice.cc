@@ -34,13 +34,6 @@ std::span<subscription* const> draw_engine(std::span<subscription* const> at_lin
 
 }  // namespace
 
-[[gnu::noinline]] std::uint8_t passes_in(std::string_view queues) noexcept {
-  const std::string_view first = protocol::take_argument(queues);
-  std::uint8_t passes = 0;
-  while (!first.empty() && passes < UINT8_MAX && protocol::take_argument(queues) == first) ++passes;
-  return passes;
-}
-
 [[gnu::noinline]] bool receiver_choice::add(destinations& to,
                                             const std::optional<destination>& chosen) const {
   if (!chosen) return false;

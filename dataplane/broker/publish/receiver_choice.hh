@@ -6,6 +6,7 @@
 #include "dataplane/broker/publish/destinations.hh"
 #include "dataplane/broker/publish/link_delivery.hh"
 #include "dataplane/broker/publish/member_ranking.hh"
+#include "dataplane/broker/publish/reach.hh"
 #include "dataplane/broker/subjects/denied_subjects.hh"
 #include "dataplane/broker/subjects/match_result.hh"
 
@@ -18,17 +19,6 @@
 #include <vector>
 
 namespace wirebird::broker {
-
-/// Applies the rules of link_class.hh. In addition, no message returns to its origin.
-[[nodiscard]] inline bool may_reach(const link_peer& peer, const publication& message) noexcept {
-  const publisher_ref& from = message.from;
-  return contains(message.receivers(), peer.of) && !(peer.is_import && from.is_imported) &&
-         (from.link == nullptr || peer.origin == 0 || from.link->origin != peer.origin);
-}
-
-/// returns: destination::passes, which is how often a line repeats the name of its first group
-/// (protocol/route/README.md).
-[[nodiscard]] std::uint8_t passes_in(std::string_view queues) noexcept;
 
 /// The members of a queue group that may get a message.
 enum class member_scope : std::uint8_t {

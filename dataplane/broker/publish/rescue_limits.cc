@@ -2,7 +2,7 @@
 
 #include "dataplane/broker/flow/subscriber.hh"
 #include "dataplane/broker/publish/mapped_subject.hh"
-#include "dataplane/broker/publish/receiver_choice.hh"
+#include "dataplane/broker/publish/reach.hh"
 #include "dataplane/broker/publish/refusal_marks.hh"
 #include "protocol/subject.hh"
 
