@@ -53,7 +53,7 @@ bool overflow_policy::drops_for_engine(const offered_publishes& next, const publ
       next.bytes + next.count * (next.subject.size() + next.reply.size() + engine_line_bytes);
   const std::size_t hash = std::hash<std::string_view>()(next.subject);
   std::uint64_t& own = engine_->used_by_subject[hash % engine_->used_by_subject.size()];
-  const std::uint64_t reserve = owner_.marks_->lag;
+  const std::uint64_t reserve = owner_.marks().lag;
   if (own + bytes <= reserve / reserve_fraction && engine_->used + bytes <= reserve) {
     own += bytes;
     engine_->used += bytes;
@@ -80,16 +80,16 @@ duration overflow_policy::alive_for(instant now) const noexcept {
 
 bool overflow_policy::is_over_limit() const noexcept {
   std::uint64_t limit = with_.rules.max_pending;
-  if (is_waited_for_) limit += owner_.flow_.under_way_max(has_paced_link_);
+  if (is_waited_for_) limit += owner_.flow().under_way_max(has_paced_link_);
   return output().size() > limit && !owner_.is_engine();
 }
 
 unsigned overflow_policy::level() const noexcept {
   if (!owner_.lags()) return 0;
-  const std::uint64_t lag = owner_.marks_->lag;
+  const std::uint64_t lag = owner_.marks().lag;
   // The levels leave half of the room up to the subscriber's limit for what is still under way.
   const std::uint64_t room =
-      with_.rules.max_pending / 4 + owner_.flow_.under_way_max(has_paced_link_);
+      with_.rules.max_pending / 4 + owner_.flow().under_way_max(has_paced_link_);
   const std::uint64_t step =
       1 + std::min({level_bytes_max, lag / 2, room / 2 / (backlog_levels - 1)});
   return static_cast<unsigned>(
@@ -98,13 +98,13 @@ unsigned overflow_policy::level() const noexcept {
 
 /// A backlog counts before it lags, so that a service takes precedence over the source early.
 unsigned overflow_policy::wait_level() const noexcept {
-  if (owner_.has_policy() || output().size() <= owner_.marks_->backlog) return 1;
+  if (owner_.has_policy() || output().size() <= owner_.marks().backlog) return 1;
   return std::clamp(level() + 1, 2U, backlog_levels);
 }
 
 bool overflow_policy::is_light(const publisher_ref& from, std::uint64_t bytes) {
   return light_.admits(publisher_source(from), bytes,
-                       {output().begin_position(), light_burst_bytes, owner_.marks_->backlog});
+                       {output().begin_position(), light_burst_bytes, owner_.marks().backlog});
 }
 
 bool overflow_policy::has_local_waiters() const noexcept {
@@ -148,12 +148,12 @@ void overflow_policy::throttle(const publisher_ref& from, std::uint64_t bytes, i
 }
 
 bool overflow_policy::is_engine_output_full(bool is_stalled) const noexcept {
-  const std::uint64_t lag = owner_.marks_->lag;
+  const std::uint64_t lag = owner_.marks().lag;
   // Publishers wait from `lag` on, so the limit lies well above it. Half of the free memory stays
   // for the other connections.
   const std::uint64_t half_of_free = lag * lag_fraction_of_free / 2;
   return output().size() > std::min(std::max(with_.rules.max_pending, 2 * lag), half_of_free) +
-                               (is_stalled ? 0 : owner_.flow_.under_way_max(has_paced_link_));
+                               (is_stalled ? 0 : owner_.flow().under_way_max(has_paced_link_));
 }
 
 void overflow_policy::throttle_for_engine(publisher_ref from, std::uint64_t bytes, instant now) {
@@ -194,7 +194,7 @@ void overflow_policy::owe_pace_to(const publisher_address& one) noexcept {
 }
 
 void overflow_policy::on_progress(instant now) {
-  if (output().size() > owner_.marks_->backlog) {
+  if (output().size() > owner_.marks().backlog) {
     pace_.on_progress(output().begin_position(), now);
   } else {
     pace_.on_caught_up(output().begin_position(), now);
@@ -235,7 +235,7 @@ void overflow_policy::release_group(unsigned of_level) {
 
 instant overflow_policy::strict_deadline(bool restarts, instant now) {
   if (restarts || owner_.taken_position() >= due_position_) {
-    due_position_ = owner_.flushed_to_;
+    due_position_ = owner_.flushed_position();
     due_at_ = now + owner_.timeouts().write_deadline;
   }
   return due_at_;

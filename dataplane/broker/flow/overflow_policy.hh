@@ -9,6 +9,7 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <utility>
 
 namespace wirebird::broker {
 
@@ -85,7 +86,9 @@ class overflow_policy {
   [[nodiscard]] bool is_light(const publisher_ref&, std::uint64_t bytes);
   [[nodiscard]] bool has_local_waiters() const noexcept;
   void release_group(unsigned of_level);
-  [[nodiscard]] stream::send_queue& output() const noexcept { return *owner_.output_; }
+  [[nodiscard]] const stream::send_queue& output() const noexcept {
+    return std::as_const(owner_).output();
+  }
   /// returns: the time until the subscriber counts as stopped, which may be negative.
   [[nodiscard]] duration alive_for(instant now) const noexcept;
   [[nodiscard]] bool drops_instead_of_waiting(const publisher_ref&) const noexcept;

@@ -179,6 +179,23 @@ class subscriber : public stream::handler,
   /// returns: null if it speaks the NATS protocol.
   [[nodiscard]] virtual client_dialect* dialect() const noexcept { return nullptr; }
 
+  // For its overflow_policy.
+  [[nodiscard]] const backlog_marks& marks() const noexcept { return *marks_; }
+  [[nodiscard]] std::uint64_t flushed_position() const noexcept { return flushed_to_; }
+  /// The write deadline applies only to output behind this position, on every transport.
+  [[nodiscard]] std::uint64_t taken_position() const noexcept;
+  /// returns: bytes a second that it can take; 0: it does not keep up.
+  [[nodiscard]] std::uint64_t shown_rate() const noexcept;
+  /// Output that its transport was not offered yet does not show a slow subscriber.
+  [[nodiscard]] bool is_prompt() const noexcept { return waiting_bytes() <= marks_->backlog; }
+  /// Output that was flushed and is not acknowledged.
+  [[nodiscard]] std::uint64_t waiting_bytes() const noexcept {
+    // A transport may send output before its flush.
+    return flushed_to_ - std::min(flushed_to_, output_->begin_position());
+  }
+  /// wait_level() may have risen.
+  virtual void on_backlog(instant /*now*/) {}
+
   // For its drop_policy.
   [[nodiscard]] const backlog_marks& own_marks() const noexcept { return own_marks_; }
   void set_own_marks(const backlog_marks& marks) noexcept { marks_ = &(own_marks_ = marks); }
@@ -249,8 +266,6 @@ class subscriber : public stream::handler,
   }
   /// returns: the level of another backlog from which this connection waits as a publisher.
   [[nodiscard]] unsigned wait_level() const noexcept;
-  /// wait_level() may have risen.
-  virtual void on_backlog(instant /*now*/) {}
 
   flow_control& flow_;
   stream::connection* connection_;
@@ -261,7 +276,6 @@ class subscriber : public stream::handler,
 
  private:
   friend class invariant_checks;
-  friend class overflow_policy;
   enum class phase : std::uint8_t { open, closing, ended };
 
   /// These outlive a policy that a reload removes.
@@ -282,24 +296,12 @@ class subscriber : public stream::handler,
   void commit_outlet();
   /// returns: how long the peer may take no output at all.
   [[nodiscard]] duration silence_max() const noexcept;
-  /// The write deadline applies only to output behind this position, on every transport.
-  [[nodiscard]] std::uint64_t taken_position() const noexcept;
   /// Starts the write deadline if the coming flush is the one that fills the transport's buffer.
   void note_full_buffer(instant now) noexcept;
   void on_write_watch(instant now);
   void release_output_charge() noexcept;
   /// Passes on so many bytes of what its policy keeps, and drops the rest.
   void empty_policy(std::uint64_t bytes_max, instant now);
-
-  /// returns: bytes a second that it can take; 0: it does not keep up.
-  [[nodiscard]] std::uint64_t shown_rate() const noexcept;
-  /// Output that its transport was not offered yet does not show a slow subscriber.
-  [[nodiscard]] bool is_prompt() const noexcept { return waiting_bytes() <= marks_->backlog; }
-  /// Output that was flushed and is not acknowledged.
-  [[nodiscard]] std::uint64_t waiting_bytes() const noexcept {
-    // A transport may send output before its flush.
-    return flushed_to_ - std::min(flushed_to_, output_->begin_position());
-  }
 
   outlet outlet_;
   std::string_view last_reply_;  ///< see on_request_in_outlet()
