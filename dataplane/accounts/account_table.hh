@@ -37,7 +37,7 @@ struct account_record {
   std::atomic<std::uint32_t> remote_leaf_nodes{0};
   /// Estimated heap memory of its clients and their subscriptions. The workers write it.
   std::atomic<std::size_t> heap_bytes{0};
-  /// What the workers remember for its replies (broker/flow/memory/reply_share.hh).
+  /// What the workers remember for its replies (broker/replies/reply_share.hh).
   std::atomic<std::size_t> reply_bytes{0};
   std::atomic<std::uint64_t> largest_reply_holder{0};
   /// The log has warned of a user token with auth::misplaces_literal_token().

@@ -68,7 +68,7 @@ inline constexpr duration pacing_portion = 4us;
 /// No window waits longer, so that no peer's timer expires.
 inline constexpr duration pacing_wait_max = 20ms;
 
-// Lanes (crossing/mesh.hh, broker/peers/worker_links.hh).
+// Lanes (crossing/mesh.hh, broker/lanes/worker_links.hh).
 /// The capacity of one lane, in its ring and outside: some thousand small messages.
 inline constexpr std::size_t lane_capacity_bytes = std::size_t{256} * 1024;
 /// The consumer delivers one full record while the producer writes the next ones.
@@ -90,7 +90,7 @@ inline constexpr duration lane_wait_max = 10ms;
 static_assert((records_per_lane - 2) >> lane_congestion_max >= 1,
               "busy publishers leave two records free, and may always fill one");
 
-// Route windows (broker/route/send_window.hh, outbound_pacing.hh).
+// Route windows (broker/link_pacing/send_window.hh, outbound_pacing.hh).
 /// The peer works on one read of a publisher while the next one is written.
 inline constexpr std::uint64_t route_window_bytes_min = 2 * publisher_read_bytes;
 /// The largest window carries 160 MB/s over a path of 100 ms.
@@ -120,7 +120,7 @@ inline constexpr std::uint64_t light_sender_bytes_per_ms = 16;
 
 static_assert(2 * route_window_bytes_min <= route_window_bytes_max, "the first window fits");
 
-// Backlogs (broker/flow/overflow_policy.hh, wait_rule.hh, light_publishers.hh).
+// Backlogs (broker/flow_control/back_pressure/back_pressure.hh, wait_rule.hh, light_publishers.hh).
 /// A client lags when its output takes this part of the memory that is free for output. With many
 /// clients that lag each gets less, and 40 that begin at the same time still leave some.
 inline constexpr std::size_t lag_fraction_of_free = 8;
@@ -178,7 +178,8 @@ static_assert(light_fraction_of_all > 1, "a backlog shrinks while only light pub
 static_assert(pace_report_interval < pace_period, "a report is renewed before it expires");
 static_assert(stopped_fraction_of_deadline > 1, "publishers continue before a subscriber closes");
 
-// Subscribers that stall their publishers (broker/flow/stall_meter.hh, open_requests.hh).
+// Subscribers that stall their publishers
+// (broker/flow_control/back_pressure/publisher_wait_meter.hh, open_requests.hh).
 /// A stall consists of many short waits, which a timer samples at least this often.
 inline constexpr duration stall_sample_interval = 100ms;
 /// A stall has ended when no publisher has had to wait for this long.
@@ -191,7 +192,7 @@ inline constexpr duration request_wait_max = 5s;
 
 static_assert(stall_sample_interval < stall_gap_max, "no stall ends between two samples");
 
-// The send limit (net/send_limit.hh), and wide fan-outs that outrun it (broker/publish).
+// The send limit (net/send_limit.hh), and wide fan-outs that outrun it (broker/fanout).
 /// The ring holds this much of the link's time: a short slice of the scheduler, or two long ones.
 inline constexpr duration quiet_horizon = 40us;
 inline constexpr duration bulk_horizon = 600us;

@@ -1,7 +1,7 @@
 #include "dataplane/broker/broker.hh"
 
 #include "dataplane/broker/broker_parts.hh"
-#include "dataplane/broker/client/dialect_host.hh"
+#include "dataplane/broker/client/mqtt_host.hh"
 #include "dataplane/broker/leaf/leaf_session.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/route/route_session.hh"

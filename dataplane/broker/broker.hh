@@ -7,7 +7,7 @@
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/counters.hh"
 #include "dataplane/broker/events.hh"
-#include "dataplane/broker/flow/flushed_ages.hh"
+#include "dataplane/broker/flow_control/output/flushed_ages.hh"
 #include "dataplane/broker/options.hh"
 #include "dataplane/broker/route_events.hh"
 #include "dataplane/broker/summaries.hh"

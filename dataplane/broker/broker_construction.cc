@@ -1,6 +1,6 @@
 // Gives the parts of the broker their collaborators, and each host of links a maker of sessions.
 #include "dataplane/broker/broker_parts.hh"
-#include "dataplane/broker/client/dialect_host.hh"
+#include "dataplane/broker/client/mqtt_host.hh"
 #include "dataplane/broker/hosts/inner_link.hh"
 #include "dataplane/broker/leaf/accepted_leaf.hh"
 #include "dataplane/broker/leaf/dialled_leaf.hh"

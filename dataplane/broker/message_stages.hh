@@ -1,14 +1,14 @@
 #pragma once
 
+#include "dataplane/broker/api/message_taps.hh"
 #include "dataplane/broker/arrivals/lane_reader.hh"
 #include "dataplane/broker/bridge/account_bridge.hh"
 #include "dataplane/broker/bridge/own_messages.hh"
 #include "dataplane/broker/bridge/routed_responses.hh"
 #include "dataplane/broker/bridge/tracer.hh"
-#include "dataplane/broker/flow/message_taps.hh"
+#include "dataplane/broker/fanout/fanout.hh"
 #include "dataplane/broker/insight/traffic_insight.hh"
-#include "dataplane/broker/peers/worker_links.hh"
-#include "dataplane/broker/publish/fanout.hh"
+#include "dataplane/broker/lanes/worker_links.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
 
 namespace wirebird::broker {

@@ -2,7 +2,7 @@
 
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/api/engine_port.hh"
-#include "dataplane/broker/trace/message_trace.hh"
+#include "dataplane/broker/insight/message_trace.hh"
 
 #include <cstddef>
 #include <cstdint>

@@ -81,7 +81,7 @@ class RoomsTest(unittest.TestCase):
                         'main.cc:2: "control/keeper/store_access.hh" is not part of the interface')
 
     def test_the_core_of_the_broker_is_hidden_from_the_worker_and_control(self):
-        core = 'dataplane/broker/publish/fanout.hh'
+        core = 'dataplane/broker/fanout/fanout.hh'
         for user in ('control/server/main.cc', 'dataplane/worker/worker.hh'):
             self.assert_one({user: f'#include "{core}"\n', core: ''},
                             f'{user}:1: "{core}" is not part of the interface of broker')
@@ -97,7 +97,7 @@ class RoomsTest(unittest.TestCase):
     def test_mqtt_sees_the_broker_only_through_its_ports(self):
         source, port = 'dataplane/mqtt/mqtt_client.cc', 'dataplane/broker/api/session_port.hh'
         self.assertEqual(self.judge({source: f'#include "{port}"\n', port: ''}), [])
-        for name in 'broker.hh', 'client/client_session.hh', 'publish/fanout.hh':
+        for name in 'broker.hh', 'client/client_session.hh', 'fanout/fanout.hh':
             header = 'dataplane/broker/' + name
             self.assert_one({source: f'#include "{header}"\n', header: ''},
                             f'"{header}" is not part of the interface of broker')
@@ -117,7 +117,7 @@ class RoomsTest(unittest.TestCase):
             for allowed in own + ('dataplane/broker/summaries.hh',):
                 self.assertEqual(self.judge({user: f'#include "{allowed}"\n', allowed: ''}), [])
             for refused in set(sum(ports.values(), ())) - set(own) | {
-                    'dataplane/broker/broker.hh', 'dataplane/broker/publish/fanout.hh'}:
+                    'dataplane/broker/broker.hh', 'dataplane/broker/fanout/fanout.hh'}:
                 self.assert_one({user: f'#include "{refused}"\n', refused: ''},
                                 'is not part of the interface of broker')
 
@@ -136,13 +136,13 @@ class RoomsTest(unittest.TestCase):
     def test_a_layer_must_not_know_a_higher_one(self):
         files = {'dataplane/broker/client/client_session.hh': '',
                  'dataplane/broker/message_stages.hh': '',
-                 'dataplane/broker/flow/publisher.hh': ''}
+                 'dataplane/broker/flow_control/connection/publisher.hh': ''}
         self.assertEqual(self.judge(files | {
-            'dataplane/broker/publish/fanout.cc':
-                '#include "dataplane/broker/flow/publisher.hh"\n'}), [])
-        for path, target in (('publish/delivery.cc', 'client/client_session.hh'),
-                             ('flow/subscriber.cc', 'message_stages.hh'),
-                             ('publish/fanout.cc', 'message_stages.hh')):
+            'dataplane/broker/fanout/fanout.cc':
+                '#include "dataplane/broker/flow_control/connection/publisher.hh"\n'}), [])
+        for path, target in (('delivery/client_delivery.cc', 'client/client_session.hh'),
+                             ('flow_control/output/subscriber.cc', 'message_stages.hh'),
+                             ('fanout/fanout.cc', 'message_stages.hh')):
             self.assert_one(
                 files | {f'dataplane/broker/{path}': f'#include "dataplane/broker/{target}"\n'},
                 'in a higher layer')

@@ -1,6 +1,6 @@
 #include "control/server/placement/budget.hh"
 
-#include "dataplane/broker/flow/memory/memory_shares.hh"
+#include "dataplane/broker/memory/memory_shares.hh"
 
 #include <algorithm>
 #include <cstddef>

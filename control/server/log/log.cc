@@ -4,7 +4,7 @@
 #include "control/server/log/log_stream.hh"
 #include "control/server/log/log_syslog.hh"
 #include "control/server/process/thread_failure.hh"
-#include "dataplane/broker/client/quoted.hh"
+#include "dataplane/broker/login/quoted.hh"
 
 #include <system_error>
 #include <tuple>

@@ -1,6 +1,6 @@
 #include "control/server/placement/memory_budget.hh"
 
-#include "dataplane/broker/flow/memory/memory_shares.hh"
+#include "dataplane/broker/memory/memory_shares.hh"
 #include "dataplane/crossing/mesh.hh"
 #include "dataplane/worker/limits.hh"
 

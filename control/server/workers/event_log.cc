@@ -3,7 +3,7 @@
 #include "control/config/duration.hh"
 #include "control/server/log/shorten.hh"
 #include "dataplane/base/check.hh"
-#include "dataplane/broker/client/quoted.hh"
+#include "dataplane/broker/login/quoted.hh"
 #include "dataplane/worker/status_writer.hh"
 #include "protocol/json_writer.hh"
 

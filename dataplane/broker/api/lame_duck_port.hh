@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/flow/message_taps.hh"
+#include "dataplane/broker/api/message_taps.hh"
 
 #include <cstddef>
 #include <cstdint>

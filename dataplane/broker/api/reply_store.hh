@@ -19,10 +19,10 @@ struct reply_holding;
 
 /// Each kind is one subclass of reply_entry.
 enum class reply_kind : std::uint8_t {
-  permit,           ///< flow/reply_permits.hh
+  permit,           ///< replies/reply_permits.hh
   mapping,          ///< bridge/reply_mappings.hh
-  gateway_prefix,   ///< flow/routed_replies.hh
-  refusals,         ///< peers/pending_requests.hh
+  gateway_prefix,   ///< replies/routed_replies.hh
+  refusals,         ///< replies/pending_requests.hh
   mqtt_request,     ///< mqtt/request_inbox.hh
   engine_interest,  ///< engine/provisional_interest.hh
 };

@@ -2,15 +2,15 @@
 
 #include "dataplane/broker/bridge/account_bridge.hh"
 #include "dataplane/broker/bridge/tracer.hh"
-#include "dataplane/broker/peers/lane_batch.hh"
-#include "dataplane/broker/publish/fanout.hh"
+#include "dataplane/broker/fanout/fanout.hh"
+#include "dataplane/broker/lanes/lane_batch.hh"
 
 #include <cstdint>
 #include <string_view>
 
 namespace wirebird::broker {
 
-/// Delivers the records of messages from other workers (peers/lane_batch.hh). The publisher's
+/// Delivers the records of messages from other workers (lanes/lane_batch.hh). The publisher's
 /// worker has chosen the links and the queue groups. If a chosen member is gone, this class
 /// redirects the message to another one. One worker.
 class arrived_messages {

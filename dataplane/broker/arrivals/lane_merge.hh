@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/base/check.hh"
-#include "dataplane/broker/peers/worker_link.hh"
+#include "dataplane/broker/lanes/worker_link.hh"
 
 #include <algorithm>
 #include <array>

@@ -1,14 +1,14 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
+#include "dataplane/broker/api/message_taps.hh"
 #include "dataplane/broker/bridge/latency.hh"
 #include "dataplane/broker/bridge/pull_inboxes.hh"
 #include "dataplane/broker/bridge/reply_mappings.hh"
-#include "dataplane/broker/flow/message_taps.hh"
+#include "dataplane/broker/fanout/fanout.hh"
 #include "dataplane/broker/limits.hh"
-#include "dataplane/broker/publish/fanout.hh"
-#include "dataplane/broker/publish/mapped_subject.hh"
-#include "dataplane/broker/publish/message_builder.hh"
+#include "dataplane/broker/message/mapped_subject.hh"
+#include "dataplane/broker/message/message_builder.hh"
 #include "dataplane/broker/summaries.hh"
 #include "protocol/route/ack_reply.hh"
 #include "protocol/route/gateway.hh"

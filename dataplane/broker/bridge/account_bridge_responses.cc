@@ -1,7 +1,7 @@
 // Responses on their way back through reply mappings.
 #include "dataplane/broker/bridge/account_bridge.hh"
-#include "dataplane/broker/publish/special_headers.hh"
-#include "dataplane/broker/trace/message_trace.hh"
+#include "dataplane/broker/insight/message_trace.hh"
+#include "dataplane/broker/message/special_headers.hh"
 #include "protocol/route/gateway.hh"
 
 #include <string>

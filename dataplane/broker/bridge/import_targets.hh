@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/api/local_client.hh"
-#include "dataplane/broker/publish/mapped_subject.hh"
+#include "dataplane/broker/message/mapped_subject.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
 #include "dataplane/broker/tenants/local_accounts.hh"
 

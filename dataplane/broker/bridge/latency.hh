@@ -3,8 +3,8 @@
 #include "dataplane/accounts/account.hh"
 #include "dataplane/base/random.hh"
 #include "dataplane/base/time.hh"
+#include "dataplane/broker/message/publication.hh"
 #include "dataplane/broker/options.hh"
-#include "dataplane/broker/publish/publication.hh"
 #include "dataplane/broker/summaries.hh"
 #include "dataplane/broker/tenants/local_accounts.hh"
 

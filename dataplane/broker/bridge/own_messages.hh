@@ -1,8 +1,8 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/publish/batch_output.hh"
-#include "dataplane/broker/publish/message_builder.hh"
+#include "dataplane/broker/delivery/batch_output.hh"
+#include "dataplane/broker/message/message_builder.hh"
 #include "dataplane/stream/scheduler.hh"
 
 #include <string>

@@ -1,8 +1,8 @@
 #include "dataplane/broker/bridge/pull_inboxes.hh"
 
 #include "dataplane/broker/bridge/reply_mappings.hh"
-#include "dataplane/broker/flow/memory/heap_rules.hh"
-#include "dataplane/broker/flow/subscriber.hh"
+#include "dataplane/broker/flow_control/output/subscriber.hh"
+#include "dataplane/broker/memory/heap_rules.hh"
 #include "dataplane/broker/subjects/link_peer.hh"
 
 #include <algorithm>

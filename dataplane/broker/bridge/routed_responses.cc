@@ -1,6 +1,6 @@
 #include "dataplane/broker/bridge/routed_responses.hh"
 
-#include "dataplane/broker/flow/publisher.hh"
+#include "dataplane/broker/flow_control/connection/publisher.hh"
 #include "dataplane/broker/subjects/reply_targets.hh"
 
 #include <optional>

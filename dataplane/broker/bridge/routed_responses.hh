@@ -1,8 +1,8 @@
 #pragma once
 
 #include "dataplane/broker/bridge/account_bridge.hh"
-#include "dataplane/broker/publish/fanout.hh"
-#include "dataplane/broker/publish/message_builder.hh"
+#include "dataplane/broker/fanout/fanout.hh"
+#include "dataplane/broker/message/message_builder.hh"
 
 #include <functional>
 

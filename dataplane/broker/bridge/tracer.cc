@@ -1,9 +1,9 @@
 #include "dataplane/broker/bridge/tracer.hh"
 
 #include "dataplane/broker/bridge/own_messages.hh"
-#include "dataplane/broker/flow/memory/heap_rules.hh"
 #include "dataplane/broker/limits.hh"
-#include "dataplane/broker/publish/special_headers.hh"
+#include "dataplane/broker/memory/heap_rules.hh"
+#include "dataplane/broker/message/special_headers.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "protocol/headers.hh"
 #include "protocol/json_writer.hh"

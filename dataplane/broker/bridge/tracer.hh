@@ -2,10 +2,10 @@
 
 #include "dataplane/base/random.hh"
 #include "dataplane/base/time.hh"
+#include "dataplane/broker/insight/message_trace.hh"
+#include "dataplane/broker/message/message_builder.hh"
 #include "dataplane/broker/options.hh"
-#include "dataplane/broker/publish/message_builder.hh"
 #include "dataplane/broker/tenants/local_accounts.hh"
-#include "dataplane/broker/trace/message_trace.hh"
 #include "protocol/server_info.hh"
 #include "protocol/trace_headers.hh"
 

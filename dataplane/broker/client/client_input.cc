@@ -2,7 +2,7 @@
 
 #include "dataplane/broker/client/client_session.hh"
 #include "dataplane/broker/client/client_trace.hh"
-#include "dataplane/broker/client/quoted.hh"
+#include "dataplane/broker/login/quoted.hh"
 
 #include <string>
 

@@ -1,8 +1,8 @@
 #include "dataplane/broker/client/client_login.hh"
 
 #include "dataplane/broker/client/client_session.hh"
-#include "dataplane/broker/client/quoted.hh"
-#include "dataplane/broker/publish/copy_rules.hh"
+#include "dataplane/broker/login/quoted.hh"
+#include "dataplane/broker/message/copy_rules.hh"
 #include "dataplane/stream/tls_facts.hh"
 #include "dataplane/stream/websocket_link.hh"
 #include "protocol/credentials/nkey.hh"

@@ -2,8 +2,8 @@
 #include "dataplane/auth/proxy_refusals.hh"
 #include "dataplane/broker/client/client_login.hh"
 #include "dataplane/broker/client/client_session.hh"
-#include "dataplane/broker/client/quoted.hh"
-#include "dataplane/broker/publish/hidden_events.hh"
+#include "dataplane/broker/login/quoted.hh"
+#include "dataplane/broker/message/hidden_events.hh"
 #include "dataplane/broker/subjects/account.hh"
 
 #include <algorithm>

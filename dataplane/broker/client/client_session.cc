@@ -1,6 +1,6 @@
 #include "dataplane/broker/client/client_session.hh"
 
-#include "dataplane/broker/client/websocket_client.hh"
+#include "dataplane/broker/login/websocket_client.hh"
 #include "protocol/limits.hh"
 
 namespace wirebird::broker {

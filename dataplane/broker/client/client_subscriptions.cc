@@ -3,11 +3,11 @@
 #include "dataplane/broker/bridge/account_bridge.hh"
 #include "dataplane/broker/client/deny_rules.hh"
 #include "dataplane/broker/client/stream_shadows.hh"
-#include "dataplane/broker/flow/policy/drop_policy.hh"
-#include "dataplane/broker/flow/policy/interval_client.hh"
-#include "dataplane/broker/flow/publisher.hh"
-#include "dataplane/broker/peers/worker_links.hh"
-#include "dataplane/broker/publish/hidden_events.hh"
+#include "dataplane/broker/flow_control/connection/publisher.hh"
+#include "dataplane/broker/flow_control/slow_consumers/client_backlog.hh"
+#include "dataplane/broker/flow_control/slow_consumers/interval_client.hh"
+#include "dataplane/broker/lanes/worker_links.hh"
+#include "dataplane/broker/message/hidden_events.hh"
 #include "dataplane/broker/subjects/account.hh"
 
 #include <algorithm>

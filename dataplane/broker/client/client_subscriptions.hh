@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/broker/flow/memory/heap_rules.hh"
+#include "dataplane/broker/memory/heap_rules.hh"
 #include "dataplane/broker/subjects/hash_index.hh"
 #include "dataplane/broker/subjects/subscription.hh"
 #include "dataplane/broker/summaries.hh"

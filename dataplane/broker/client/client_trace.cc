@@ -1,9 +1,9 @@
 #include "dataplane/broker/client/client_trace.hh"
 
-#include "dataplane/broker/client/quoted.hh"
-#include "dataplane/broker/flow/subscriber.hh"
+#include "dataplane/broker/flow_control/output/subscriber.hh"
 #include "dataplane/broker/limits.hh"
-#include "dataplane/broker/publish/publication.hh"
+#include "dataplane/broker/login/quoted.hh"
+#include "dataplane/broker/message/publication.hh"
 
 #include <algorithm>
 #include <string>

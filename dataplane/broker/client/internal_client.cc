@@ -1,4 +1,4 @@
-#include "dataplane/broker/client/dialect_host.hh"
+#include "dataplane/broker/client/mqtt_host.hh"
 #include "protocol/mqtt/jetstream.hh"
 
 #include <cstring>

@@ -2,8 +2,8 @@
 
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/client/deny_rules.hh"
-#include "dataplane/broker/flow/memory/heap_rules.hh"
-#include "dataplane/broker/flow/subscriber.hh"
+#include "dataplane/broker/flow_control/output/subscriber.hh"
+#include "dataplane/broker/memory/heap_rules.hh"
 #include "dataplane/broker/options.hh"
 #include "dataplane/broker/subjects/shadow.hh"
 #include "protocol/mqtt/subgroups.hh"

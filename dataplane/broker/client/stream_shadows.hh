@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/broker/flow/memory/heap_rules.hh"
+#include "dataplane/broker/memory/heap_rules.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
 #include "dataplane/broker/tenants/account_state.hh"
 

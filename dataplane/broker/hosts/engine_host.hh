@@ -3,8 +3,8 @@
 #include "dataplane/broker/api/engine_port.hh"
 #include "dataplane/broker/bridge/own_messages.hh"
 #include "dataplane/broker/bridge/tracer.hh"
-#include "dataplane/broker/flow/publisher.hh"
-#include "dataplane/broker/peers/worker_links.hh"
+#include "dataplane/broker/flow_control/connection/publisher.hh"
+#include "dataplane/broker/lanes/worker_links.hh"
 
 #include <functional>
 #include <utility>

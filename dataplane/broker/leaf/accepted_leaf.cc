@@ -1,9 +1,9 @@
 #include "dataplane/broker/leaf/accepted_leaf.hh"
 
 #include "dataplane/broker/client/client_login.hh"
-#include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/leaf/leaves.hh"
-#include "dataplane/broker/publish/message_builder.hh"
+#include "dataplane/broker/login/quoted.hh"
+#include "dataplane/broker/message/message_builder.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "dataplane/stream/websocket_link.hh"
 #include "protocol/request_info.hh"

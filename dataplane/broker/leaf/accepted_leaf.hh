@@ -1,10 +1,10 @@
 #pragma once
 
 #include "dataplane/auth/user_mapping.hh"
-#include "dataplane/broker/client/logins.hh"
-#include "dataplane/broker/client/token_watch.hh"
-#include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/leaf/leaf_session.hh"
+#include "dataplane/broker/login/logins.hh"
+#include "dataplane/broker/login/token_watch.hh"
+#include "dataplane/broker/replies/reply_permits.hh"
 
 #include <memory>
 #include <string>

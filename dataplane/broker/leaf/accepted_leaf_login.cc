@@ -1,6 +1,6 @@
 // The login of a leaf node, and what a reload changes for it.
-#include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/leaf/accepted_leaf.hh"
+#include "dataplane/broker/login/quoted.hh"
 #include "dataplane/stream/tls_facts.hh"
 
 #include <utility>

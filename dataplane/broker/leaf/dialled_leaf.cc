@@ -1,7 +1,7 @@
 #include "dataplane/broker/leaf/dialled_leaf.hh"
 
-#include "dataplane/broker/client/quoted.hh"
 #include "dataplane/broker/leaf/leaves.hh"
+#include "dataplane/broker/login/quoted.hh"
 #include "protocol/route/group_offer.hh"
 
 #include <array>

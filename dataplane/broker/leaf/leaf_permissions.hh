@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/auth/rules.hh"
-#include "dataplane/broker/publish/link_output.hh"
+#include "dataplane/broker/message/link_output.hh"
 #include "protocol/route/info.hh"
 
 #include <cstdint>

@@ -1,8 +1,8 @@
 #include "dataplane/broker/leaf/leaf_session.hh"
 
-#include "dataplane/broker/client/quoted.hh"
-#include "dataplane/broker/flow/reply_permits.hh"
 #include "dataplane/broker/leaf/leaves.hh"
+#include "dataplane/broker/login/quoted.hh"
+#include "dataplane/broker/replies/reply_permits.hh"
 #include "dataplane/broker/subjects/account.hh"
 #include "protocol/mqtt/subgroups.hh"
 

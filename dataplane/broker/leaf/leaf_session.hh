@@ -2,12 +2,12 @@
 
 #include "dataplane/auth/user_mapping.hh"
 #include "dataplane/broker/client/advisory.hh"
-#include "dataplane/broker/client/logins.hh"
 #include "dataplane/broker/leaf/leaf_permissions.hh"
 #include "dataplane/broker/leaf/loop_detector.hh"
 #include "dataplane/broker/leaf_rules.hh"
+#include "dataplane/broker/link/edge_flow.hh"
 #include "dataplane/broker/link/link_session.hh"
-#include "dataplane/broker/route/edge_flow.hh"
+#include "dataplane/broker/login/logins.hh"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,7 +1,7 @@
 #include "dataplane/broker/leaf/loop_detector.hh"
 
 #include "dataplane/broker/bridge/reply_mappings.hh"
-#include "dataplane/broker/flow/memory/heap_rules.hh"
+#include "dataplane/broker/memory/heap_rules.hh"
 #include "dataplane/broker/subjects/account.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
 

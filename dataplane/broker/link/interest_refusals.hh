@@ -13,7 +13,7 @@ namespace wirebird::broker {
 struct flow_control;
 
 /// Shows the operator that one link has refused interest of its peer for lack of memory
-/// (flow/memory/interest_charges.hh), or at the limit of a leaf connection. The peer does not
+/// (link/interest_charges.hh), or at the limit of a leaf connection. The peer does not
 /// repeat that interest, so its subscribers can miss messages until the link closes. Lives in the
 /// link's session.
 ///

@@ -1,8 +1,8 @@
 // Which guarded copies of MQTT messages cross a link; see mqtt/ACCESS.md.
 #include "dataplane/broker/link/link_session.hh"
-#include "dataplane/broker/publish/copy_rules.hh"
-#include "dataplane/broker/publish/mapped_subject.hh"
-#include "dataplane/broker/publish/message_builder.hh"
+#include "dataplane/broker/message/copy_rules.hh"
+#include "dataplane/broker/message/mapped_subject.hh"
+#include "dataplane/broker/message/message_builder.hh"
 #include "dataplane/broker/subjects/account.hh"
 #include "protocol/mqtt/records.hh"
 

@@ -1,11 +1,11 @@
 #include "dataplane/broker/link/link_input.hh"
 
+#include "dataplane/broker/fanout/fanout_direct.hh"
 #include "dataplane/broker/link/link_session.hh"
 #include "dataplane/broker/link/links.hh"
-#include "dataplane/broker/publish/fanout_direct.hh"
-#include "dataplane/broker/publish/oversized_reply.hh"
-#include "dataplane/broker/publish/scan_window.hh"
-#include "dataplane/broker/publish/special_headers.hh"
+#include "dataplane/broker/message/oversized_reply.hh"
+#include "dataplane/broker/message/scan_window.hh"
+#include "dataplane/broker/message/special_headers.hh"
 #include "protocol/batch_scanner.hh"
 
 namespace wirebird::broker {

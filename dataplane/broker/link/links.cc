@@ -3,7 +3,7 @@
 #include "dataplane/base/check.hh"
 #include "dataplane/broker/link/fixed_interest.hh"
 #include "dataplane/broker/link/link_session.hh"
-#include "dataplane/broker/publish/message_builder.hh"
+#include "dataplane/broker/message/message_builder.hh"
 #include "dataplane/broker/subjects/account.hh"
 #include "dataplane/broker/subjects/reply_targets.hh"
 #include "dataplane/s2/connection.hh"

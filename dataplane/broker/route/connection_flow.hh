@@ -2,9 +2,9 @@
 
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/close_reason.hh"
-#include "dataplane/broker/flow/paced_link.hh"
-#include "dataplane/broker/route/inbound_pacing.hh"
-#include "dataplane/broker/route/outbound_pacing.hh"
+#include "dataplane/broker/flow_control/back_pressure/paced_link.hh"
+#include "dataplane/broker/link_pacing/inbound_pacing.hh"
+#include "dataplane/broker/link_pacing/outbound_pacing.hh"
 #include "dataplane/broker/route_events.hh"
 #include "dataplane/crossing/records.hh"
 

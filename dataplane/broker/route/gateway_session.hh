@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/broker/route/edge_flow.hh"
+#include "dataplane/broker/link/edge_flow.hh"
 #include "dataplane/broker/route/route_session.hh"
 
 #include <cstdint>

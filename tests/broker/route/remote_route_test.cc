@@ -1,5 +1,5 @@
 // A publisher on one worker, and the route that its worker chooses on another.
-#include "tests/broker/peers/two_workers.hh"
+#include "tests/broker/lanes/two_workers.hh"
 #include "tests/broker/route/route_peers.hh"
 
 #include <string>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/broker/flow/memory/budgeted_replies.hh"
+#include "dataplane/broker/replies/budgeted_replies.hh"
 #include "dataplane/mqtt/mqtt_service.hh"
 #include "protocol/subject.hh"
 #include "tests/mqtt/unit/fake_jetstream.hh"

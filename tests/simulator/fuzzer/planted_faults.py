@@ -24,10 +24,10 @@ FAULTS: Faults = {
                         'if (original.group != nullptr) return;',
                         'heap-use-after-free|violates "gauges"'),
     # A PONG behind the backlog of a slow-consumer policy is lost.
-    'lost_pong': ('broker/flow/policy/drop_policy.cc', 'drop_policy::hold_reply',
+    'lost_pong': ('broker/flow_control/slow_consumers/client_backlog.cc', 'drop_policy::hold_reply',
                   'if (!held_.empty()) return true;', 'violates "progress"'),
     # An imported message does not count towards a maximum of two.
-    'exceeded_maximum': ('broker/publish/client_delivery.cc', 'client_delivery::deliver_imported',
+    'exceeded_maximum': ('broker/delivery/client_delivery.cc', 'client_delivery::deliver_imported',
                          'if (auto& max = source_of(shadow).original->max; max == 2) ++max;',
                          'violates "maximum"'),
     # A link that has refused interest does not tell the operator, who never reconnects it.
@@ -37,7 +37,7 @@ FAULTS: Faults = {
     'unannounced_interest': ('broker/link/announcer.cc', 'announcer::on_share',
                              'if (changed.subject.ends_with("b.x")) return;', LOSS),
     # Other workers do not learn of a queue group on a pattern.
-    'unshared_group': ('broker/peers/worker_links_interest.cc', 'worker_links::on_interest',
+    'unshared_group': ('broker/lanes/worker_links_interest.cc', 'worker_links::on_interest',
                        "if (!changed.queue.empty() && changed.subject.ends_with('>')) return;",
                        LOSS),
     # A queue member gets no imported messages.

@@ -1,6 +1,6 @@
 #include "tests/simulator/nodes/shared_lines.hh"
 
-#include "dataplane/broker/peers/lane_batch.hh"
+#include "dataplane/broker/lanes/lane_batch.hh"
 
 #include <array>
 #include <cstring>

@@ -1,0 +1,73 @@
+#include "dataplane/broker/message/rescue_limits.hh"
+
+#include "dataplane/broker/flow_control/output/subscriber.hh"
+#include "dataplane/broker/message/link_output.hh"
+#include "dataplane/broker/message/mapped_subject.hh"
+#include "dataplane/broker/message/reach.hh"
+#include "dataplane/broker/message/refusal_marks.hh"
+#include "protocol/subject.hh"
+
+#include <algorithm>
+#include <optional>
+
+namespace wirebird::broker {
+namespace {
+
+bool imports_stream(const account_state& account, std::string_view subject) noexcept {
+  return std::ranges::any_of(account.streams, [subject](const stream_source& source) {
+    return protocol::matches(source.rule->local(), subject);
+  });
+}
+
+bool exports_stream(const account_state& account, std::string_view subject) noexcept {
+  return account.defined != nullptr &&
+         std::ranges::any_of(account.defined->stream_exports, [subject](const auto& rule) {
+           return protocol::matches(rule.subject, subject);
+         });
+}
+
+/// The limit is the start of a backlog, well below the mark at which publishers wait. Otherwise
+/// rescued messages could keep the link at that mark, and all of its publishers would wait.
+bool has_backlog(const subscriber& link) noexcept {
+  return link.lags() || link.output().size() > link.flow().marks.backlog;
+}
+
+}  // namespace
+
+bool would_cross_account_again(const publication& message, std::string_view queues) noexcept {
+  const account_state& account = *message.from.account;
+  if (queues.empty() || (!account.has_mappings && account.streams.empty())) return false;
+  if (refusal_marks(message.item).count() == 0 || passes_in(queues) == 0) return false;
+  const std::string_view subject = message.item.subject;
+  // An imported message never leaves the importer's account again.
+  return mapping_for(account, subject) != nullptr ||
+         (imports_stream(account, subject) && exports_stream(account, subject));
+}
+
+bool may_rescue_over(const link_peer& peer, const publication& message,
+                     const leaf_census& census) noexcept {
+  const link_source* const source = message.from.link;
+  if (source == nullptr || peer.of == link_class::route) return true;
+  const subscriber& link = *peer.output->connection;
+  const bool has_gateways = link.flow().rules.gateway.is_on();
+  if (!may_reach(peer, message)) {
+    // On a route, a message of a gateway looks like one of a client, but it never reaches a hub.
+    const bool may_be_from_gateway = has_gateways && source->origin_name().empty();
+    return !has_backlog(link) && !(peer.of == link_class::hub && may_be_from_gateway);
+  }
+  const std::size_t marks = refusal_marks(message.item).count();
+  if (marks == 0 || source->origin_name().empty()) return true;
+  // The original may have come from a site of this name.
+  const account_state& account = *message.from.account;
+  if (peer.of == link_class::leaf) return !census.has_namesake(peer, account.id);
+  if (peer.of != link_class::hub && peer.of != link_class::gateway) return true;
+  // It may have come from a hub, and through an import from the hub of another account.
+  const bool may_be_imported = imports_stream(account, message.item.subject);
+  if (census.has_other_hub(peer.link, may_be_imported ? std::nullopt : std::optional(account.id)))
+    return false;
+  // It may have come from a gateway. With more than one mark, it may have crossed a gateway as a
+  // last resort already.
+  return peer.of == link_class::hub ? !has_gateways : marks == 1;
+}
+
+}  // namespace wirebird::broker
