@@ -35,7 +35,7 @@ stream::acceptor& broker::mqtt_clients(module_maker make) noexcept {
 stream::handler* broker::accept_client(stream::connection& connection, bool is_mqtt, instant now) {
   const std::uint64_t id = state_->ids.next_client_id();
   auto made = std::make_unique<client_session>(state_->for_clients, connection, id, now);
-  if (is_mqtt) mqtt_host(now).adopt(*made);
+  if (is_mqtt) start_mqtt(now).adopt(*made);
   if (!made->greet(is_mqtt ? std::string() : state_->clients.info_line(*made), now)) {
     state_->counts.connections_no_memory.add();
     return nullptr;
@@ -96,7 +96,7 @@ bool broker::receive(instant now) {
     state_->mqtt->now = now;
   else if (state_->rules.mqtt != nullptr && state_->names.is_clustered() &&
            state_->peers.self() == 0 && state_->mqtt_clients.make_module != nullptr)
-    std::ignore = mqtt_host(now);
+    std::ignore = start_mqtt(now);
   const bool judged = state_->logins.poll(now);
   return state_->arrivals.receive(now) || judged;
 }

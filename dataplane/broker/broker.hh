@@ -29,8 +29,8 @@ namespace wirebird::broker {
 class auth_client;
 class client_ranking;
 class loss_watch;
-class dialect_host;
-class dialect_module;
+class mqtt_host;
+class mqtt_module;
 class engine_port;
 class lame_duck_port;
 class subject_sketch;
@@ -70,7 +70,7 @@ class broker final : public stream::acceptor {
   /// Sends INFO. returns: the session, or null when there is no memory for INFO.
   [[nodiscard]] stream::handler* on_accepted(stream::connection&, instant now) override;
   /// The same for clients that speak MQTT. The first one makes the module that serves them.
-  using module_maker = std::unique_ptr<dialect_module> (*)(worker_services&);
+  using module_maker = std::unique_ptr<mqtt_module> (*)(worker_services&);
   [[nodiscard]] stream::acceptor& mqtt_clients(module_maker) noexcept;
   /// The connection's peer is wirebird-control, which answers requests to this server as a client
   /// of the system account. requires: not serves_control().
@@ -221,7 +221,7 @@ class broker final : public stream::acceptor {
   struct parts;
 
   [[nodiscard]] stream::handler* accept_client(stream::connection&, bool is_mqtt, instant now);
-  [[nodiscard]] dialect_host& mqtt_host(instant now);
+  [[nodiscard]] mqtt_host& start_mqtt(instant now);
 
   std::unique_ptr<parts> state_;
 };

@@ -155,15 +155,15 @@ broker::broker(const options& rules, const protocol::server_info& identity, aren
     : state_(std::make_unique<parts>(*this, rules, identity, memory, timers, tasks, choices, secret,
                                      ids, events, place)) {}
 
-dialect_host& broker::mqtt_host(instant now) {
+mqtt_host& broker::start_mqtt(instant now) {
   parts& of = *state_;
   if (of.mqtt != nullptr) return *of.mqtt;
   const import_targets imports{of.tenants, of.interest, of.mapper};
-  of.mqtt = std::make_unique<dialect_host>(
+  of.mqtt = std::make_unique<mqtt_host>(
       worker_state{of.rules, of.limits, of.counts, of.timers, of.flow.input_drains, now},
-      dialect_host::collaborators{of.stages, of.flow, of.names, of.identity, of.secret, of.ids,
-                                  of.is_shut_down, message_builder(of.flow.messages), imports,
-                                  std::bind_front(&broker::on_internal, this)});
+      mqtt_host::collaborators{of.stages, of.flow, of.names, of.identity, of.secret, of.ids,
+                               of.is_shut_down, message_builder(of.flow.messages), imports,
+                               std::bind_front(&broker::on_internal, this)});
   of.mqtt->module = of.mqtt_clients.make_module(*of.mqtt);
   return *of.mqtt;
 }

@@ -136,8 +136,8 @@ struct broker::parts {
   engine_host engine;
   leaves leaf_nodes;
   mqtt_acceptor mqtt_clients;
-  std::unique_ptr<dialect_host> mqtt;  ///< null until the first MQTT client
-  std::size_t to_tell = 0;             ///< one past the highest place that may lack the last INFO
+  std::unique_ptr<mqtt_host> mqtt;  ///< null until the first MQTT client
+  std::size_t to_tell = 0;          ///< one past the highest place that may lack the last INFO
   const auth::user_mapping* successors = nullptr;  ///< null: only accounts are reviewed
   std::size_t to_review = 0;  ///< one past the highest place that was not reviewed yet
   stream::job<parts, &parts::tell_next> telling{*this};

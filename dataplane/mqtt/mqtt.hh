@@ -13,14 +13,14 @@
 #include <string_view>
 
 namespace wirebird::broker {
-class dialect_module;
+class mqtt_module;
 class worker_services;
 }  // namespace wirebird::broker
 
 /// The MQTT module. Workers and the server include only this header.
 namespace wirebird::mqtt {
 
-[[nodiscard]] std::unique_ptr<broker::dialect_module> make_service(broker::worker_services&);
+[[nodiscard]] std::unique_ptr<broker::mqtt_module> make_service(broker::worker_services&);
 
 /// The time for CONNECT where neither a login nor a timeout is configured.
 inline constexpr duration open_connect_timeout = std::chrono::seconds(5);

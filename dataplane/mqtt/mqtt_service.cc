@@ -13,7 +13,7 @@ std::string mqtt_rules::short_hash(std::string_view text, std::size_t size) cons
   return hash.substr(0, size);
 }
 
-std::unique_ptr<broker::dialect_module> make_service(worker_services& worker) {
+std::unique_ptr<broker::mqtt_module> make_service(worker_services& worker) {
   return std::make_unique<mqtt_service>(worker);
 }
 

@@ -8,7 +8,7 @@
 namespace wirebird::mqtt {
 
 /// The MQTT side of one worker: a store for each account that has had an MQTT client here.
-class mqtt_service final : public broker::dialect_module {
+class mqtt_service final : public broker::mqtt_module {
  public:
   explicit mqtt_service(worker_services& services) : worker(services) {}
 

@@ -203,14 +203,14 @@ class client_dialect {
 };
 
 /// A protocol on one worker. The broker makes it for its first client, and keeps it to its own end.
-class dialect_module {
+class mqtt_module {
  public:
   [[nodiscard]] virtual std::unique_ptr<client_dialect> accept(std::unique_ptr<session_port>) = 0;
   /// worker_state::rules have changed. `users` tells what has become of the earlier logins.
   virtual void on_reload(const auth::user_mapping& users) = 0;
   /// See worker_state::shutdown_holds. `limit`: the time that clients have for their last input.
   virtual void prepare_shutdown(duration limit) = 0;
-  virtual ~dialect_module() = default;
+  virtual ~mqtt_module() = default;
 };
 
 }  // namespace wirebird::broker

@@ -126,7 +126,7 @@ class client_session final : public publisher {
   friend class invariant_checks;
   friend class client_input;
   friend class client_login;
-  friend class dialect_port;
+  friend class mqtt_port;
 
   void on_closing(close_reason, instant now) override;
   void on_barrier_passed(barrier_wait, instant now) override;

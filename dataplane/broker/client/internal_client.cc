@@ -26,7 +26,7 @@ void compact_buffer(std::string& bytes, std::size_t& done) {
 /// ends at the deadline of the iteration.
 class internal_client final : public local_client, private stream::connection {
  public:
-  internal_client(dialect_host& host, account_state& in, listener& receiver) noexcept
+  internal_client(mqtt_host& host, account_state& in, listener& receiver) noexcept
       : connection(host.with.flow.memory), host_(host), account_(in), listener_(receiver) {}
 
   bool connect() override {
@@ -161,7 +161,7 @@ class internal_client final : public local_client, private stream::connection {
     }
   }
 
-  dialect_host& host_;
+  mqtt_host& host_;
   account_state& account_;
   listener& listener_;
   client_session* session_ = nullptr;
@@ -177,8 +177,8 @@ class internal_client final : public local_client, private stream::connection {
 
 }  // namespace
 
-std::unique_ptr<local_client> dialect_host::make_client(account_state& in,
-                                                        local_client::listener& receiver) {
+std::unique_ptr<local_client> mqtt_host::make_client(account_state& in,
+                                                     local_client::listener& receiver) {
   return std::make_unique<internal_client>(*this, in, receiver);
 }
 

@@ -9,7 +9,7 @@ namespace {
 
 class hosted_account final : public account_port {
  public:
-  hosted_account(dialect_host& host, account_state& of) noexcept : host_(host), own_(of) {}
+  hosted_account(mqtt_host& host, account_state& of) noexcept : host_(host), own_(of) {}
 
   account_id id() const noexcept override { return own_.id; }
   std::string_view name() const noexcept override { return own_.name; }
@@ -77,42 +77,42 @@ class hosted_account final : public account_port {
  private:
   match_ref match(std::string_view to) const { return host_.with.interest.match(to, own_.id); }
 
-  dialect_host& host_;
+  mqtt_host& host_;
   account_state& own_;
 };
 
 }  // namespace
 
-void dialect_host::soon(continuation next) {
+void mqtt_host::soon(continuation next) {
   soon_.push_back(std::move(next));
   with.flow.tasks.wake(*this);
 }
 
-void dialect_host::after(duration delay, continuation next) {
+void mqtt_host::after(duration delay, continuation next) {
   if (with.is_shut_down) return;
   later_.emplace(now + delay, std::move(next));
   timers.arm(*this, later_.begin()->first);
 }
 
-void dialect_host::after_other_workers(continuation next) {
+void mqtt_host::after_other_workers(continuation next) {
   if (with.peers.alone()) return soon(std::move(next));
   const std::uint64_t change = with.peers.barriers().next_change();
   with.peers.barriers().request(change);
   when_known(change, next);
 }
 
-void dialect_host::when_known(std::uint64_t change, const continuation& next) {
+void mqtt_host::when_known(std::uint64_t change, const continuation& next) {
   if (with.peers.barriers().is_known(change)) return next();
   after(1ms, [=, this] { when_known(change, next); });
 }
 
-void dialect_host::on_timer(instant time) {
+void mqtt_host::on_timer(instant time) {
   for (; !later_.empty() && later_.begin()->first <= time; later_.erase(later_.begin()))
     soon(std::move(later_.begin()->second));
   if (!later_.empty()) timers.arm(*this, later_.begin()->first);
 }
 
-void dialect_host::step(instant) {
+void mqtt_host::step(instant) {
   for (unsigned steps = 1; !soon_.empty(); ++steps) {
     if (steps % stream::policy::untimed_steps == 0 && !with.flow.tasks.has_time())
       return with.flow.tasks.wake(*this);
@@ -121,34 +121,34 @@ void dialect_host::step(instant) {
   }
 }
 
-account_port& dialect_host::account(account_id id) {
+account_port& mqtt_host::account(account_id id) {
   std::unique_ptr<account_port>& known = accounts_[id];
   if (known == nullptr) known = std::make_unique<hosted_account>(*this, with.flow.tenants[id]);
   return *known;
 }
 
-server_description dialect_host::server() const noexcept {
+server_description mqtt_host::server() const noexcept {
   return {with.identity->server_id, with.names.server,
           with.names.is_clustered() ? with.names.cluster : std::string_view(),
           with.identity->jetstream, with.peers.workers()};
 }
 
-bool dialect_host::has_links() const noexcept {
+bool mqtt_host::has_links() const noexcept {
   return with.names.is_clustered() || rules.leaf != nullptr || rules.gateway.is_on();
 }
 
-std::string dialect_host::unique_text() {
+std::string mqtt_host::unique_text() {
   std::string text = with.identity->server_id;
   text.append(std::to_string(with.peers.self())).append(" ").append(std::to_string(++texts_));
   text.append(" ").append(std::to_string(siphash(with.secret, as_bytes(text))));
   return text;
 }
 
-std::string dialect_host::quote(std::string_view text) const {
+std::string mqtt_host::quote(std::string_view text) const {
   return quoted(text);
 }
 
-std::optional<publication> dialect_host::publication_of(const internal_message& message) {
+std::optional<publication> mqtt_host::publication_of(const internal_message& message) {
   check_outside_fanout();
   publication bare;
   bare.item.body = message.payload.data();

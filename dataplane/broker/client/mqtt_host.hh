@@ -8,8 +8,8 @@
 
 namespace wirebird::broker {
 
-/// Implements the interfaces in api/ for the dialect module of one worker, and owns that module.
-class dialect_host final : public worker_services, private timer, private stream::task {
+/// Implements the interfaces in api/ for the MQTT module of one worker, and owns that module.
+class mqtt_host final : public worker_services, private timer, private stream::task {
  public:
   struct collaborators : message_stages {
     flow_control& flow;
@@ -24,7 +24,7 @@ class dialect_host final : public worker_services, private timer, private stream
     std::function<stream::handler*(stream::connection&, std::string_view, instant)> connect;
   };
 
-  dialect_host(const worker_state& data, collaborators parts)
+  mqtt_host(const worker_state& data, collaborators parts)
       : worker_services(data), with(std::move(parts)) {}
 
   void soon(continuation) override;
@@ -55,7 +55,7 @@ class dialect_host final : public worker_services, private timer, private stream
 
   collaborators with;
   std::string batch_bodies;  ///< for reuse by session_port::publish_batch()
-  std::unique_ptr<dialect_module> module;
+  std::unique_ptr<mqtt_module> module;
 
  private:
   void step(instant) override;

@@ -15,9 +15,9 @@
 namespace wirebird::broker {
 
 /// What a dialect may do with its client_session.
-class dialect_port final : public session_port {
+class mqtt_port final : public session_port {
  public:
-  dialect_port(dialect_host& host, client_session& owner) noexcept : host_(host), owner_(owner) {}
+  mqtt_port(mqtt_host& host, client_session& owner) noexcept : host_(host), owner_(owner) {}
 
   void log_in(std::string_view name, std::string_view user, std::string_view password) override {
     if (host_.is_heap_full()) return owner_.refuse_for_memory(now());
@@ -231,16 +231,16 @@ class dialect_port final : public session_port {
     return may_subscribe(permissions(), subject, queue) != auth::subscribe_verdict::refused;
   }
 
-  dialect_host& host_;
+  mqtt_host& host_;
   client_session& owner_;
   std::uint32_t missing_ = 0;    ///< of the bytes that gather() waits for
   bool has_subscribed_ = false;  ///< since the last wait_for_workers()
 };
 
 /// The packets become one item, as the repeated messages of a NATS client do.
-[[gnu::flatten]] std::size_t dialect_port::publish_batch(const internal_message& first,
-                                                         std::string_view input,
-                                                         std::size_t packet_size) {
+[[gnu::flatten]] std::size_t mqtt_port::publish_batch(const internal_message& first,
+                                                      std::string_view input,
+                                                      std::size_t packet_size) {
   constexpr std::size_t digits_max = 4;
   constexpr std::uint32_t header_bytes = 25;  // a constant makes the copies below cheaper
   constexpr std::size_t slack_bytes = 64;
@@ -289,8 +289,8 @@ class dialect_port final : public session_port {
          stride;
 }
 
-void dialect_host::adopt(client_session& client) {
-  client.speak_mqtt(module->accept(std::make_unique<dialect_port>(*this, client)));
+void mqtt_host::adopt(client_session& client) {
+  client.speak_mqtt(module->accept(std::make_unique<mqtt_port>(*this, client)));
 }
 
 }  // namespace wirebird::broker

@@ -55,7 +55,7 @@ class link_delivery {
   /// What has become of the messages of an item, from the worst case to the best.
   enum class outcome : std::uint8_t {
     refused,  ///< the link is closed, or lacks the memory
-    dropped,  ///< the link has taken them, and its overflow_policy has dropped and counted them
+    dropped,  ///< the link has taken them, and its back_pressure has dropped and counted them
     taken,
   };
 

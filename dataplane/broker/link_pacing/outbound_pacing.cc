@@ -154,7 +154,7 @@ void outbound_pacing::on_full_window(const publisher_ref& from, std::uint64_t by
   link_.flow().counts.route_window_waits.add();
   window_workers_ |= stop(named_, full, now);
   if (is_leaf() && (from.here == nullptr || from.here->is_paused_for(pause_reason::subscriber)))
-    link_.overflow().stall().on_wait(stall_meter::cause::window, full.wait_max, now);
+    link_.overflow().stall().on_wait(publisher_wait_meter::cause::window, full.wait_max, now);
 }
 
 void outbound_pacing::send_sync(instant now) {
@@ -188,7 +188,7 @@ bool outbound_pacing::check_leaf_wait(sender& of, laggard& behind, instant now) 
   of.bytes = std::min(of.bytes - std::min(of.bytes, drained), 2 * light_burst_bytes);
   if (of.bytes <= light_burst_bytes || link_.flow().rules.no_fast_producer_stall) return false;
 
-  stall_meter& stall = link_.overflow().stall();
+  publisher_wait_meter& stall = link_.overflow().stall();
   if (!stall.is_stalling()) leaf_pace_ = {};
   leaf_pace_.on_backlog(window_.credited(), counted_to_, now);
   leaf_pace_.on_progress(window_.credited(), now);
@@ -199,7 +199,7 @@ bool outbound_pacing::check_leaf_wait(sender& of, laggard& behind, instant now) 
   behind.wait_max =
       stall.allow(of.is_watched ? behind.wait_max : std::min(behind.wait_max, first_wait_max), now);
   if (behind.wait_max <= duration::zero()) return false;
-  stall.on_wait(stall_meter::cause::peer, behind.wait_max, now);
+  stall.on_wait(publisher_wait_meter::cause::peer, behind.wait_max, now);
   // Otherwise repeated requests could chain short waits without a message that shows the others.
   if (!of.is_watched) of.sent_at = now - stopped_after();
   return true;
@@ -228,7 +228,7 @@ void outbound_pacing::on_go(std::uint64_t subscriber_at_peer) {
   if (const auto found = waiting_workers_.extract(routed_subscriber_id(peer_, subscriber_at_peer)))
     release(found.key(), found.mapped());
   if (is_leaf() && waiting_workers_.empty())
-    link_.overflow().stall().on_released(stall_meter::cause::peer);
+    link_.overflow().stall().on_released(publisher_wait_meter::cause::peer);
 }
 
 void outbound_pacing::on_pace(const protocol::flow_op& op, instant now) {
@@ -255,7 +255,7 @@ void outbound_pacing::release(std::uint64_t id, std::uint64_t workers) {
 void outbound_pacing::release_window() {
   if (window_workers_ == 0) return;
   is_buffer_full_ = false;
-  if (is_leaf()) link_.overflow().stall().on_released(stall_meter::cause::window);
+  if (is_leaf()) link_.overflow().stall().on_released(publisher_wait_meter::cause::window);
   release(route_window_id(peer_, link_.id()), std::exchange(window_workers_, 0));
 }
 

@@ -34,9 +34,9 @@ options small_pending() {
 }
 
 /// Publishers on one worker, subscribers on the same or on another one.
-class back_pressure : public two_workers, public testing::WithParamInterface<bool> {
+class lagging_subscriber : public two_workers, public testing::WithParamInterface<bool> {
  protected:
-  back_pressure() : two_workers(small_pending()) {}
+  lagging_subscriber() : two_workers(small_pending()) {}
   [[nodiscard]] world& readers_side() { return GetParam() ? there : here; }
 
   client subscriber() {
@@ -85,7 +85,7 @@ class back_pressure : public two_workers, public testing::WithParamInterface<boo
   client writer = here.connect_quiet();
 };
 
-TEST_P(back_pressure, a_steady_reader_gets_everything) {
+TEST_P(lagging_subscriber, a_steady_reader_gets_everything) {
   client reader = subscriber();
   reader.on_wire().stalled = true;
   publish(writer, messages(1000));
@@ -97,7 +97,7 @@ TEST_P(back_pressure, a_steady_reader_gets_everything) {
   EXPECT_GT(here.counts().publishers_throttled.value(), 0U);
 }
 
-TEST_P(back_pressure, messages_nearly_as_large_as_max_pending_arrive_too) {
+TEST_P(lagging_subscriber, messages_nearly_as_large_as_max_pending_arrive_too) {
   client reader = subscriber();
   reader.on_wire().stalled = true;
   publish(writer, messages(20, 60'000));
@@ -105,7 +105,7 @@ TEST_P(back_pressure, messages_nearly_as_large_as_max_pending_arrive_too) {
   EXPECT_EQ(count_in(reader.take()), 20U);
 }
 
-TEST_P(back_pressure, publishers_wait_for_a_very_slow_reader) {
+TEST_P(lagging_subscriber, publishers_wait_for_a_very_slow_reader) {
   client reader = subscriber();
   reader.on_wire().stalled = true;
   publish(writer, messages(200));
@@ -116,7 +116,7 @@ TEST_P(back_pressure, publishers_wait_for_a_very_slow_reader) {
   }
 }
 
-TEST_P(back_pressure, publishers_do_not_wait_for_a_stopped_reader) {
+TEST_P(lagging_subscriber, publishers_do_not_wait_for_a_stopped_reader) {
   client reader = subscriber();
   reader.on_wire().stalled = true;
   publish(writer, messages(1000));
@@ -129,7 +129,7 @@ TEST_P(back_pressure, publishers_do_not_wait_for_a_stopped_reader) {
   EXPECT_EQ(writer.on_wire().unread_bytes(), 0U);
 }
 
-TEST_P(back_pressure, slow_reader_beside_fast_ones_is_closed_at_its_limit) {
+TEST_P(lagging_subscriber, slow_reader_beside_fast_ones_is_closed_at_its_limit) {
   client reader = subscriber();
   client fast = subscriber();
   reader.on_wire().stalled = true;
@@ -140,19 +140,19 @@ TEST_P(back_pressure, slow_reader_beside_fast_ones_is_closed_at_its_limit) {
   EXPECT_EQ(count_in(fast.take()), 1000U);
 }
 
-TEST_P(back_pressure, reader_that_catches_up_ends_the_wait_for_an_earlier_stopped_one) {
+TEST_P(lagging_subscriber, reader_that_catches_up_ends_the_wait_for_an_earlier_stopped_one) {
   client stopped = subscriber();
   client reader = subscriber();
   expect_delivery_after_a_burst(reader, stopped);
 }
 
-TEST_P(back_pressure, reader_that_catches_up_ends_the_wait_for_a_later_stopped_one) {
+TEST_P(lagging_subscriber, reader_that_catches_up_ends_the_wait_for_a_later_stopped_one) {
   client reader = subscriber();
   client stopped = subscriber();
   expect_delivery_after_a_burst(reader, stopped);
 }
 
-TEST_P(back_pressure, messages_from_before_the_first_wait_cause_no_long_one) {
+TEST_P(lagging_subscriber, messages_from_before_the_first_wait_cause_no_long_one) {
   client stopped = subscriber();
   client fast = subscriber();
   stopped.on_wire().stalled = true;
@@ -170,7 +170,7 @@ TEST_P(back_pressure, messages_from_before_the_first_wait_cause_no_long_one) {
   EXPECT_EQ(count_in(fast.take()), 200U);
 }
 
-TEST_P(back_pressure, two_equally_slow_readers_get_everything) {
+TEST_P(lagging_subscriber, two_equally_slow_readers_get_everything) {
   client first = subscriber();
   client second = subscriber();
   first.on_wire().stalled = second.on_wire().stalled = true;
@@ -186,7 +186,7 @@ TEST_P(back_pressure, two_equally_slow_readers_get_everything) {
   EXPECT_EQ(count_in(second.take()), 2000U);
 }
 
-TEST_P(back_pressure, all_publishers_wait_and_all_read_again) {
+TEST_P(lagging_subscriber, all_publishers_wait_and_all_read_again) {
   client reader = subscriber();
   reader.on_wire().stalled = true;
   std::vector<client> writers;
@@ -197,7 +197,7 @@ TEST_P(back_pressure, all_publishers_wait_and_all_read_again) {
   for (client& each : writers) EXPECT_FALSE(each.on_wire().paused);
 }
 
-TEST_P(back_pressure, publisher_without_slow_subscriber_does_not_wait) {
+TEST_P(lagging_subscriber, publisher_without_slow_subscriber_does_not_wait) {
   client reader = subscriber();
   reader.on_wire().stalled = true;
   publish(writer, messages(100));
@@ -207,7 +207,7 @@ TEST_P(back_pressure, publisher_without_slow_subscriber_does_not_wait) {
   EXPECT_EQ(other.take(), "MSG b 1 1\r\nx\r\nPONG\r\n");
 }
 
-TEST_P(back_pressure, publishers_read_again_when_the_slow_reader_leaves) {
+TEST_P(lagging_subscriber, publishers_read_again_when_the_slow_reader_leaves) {
   client reader = subscriber();
   reader.on_wire().stalled = true;
   publish(writer, messages(1000));
@@ -219,7 +219,7 @@ TEST_P(back_pressure, publishers_read_again_when_the_slow_reader_leaves) {
   EXPECT_EQ(writer.on_wire().unread_bytes(), 0U);
 }
 
-TEST_P(back_pressure, waiting_publisher_that_leaves_is_forgotten) {
+TEST_P(lagging_subscriber, waiting_publisher_that_leaves_is_forgotten) {
   client reader = subscriber();
   reader.on_wire().stalled = true;
   publish(writer, messages(1000));
@@ -229,7 +229,7 @@ TEST_P(back_pressure, waiting_publisher_that_leaves_is_forgotten) {
   read_steadily(reader, 5000, 1000, 50ms);
 }
 
-TEST_P(back_pressure, messages_of_a_publisher_that_left_arrive) {
+TEST_P(lagging_subscriber, messages_of_a_publisher_that_left_arrive) {
   client reader = subscriber();
   reader.on_wire().stalled = true;
   publish(writer, messages(1000));
@@ -296,7 +296,7 @@ TEST(back_pressure_of_two, one_that_waits_for_a_publisher_goes_on_when_that_one_
   EXPECT_FALSE(first.on_wire().paused);
 }
 
-INSTANTIATE_TEST_SUITE_P(all, back_pressure, testing::Bool(), [](const auto& of) {
+INSTANTIATE_TEST_SUITE_P(all, lagging_subscriber, testing::Bool(), [](const auto& of) {
   return of.param ? "on_another_worker" : "on_the_same_worker";
 });
 

@@ -1,4 +1,4 @@
-// What the overflow policy drops for a storage engine that has stalled.
+// What back_pressure drops for a storage engine that has stalled.
 #include "dataplane/broker/flow_control/back_pressure/back_pressure.hh"
 #include "tests/broker/world.hh"
 

@@ -24,8 +24,9 @@ FAULTS: Faults = {
                         'if (original.group != nullptr) return;',
                         'heap-use-after-free|violates "gauges"'),
     # A PONG behind the backlog of a slow-consumer policy is lost.
-    'lost_pong': ('broker/flow_control/slow_consumers/client_backlog.cc', 'drop_policy::hold_reply',
-                  'if (!held_.empty()) return true;', 'violates "progress"'),
+    'lost_pong': ('broker/flow_control/slow_consumers/client_backlog.cc',
+                  'client_backlog::hold_reply', 'if (!held_.empty()) return true;',
+                  'violates "progress"'),
     # An imported message does not count towards a maximum of two.
     'exceeded_maximum': ('broker/delivery/client_delivery.cc', 'client_delivery::deliver_imported',
                          'if (auto& max = source_of(shadow).original->max; max == 2) ++max;',

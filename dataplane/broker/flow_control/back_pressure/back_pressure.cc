@@ -23,12 +23,12 @@ bool is_engine_traffic(const offered_publishes& next) noexcept {
 
 }  // namespace
 
-overflow_policy::overflow_policy(subscriber& owner, const collaborators& with)
+back_pressure::back_pressure(subscriber& owner, const collaborators& with)
     : owner_(owner), with_(with), stall_(owner, with.timers) {}
 
-overflow_policy::~overflow_policy() = default;
+back_pressure::~back_pressure() = default;
 
-bool overflow_policy::drops(const offered_publishes& next, const publisher_ref& from, instant now) {
+bool back_pressure::drops(const offered_publishes& next, const publisher_ref& from, instant now) {
   if (owner_.is_engine()) return drops_for_engine(next, from, now);
   if (!drops_instead_of_waiting(from)) return false;
   with_.counts.policy_dropped_msgs.add(next.count);
@@ -39,8 +39,8 @@ bool overflow_policy::drops(const offered_publishes& next, const publisher_ref& 
 /// All streams share the link, so it cannot be closed like a slow consumer. Messages are dropped
 /// only if waiting does not bound the output: the engine has stalled, or the publisher cannot wait.
 /// Even then each subject may use a part of a reserve, so that only flooded subjects lose messages.
-bool overflow_policy::drops_for_engine(const offered_publishes& next, const publisher_ref& from,
-                                       instant now) {
+bool back_pressure::drops_for_engine(const offered_publishes& next, const publisher_ref& from,
+                                     instant now) {
   const bool is_stalled = alive_for(now) <= duration::zero();
   const bool is_overrun =
       (from.does_not_wait || from.at_peer != 0) && is_engine_output_full(is_stalled);
@@ -68,23 +68,23 @@ bool overflow_policy::drops_for_engine(const offered_publishes& next, const publ
 }
 
 /// Servers and the storage engine rely on their own messages, so only those of clients are dropped.
-bool overflow_policy::drops_instead_of_waiting(const publisher_ref& from) const noexcept {
+bool back_pressure::drops_instead_of_waiting(const publisher_ref& from) const noexcept {
   return with_.rules.no_fast_producer_stall && owner_.terms().link != link_class::none &&
          from.link == nullptr && from.account->id != with_.rules.account_table->system();
 }
 
-duration overflow_policy::alive_for(instant now) const noexcept {
+duration back_pressure::alive_for(instant now) const noexcept {
   const duration most = owner_.timeouts().write_deadline / stopped_fraction_of_deadline;
   return owner_.waiting_bytes() == 0 ? most : owner_.waits_since() + most - now;
 }
 
-bool overflow_policy::is_over_limit() const noexcept {
+bool back_pressure::is_over_limit() const noexcept {
   std::uint64_t limit = with_.rules.max_pending;
   if (is_waited_for_) limit += owner_.flow().under_way_max(has_paced_link_);
   return output().size() > limit && !owner_.is_engine();
 }
 
-unsigned overflow_policy::level() const noexcept {
+unsigned back_pressure::level() const noexcept {
   if (!owner_.lags()) return 0;
   const std::uint64_t lag = owner_.marks().lag;
   // The levels leave half of the room up to the subscriber's limit for what is still under way.
@@ -97,23 +97,23 @@ unsigned overflow_policy::level() const noexcept {
 }
 
 /// A backlog counts before it lags, so that a service takes precedence over the source early.
-unsigned overflow_policy::wait_level() const noexcept {
+unsigned back_pressure::wait_level() const noexcept {
   if (owner_.has_policy() || output().size() <= owner_.marks().backlog) return 1;
   return std::clamp(level() + 1, 2U, backlog_levels);
 }
 
-bool overflow_policy::is_light(const publisher_ref& from, std::uint64_t bytes) {
+bool back_pressure::is_light(const publisher_ref& from, std::uint64_t bytes) {
   return light_.admits(publisher_source(from), bytes,
                        {output().begin_position(), light_burst_bytes, owner_.marks().backlog});
 }
 
-bool overflow_policy::has_local_waiters() const noexcept {
+bool back_pressure::has_local_waiters() const noexcept {
   for (unsigned each = 0; each < groups_.size(); ++each)
     if (with_.stopped.has_any_for(with_level(owner_.id(), each))) return true;
   return false;
 }
 
-void overflow_policy::throttle(const publisher_ref& from, std::uint64_t bytes, instant now) {
+void back_pressure::throttle(const publisher_ref& from, std::uint64_t bytes, instant now) {
   on_backlog(now);
   has_paced_link_ = has_paced_link_ || from.at_peer != 0;
   if (owner_.is_engine()) return throttle_for_engine(from, bytes, now);
@@ -139,15 +139,15 @@ void overflow_policy::throttle(const publisher_ref& from, std::uint64_t bytes, i
     is_waited_for_ = true;  // from a higher level on
   } else if (request_wait(from, self, bytes, now)) {
     is_waited_for_ = true;
-    stall_.on_wait(stall_meter::cause::backlog, self.wait_max, now);
+    stall_.on_wait(publisher_wait_meter::cause::backlog, self.wait_max, now);
   } else {
     is_waited_for_ = owner_.is_prompt() || has_local_waiters();
-    if (!is_waited_for_) stall_.on_released(stall_meter::cause::backlog);
+    if (!is_waited_for_) stall_.on_released(publisher_wait_meter::cause::backlog);
   }
   owner_.check_pending(now);
 }
 
-bool overflow_policy::is_engine_output_full(bool is_stalled) const noexcept {
+bool back_pressure::is_engine_output_full(bool is_stalled) const noexcept {
   const std::uint64_t lag = owner_.marks().lag;
   // Publishers wait from `lag` on, so the limit lies well above it. Half of the free memory stays
   // for the other connections.
@@ -156,7 +156,7 @@ bool overflow_policy::is_engine_output_full(bool is_stalled) const noexcept {
                                (is_stalled ? 0 : owner_.flow().under_way_max(has_paced_link_));
 }
 
-void overflow_policy::throttle_for_engine(publisher_ref from, std::uint64_t bytes, instant now) {
+void back_pressure::throttle_for_engine(publisher_ref from, std::uint64_t bytes, instant now) {
   if (is_light(from, bytes)) return;
   duration wait = alive_for(now);
   // What is not dropped must not hold up a client's core traffic while there is room for it.
@@ -167,8 +167,8 @@ void overflow_policy::throttle_for_engine(publisher_ref from, std::uint64_t byte
   request_wait(from, {owner_.id(), backlog_pace::unlimited, 0, wait}, bytes, now);
 }
 
-bool overflow_policy::request_wait(const publisher_ref& from, const laggard& self,
-                                   std::uint64_t bytes, instant now) {
+bool back_pressure::request_wait(const publisher_ref& from, const laggard& self,
+                                 std::uint64_t bytes, instant now) {
   waiting_group& group = groups_[level_of(self.subscriber)];
   group.turn_at =
       std::max(group.turn_at, output().begin_position()) + 1 + bytes * lower_level_fraction;
@@ -183,17 +183,17 @@ bool overflow_policy::request_wait(const publisher_ref& from, const laggard& sel
   return true;
 }
 
-void overflow_policy::on_backlog(instant now) {
+void back_pressure::on_backlog(instant now) {
   pace_.on_backlog(output().begin_position(), output().end_position(), now);
   owner_.on_backlog(now);
 }
 
-void overflow_policy::owe_pace_to(const publisher_address& one) noexcept {
+void back_pressure::owe_pace_to(const publisher_address& one) noexcept {
   uninformed_[(one.connection + one.at_peer % 251) % uninformed_.size()] = one;
   owes_pace_ = true;
 }
 
-void overflow_policy::on_progress(instant now) {
+void back_pressure::on_progress(instant now) {
   if (output().size() > owner_.marks().backlog) {
     pace_.on_progress(output().begin_position(), now);
   } else {
@@ -212,17 +212,17 @@ void overflow_policy::on_progress(instant now) {
   }
 }
 
-void overflow_policy::stop() {
+void back_pressure::stop() {
   release_publishers();
   stall_.stop();
 }
 
-void overflow_policy::release_publishers() {
+void back_pressure::release_publishers() {
   is_waited_for_ = false;
   for (unsigned each = 0; has_waiters_; ++each) release_group(each);
 }
 
-void overflow_policy::release_group(unsigned of_level) {
+void back_pressure::release_group(unsigned of_level) {
   const waiting_group group = std::exchange(groups_[of_level], {});
   if (group.turn_at == 0) return;
   const std::uint64_t id = with_level(owner_.id(), of_level);
@@ -230,10 +230,10 @@ void overflow_policy::release_group(unsigned of_level) {
   if (group.workers != 0) with_.elsewhere.release_publishers(group.workers, id);
   has_waiters_ =
       std::ranges::any_of(groups_, [](const waiting_group& one) { return one.turn_at != 0; });
-  if (!has_waiters_) stall_.on_released(stall_meter::cause::backlog);
+  if (!has_waiters_) stall_.on_released(publisher_wait_meter::cause::backlog);
 }
 
-instant overflow_policy::strict_deadline(bool restarts, instant now) {
+instant back_pressure::strict_deadline(bool restarts, instant now) {
   if (restarts || owner_.taken_position() >= due_position_) {
     due_position_ = owner_.flushed_position();
     due_at_ = now + owner_.timeouts().write_deadline;

@@ -34,7 +34,7 @@ struct offered_publishes {
 /// The back-pressure of one subscriber: when messages arrive faster than it takes them, this makes
 /// its publishers wait. A subscriber creates it when it first needs it.
 /// dataplane/FLOW_CONTROL.md explains the levels of a backlog, and which publishers wait.
-class overflow_policy {
+class back_pressure {
  public:
   struct collaborators {
     const options& rules;
@@ -45,8 +45,8 @@ class overflow_policy {
     remote_publishers& elsewhere;
   };
 
-  overflow_policy(subscriber& owner, const collaborators&);
-  ~overflow_policy();
+  back_pressure(subscriber& owner, const collaborators&);
+  ~back_pressure();
 
   /// Whether a link that lags drops and counts these messages. Their publisher gets no 503.
   [[nodiscard]] bool drops(const offered_publishes&, const publisher_ref&, instant now);
@@ -62,7 +62,7 @@ class overflow_policy {
   [[nodiscard]] std::uint64_t known_rate() const noexcept { return pace_.known_rate(); }
   [[nodiscard]] unsigned wait_level() const noexcept;
   [[nodiscard]] bool is_over_limit() const noexcept;
-  [[nodiscard]] stall_meter& stall() noexcept { return stall_; }
+  [[nodiscard]] publisher_wait_meter& stall() noexcept { return stall_; }
   /// returns: when the output that is being timed must have been taken whole.
   [[nodiscard]] instant strict_deadline(bool restarts, instant now);
 
@@ -102,7 +102,7 @@ class overflow_policy {
   collaborators with_;
   backlog_pace pace_;
   light_publishers light_;
-  stall_meter stall_;
+  publisher_wait_meter stall_;
   std::array<waiting_group, backlog_levels + 1> groups_{};  ///< by publisher_ref::level()
   bool is_waited_for_ = false;  ///< the subscriber lags, and its last publisher waits
   bool has_waiters_ = false;

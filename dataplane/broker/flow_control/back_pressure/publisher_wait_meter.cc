@@ -7,12 +7,13 @@
 
 namespace wirebird::broker {
 
-duration stall_meter::allow(duration wanted, instant now) noexcept {
+duration publisher_wait_meter::allow(duration wanted, instant now) noexcept {
   active_at_ = now;
   return std::min(wanted, owner_.max_publisher_wait() - stalled_for_);
 }
 
-duration stall_meter::allow(duration wanted, const publisher_ref& from, instant now) noexcept {
+duration publisher_wait_meter::allow(duration wanted, const publisher_ref& from,
+                                     instant now) noexcept {
   // Closing a slow link would not help the callers behind the same link.
   const std::uint64_t reason = owner_.terms().link == link_class::none
                                    ? protocol::flow_callers_wait
@@ -27,19 +28,19 @@ duration stall_meter::allow(duration wanted, const publisher_ref& from, instant 
   return duration::zero();
 }
 
-duration stall_meter::sample_interval() const noexcept {
+duration publisher_wait_meter::sample_interval() const noexcept {
   // Several samples fit into the allowed wait, so that it is exceeded only by a fraction.
   return std::clamp<duration>(owner_.max_publisher_wait() / 8, timer_wheel::tick,
                               stall_sample_interval);
 }
 
-void stall_meter::on_wait(cause of, duration length, instant now) {
+void publisher_wait_meter::on_wait(cause of, duration length, instant now) {
   instant& until = waits_until_[static_cast<std::size_t>(of)];
   until = std::max(until, now + length);
   if (!is_armed()) timers_.arm(*this, now + sample_interval());
 }
 
-void stall_meter::on_timer(instant now) {
+void publisher_wait_meter::on_timer(instant now) {
   const bool is_waited_for = std::ranges::max(waits_until_) >= deadline();
   if (is_waited_for) active_at_ = now;
   if (!owner_.is_open() || now - active_at_ > stall_gap_max) {

@@ -12,12 +12,13 @@ struct publisher_ref;
 
 /// Measures how long one connection stalls its publishers, reports a long stall, and enforces
 /// `max_publisher_wait`. A stall consists of many short waits, so a timer samples them.
-class stall_meter final : private timer {
+class publisher_wait_meter final : private timer {
  public:
   /// Only a leaf connection with back-pressure has the last two causes.
   enum class cause : std::uint8_t { backlog, window, peer };
 
-  stall_meter(subscriber& owner, timer_wheel& timers) noexcept : owner_(owner), timers_(timers) {}
+  publisher_wait_meter(subscriber& owner, timer_wheel& timers) noexcept
+      : owner_(owner), timers_(timers) {}
 
   /// returns: the part of the wanted wait that the limit allows.
   [[nodiscard]] duration allow(duration wanted, instant now) noexcept;

@@ -5,7 +5,7 @@
 #include <cstdint>
 
 /// The ids under which publishers wait. An id names a connection of this server, a subscriber at
-/// the peer of a link, or the window of a link. It may also contain a level (overflow_policy.hh).
+/// the peer of a link, or the window of a link. It may also contain a level (back_pressure.hh).
 namespace wirebird::broker {
 
 /// Beyond these bits, a connection id has only the highest one, for the server's own clients.

@@ -15,7 +15,7 @@ namespace wirebird::broker {
 /// A filter on an account's link to a standalone storage engine, which bounds what the engine has
 /// not read yet. A backlog therefore stays in output(), where lines of interest, acknowledgements
 /// and PINGs can pass it. The filter writes a PING after each quarter of the window, and each PONG
-/// makes room. It makes no publisher wait: overflow_policy sees the backlog as on any link.
+/// makes room. It makes no publisher wait: back_pressure sees the backlog as on any link.
 /// dataplane/engine/README.md explains the order that results. On the worker's thread.
 ///
 /// Invariants:

@@ -157,11 +157,11 @@ void subscriber::note_full_buffer(instant now) noexcept {
   if (flushed_to_ <= taken && taken < output_->end_position()) progress_at_ = now;
 }
 
-overflow_policy& subscriber::overflow() {
+back_pressure& subscriber::overflow() {
   if (overflow_ == nullptr)
-    overflow_ = std::make_unique<overflow_policy>(
-        *this, overflow_policy::collaborators{flow_.rules, flow_.counts, flow_.events, flow_.timers,
-                                              flow_.stopped, *flow_.elsewhere});
+    overflow_ = std::make_unique<back_pressure>(
+        *this, back_pressure::collaborators{flow_.rules, flow_.counts, flow_.events, flow_.timers,
+                                            flow_.stopped, *flow_.elsewhere});
   return *overflow_;
 }
 
@@ -183,7 +183,7 @@ bool subscriber::set_policy(const auth::slow_consumer_rule& rule, subscriptions&
   }
   connection_->set_unsent_max(static_cast<std::uint32_t>(rule.max_unsent));
   if (counts_ == nullptr) counts_ = std::make_unique<policy_counts>();
-  if (!has_policy()) dropping_ = std::make_unique<drop_policy>(*this, counts_->totals, interest);
+  if (!has_policy()) dropping_ = std::make_unique<client_backlog>(*this, counts_->totals, interest);
   if (overflow_ != nullptr) overflow_->release_publishers();
   return dropping_->set_rule(rule, now);
 }

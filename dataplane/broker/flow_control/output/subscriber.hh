@@ -31,8 +31,8 @@ struct slow_consumer_rule;
 namespace wirebird::broker {
 
 class client_dialect;
-class drop_policy;
-class overflow_policy;
+class client_backlog;
+class back_pressure;
 class reply_permits;
 class subscriptions;
 
@@ -140,9 +140,9 @@ class subscriber : public stream::handler,
   /// It has a slow-consumer policy other than `disconnect`, so no publisher waits for it.
   [[nodiscard]] bool has_policy() const noexcept { return dropping_ != nullptr; }
   /// requires: has_policy().
-  [[nodiscard]] drop_policy& dropping() const noexcept { return *dropping_; }
+  [[nodiscard]] client_backlog& dropping() const noexcept { return *dropping_; }
   /// Deliveries consult it only if the subscriber lags.
-  [[nodiscard]] overflow_policy& overflow();
+  [[nodiscard]] back_pressure& overflow();
   [[nodiscard]] protocol::slow_consumer_policy policy() const noexcept;
   [[nodiscard]] drop_totals dropped() const noexcept {
     return counts_ == nullptr ? drop_totals{} : counts_->dropped;
@@ -179,7 +179,7 @@ class subscriber : public stream::handler,
   /// returns: null if it speaks the NATS protocol.
   [[nodiscard]] virtual client_dialect* dialect() const noexcept { return nullptr; }
 
-  // For its overflow_policy.
+  // For its back_pressure.
   [[nodiscard]] const backlog_marks& marks() const noexcept { return *marks_; }
   [[nodiscard]] std::uint64_t flushed_position() const noexcept { return flushed_to_; }
   /// The write deadline applies only to output behind this position, on every transport.
@@ -196,10 +196,10 @@ class subscriber : public stream::handler,
   /// wait_level() may have risen.
   virtual void on_backlog(instant /*now*/) {}
 
-  // For its drop_policy.
+  // For its client_backlog.
   [[nodiscard]] const backlog_marks& own_marks() const noexcept { return own_marks_; }
   void set_own_marks(const backlog_marks& marks) noexcept { marks_ = &(own_marks_ = marks); }
-  /// drop_policy::refill_output() is called then, even if the peer takes nothing.
+  /// client_backlog::refill_output() is called then, even if the peer takes nothing.
   void follow_policy_at(instant time) noexcept { flow_.timers.arm(write_watch_, time); }
   void count_dropped(const drop_totals&, instant now);
   /// Counts the memory of its output against its account, and sets its marks by what is left.
@@ -254,7 +254,7 @@ class subscriber : public stream::handler,
   /// much is pending.
   void on_output(instant now);
 
-  /// requires: an open client that has or gets a policy. returns: as drop_policy::set_rule().
+  /// requires: an open client that has or gets a policy. returns: as client_backlog::set_rule().
   [[nodiscard]] bool set_policy(const auth::slow_consumer_rule&, subscriptions&, instant now);
   /// Its output, and the memory of its held messages.
   [[nodiscard]] std::size_t pending_bytes() const noexcept;
@@ -313,8 +313,8 @@ class subscriber : public stream::handler,
   instant progress_at_{};          ///< output was acknowledged, or began to wait
   std::uint64_t flushed_to_ = 0;   ///< position in output()
   instant unflushed_since_{};      ///< when the oldest unflushed message had been received
-  std::unique_ptr<overflow_policy> overflow_;  ///< null: it never had a backlog
-  std::unique_ptr<drop_policy> dropping_;      ///< null: the policy is `disconnect`
+  std::unique_ptr<back_pressure> overflow_;   ///< null: it never had a backlog
+  std::unique_ptr<client_backlog> dropping_;  ///< null: the policy is `disconnect`
   std::uint32_t unflushed_messages_ = 0;
   subscriber_kind kind_;
   phase phase_ = phase::open;

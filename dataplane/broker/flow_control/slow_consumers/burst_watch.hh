@@ -8,7 +8,7 @@
 namespace wirebird::broker {
 
 /// Tells a burst from a slow reader. With `max_unsent`, every burst passes through the backlog, and
-/// `keep_last` must replace nothing for a reader that keeps up. Lives in a drop_policy.
+/// `keep_last` must replace nothing for a reader that keeps up. Lives in a client_backlog.
 class burst_watch {
  public:
   /// A reader is behind when its backlog has not moved for this long, plus two round trips...

@@ -27,16 +27,17 @@ bool is_heap_short_for_deferred(const subscriber& reader, std::size_t held_bytes
 
 }  // namespace
 
-drop_policy::drop_policy(subscriber& owner, policy_totals& totals, subscriptions& interest) noexcept
+client_backlog::client_backlog(subscriber& owner, policy_totals& totals,
+                               subscriptions& interest) noexcept
     : owner_(owner),
       flow_(owner.flow()),
       totals_(totals),
       interest_(interest),
       held_(interest.hash()) {}
 
-drop_policy::~drop_policy() = default;
+client_backlog::~client_backlog() = default;
 
-bool drop_policy::set_rule(const auth::slow_consumer_rule& rule, instant now) {
+bool client_backlog::set_rule(const auth::slow_consumer_rule& rule, instant now) {
   const auth::slow_consumer_rule& before = held_.rule();
   // The tables of MQTT clients hold packets, which depend on `report_loss`.
   const bool changes_tables = interval_rule_of(before) != interval_rule_of(rule) ||
@@ -57,51 +58,51 @@ bool drop_policy::set_rule(const auth::slow_consumer_rule& rule, instant now) {
   return changes_tables && values_ != nullptr;
 }
 
-std::size_t drop_policy::waiting_bytes() const noexcept {
+std::size_t client_backlog::waiting_bytes() const noexcept {
   return held_.bytes() + (values_ == nullptr ? 0 : values_->pending_value_bytes());
 }
 
-bool drop_policy::is_over_limit() const noexcept {
+bool client_backlog::is_over_limit() const noexcept {
   return output().size() + held_.reply_bytes() >
          flow_.rules.max_pending + flow_.under_way_max(false) + flow_.limits.max_payload;
 }
 
-std::uint64_t drop_policy::unsent_max() const noexcept {
+std::uint64_t client_backlog::unsent_max() const noexcept {
   const std::uint64_t own = held_.rule().max_unsent;
   return std::min(own != 0 ? own : policy_window_bytes, flow_.marks.lag / 2);
 }
 
-std::uint64_t drop_policy::pending_max() const noexcept {
+std::uint64_t client_backlog::pending_max() const noexcept {
   const std::uint64_t own = held_.rule().max_pending;
   return own != 0 ? own : flow_.rules.max_pending;
 }
 
 /// Bytes in flight do not count, so that a long path does not look like a slow reader. Nor do the
 /// values of an interval.
-std::uint64_t drop_policy::policy_window() const noexcept {
+std::uint64_t client_backlog::policy_window() const noexcept {
   const std::uint64_t sent = output().empty() ? 0 : owner_.transport()->sent_bytes();
   return std::min(sent + unsent_max(), flow_.marks.lag) +
          (values_ == nullptr ? 0 : values_->unsent_bytes());
 }
 
-void drop_policy::set_policy_marks() noexcept {
+void client_backlog::set_policy_marks() noexcept {
   const std::uint64_t window = held_.empty() ? policy_window() : 0;
   const bool examines_each = values_ != nullptr || held_.losses() != nullptr;
   owner_.set_own_marks({window, examines_each ? 0 : window});
 }
 
-bool drop_policy::has_heap_for(std::size_t used_bytes) const noexcept {
+bool client_backlog::has_heap_for(std::size_t used_bytes) const noexcept {
   // Counted twice, so that the account can still subscribe when its held messages stop growing.
   const std::size_t required =
       2 * std::max(used_bytes, flow_.tenants.charged_heap_bytes(*owner_.terms().account));
   return flow_.heap.may_take(required, 0);
 }
 
-bool drop_policy::may_grow_heap(std::size_t used_bytes) const noexcept {
+bool client_backlog::may_grow_heap(std::size_t used_bytes) const noexcept {
   return used_bytes < backlog_bytes_min || has_heap_for(used_bytes);
 }
 
-held_limits drop_policy::backlog_limits() const noexcept {
+held_limits client_backlog::backlog_limits() const noexcept {
   const std::size_t heap = held_.heap_bytes();
   const memory_budget& budget = flow_.memory_use;
   const std::size_t unused = budget.free_output_bytes();
@@ -112,9 +113,9 @@ held_limits drop_policy::backlog_limits() const noexcept {
           .shared_bytes = left / lag_fraction_of_free};
 }
 
-[[gnu::noinline]] policy_path drop_policy::choose_path(subscription& by,
-                                                       const protocol::batch_item& shown,
-                                                       instant now) {
+[[gnu::noinline]] policy_path client_backlog::choose_path(subscription& by,
+                                                          const protocol::batch_item& shown,
+                                                          instant now) {
   if (values_ != nullptr) {
     const value_reader* const reader =
         is_value_subject(held_.rule(), shown.subject) ? values_->find(by) : nullptr;
@@ -137,21 +138,21 @@ held_limits drop_policy::backlog_limits() const noexcept {
   return may_change ? policy_path::held : policy_path::direct;
 }
 
-[[gnu::noinline]] void drop_policy::release_values(instant now) {
+[[gnu::noinline]] void client_backlog::release_values(instant now) {
   if (values_ != nullptr) values_->flush(now);
 }
 
-void drop_policy::release_value_of(subscription& by, std::string_view subject, instant now) {
+void client_backlog::release_value_of(subscription& by, std::string_view subject, instant now) {
   if (values_ != nullptr) values_->flush_subject(by, subject, now);
 }
 
-void drop_policy::hold_message(const offered_message& message, instant now) {
+void client_backlog::hold_message(const offered_message& message, instant now) {
   add_held(message, now);
   if (held_.losses() != nullptr && held_.size() == 1) refill_output(now);
   if (flow_.batch.from.is_watched()) owner_.show_pace(flow_.batch.from, now);
 }
 
-void drop_policy::add_held(const offered_message& message, instant now) {
+void client_backlog::add_held(const offered_message& message, instant now) {
   flow_.flushes.note_output();
   const bool was_empty = held_.empty();
   if (held_.rule().max_unsent != 0) {
@@ -176,23 +177,23 @@ void drop_policy::add_held(const offered_message& message, instant now) {
   if (was_empty && output().empty()) owner_.follow_policy_at(now + memory_budget::retry_time);
 }
 
-bool drop_policy::defers_replacements() const noexcept {
+bool client_backlog::defers_replacements() const noexcept {
   const auth::slow_consumer_rule& rule = held_.rule();
   return rule.max_unsent != 0 && rule.policy == protocol::slow_consumer_policy::keep_last &&
          rule.subjects.empty() && !burst_.is_behind();
 }
 
-void drop_policy::watch_burst(instant now) {
+void client_backlog::watch_burst(instant now) {
   const auto round_trip = [this] { return owner_.transport()->facts().round_trip; };
   if (defers_replacements() && burst_.has_waited_too_long(now, round_trip)) end_burst(now);
 }
 
-void drop_policy::end_burst(instant now) {
+void client_backlog::end_burst(instant now) {
   burst_.fall_behind();
   count_dropped(held_.replace_outdated(), now);
 }
 
-bool drop_policy::drop_first_held(instant now) {
+bool client_backlog::drop_first_held(instant now) {
   const held_messages::entry& first = held_.front();
   if (!first.is_reply())
     count_dropped({{1, first.size}}, now);
@@ -204,7 +205,7 @@ bool drop_policy::drop_first_held(instant now) {
   return true;
 }
 
-void drop_policy::count_dropped(const drop_outcome& outcome, instant now) {
+void client_backlog::count_dropped(const drop_outcome& outcome, instant now) {
   const drop_totals& more = outcome.dropped;
   if (more.messages == 0) return;
   totals_.replaced += outcome.replaced;
@@ -215,7 +216,7 @@ void drop_policy::count_dropped(const drop_outcome& outcome, instant now) {
   owner_.count_dropped(more, now);
 }
 
-bool drop_policy::write_entry(const held_messages::entry& one) {
+bool client_backlog::write_entry(const held_messages::entry& one) {
   loss_ledger* const losses = held_.losses();
   if (losses == nullptr || one.is_reply()) return one.write_to(owner_.output());
   std::uint64_t count = losses->due(one.sid());
@@ -240,12 +241,12 @@ bool drop_policy::write_entry(const held_messages::entry& one) {
   return true;
 }
 
-[[gnu::noinline]] void drop_policy::on_unsubscribed(const subscription& by, instant now) {
+[[gnu::noinline]] void client_backlog::on_unsubscribed(const subscription& by, instant now) {
   if (values_ != nullptr) values_->leave(by, now);
   if (loss_ledger* const losses = held_.losses()) losses->on_unsubscribed(by.sid());
 }
 
-bool drop_policy::hold_reply(std::string_view bytes, instant now) {
+bool client_backlog::hold_reply(std::string_view bytes, instant now) {
   if (held_.empty()) return false;
   flow_.flushes.note_output();
   held_.add_reply(bytes);
@@ -259,7 +260,7 @@ bool drop_policy::hold_reply(std::string_view bytes, instant now) {
   return true;
 }
 
-bool drop_policy::write_held(std::uint64_t output_max, instant now) {
+bool client_backlog::write_held(std::uint64_t output_max, instant now) {
   session_traffic written;
   const std::uint64_t end = output().end_position();
   const std::size_t entries = held_.size();
@@ -282,7 +283,7 @@ bool drop_policy::write_held(std::uint64_t output_max, instant now) {
   return has_memory;
 }
 
-void drop_policy::write_all_held(std::uint64_t bytes_max, instant now) {
+void client_backlog::write_all_held(std::uint64_t bytes_max, instant now) {
   const std::uint64_t output_max = output().size() + bytes_max;
   if (values_ != nullptr) values_->flush(bytes_max, now);
   static_cast<void>(write_held(output_max, now));
@@ -290,7 +291,7 @@ void drop_policy::write_all_held(std::uint64_t bytes_max, instant now) {
     if (!drop_first_held(now)) held_.pop_front();
 }
 
-void drop_policy::refill_output(instant now) {
+void client_backlog::refill_output(instant now) {
   if (values_ != nullptr) values_->resume();
   if (!held_.empty()) watch_burst(now);
   if (!held_.empty() && !write_held(policy_window(), now))
@@ -300,7 +301,7 @@ void drop_policy::refill_output(instant now) {
 
 /// Our own TCP stack reports only acknowledgements, but a short output has to be refilled as soon
 /// as it is sent. A paced connection sends it a little later.
-[[gnu::noinline]] void drop_policy::on_flushed(instant now) {
+[[gnu::noinline]] void client_backlog::on_flushed(instant now) {
   const bool has_more = !held_.empty() || (values_ != nullptr && values_->is_behind());
   if (held_.rule().max_unsent == 0 || !has_more) return set_policy_marks();
   refill_output(now);

@@ -25,11 +25,11 @@ enum class policy_path : std::uint8_t {
 /// The slow-consumer policy of one client, unless that is `disconnect`. The client's output stays
 /// short, and what does not fit is held or dropped, so no publisher waits. Its subscriber owns it
 /// while the client is open.
-class drop_policy {
+class client_backlog {
  public:
   /// lifetime: all arguments outlive this. set_rule() has to follow.
-  drop_policy(subscriber& owner, policy_totals& totals, subscriptions& interest) noexcept;
-  ~drop_policy();
+  client_backlog(subscriber& owner, policy_totals& totals, subscriptions& interest) noexcept;
+  ~client_backlog();
 
   /// returns: whether an interval has begun, which the subscriptions have yet to join.
   [[nodiscard]] bool set_rule(const auth::slow_consumer_rule&, instant now);

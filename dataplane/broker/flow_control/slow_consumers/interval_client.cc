@@ -11,7 +11,7 @@
 
 namespace wirebird::broker {
 
-interval_client::interval_client(drop_policy& policy, subscriber& owner, policy_totals& totals,
+interval_client::interval_client(client_backlog& policy, subscriber& owner, policy_totals& totals,
                                  std::shared_ptr<interval_group> group)
     : policy_(policy),
       owner_(owner),

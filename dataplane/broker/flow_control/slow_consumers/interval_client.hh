@@ -16,7 +16,7 @@ namespace wirebird::broker {
 
 /// A client whose policy has an `interval`: the readers of its subscriptions, and the part of its
 /// output that their values take. The backlog does not count that part, so neither kind of message
-/// delays the other. Lives in a drop_policy.
+/// delays the other. Lives in a client_backlog.
 ///
 /// Only serve(), flush() and retire_if_complete() end subscriptions, and no function closes the
 /// client. A subscription that reaches its maximum elsewhere gets no further value, and is marked
@@ -24,11 +24,12 @@ namespace wirebird::broker {
 class interval_client : public list_hook<ready_tag> {
  public:
   /// lifetime: the references outlive this.
-  interval_client(drop_policy&, subscriber& owner, policy_totals&, std::shared_ptr<interval_group>);
+  interval_client(client_backlog&, subscriber& owner, policy_totals&,
+                  std::shared_ptr<interval_group>);
   ~interval_client();
 
   [[nodiscard]] subscriber& owner() const noexcept { return owner_; }
-  [[nodiscard]] drop_policy& policy() const noexcept { return policy_; }
+  [[nodiscard]] client_backlog& policy() const noexcept { return policy_; }
   /// returns: null if no value can reach the subscription.
   [[nodiscard]] value_reader* find(const subscription&) const noexcept;
   /// Gives the subscription a reader if it can get values. requires: it has none.
@@ -104,7 +105,7 @@ class interval_client : public list_hook<ready_tag> {
   void erase(value_reader&, instant now);
   [[nodiscard]] std::uint64_t flush_bytes_max() const noexcept;
 
-  drop_policy& policy_;
+  client_backlog& policy_;
   subscriber& owner_;
   policy_totals& totals_;
   std::shared_ptr<interval_group> group_;

@@ -40,7 +40,7 @@ class value_writer {
                                       const table_value&);
 
   interval_client& client_;
-  drop_policy& policy_;
+  client_backlog& policy_;
   subscriber& to_;
   stream::send_queue& out_;
   instant now_;
