@@ -177,7 +177,7 @@ void client_session::withdraw() {
   constexpr std::size_t uncounted_short_jobs_max = 2048;
   const bool is_short = connection_->pending().bytes <= short_job_bytes_max;
   if (!terms_.is_control &&
-      flow_.input_drains <= (is_short ? uncounted_short_jobs_max : uncounted_clients_max))
+      flow().input_drains <= (is_short ? uncounted_short_jobs_max : uncounted_clients_max))
     release_connection_slots();
   if (!is_withdrawn()) return;
   pending_unsubscribe_ = nullptr;

@@ -195,7 +195,7 @@ void accepted_leaf::admit(account_state& account, instant now) {
   if (!is_open() || with_.peers.alone()) return;
   // An earlier connection on another worker must learn of this one before this one publishes.
   note_change(with_.peers.barriers().next_change());
-  if (!barrier_.passes(barrier_wait::pong, *flow_.progress)) pause(pause_reason::barrier);
+  if (!barrier_.passes(barrier_wait::pong, *flow().progress)) pause(pause_reason::barrier);
 }
 
 void accepted_leaf::close_as_duplicate(instant now) {

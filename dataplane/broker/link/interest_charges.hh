@@ -10,7 +10,7 @@
 
 namespace wirebird::broker {
 
-struct flow_control;
+struct output_context;
 
 /// Charges the interest of one link's peer to the accounts that it is in, and decides whether new
 /// interest fits. Lives in the link's session.
@@ -24,7 +24,7 @@ struct flow_control;
 /// half, of what the other accounts leave free.
 class interest_charges {
  public:
-  interest_charges(flow_control& shared, interest_copies copies) noexcept
+  interest_charges(output_context& shared, interest_copies copies) noexcept
       : flow_(shared), copies_(copies) {}
 
   /// Whether the account's share has space for this interest.
@@ -49,7 +49,7 @@ class interest_charges {
     std::size_t excess_bytes = 0;  ///< admitted since the account last had space in its share
   };
 
-  flow_control& flow_;
+  output_context& flow_;
   interest_copies copies_;
   std::unordered_map<account_id, share> by_account_;
 };

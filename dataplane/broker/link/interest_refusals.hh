@@ -10,7 +10,7 @@
 
 namespace wirebird::broker {
 
-struct flow_control;
+struct output_context;
 
 /// Shows the operator that one link has refused interest of its peer for lack of memory
 /// (link/interest_charges.hh), or at the limit of a leaf connection. The peer does not
@@ -20,7 +20,7 @@ struct flow_control;
 /// Invariant: the worker's census counts the link once, from its first refusal until on_closed().
 class interest_refusals {
  public:
-  interest_refusals(flow_control& shared, refusing_links& census) noexcept
+  interest_refusals(output_context& shared, refusing_links& census) noexcept
       : flow_(shared), census_(census) {}
 
   /// Counts the refusal, and logs the first one of each account. The accounts that this server
@@ -31,7 +31,7 @@ class interest_refusals {
   void on_closed() noexcept;
 
  private:
-  flow_control& flow_;
+  output_context& flow_;
   refusing_links& census_;
   std::size_t* count_ = nullptr;  ///< the member of the census that includes this link
   std::vector<const account_state*> logged_;

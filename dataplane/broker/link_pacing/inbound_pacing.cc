@@ -15,7 +15,7 @@ std::uint64_t inbound_pacing::shown_id(std::uint64_t subscriber_id) const noexce
 // A connection that lags gets no reports, which bounds the output for a peer that does not read.
 
 void inbound_pacing::stop_publisher(std::uint64_t at_peer, const laggard& behind, instant now) {
-  flow_control& flow = link_.flow();
+  output_context& flow = link_.flow();
   reports_.stop(at_peer, now, first_wait_max, [&] {
     const auto nanoseconds = static_cast<std::uint64_t>(behind.wait_max.count());
     // Without a rate, the peer of a leaf connection uses its own measurement.

@@ -24,7 +24,7 @@ std::optional<publication> error_for_oversized_reply(const publication& message,
                                                      std::uint32_t peer_bytes_max) {
   if (!receiver.is_open() || receiver.terms().is_control || receiver.is_engine())
     return std::nullopt;
-  const flow_control& flow = receiver.flow();
+  const output_context& flow = receiver.flow();
   const protocol::batch_item& item = message.item;
   // A backlog is also closed once it exceeds the free memory, which further replies reduce.
   const std::size_t pending = receiver.output().size() + item.total_size;

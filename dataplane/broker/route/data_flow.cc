@@ -65,7 +65,7 @@ void data_flow::run(instant now) {
 }
 
 void data_flow::before_messages(const publisher_ref& from) {
-  const flow_control& flow = with_.session.flow();
+  const output_context& flow = with_.session.flow();
   if (fenced_changes_ != with_.table.interest_version(with_.route)) send_fence(flow.batch.now);
   connection_flow::before_messages(from);
 }

@@ -59,7 +59,7 @@ void route_flow::run(instant now) {
 void route_flow::on_silence(bool is_silent) {
   if (with_.session.is_withdrawn()) return;
   with_.table.set_silent(with_.route, is_silent);
-  flow_control& flow = with_.session.flow();
+  output_context& flow = with_.session.flow();
   if (is_silent) flow.counts.route_silences.add();
   flow.events.on_link_news(with_.session.identity(),
                            is_silent ? "The peer is silent, so queue groups prefer other members"

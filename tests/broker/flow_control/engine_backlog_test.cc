@@ -8,7 +8,7 @@ namespace wirebird::broker {
 namespace {
 
 struct stalled_engine_link final : subscriber {
-  stalled_engine_link(flow_control& shared, wire& over)
+  stalled_engine_link(output_context& shared, wire& over)
       : subscriber(shared, over, subscriber_kind::route, 1, {}) {
     terms_.link = link_class::inner;
     over.stalled = true;
@@ -46,9 +46,9 @@ class engine_backlog : public testing::Test, private remote_publishers {
   counters counts;
   local_accounts tenants{rules.account_table, rules.limits};
   heap_rules heap{rules};
-  flow_control flow{{rules, rules.limits, around.memory, around.timers, around.tasks, around.events,
-                     counts, tenants, heap},
-                    0};
+  output_context flow{{rules, rules.limits, around.memory, around.timers, around.tasks,
+                       around.events, counts, tenants, heap},
+                      0};
   wire line{around.memory, around.input_memory};
   stalled_engine_link link{flow, line};
 };

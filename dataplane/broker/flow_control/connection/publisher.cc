@@ -60,7 +60,7 @@ void publisher::stop() {
   flow_.counts.input_discarded_bytes.add(connection_->pending().bytes);
   drain_.reset();
   keepalive_.disarm();
-  flow_.inputs.forget(*this);
+  flow().inputs.forget(*this);
   barrier_.unlink();
   if (requests_ != nullptr) requests_->stop();
   if (paced_ != nullptr) {
@@ -91,20 +91,20 @@ void publisher::pause_for_memory(instant now) noexcept {
   if (list_hook<memory_wait_tag>::is_linked()) return;
   pause(pause_reason::memory);
   flow_.counts.reads_paused_no_memory.add();
-  flow_.inputs.wait(*this, now);
+  flow().inputs.wait(*this, now);
 }
 
 void publisher::on_memory(instant now) {
   if (!is_open()) return;
   if (pending_replies_ != nullptr) {
     if (!output().append_copy(as_bytes(*pending_replies_))) {
-      flow_.inputs.wait(*this, now);
+      flow().inputs.wait(*this, now);
       return;
     }
     pending_replies_.reset();
     on_output(now);
   }
-  flow_.inputs.on_resumed(*this, now);
+  flow().inputs.on_resumed(*this, now);
   resume(pause_reason::memory, now);
 }
 
@@ -115,7 +115,7 @@ void publisher::pause_for_rate() noexcept {
 }
 
 void publisher::on_rate_available(instant now) {
-  flow_.inputs.on_resumed(*this, now);
+  flow().inputs.on_resumed(*this, now);
   resume(pause_reason::rate, now);
 }
 
@@ -128,7 +128,7 @@ void publisher::on_unfinished_in_shortage(instant now) {
 
 void publisher::wait_for_responders() {
   if (barrier_.waits_for() != barrier_wait::none) return;  // for another copy of this request
-  if (!is_open() || barrier_.passes(barrier_wait::responders, *flow_.progress)) return;
+  if (!is_open() || barrier_.passes(barrier_wait::responders, *flow().progress)) return;
   flow_.counts.pongs_delayed.add();
   pause(pause_reason::barrier);
 }

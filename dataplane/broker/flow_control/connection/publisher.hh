@@ -7,6 +7,7 @@
 #include "dataplane/broker/flow_control/connection/input_drain.hh"
 #include "dataplane/broker/flow_control/connection/keepalive.hh"
 #include "dataplane/broker/flow_control/connection/open_requests.hh"
+#include "dataplane/broker/flow_control/flow_control.hh"
 #include "dataplane/broker/flow_control/output/subscriber.hh"
 
 #include <algorithm>
@@ -43,7 +44,12 @@ class publisher : public subscriber,
                   public list_hook<memory_wait_tag>,
                   public list_hook<partial_input_tag> {
  public:
-  using subscriber::subscriber;
+  publisher(flow_control& shared, stream::connection& connection, subscriber_kind kind,
+            std::uint64_t id, instant now) noexcept
+      : subscriber(shared, connection, kind, id, now) {}
+
+  /// All that the constructor was given, of which subscriber::flow() is the base.
+  [[nodiscard]] flow_control& flow() const noexcept { return static_cast<flow_control&>(flow_); }
 
   /// returns: the id of the connection that has brought a message to this server.
   [[nodiscard]] static std::uint64_t connection_of(const publisher_ref& from) noexcept {

@@ -1,7 +1,7 @@
 #include "dataplane/broker/flow_control/output/output_context.hh"
 
 #include "dataplane/broker/flow_control/back_pressure/back_pressure.hh"
-#include "dataplane/broker/flow_control/connection/publisher.hh"
+#include "dataplane/broker/flow_control/output/subscriber.hh"
 #include "dataplane/broker/flow_control/slow_consumers/interval_groups.hh"
 #include "dataplane/broker/replies/budgeted_replies.hh"
 
@@ -10,8 +10,8 @@
 
 namespace wirebird::broker {
 
-flow_control::flow_control(const flow_collaborators& with, unsigned worker_number,
-                           const siphash_key& secret)
+output_context::output_context(const flow_collaborators& with, unsigned worker_number,
+                               const siphash_key& secret)
     : flow_collaborators(with),
       worker(worker_number),
       replies(make_reply_store({rules.heap_bytes_max, counts, timers,
@@ -19,14 +19,14 @@ flow_control::flow_control(const flow_collaborators& with, unsigned worker_numbe
   weigh_output();
 }
 
-flow_control::~flow_control() = default;
+output_context::~output_context() = default;
 
-void flow_control::weigh_output() noexcept {
+void output_context::weigh_output() noexcept {
   memory_use.set_divided(tenants.has_several());
   marks = marks_for(rules.max_pending, memory_use.free_output_bytes());
 }
 
-void flow_control::make_room_for_replies(instant now) {
+void output_context::make_room_for_replies(instant now) {
   if (over_share != nullptr) [[unlikely]] {
     const account_state& greedy = *std::exchange(over_share, nullptr);
     if (memory_use.output_bytes_of(greedy) > memory_use.free_output_bytes())
@@ -37,7 +37,7 @@ void flow_control::make_room_for_replies(instant now) {
   if (memory_use.output_is_full()) static_cast<void>(eviction.make_room(now));
 }
 
-std::uint64_t flow_control::under_way_max(bool has_paced_link) const noexcept {
+std::uint64_t output_context::under_way_max(bool has_paced_link) const noexcept {
   const std::uint64_t local = std::uint64_t{limits.max_payload} * resumed_per_turn;
   const std::uint64_t share = memory_use.shares().output;
   const std::uint64_t on_routes =

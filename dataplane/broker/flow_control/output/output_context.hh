@@ -8,8 +8,6 @@
 #include "dataplane/broker/counters.hh"
 #include "dataplane/broker/events.hh"
 #include "dataplane/broker/flow_control/back_pressure/waiting_publishers.hh"
-#include "dataplane/broker/flow_control/connection/input_waits.hh"
-#include "dataplane/broker/flow_control/connection/rate_allowance.hh"
 #include "dataplane/broker/flow_control/other_workers.hh"
 #include "dataplane/broker/flow_control/output/eviction.hh"
 #include "dataplane/broker/flow_control/output/flush_queue.hh"
@@ -44,11 +42,11 @@ struct flow_collaborators {
   heap_rules& heap;
 };
 
-/// The flow control of one worker (dataplane/FLOW_CONTROL.md): the memory of messages, and the
-/// connections that wait for a flush, for memory or for a subscriber.
-struct flow_control : flow_collaborators {
-  flow_control(const flow_collaborators&, unsigned worker_number, const siphash_key& secret = {});
-  ~flow_control();
+/// What the subscribers of one worker share: the memory of messages, the open batch, and the
+/// connections that wait for a flush or for a subscriber. flow_control adds what input needs.
+struct output_context : flow_collaborators {
+  output_context(const flow_collaborators&, unsigned worker_number, const siphash_key& secret = {});
+  ~output_context();
 
   /// Sets `marks` by the memory that is free. Once per iteration.
   void weigh_output() noexcept;
@@ -60,9 +58,7 @@ struct flow_control : flow_collaborators {
   [[nodiscard]] std::uint64_t under_way_max(bool has_paced_link) const noexcept;
 
   memory_budget memory_use{memory, heap, limits.max_payload};
-  input_waits inputs{memory_use, timers};
   stored_message_pool messages{memory, memory_use};
-  std::size_t input_drains = 0;  ///< connections that process their last input
   std::size_t paced_routes = 0;  ///< open routes of all workers whose peers speak FLOW
   unsigned worker;               ///< the number of this one
   open_batch batch;
@@ -76,9 +72,7 @@ struct flow_control : flow_collaborators {
   slow_consumer_eviction eviction{memory, memory_use.shares().output};
   /// Connections with traffic in this window of the traffic insight.
   intrusive_list<subscriber, metered_tag> metered;
-  rate_allowance::table allowances;
   remote_publishers* elsewhere = nullptr;  ///< set before the first connection
-  worker_progress* progress = nullptr;     ///< likewise
   std::size_t workers = 1;                 ///< likewise
   const std::unique_ptr<reply_store> replies;
   std::unique_ptr<interval_groups> intervals;  ///< null until a client has had an `interval`

@@ -29,7 +29,7 @@ close_reason close_reason_of(stream::end_reason reason) noexcept {
   return close_reason::read_error;
 }
 
-subscriber::subscriber(flow_control& shared, stream::connection& connection, subscriber_kind kind,
+subscriber::subscriber(output_context& shared, stream::connection& connection, subscriber_kind kind,
                        std::uint64_t id, instant now) noexcept
     : flow_(shared),
       connection_(&connection),

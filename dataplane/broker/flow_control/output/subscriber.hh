@@ -64,7 +64,7 @@ class subscriber : public stream::handler,
                    public list_hook<metered_tag>,
                    public list_hook<waiting_tag> {
  public:
-  subscriber(flow_control&, stream::connection&, subscriber_kind, std::uint64_t id,
+  subscriber(output_context&, stream::connection&, subscriber_kind, std::uint64_t id,
              instant now) noexcept;
 
   [[nodiscard]] std::uint64_t id() const noexcept { return id_; }
@@ -73,7 +73,7 @@ class subscriber : public stream::handler,
   [[nodiscard]] virtual client_identity identity() const noexcept = 0;
   /// Its end is not decided.
   [[nodiscard]] bool is_open() const noexcept { return phase_ == phase::open; }
-  [[nodiscard]] flow_control& flow() const noexcept { return flow_; }
+  [[nodiscard]] output_context& flow() const noexcept { return flow_; }
   [[nodiscard]] const delivery_terms& terms() const noexcept { return terms_; }
   /// When the peer last sent an operation other than PING and PONG.
   [[nodiscard]] instant last_input() const noexcept { return last_input_; }
@@ -267,7 +267,7 @@ class subscriber : public stream::handler,
   /// returns: the level of another backlog from which this connection waits as a publisher.
   [[nodiscard]] unsigned wait_level() const noexcept;
 
-  flow_control& flow_;
+  output_context& flow_;
   stream::connection* connection_;
   paced_link* pacing_ = nullptr;
   delivery_terms terms_;

@@ -19,7 +19,7 @@ namespace {
 /// half of the heap, and earlier if one reader or account holds much of that.
 bool is_heap_short_for_deferred(const subscriber& reader, std::size_t held_bytes) noexcept {
   constexpr std::size_t free_per_held = 4;
-  const flow_control& flow = reader.flow();
+  const output_context& flow = reader.flow();
   const std::size_t of_account = flow.tenants.charged_heap_bytes(*reader.terms().account);
   const std::size_t required = free_per_held * std::max(held_bytes, of_account);
   return !flow.heap.may_take(std::max(required, committed_heap_bytes()), 0);

@@ -99,7 +99,7 @@ class client_backlog {
   [[nodiscard]] bool write_held(std::uint64_t output_max, instant now);
 
   subscriber& owner_;
-  flow_control& flow_;
+  output_context& flow_;
   policy_totals& totals_;
   subscriptions& interest_;
   held_messages held_;

@@ -106,7 +106,7 @@ void interval_client::on_values_written(std::uint64_t bytes) noexcept {
 
 void interval_client::store(const value_reader& reader, std::string_view subject,
                             const value_view& value, instant now) {
-  flow_control& flow = owner_.flow();
+  output_context& flow = owner_.flow();
   flow.flushes.note_output();
   reader.readers->store(subject, value, now);
   if (flow.batch.from.is_watched())
@@ -173,7 +173,7 @@ void interval_client::count_lost(const value_reader& reader, std::uint32_t size,
 /// first lose their old rows, then no table is created, and only then is a larger value lost.
 bool interval_client::leaves_headroom(std::size_t table_bytes,
                                       std::size_t fraction) const noexcept {
-  const flow_control& flow = owner_.flow();
+  const output_context& flow = owner_.flow();
   const std::size_t of_account = flow.tenants.charged_heap_bytes(*owner_.terms().account);
   return flow.heap.may_take(std::max(2 * table_bytes, of_account),
                             committed_heap_bytes() / fraction);

@@ -67,7 +67,7 @@ void interval_group::on_timer(instant now) {
     flow().timers.arm(*this, std::max(rows_in_interval_.front().interval_end, now + turn_time()));
 }
 
-interval_groups::interval_groups(flow_control& flow, subscriptions& interest) noexcept
+interval_groups::interval_groups(output_context& flow, subscriptions& interest) noexcept
     : flow_(flow), interest_(interest) {}
 
 interval_groups::~interval_groups() = default;

@@ -35,7 +35,7 @@ class interval_group final : private timer {
   ~interval_group() override;
 
   [[nodiscard]] interval_groups& all() const noexcept { return all_; }
-  [[nodiscard]] flow_control& flow() const noexcept;
+  [[nodiscard]] output_context& flow() const noexcept;
   [[nodiscard]] subscriptions& interest() const noexcept;
   /// The limit of table_bytes::rows.
   [[nodiscard]] std::uint64_t pending_max() const noexcept;
@@ -64,7 +64,7 @@ class interval_group final : private timer {
 class interval_groups final : private stream::task {
  public:
   /// lifetime: both outlive the last group.
-  interval_groups(flow_control&, subscriptions&) noexcept;
+  interval_groups(output_context&, subscriptions&) noexcept;
   ~interval_groups() override;
 
   [[nodiscard]] std::shared_ptr<interval_group> group_for(const auth::slow_consumer_rule&);
@@ -72,7 +72,7 @@ class interval_groups final : private stream::task {
   /// The client has values to write, and its output may have space for them.
   void wake(interval_client&) noexcept;
 
-  [[nodiscard]] flow_control& flow() const noexcept { return flow_; }
+  [[nodiscard]] output_context& flow() const noexcept { return flow_; }
   [[nodiscard]] subscriptions& interest() const noexcept { return interest_; }
   /// The instances of interval_client on this worker.
   [[nodiscard]] std::int64_t client_count() const noexcept { return client_count_; }
@@ -82,14 +82,14 @@ class interval_groups final : private stream::task {
  private:
   void step(instant now) override;
 
-  flow_control& flow_;
+  output_context& flow_;
   subscriptions& interest_;
   std::int64_t client_count_ = 0;
   std::map<interval_rule, std::weak_ptr<interval_group>> by_rule_;
   intrusive_list<interval_client, ready_tag> ready_;
 };
 
-inline flow_control& interval_group::flow() const noexcept {
+inline output_context& interval_group::flow() const noexcept {
   return all_.flow();
 }
 

@@ -20,7 +20,7 @@ value_writer::value_writer(interval_client& client, std::uint64_t bytes_max, exc
 value_writer::~value_writer() {
   if (!has_written()) return;
   client_.on_values_written(output_bytes_);
-  flow_control& flow = to_.flow();
+  output_context& flow = to_.flow();
   count_output(flow.counts, *to_.terms().account, link_class::none, messages_, message_bytes_);
   to_.on_delivered(messages_, message_bytes_, is_bulk_, now_, now_);
   if (flow.memory_use.output_is_full()) flow.replies_lack_room = true;
