@@ -122,18 +122,20 @@ inline std::uint32_t client_delivery::append_repeats(subscription& by, const pub
 }
 
 [[gnu::noinline]] bool client_delivery::deliver(subscription& by, publication& message,
-                                                std::uint32_t first) {
+                                                std::uint32_t first, reached_as role) {
   if (by.retired) return false;
   const bool is_traced = message.from.trace != nullptr;
   if (!by.is_shadow)
-    return is_traced ? deliver_traced(by, message) : deliver_checked(by, message, first);
-  mqtt_.is_for_subgroup = by.group != nullptr && protocol::mqtt::is_subgroup(by.group->text());
+    return is_traced ? deliver_traced(by, message, role)
+                     : deliver_checked(by, message, first, role);
+  const reached_as original_role =
+      by.group != nullptr && protocol::mqtt::is_subgroup(by.group->text())
+          ? reached_as::subgroup_member
+          : reached_as::subscriber;
   const shadow_source source = source_of(by);
-  const bool is_taken = source.rule == nullptr ? deliver(*source.original, message, first)
-                        : is_traced            ? deliver_traced(by, message)
-                                               : deliver_imported(by, message);
-  mqtt_.is_for_subgroup = false;
-  return is_taken;
+  if (source.rule == nullptr) return deliver(*source.original, message, first, original_role);
+  return is_traced ? deliver_traced(by, message, original_role)
+                   : deliver_imported(by, message, original_role);
 }
 
 std::string_view client_delivery::imported_subject(const subscription& shadow,
@@ -149,13 +151,20 @@ std::string_view client_delivery::imported_subject(const subscription& shadow,
   return subject;
 }
 
-bool client_delivery::deliver_imported(const subscription& shadow, const publication& message) {
+bool client_delivery::deliver_imported(const subscription& shadow, const publication& message,
+                                       reached_as role) {
   publication imported = message.view();
   imported.item.subject = imported_subject(shadow, message);
-  return !imported.item.subject.empty() && to(*source_of(shadow).original, imported);
+  if (imported.item.subject.empty()) return false;
+  subscription& original = *source_of(shadow).original;
+  // Only MQTT has subgroups, and its deliveries use no outlet.
+  if (role == reached_as::subscriber || !original.owner->terms().is_mqtt)
+    return to(original, imported);
+  mqtt_.forget_item();
+  return deliver(original, imported, 0, role);
 }
 
-bool client_delivery::deliver_traced(subscription& found, publication& traced) {
+bool client_delivery::deliver_traced(subscription& found, publication& traced, reached_as role) {
   publication message = traced.view();
   message_trace& trace = *message.from.trace;
   subscription* by = &found;
@@ -178,8 +187,8 @@ bool client_delivery::deliver_traced(subscription& found, publication& traced) {
     error = "Not delivered because of no echo";
   else if (is_denied(*by, message, as_shown_to_clients(message).subject))
     error = "Not delivered because subscription denies this subject";
-  const bool is_taken =
-      trace.is_trace_only() ? error.empty() && target.is_open() : deliver_checked(*by, message, 0);
+  const bool is_taken = trace.is_trace_only() ? error.empty() && target.is_open()
+                                              : deliver_checked(*by, message, 0, role);
   if (!is_taken && error.empty()) error = egress_closed;
   if (is_listed)
     trace.add_egress({.to = target.identity(),
@@ -190,7 +199,8 @@ bool client_delivery::deliver_traced(subscription& found, publication& traced) {
   return is_taken;
 }
 
-bool client_delivery::deliver_checked(subscription& by, publication& message, std::uint32_t first) {
+bool client_delivery::deliver_checked(subscription& by, publication& message, std::uint32_t first,
+                                      reached_as role) {
   const subscriber& target = *by.owner;
   if (refuses_echo(target) || !target.is_open()) return false;
   const protocol::batch_item shown = as_shown_to_clients(message);
@@ -200,7 +210,7 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
     return false;
   }
   if (target.terms().is_mqtt) [[unlikely]]
-    return mqtt_.deliver(by, message, shown);
+    return mqtt_.deliver(by, message, shown, role);
   if (shown.total_size > target.flow().limits.max_payload) [[unlikely]] {
     message_builder builder(with_.messages);
     if (auto error = error_for_oversized_reply(message, *by.owner, builder))

@@ -139,16 +139,17 @@ class client_delivery {
                                              const subscription*& last);
   [[nodiscard]] bool deliver_to_each(std::span<subscription* const>, publication&);
   /// Makes any kind of delivery, beginning with the message at `first`.
-  [[nodiscard]] bool deliver(subscription&, publication&, std::uint32_t first = 0);
+  [[nodiscard]] bool deliver(subscription&, publication&, std::uint32_t first = 0,
+                             reached_as = reached_as::subscriber);
   /// returns: the subject in the importer's account, or nothing if the import of this shadow does
   /// not take the message. lifetime: until the next call.
   [[nodiscard]] std::string_view imported_subject(const subscription& shadow,
                                                   const publication&) const;
   /// Delivers to the subscription that a shadow stands for.
-  [[nodiscard]] bool deliver_imported(const subscription& shadow, const publication&);
+  [[nodiscard]] bool deliver_imported(const subscription& shadow, const publication&, reached_as);
   /// Notes the outcome in the trace of the message.
-  [[nodiscard]] bool deliver_traced(subscription&, publication&);
-  [[nodiscard]] bool deliver_checked(subscription&, publication&, std::uint32_t first);
+  [[nodiscard]] bool deliver_traced(subscription&, publication&, reached_as);
+  [[nodiscard]] bool deliver_checked(subscription&, publication&, std::uint32_t first, reached_as);
   /// `shown` is the item with the names that the client gets.
   [[nodiscard]] bool deliver_one(subscription&, publication&, const protocol::batch_item& shown);
   void show_to_taps(const subscription&, const publication&,

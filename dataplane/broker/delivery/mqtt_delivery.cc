@@ -33,7 +33,7 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
 
 [[gnu::noinline]] bool mqtt_delivery::offer(subscription& by, const publication& message,
                                             const protocol::batch_item& shown,
-                                            std::string_view headers) {
+                                            std::string_view headers, reached_as role) {
   const std::uint8_t qos = mqtt::qos_in(headers);
   if (qos == 0 && by.group == nullptr) return false;
   if (by.owner->has_policy())
@@ -47,26 +47,26 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
            claims_stored_copy(headers),
            message.from.is_imported,
            link != nullptr && (link->of() != link_class::route || !link->origin_name().empty()),
-           is_for_subgroup}))
+           role == reached_as::subgroup_member}))
     return false;
   // The dialect has taken only the first message.
   for (std::uint32_t i = 1; i < shown.count && by.owner->is_open(); ++i) {
     protocol::batch_item one = shown;
     one.count = 1;
     forget_item();
-    static_cast<void>(deliver(by, message.only(i), one));
+    static_cast<void>(deliver(by, message.only(i), one, role));
     forget_item();
   }
   return true;
 }
 
 [[gnu::noinline]] bool mqtt_delivery::deliver(subscription& by, const publication& message,
-                                              const protocol::batch_item& shown) {
+                                              const protocol::batch_item& shown, reached_as role) {
   WIREBIRD_ASSERT(by.owner != nullptr);
   const std::string_view subject = shown.subject;
   if (mqtt::is_hidden_from(by.sid(), subject)) return false;
   subscriber& target = *by.owner;
-  if (by.is_offered && offer(by, message, shown, headers_of(message, pieces_))) return true;
+  if (by.is_offered && offer(by, message, shown, headers_of(message, pieces_), role)) return true;
   if (by.is_encoded) [[unlikely]] {
     encode_for(by, message, shown);
     if (packets_.empty()) return false;
