@@ -66,10 +66,12 @@ void receiver_choice::add_plain(destinations& to, const publication& message,
   if (scope == member_scope::cluster && plan.group(group_index).route_weight > 0) {
     const auto engine =
         draw_engine(plan.link_members(group_index), plan.group(group_index).weight, with_.choices);
-    if (!engine.empty() && offer_to(link_member(message, engine), at, message, to)) return true;
+    if (!engine.empty() && offer_to(link_member(message, engine, at.served()), at, message, to))
+      return true;
   }
-  const drawn_member first = at.drawn.entry != nullptr ? std::exchange(at.drawn, {})
-                                                       : draw(message, plan, group_index, scope);
+  const drawn_member first = at.drawn.entry != nullptr
+                                 ? std::exchange(at.drawn, {})
+                                 : draw(message, plan, group_index, scope, at.served());
   if (offer_to(first.entry, at, message, to)) [[likely]]
     return true;
   const group_members members = members_in(plan.group(group_index), scope);
@@ -84,7 +86,7 @@ void receiver_choice::add_plain(destinations& to, const publication& message,
   }
   // In a group without other members, the draw has tried the links already.
   if (!members.all.empty() && scope != member_scope::worker &&
-      offer_to(link_member(message, plan.link_members(group_index)), at, message, to))
+      offer_to(link_member(message, plan.link_members(group_index), at.served()), at, message, to))
     return true;
   return serve_last_resort(at, message, to, group_index, scope);
 }
@@ -101,9 +103,9 @@ void receiver_choice::add_plain(destinations& to, const publication& message,
   if (serve_any(at.plan->standby(group_index), with_.choices, offer)) return true;
   if (scope != member_scope::cluster) return false;
   const subscription* const silent = choose_weighted(
-      at.plan->group(group_index).cluster(), with_.choices, [this](const subscription& one) {
+      at.plan->group(group_index).cluster(), with_.choices, [&](const subscription& one) {
         return with_.routes.peer_of(one.number) != 0 &&
-               (served_ == nullptr || !repeats_for_plain(one, *served_));
+               (!at.is_passed_on || !repeats_for_plain(one, *at.plan));
       });
   if (silent == nullptr ||
       !add(to, destination{with_.routes.peer_of(silent->number), silent->group->text()}))
@@ -152,9 +154,8 @@ void receiver_choice::add_plain(destinations& to, const publication& message,
   // A group gets the message once, however often the peer names it.
   std::ranges::sort(named_);
   passes = passes_in(*queues);
-  served_ = passes > 0 ? &plan : nullptr;
+  at.is_passed_on = passes > 0;
   std::for_each(named_.begin(), std::unique(named_.begin(), named_.end()), serve);
-  served_ = nullptr;
   if (passes == 0) return true;
   // The next servers may have got the first copy for another group.
   for (auto* const list : {&to.own_links, &to.elsewhere})
@@ -187,9 +188,8 @@ subscription* receiver_choice::nearest_member(const publication& message,
 
 [[gnu::noinline]] subscription* receiver_choice::link_member(const publication& message,
                                                              std::span<subscription* const> members,
-                                                             std::uint64_t workers,
-                                                             const match_result* served) {
-  if (served == nullptr) served = served_;
+                                                             const match_result* served,
+                                                             std::uint64_t workers) {
   return nearest_member(message, members, served == nullptr ? 0 : 1, [&](const subscription& one) {
     return (workers >> worker_of_peer(connection_to(peer_of(one))) & 1U) != 0 &&
            (served == nullptr || !repeats_for_plain(one, *served));

@@ -42,6 +42,13 @@ struct selection {
   bool has_unfiltered_member = false;  ///< a chosen member on another worker will take it
   bool has_filtered_member = false;    ///< a chosen member on another worker may refuse it
   bool has_named_groups = false;       ///< the sender has chosen the queue groups
+  /// Another server has passed the message on, so the plain subscriptions have it already.
+  bool is_passed_on = false;
+
+  /// returns: the plan if its plain subscriptions have the message already, or else null.
+  [[nodiscard]] const match_result* served() const noexcept {
+    return is_passed_on ? plan : nullptr;
+  }
 };
 
 /// Decides which queue members, other workers, routes, leaf nodes and gateways get a message. It
@@ -73,13 +80,14 @@ class receiver_choice {
 
   /// Draws the member of a group. Without a policy, every member has the same chance, wherever it
   /// is. A caller that cannot write to this member passes it on in selection::drawn. returns: no
-  /// entry if only serve_group() can choose.
+  /// entry if only serve_group() can choose. `served`: see selection::served().
   [[nodiscard]] drawn_member draw(const publication& message, const match_result& plan,
-                                  std::size_t group_index, member_scope scope) {
+                                  std::size_t group_index, member_scope scope,
+                                  const match_result* served = nullptr) {
     group_members group = plan.group(group_index);
     group.all = {group.all.data(), plan.random_entries(group_index)};
     if (group.all.size() <= entries_outside(group, scope)) [[unlikely]]
-      return draw_by_policy(message, plan, group_index, scope);
+      return draw_by_policy(message, plan, group_index, scope, served);
     const group_members members = members_in(group, scope);
     const std::size_t position = members.all.size() == 1 ? 0 : draw_position(members);
     return {members.all[position], position};
@@ -169,7 +177,8 @@ class receiver_choice {
   }
   /// The rest of draw(), for a group that has a policy or no member in scope.
   [[nodiscard]] drawn_member draw_by_policy(const publication&, const match_result&,
-                                            std::size_t group_index, member_scope);
+                                            std::size_t group_index, member_scope,
+                                            const match_result* served);
   bool serve_by_policy(selection&, publication&, destinations&, std::size_t group_index,
                        member_scope);
   /// Notes that a member on another worker may refuse this message of a link. returns: whether the
@@ -205,8 +214,8 @@ class receiver_choice {
       at.is_taken = true;
       return true;
     }
-    if (served_ != nullptr
-            ? repeats_for_plain(*member, *served_)
+    if (at.is_passed_on
+            ? repeats_for_plain(*member, *at.plan)
             : to.link_names_bytes > crowded_names_bytes && takes_one_copy(*member, *at.plan))
       return false;
     if (!add(to, member_at(member))) return false;
@@ -220,17 +229,17 @@ class receiver_choice {
   /// If that is an MQTT client, its worker relays the message to the other shared subscriptions.
   bool serve_subgroups(selection&, publication&, destinations&, std::size_t group_index,
                        member_scope);
-  [[nodiscard]] bool reaches_subgroups(const publication&, const match_result&,
-                                       const subgroup_range&, member_scope);
+  [[nodiscard]] bool reaches_subgroups(const selection&, const publication&, const subgroup_range&,
+                                       member_scope);
   /// Tries the members on standby, and then those of silent peers.
   bool serve_last_resort(selection&, publication&, destinations&, std::size_t group_index,
                          member_scope);
   /// Chooses by weight among the nearest leaf nodes and gateways of these workers, a bit each.
-  /// The plain subscriptions of `served`, or else of `served_`, have the message already.
+  /// The plain subscriptions of `served`, unless that is null, have the message already.
   [[nodiscard]] subscription* link_member(const publication&,
                                           std::span<subscription* const> members,
-                                          std::uint64_t workers = ~std::uint64_t{0},
-                                          const match_result* served = nullptr);
+                                          const match_result* served,
+                                          std::uint64_t workers = ~std::uint64_t{0});
   /// Chooses a route after no member was left on this server. Peers with plain subscriptions are
   /// left out unless they speak FLOW, because others would deliver the message to those again.
   /// `passes`: those of the message so far.
@@ -272,8 +281,6 @@ class receiver_choice {
   collaborators with_;
   unsigned worker_;
   std::vector<std::size_t> named_;  ///< for reuse
-  /// While serve_groups_of_link() serves a message that was passed on: its plan. Otherwise null.
-  const match_result* served_ = nullptr;
   member_ranking ranking_;
   std::size_t refusable_bytes_ = 0;  ///< since link_must_wait() last returned true
   std::ptrdiff_t* untimed_ = nullptr;

@@ -111,7 +111,7 @@ std::optional<destination> receiver_choice::next_member(const publication& messa
   const std::uint64_t self = std::uint64_t{1} << worker_;
   const auto at_link_of = [&](std::uint64_t workers) {
     std::optional<destination> member =
-        member_at(link_member(message, plan.link_members_named(gone.group), workers, &plan));
+        member_at(link_member(message, plan.link_members_named(gone.group), &plan, workers));
     if (member) member->passes = gone.passes;
     return member;
   };

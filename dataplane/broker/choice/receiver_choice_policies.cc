@@ -22,11 +22,13 @@ std::uint32_t key_slot(const publication& message, group_policy policy) noexcept
 [[gnu::noinline]] drawn_member receiver_choice::draw_by_policy(const publication& message,
                                                                const match_result& plan,
                                                                std::size_t group_index,
-                                                               member_scope scope) {
+                                                               member_scope scope,
+                                                               const match_result* served) {
   const group_members members = members_in(plan.group(group_index), scope);
   if (members.all.empty())
-    return {scope == member_scope::worker ? nullptr
-                                          : link_member(message, plan.link_members(group_index))};
+    return {scope == member_scope::worker
+                ? nullptr
+                : link_member(message, plan.link_members(group_index), served)};
   if (members.all.size() == 1) return {members.all.front()};
   const group_policy policy = plan.policy(group_index);
   const auto member_at = [&members](std::size_t position) {
@@ -75,9 +77,10 @@ void receiver_choice::rank(const group_members& members, std::uint32_t slot,
     return one != nullptr && !(is_final && one->kind == subscriber_kind::worker && one->filtered) &&
            offer_to(one, at, message, to);
   };
-  subscription* const first = at.drawn.entry != nullptr
-                                  ? std::exchange(at.drawn, {}).entry
-                                  : draw_by_policy(message, plan, group_index, scope).entry;
+  subscription* const first =
+      at.drawn.entry != nullptr
+          ? std::exchange(at.drawn, {}).entry
+          : draw_by_policy(message, plan, group_index, scope, at.served()).entry;
   if (offer(first)) return true;
   const auto random_slot = [this] { return static_cast<std::uint32_t>(with_.choices.next()); };
   switch (const group_policy policy = plan.policy(group_index); policy.kind) {
@@ -88,7 +91,7 @@ void receiver_choice::rank(const group_members& members, std::uint32_t slot,
   while (const auto next = ranking_.take())
     if (next->entry != first && offer(next->entry)) return true;
   return (scope != member_scope::worker &&
-          offer(link_member(message, plan.link_members(group_index)))) ||
+          offer(link_member(message, plan.link_members(group_index), at.served()))) ||
          serve_last_resort(at, message, to, group_index, scope);
 }
 

@@ -63,14 +63,15 @@ bool may_all_refuse(const publication& message, const match_result& plan,
 }  // namespace
 
 /// A message from a link cannot go everywhere. For example, it passes from no route to another.
-bool receiver_choice::reaches_subgroups(const publication& message, const match_result& plan,
+bool receiver_choice::reaches_subgroups(const selection& at, const publication& message,
                                         const subgroup_range& subgroups, member_scope scope) {
   if (scope == member_scope::worker) return false;
   if (message.from.link == nullptr) return true;
+  const match_result& plan = *at.plan;
   for (std::size_t index = subgroups.begin; index < subgroups.end; ++index)
     if (index != subgroups.restricted &&
         ((members_in(plan.group(index), scope).all.empty() &&
-          link_member(message, plan.link_members(index)) == nullptr) ||
+          link_member(message, plan.link_members(index), at.served()) == nullptr) ||
          (scope == member_scope::server && subgroups.restricted != 0 &&
           plan.group(index).routes > 0)))
       return false;
@@ -96,11 +97,11 @@ bool receiver_choice::reaches_subgroups(const publication& message, const match_
   if (outsider == nullptr && needs_outsider && scope != member_scope::worker)
     if (subscription* const far =
             draw_outsider(plan.link_members(group_index), plan, subgroups, with_.choices))
-      outsider = link_member(message, {&far, 1});
+      outsider = link_member(message, {&far, 1}, at.served());
   if (outsider == nullptr) {
     // The policy of the group applies only within each subgroup.
     subscription* const drawn =
-        members.empty() ? draw(message, plan, group_index, scope).entry
+        members.empty() ? draw(message, plan, group_index, scope, at.served()).entry
                         : members[draw_position(members_in(plan.group(group_index), scope))];
     const std::uint32_t count = drawn == nullptr ? 0 : outsiders_at(*drawn, plan, subgroups);
     if (count > 0 && (is_for_outsider || with_.choices.below(std::max(drawn->weight, 1U)) < count))
@@ -108,7 +109,7 @@ bool receiver_choice::reaches_subgroups(const publication& message, const match_
   }
   if (offer_to(outsider, at, message, to)) return true;
   if (needs_outsider && outsider != nullptr) return false;
-  if (!reaches_subgroups(message, plan, subgroups, scope)) return false;
+  if (!reaches_subgroups(at, message, subgroups, scope)) return false;
   bool is_served = false;
   for (std::size_t index = subgroups.begin; index < subgroups.end; ++index)
     if (index != subgroups.restricted && serve_group(at, message, to, index, scope))
