@@ -57,8 +57,7 @@ void client_subscriptions::add(subscriber& owner, const protocol::subscribe_op& 
   made.filtered = filtered || may_match_hidden_event(owner, op.subject);
   // In lame duck mode a new member begins on standby; queue_handover activates it if necessary.
   if (!op.queue.empty() && with_.identity->ldm) made.weight = 0;
-  // As for a shadow, a maximum keeps it off the paths that write MSG without a check.
-  if (owner.terms().is_mqtt) made.max = UINT32_MAX;
+  made.is_mqtt = owner.terms().is_mqtt;
   by_sid_.insert(hash, made);
   account_state& account = *owner.terms().account;
   std::string key;
@@ -122,8 +121,7 @@ bool client_subscriptions::list_some(std::uint64_t client, subscription_walk& wa
     const std::string_view queue = one.group == nullptr ? std::string_view() : one.group->text();
     const account_state& account = *one.owner->terms().account;
     sink.on_subscription({client, plain_subject(one.subject->text()), queue, one.sid(),
-                          one.delivered, one.owner->terms().is_mqtt ? 0 : one.max, account.name,
-                          account.id});
+                          one.delivered, one.max, account.name, account.id});
   });
   if (walk.cursor != 0) return false;
   walk.client = 0;

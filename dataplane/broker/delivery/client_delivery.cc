@@ -158,8 +158,7 @@ bool client_delivery::deliver_imported(const subscription& shadow, const publica
   if (imported.item.subject.empty()) return false;
   subscription& original = *source_of(shadow).original;
   // Only MQTT has subgroups, and its deliveries use no outlet.
-  if (role == reached_as::subscriber || !original.owner->terms().is_mqtt)
-    return to(original, imported);
+  if (!original.is_mqtt) return to(original, imported);
   mqtt_.forget_item();
   return deliver(original, imported, 0, role);
 }

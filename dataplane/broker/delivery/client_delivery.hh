@@ -97,8 +97,9 @@ class client_delivery {
     __builtin_prefetch(written + distance + 2 * line_bytes, 1);
   }
   [[nodiscard]] static bool needs_checks(const subscription& by) noexcept {
-    // The compiler reads the two adjacent flags with one load.
-    return std::bit_cast<std::uint16_t>(std::array{by.filtered, by.retired}) != 0 || by.max != 0;
+    // The compiler reads the four adjacent flags with one load.
+    const std::array flags{by.filtered, by.retired, by.is_shadow, by.is_mqtt};
+    return std::bit_cast<std::uint32_t>(flags) != 0 || by.max != 0;
   }
   /// Without the sid.
   [[nodiscard]] static std::size_t front_bytes(const protocol::batch_item& item,

@@ -5,7 +5,6 @@
 #include "dataplane/broker/subjects/subscription.hh"
 
 #include <cstring>
-#include <limits>
 
 /// A subscription that overlaps a stream import has a shadow in the exporter's account. Other
 /// workers, routes and queue groups treat a shadow like any subscription there; only the delivery
@@ -25,8 +24,6 @@ struct shadow_source {
   new_subscription.is_shadow = true;
   new_subscription.owner = source.original->owner;
   new_subscription.filtered = source.original->filtered;
-  // Deliveries check a subscription with a maximum closely, so the others need no test for shadows.
-  new_subscription.max = std::numeric_limits<std::uint32_t>::max();
   return new_subscription;
 }
 

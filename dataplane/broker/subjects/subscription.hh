@@ -60,13 +60,12 @@ struct queue_group final : with_text<queue_group> {
 /// One SUB; its text is the sid. The session makes it, the subject table has it until it is
 /// retired, and it is freed when no fan-out can list it any more. One cache line with a short sid.
 struct subscription final : with_text<subscription> {
-  /// It stands for an importer's subscription in the exporter's account (shadow.hh).
-  bool is_shadow = false;
-  bool has_shadows = false;
+  bool has_shadows : 1 = false;
   bool is_offered : 1 = false;  ///< this and the next two are the values of delivery_hook
   bool is_encoded : 1 = false;
   bool is_withheld : 1 = false;
   subscriber_kind kind = subscriber_kind::client;
+  std::uint16_t number = 0;          ///< of the worker or the route that it stands for
   subscriber* owner = nullptr;       ///< not to be followed once retired
   subject_entry* subject = nullptr;  ///< null when not in the table
   queue_group* group = nullptr;      ///< null: plain
@@ -74,9 +73,12 @@ struct subscription final : with_text<subscription> {
   std::uint32_t max = 0;             ///< of `delivered`, set by UNSUB; 0: none
   std::uint32_t position = 0;        ///< in its list in the table
   std::uint32_t weight = 1;          ///< members it stands for
-  std::uint16_t number = 0;          ///< of the worker or the route that it stands for
-  bool filtered = false;             ///< a message that matches may be refused
-  bool retired = false;              ///< no longer in the table; fan-outs that list it skip it
+  // Each of these four flags keeps it off the paths that write MSG without a check.
+  bool filtered = false;  ///< a message that matches may be refused
+  bool retired = false;   ///< no longer in the table; fan-outs that list it skip it
+  /// It stands for an importer's subscription in the exporter's account (shadow.hh).
+  bool is_shadow = false;
+  bool is_mqtt = false;  ///< its owner gets PUBLISH packets
   [[nodiscard]] std::string_view sid() const noexcept { return text(); }
   /// A queue member on standby is not announced, and gets only what no other member can take.
   [[nodiscard]] bool is_standby() const noexcept { return weight == 0; }

@@ -11,9 +11,8 @@
 
 namespace wirebird::broker {
 
-/// The maximum of an MQTT subscription is no limit.
 [[nodiscard]] inline bool has_reached_maximum(const subscription& target) noexcept {
-  return target.max != 0 && target.delivered >= target.max && !target.owner->terms().is_mqtt;
+  return target.max != 0 && target.delivered >= target.max;
 }
 
 /// Writes a series of values to one client, and counts them in its destructor. A value neither
