@@ -18,10 +18,9 @@ constexpr unsigned segments_in_row_max = 23;
 
 nanoseconds time_on_wire(std::size_t payload_bytes) {
   constexpr std::size_t gap_and_crc_bytes = 24;
-  constexpr std::size_t bits_per_ns = 100;
   const std::size_t frames = 1 + payload_bytes / (segment_bytes_max + 1);
   return nanoseconds((payload_bytes + frames * (headers_bytes + gap_and_crc_bytes)) * 8 /
-                     bits_per_ns);
+                     network::bits_per_ns);
 }
 
 std::uint32_t take_front(std::deque<std::uint32_t>& queue) {

@@ -15,6 +15,8 @@ namespace wirebird::ice {
 /// and never retransmit, so the wire waits while the receive ring is full.
 class network {
  public:
+  static constexpr std::uint32_t bits_per_ns = 100;
+
   struct counts {
     std::uint64_t packets_in = 0;
     std::uint64_t packets_out = 0;  ///< before segmentation by the NIC

@@ -162,6 +162,7 @@ int rte_eth_tx_queue_setup(uint16_t, uint16_t index, uint16_t size, unsigned,
 int rte_eth_dev_start(uint16_t) {
   if (const int error = real_driver().start(); error != 0) return error;
   fake::publish_burst_functions(poll_model, prepare_burst, send_burst);
+  fake::nic().wire_mbps = 1000 * network::bits_per_ns;  // the server paces its output by this
   fake::nic().is_started = true;
   return 0;
 }

@@ -85,6 +85,7 @@ struct device {
   int wire = -1;                ///< a TAP device
   int kernel = -1;  ///< a TAP device that stands for the interface of mlx5's kernel driver
   std::uint16_t wire_vlan = 0;  ///< the switch tags what it passes to us, and expects that tag
+  std::uint32_t wire_mbps = 0;  ///< the link's speed; 0: it follows from the profile
 
   // Set by the main thread while no burst runs.
   rte_eth_conf conf{};

@@ -15,6 +15,7 @@ int rte_eth_link_get_nowait(uint16_t, rte_eth_link* link) {
   const std::uint32_t speeds = chosen != 0 ? chosen : nic().is.speeds;
   const bool is_slow = speeds != 0 && (speeds & RTE_ETH_LINK_SPEED_25G) == 0;
   link->link_speed = is_slow ? RTE_ETH_SPEED_NUM_10G : RTE_ETH_SPEED_NUM_25G;
+  if (nic().wire_mbps != 0) link->link_speed = nic().wire_mbps;
   link->link_status = RTE_ETH_LINK_UP;
   return 0;
 }
