@@ -14,6 +14,8 @@ constexpr std::uint32_t logins_at_once = 64;
 constexpr std::size_t ping_bytes = 6;
 /// The run ends after this much silence, in which a surplus message would arrive.
 constexpr milliseconds final_silence{2};
+/// Before a lone message, the ACKs of its predecessor cross the wire and the server handles them.
+constexpr std::chrono::microseconds lone_pause{30};
 constexpr std::time_t stall_seconds = 30;
 /// The quiet client pauses for one to two times this long.
 constexpr std::uint64_t probe_pause_ns = 300'000;
@@ -98,6 +100,7 @@ std::optional<std::uint32_t> clients::next_to_send() {
   if (phase_ == phase::login || (phase_ >= phase::drain && turn == 0) ||
       turns_ >= delivered_bytes_ * plan_.turns.size() / cycle_bytes_ + plan_.turns_ahead)
     return std::nullopt;
+  if (plan_.is_lone && now_ < last_delivery_ + lone_pause) return std::nullopt;
   ++turns_;
   published_at_ = now_;
   spread_deliveries_ = 0;

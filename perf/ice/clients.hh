@@ -27,6 +27,7 @@ class clients {
 
   [[nodiscard]] std::size_t size() const noexcept { return streams_.size(); }
   [[nodiscard]] phase current_phase() const noexcept { return phase_; }
+  [[nodiscard]] bool is_wire_timed() const noexcept { return !plan_.is_lone; }
   /// returns: whether the next phase has begun.
   [[nodiscard]] bool advance(nanoseconds now);
   /// returns: the members of a JSON object. requires: the measurement has ended.

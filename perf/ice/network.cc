@@ -83,7 +83,8 @@ void network::carry(segment_header header, std::span<const std::string_view> buf
 
 void network::on_arrival(const arrival& next) {
   const segment_header& header = next.header;
-  load_.on_delivered(header.client, next.plain_bytes, next.time);
+  load_.on_delivered(header.client, next.plain_bytes,
+                     load_.is_wire_timed() ? next.time : next.time - wire_round_trip);
   if (is_bare_) return;
   connection& own = connections_[header.client];
   own.window_end = header.ack + (std::uint32_t{header.window} << own.window_shift);

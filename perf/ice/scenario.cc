@@ -88,6 +88,7 @@ void add_fan_out(scenario& plan, const settings& chosen) {
   }
   plan.turns_ahead = chosen.window;
   plan.is_spread_timed = chosen.window == 1 && chosen.bare == 0;
+  plan.is_lone = plan.is_spread_timed && chosen.kind == "lone";
 }
 
 void add_pairs(scenario& plan, const settings& chosen) {
@@ -183,7 +184,7 @@ settings::settings(const std::string& text) {
 scenario::scenario(const settings& chosen) : turns_ahead(writes_ahead * chosen.senders) {
   if (chosen.kind == "relay" || chosen.kind == "fan-in" || chosen.kind == "requests")
     add_single_messages(*this, chosen);
-  else if (chosen.kind == "fan-out")
+  else if (chosen.kind == "fan-out" || chosen.kind == "lone")
     add_fan_out(*this, chosen);
   else if (chosen.kind == "pairs")
     add_pairs(*this, chosen);

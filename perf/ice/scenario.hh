@@ -16,7 +16,7 @@ struct settings {
   /// `text`: the kind, followed by any of the other members as NAME=NUMBER.
   explicit settings(const std::string& text);
 
-  std::string kind;               ///< relay, fan-in, fan-out, requests, ticks or pairs
+  std::string kind;               ///< relay, fan-in, fan-out, lone, requests, ticks or pairs
   std::uint32_t senders = 1;      ///< clients that publish or request
   std::uint32_t readers = 1;      ///< subscribers of a fan-out
   std::uint32_t window = 1;       ///< messages of a fan-out that may be under way
@@ -49,6 +49,7 @@ struct scenario {
   std::size_t turns_ahead = 0;  ///< how many may be undelivered
   std::optional<std::uint32_t> quiet_client;
   bool is_spread_timed = false;  ///< one message is under way, and its deliveries are timed
+  bool is_lone = false;  ///< each message finds the server idle, and the wire's delay is not timed
 };
 
 }  // namespace wirebird::ice

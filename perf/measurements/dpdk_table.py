@@ -58,6 +58,7 @@ class Baseline(NamedTuple):
 
 
 ROWS = {
+    'a lone message': Load('lone size=64', 0.9, key='first_ns', release='0.7.0'),
     'relay, 100 clients': Load('relay senders=100', 0.95),
     'relay, 1,000 clients': Load('relay senders=1000', 0.65, 5000),
     'relay, 10,000 clients': Load('relay senders=10000', 0.85),

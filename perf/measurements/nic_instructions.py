@@ -22,6 +22,8 @@ ROWS = {  # the arguments of nic_path
     '1→1000': 'subs=1000 count=9000000',
     '10×(1→10)': 'pubs=10 subs=100 count=1000000',
     '1→1000, an ACK for every two segments': 'subs=1000 count=3000000 ack=2896',
+    # One iteration takes the message, and the subscriber's ACK of its predecessor.
+    'a lone message': 'size=64 window=1 count=4000',
     'a published tick': 'ticks=1 pubs=8 count=200000',
     # The first 16 segments of a connection are acknowledged at once; the longer run is past them.
     'a request': REQUESTS,

@@ -26,6 +26,7 @@ constexpr auto arguments = std::to_array<argument>({
     {"size", &settings::size, 0, 1 << 20, "bytes of payload"},
     {"pubs", &settings::pubs, 1, 80, "publishers, each with a subject of its own"},
     {"subs", &settings::subs, 1, 10'000, "subscribers, divided among the subjects"},
+    {"window", &settings::window, 0, 1 << 20, "messages under way from a publisher; 0: many"},
     {"requests", &settings::requests, 0, 10'000, "requesters instead, with four responders"},
     {"ticks", &settings::ticks, 0, 1, "mixed traffic to 32 subscribers: an item is a publish"},
     {"idle", &settings::idle, 0, 1, "no traffic: an item is an iteration of one worker"},

@@ -12,6 +12,7 @@ struct settings {
   std::size_t size = 128;
   std::size_t pubs = 1;
   std::size_t subs = 1;
+  std::size_t window = 0;
   std::size_t requests = 0;
   std::size_t ticks = 0;
   std::size_t idle = 0;

@@ -121,7 +121,8 @@ void workload::turn(bool is_measured) {
 
 /// As in wirebird-bench, a publisher is only so far ahead of its slowest subscriber.
 void workload::feed_publishers() {
-  const std::size_t ahead = settings_.subs > 100 ? 256 << 10 : 4 << 20;
+  const std::size_t many = (settings_.subs > 100 ? 256 << 10 : 4 << 20) / published_bytes_ + 1;
+  const std::size_t ahead = settings_.window != 0 ? settings_.window : many;
   const std::size_t delivered_bytes = published_bytes_ + 2;  // with the sid
   std::vector<std::uint64_t> slowest(senders_, std::numeric_limits<std::uint64_t>::max());
   done_ = 0;
@@ -131,7 +132,7 @@ void workload::feed_publishers() {
     slowest[i % senders_] = std::min(slowest[i % senders_], messages);
   }
   for (std::size_t i = 0; i < senders_; ++i)
-    clients_[i].allow((slowest[i] + ahead / published_bytes_ + 1) * published_bytes_);
+    clients_[i].allow((slowest[i] + ahead) * published_bytes_);
 }
 
 void workload::repeat_ticks() {

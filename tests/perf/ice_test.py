@@ -12,7 +12,7 @@ PROGRAM = OPTIONS.path_of('binary')
 RELAY = 'relay senders=600'
 LOADS = [RELAY, 'fan-in senders=50', 'requests senders=20 tls=1', 'ticks senders=2',
          'pairs senders=2 size=1024 quiet=1', 'fan-out readers=300',
-         'fan-out senders=2 readers=300 window=3']
+         'fan-out senders=2 readers=300 window=3', 'lone size=64']
 
 
 def test_every_load_arrives_whole_on_both_transports():
