@@ -15,6 +15,8 @@ namespace {
 /// A burst is finished before the next one if it has input of so many quiet connections. Other
 /// bursts only pass TCP, because busy connections gain more from long reads than from a warm cache.
 constexpr std::size_t quiet_inputs_min = 4;
+/// A lone message, and perhaps an ACK. A worker that finds no more has time for a second doorbell.
+constexpr std::uint64_t lone_frames_max = 2;
 
 [[gnu::noinline]] bool send_within(net::send_limit& limit, port_path& port,
                                    stream::scheduler& tasks) {
@@ -30,10 +32,18 @@ constexpr std::size_t quiet_inputs_min = 4;
 }
 
 /// returns: as net::link::flush().
-bool send(port_path& port, stream::scheduler& tasks) {
+[[gnu::always_inline]] inline bool send(port_path& port, stream::scheduler& tasks) {
   if (!port.link.has_queued()) return true;
   if (!port.limit || port.limit->exempts(port.link.queued().wire_bytes())) return port.link.flush();
   return send_within(*port.limit, port, tasks);
+}
+
+/// The output of a lone message waits neither for the rest of the iteration nor for its sender's
+/// ACK.
+[[gnu::noinline]] void send_if_lone(worker& self, std::uint64_t received_frames) {
+  if (received_frames > lone_frames_max || !self.port->link.has_queued()) return;
+  self.broker.commit();
+  send(*self.port, self.tasks);
 }
 
 /// Runs the sessions that a burst has woken, and sends their output, while all are in the cache.
@@ -103,13 +113,17 @@ bool iterate(worker& self, instant now) {
   bool busy = self.broker.receive(now);
   if (busy) tasks.after_lanes();
   std::size_t received_bytes = 0;
+  std::uint64_t frames_before = 0;
   if (self.port) {
+    frames_before = self.port->frames_in.value();
     received_bytes = receive(self, now);
     busy = received_bytes > 0 || self.port->queue.has_moved() || busy;
   }
   if (self.sockets) self.sockets->poll(now);
   // Input that has arrived goes before the timeouts that it prevents.
   tasks.run_interactive();
+  if (received_bytes > 0 && received_bytes <= stream::policy::small_batch_bytes)
+    send_if_lone(self, self.port->frames_in.value() - frames_before);
   if (self.http) self.http->poll(now);
   if (self.status) self.status->run_commands(self, now);
   self.timers.advance(now, stream::policy::timers_max);
