@@ -89,7 +89,7 @@ connection* as_connection(flow* any) noexcept {
 #pragma GCC diagnostic ignored "-Winvalid-offsetof"
 
 constexpr std::size_t sender::hot_bytes() noexcept {
-  return offsetof(sender, losses_);
+  return offsetof(sender, short_flight_) + short_flight::hot_bytes();
 }
 
 constexpr std::size_t connection::hot_bytes() noexcept {

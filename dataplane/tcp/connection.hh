@@ -60,6 +60,7 @@ class connection final : public stream::connection,
   /// Sends what it owes, unless it belongs to a crowd for which no time is left.
   void send_owed(instant now);
   [[nodiscard]] state current_state() const noexcept { return state_; }
+  [[nodiscard]] bool is_on_short_path() const noexcept { return sending_.is_on_short_path(); }
   /// After close(), the peer has kept its window closed for options::close_time. The handler has
   /// been released, and the output waits for the peer as it would in a closed kernel socket.
   [[nodiscard]] bool is_orphan() const noexcept { return is_orphan_ && !is_over(); }
@@ -198,6 +199,9 @@ class connection final : public stream::connection,
   void close_timeout(instant now);
   /// Brings the exclusive timer in line with what is in flight, and the wheel with the timer.
   void settle_timers(instant now) noexcept;
+  // The short path does the same in two parts.
+  void restart_retransmission(instant now) noexcept;
+  void watch_tail() noexcept;
   [[nodiscard]] bool peer_is_silent(instant now) noexcept;
   /// Deadlines mostly move back: the wheel is touched only for one that is earlier than the alarm.
   void set_alarm(instant deadline) noexcept {

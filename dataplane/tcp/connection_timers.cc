@@ -27,6 +27,18 @@ namespace wirebird::tcp {
   if (const instant next = timers_.next_deadline(); next != never) set_alarm(next);
 }
 
+void connection::restart_retransmission(instant now) noexcept {
+  const instant deadline = now + sending_.timeout();
+  timers_.arm(timers::kind::retransmit, deadline);
+  set_alarm(deadline);
+}
+
+void connection::watch_tail() noexcept {
+  const instant deadline = sending_.tail_probe_at();
+  timers_.check_losses(deadline);
+  if (deadline != never) set_alarm(deadline);
+}
+
 void connection::on_alarm(instant now) {
   if (timers_.ack_is_due(now)) {
     timers_.cancel_delayed_ack();
@@ -58,6 +70,7 @@ void connection::on_alarm(instant now) {
       case timers::kind::idle: break;
     }
   } else if (timers_.check_is_due(now)) {
+    sending_.leave_short_path();
     sending_.on_check_due(now);
     owe_output();
   }

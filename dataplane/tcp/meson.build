@@ -6,7 +6,7 @@ tcp_sources = files(
   'handshake/time_wait.cc', 'segments/reassembly.cc', 'segments/receive_buffer.cc',
   'segments/receiver.cc', 'segments/segment.cc', 'segments/segment_checksum.cc',
   'sending/black_hole.cc', 'sending/flight.cc', 'sending/loss_recovery.cc',
-  'sending/path_mtu.cc', 'sending/sender.cc',
+  'sending/path_mtu.cc', 'sending/sender.cc', 'sending/short_path.cc',
   'congestion/receive_credit.cc', 'congestion/window_pacer.cc', 'paced_windows.cc', 'burst.cc',
   'path_measurement.cc')
 # One group, so that the compiler can inline the whole path of a segment.

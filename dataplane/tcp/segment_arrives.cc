@@ -26,6 +26,11 @@ void connection::take_plain_ack(const segment& arrived, instant now) noexcept {
   }
   progress_ = true;
   become_ready();
+  if (!output().empty()) {
+    watch_tail();
+    return restart_retransmission(now);
+  }
+  timers_.check_losses(never);
   if (!uses_keepalive_) return timers_.stop();
   const duration idle = env_.settings.keepalive_idle;
   timers_.arm(timers::kind::keepalive, now + idle);

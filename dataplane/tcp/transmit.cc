@@ -36,16 +36,18 @@ void connection::send_step(instant now) {
 bool connection::emit_single(instant now) {
   const send_variables& sent = sending_.numbers();
   segment out = header(sent.nxt, flag::ack | flag::psh, now);
-  const auto size = static_cast<std::uint32_t>(output().size());
-  if (!env_.out.send(tuple, cache_, out, {output(), output().begin_position(), size, size}, now))
-    return false;
+  const auto in_flight = static_cast<std::uint32_t>(sent.nxt - sent.una);
+  const std::uint32_t size = static_cast<std::uint32_t>(output().size()) - in_flight;
+  const std::uint64_t position = output().begin_position() + in_flight;
+  if (!env_.out.send(tuple, cache_, out, {output(), position, size, size}, now)) return false;
   timers_.cancel_delayed_ack();
   receiving_.on_ack_sent(false);
   sending_.on_single_sent(now);
   is_flush_sent_ = true;
-  const instant deadline = now + sending_.timeout();
-  timers_.arm(timers::kind::retransmit, deadline);
-  set_alarm(deadline);
+  if (in_flight == 0)
+    restart_retransmission(now);
+  else
+    watch_tail();
   return true;
 }
 

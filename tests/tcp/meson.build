@@ -8,7 +8,7 @@ tcp_test = executable('tcp_test',
   'recovery_test.cc', 'retransmission_test.cc', 'sack_test.cc', 'states_test.cc',
   'syn_cookies_test.cc', 'time_wait_test.cc', 'window_growth_test.cc', 'backlog_test.cc',
   'receive_credit_test.cc', 'changing_path_test.cc', 'stray_segments_test.cc',
-  'window_pacer_test.cc', 'disallowed_peers_test.cc',
+  'window_pacer_test.cc', 'disallowed_peers_test.cc', 'short_path_test.cc',
   include_directories: root_include, cpp_args: test_args,
   link_with: dialogue_lib, dependencies: [tcp_dep, sim_dep, gtest_dep],
   override_options: in_test_groups)

@@ -69,6 +69,16 @@ bool loss_recovery::is_at_rest() const noexcept {
          overtaken_at_ == never && congestion_.is_at_rest();
 }
 
+void loss_recovery::take_over(const short_flight& sent) {
+  WIREBIRD_ASSERT(is_at_rest());
+  flight_.start(snd_.una);
+  if (sent.empty()) return;
+  sent.for_each(snd_.una, snd_.nxt, [this](sequence begin, sequence end, instant sent_at) {
+    flight_.on_sent(begin, end, sent_at, duration::zero());
+  });
+  active_at_ = sent.active_at();
+}
+
 // RFC 3168 6.1.2.
 void loss_recovery::on_ecn_feedback(const segment& arrived) noexcept {
   if (marked_until_ && arrived.ack > *marked_until_) marked_until_.reset();
@@ -257,7 +267,7 @@ instant loss_recovery::check_at() const noexcept {
   if (overtaken_at_ != never) return overtaken_at_;
   // A segment alone may wait for a delayed ACK: its probe comes with the retransmission timer.
   if (flight_.is_lone(snd_.mss) || !may_probe_tail()) return never;
-  return active_at_ + 2 * rtt_.smoothed() + limits::tail_probe_slack;
+  return tail_probe::due_at(active_at_, rtt_.smoothed());
 }
 
 void loss_recovery::on_check_due(instant now) {

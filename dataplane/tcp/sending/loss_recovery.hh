@@ -10,6 +10,7 @@
 #include "dataplane/tcp/sending/flight.hh"
 #include "dataplane/tcp/sending/pacer.hh"
 #include "dataplane/tcp/sending/send_variables.hh"
+#include "dataplane/tcp/sending/short_flight.hh"
 #include "dataplane/tcp/sending/tail_probe.hh"
 
 #include <cstdint>
@@ -63,10 +64,10 @@ class loss_recovery {
   /// Nothing more can be sent: notes whether the congestion window is what stops it.
   void on_stopped() noexcept { limited_ = pipe() + snd_.mss > window(); }
 
-  /// Whether nothing is in flight, and single segments with their ACKs would change nothing here.
+  /// Whether nothing is in flight, and neither would up to one MSS with its ACKs change anything.
   [[nodiscard]] bool is_at_rest() const noexcept;
-  /// Such segments have moved SND.UNA since is_at_rest().
-  void skip_acknowledged() noexcept { flight_.start(snd_.una); }
+  /// Only such segments were sent since is_at_rest(), and these are still in flight.
+  void take_over(const short_flight&);
   [[nodiscard]] bool has_grown_window() const noexcept { return congestion_.has_grown(); }
 
   // What may be sent.

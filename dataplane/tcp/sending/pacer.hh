@@ -22,10 +22,13 @@ class pacer {
     bool is_in_slow_start = false;
   };
 
+  [[nodiscard]] static bool applies_to(duration round_trip) noexcept {
+    return round_trip >= shortest_paced;
+  }
   /// returns: whether a segment may leave now. If not, one may at next_at().
   [[nodiscard]] bool may_send(const path& over, instant now) noexcept {
     next_at_ = never;
-    if (over.round_trip < shortest_paced) return true;
+    if (!applies_to(over.round_trip)) return true;
     const duration burst = burst_of(over);
     if (free_at_ <= now + burst) return true;
     next_at_ = free_at_ - burst / 2;
@@ -34,14 +37,14 @@ class pacer {
   /// returns: how many of `wanted` bytes may leave now. requires: may_send().
   [[nodiscard]] std::uint32_t allowed(const path& over, std::uint32_t wanted,
                                       instant now) const noexcept {
-    if (over.round_trip < shortest_paced) return wanted;
+    if (!applies_to(over.round_trip)) return wanted;
     const duration left = now + burst_of(over) - std::max(free_at_, now);
     const std::int64_t segments = 1 + left / std::max(time_of(over, over.segment), duration(1));
     return static_cast<std::uint32_t>(std::min<std::int64_t>(segments * over.segment, wanted));
   }
   /// requires: may_send().
   void on_sent(const path& over, std::uint32_t bytes, instant now) noexcept {
-    if (over.round_trip < shortest_paced) return;
+    if (!applies_to(over.round_trip)) return;
     free_at_ = std::max(free_at_, now) + time_of(over, bytes);
   }
   /// When what was held back may go on; `never`: nothing is.

@@ -175,7 +175,9 @@ std::optional<sender::piece> sender::next_tail_probe() noexcept {
 
 std::optional<sender::piece> sender::next_text(instant now) noexcept {
   const std::uint32_t size = sendable();
-  if (size > 0 && !pacer_.may_send(losses_.pace(), now)) return std::nullopt;
+  // Output of at most one MSS is no burst, and the short path does not hold it back either.
+  if (size > 0 && output_.size() > snd_.mss && !pacer_.may_send(losses_.pace(), now))
+    return std::nullopt;
   // CWR leaves in a single segment, because some devices would copy it to all that they cut.
   if (size == snd_.mss && env_.out.sends_large() && !black_hole_.is_searching() &&
       !losses_.owes_cwr() && size + timestamps_bytes >= limits::large_segment_mss_min)
@@ -219,7 +221,7 @@ void sender::note_sent(sequence at, sequence end, instant now) noexcept {
   if (at < snd_.nxt) {
     env_.counts.retransmitted.add();
     ++retransmitted_;
-    if (timed_ && at <= timed_->at) timed_.reset();  // Karn: its ACK would be ambiguous
+    if (timed_ && at <= timed_.at) timed_.reset();  // Karn: its ACK would be ambiguous
   } else if (!timed_) {
     timed_ = {at, now};
   }
@@ -266,16 +268,19 @@ std::uint32_t sender::acknowledge(const segment& arrived, instant now) {
 // that ambiguous, from the peer's echo of our timestamp (RFC 7323 4), good to a millisecond.
 void sender::measure(const segment& arrived, instant now) {
   if (timed_) {
-    if (arrived.ack <= timed_->at) return;
-    rtt_.sample(now - timed_->sent_at);
+    if (arrived.ack <= timed_.at) return;
+    rtt_.sample(now - timed_.sent_at);
     timed_.reset();
     return;
   }
-  if (!agreed_.stamps || !arrived.stamps) return;
-  const std::uint32_t ms = timestamp_at(agreed_.ts_offset, now) - arrived.stamps->echo;
+  if (agreed_.stamps && arrived.stamps) measure_by_echo(arrived.stamps->echo, now);
+}
+
+[[gnu::noinline]] void sender::measure_by_echo(std::uint32_t echo, instant now) {
+  const std::uint32_t ms = timestamp_at(agreed_.ts_offset, now) - echo;
   const auto longest =
       std::chrono::duration_cast<std::chrono::milliseconds>(env_.settings.user_timeout);
-  if (arrived.stamps->echo == 0 || ms > longest.count()) return;
+  if (echo == 0 || ms > longest.count()) return;
   rtt_.sample(std::chrono::milliseconds(ms), std::chrono::milliseconds(1));
 }
 
@@ -293,49 +298,6 @@ void sender::take_window(const segment& arrived, instant now) noexcept {
   snd_.closed_for += now - snd_.closed_at;
   snd_.closed_at = never;
   probes_ = 0;
-}
-
-void sender::try_short_path() noexcept {
-  if (snd_.una != snd_.nxt || !output_.empty() || snd_.wnd == 0 || agreed_.ecn || is_closing_ ||
-      probe_owed_ || probes_ != 0 || timeouts_ != 0 || timed_ || path_mtu_until_ != never ||
-      black_hole_.is_searching() || pacer_.next_at() != never || !losses_.is_at_rest())
-    return;
-  is_on_short_path_ = true;
-  has_grown_window_ = losses_.has_grown_window();
-}
-
-/// Records the segment in flight as if it had taken the general path.
-[[gnu::noinline, gnu::flatten]] void sender::catch_up() noexcept {
-  is_on_short_path_ = false;
-  losses_.skip_acknowledged();
-  if (snd_.una == snd_.nxt) return;
-  const std::uint32_t size = bytes_between(snd_.una, snd_.nxt);
-  snd_.nxt = snd_.una;
-  on_sent({.size = size, .at = snd_.una}, last_sent_at_);
-}
-
-void sender::on_single_sent(instant now) noexcept {
-  if (has_grown_window_ && now - last_sent_at_ > rtt_.rto()) {
-    losses_.on_idle();
-    has_grown_window_ = false;
-  }
-  last_sent_at_ = now;
-  snd_.nxt = snd_.una + static_cast<std::uint32_t>(output_.size());
-}
-
-bool sender::is_plain_ack(const segment& arrived) const noexcept {
-  return (arrived.ack == snd_.nxt || (arrived.ack == snd_.una && arrived.payload_bytes > 0)) &&
-         arrived.sack_count == 0 && arrived.window != 0 && snd_.wl1 <= arrived.seq &&
-         has_sent_all();
-}
-
-bool sender::on_plain_ack(const segment& arrived, instant now) noexcept {
-  take_window(arrived, now);
-  if (arrived.ack == snd_.una) return false;
-  snd_.una = arrived.ack;
-  rtt_.sample(now - last_sent_at_);
-  output_.clear();
-  return true;
 }
 
 // Without timestamps only the back-off finds a round trip that has grown (Karn).

@@ -8,6 +8,7 @@
 #include "dataplane/tcp/sending/loss_recovery.hh"
 #include "dataplane/tcp/sending/pacer.hh"
 #include "dataplane/tcp/sending/send_variables.hh"
+#include "dataplane/tcp/sending/short_flight.hh"
 
 #include <algorithm>
 #include <cstdint>
@@ -17,7 +18,8 @@ namespace wirebird::tcp {
 
 /// The sending half of a connection: decides which text goes out next, and learns from ACKs what
 /// has arrived. It builds no segment, arms no timer and calls no handler: the connection does.
-/// sender.cc has acknowledgements and text, path_mtu.cc the size of segments.
+/// sender.cc has acknowledgements and text, path_mtu.cc the size of segments, and short_path.cc
+/// the short path.
 class sender {
  public:
   /// A segment with text, or the FIN, to be sent now.
@@ -95,27 +97,32 @@ class sender {
   /// whether what is in flight goes again.
   [[nodiscard]] bool on_too_big(std::uint32_t mtu, instant now) noexcept;
 
-  // The short path, for a connection that exchanges single segments without loss. It has at most
-  // one segment in flight, of which loss recovery, pacing and path MTU discovery are not told.
+  // The short path, for a connection that exchanges small segments without loss. It has at most
+  // one MSS in flight, so the congestion window never limits it. `short_flight_` is empty on the
+  // general path, and loss recovery is at rest on the short one. Both paths send the same segments
+  // at the same times, which tests/tcp/short_path_test.cc checks.
 
   [[nodiscard]] bool is_on_short_path() const noexcept { return is_on_short_path_; }
-  /// Enters it if nothing is in flight and all of those are at rest. requires: is_open().
+  /// Enters it if nothing is in flight, and loss recovery, pacing and path MTU discovery are at
+  /// rest. requires: is_open().
   void try_short_path() noexcept;
-  /// Has to precede every call above that concerns segments, and on_timeout().
+  /// Has to precede every call above that concerns segments, on_timeout() and on_check_due().
   void leave_short_path() noexcept {
     if (is_on_short_path_) catch_up();
   }
   [[nodiscard]] bool has_sent_all() const noexcept {
     return output_.size() == static_cast<std::uint32_t>(snd_.nxt - snd_.una);
   }
-  /// Whether the whole output can leave now as that one segment.
+  /// Whether all unsent output can leave now as one more segment.
   [[nodiscard]] bool may_send_single() const noexcept {
-    return snd_.una == snd_.nxt && output_.size() <= std::min(snd_.mss, snd_.wnd);
+    return !short_flight_.is_full() && output_.size() <= std::min(snd_.mss, snd_.wnd);
   }
   void on_single_sent(instant now) noexcept;
-  /// Whether an expected segment acknowledges all or nothing, and is no sign of a loss or a stall.
+  /// What check_at() would be on the general path.
+  [[nodiscard]] instant tail_probe_at() const noexcept;
+  /// Whether an expected segment is no sign of a loss or a stall.
   [[nodiscard]] bool is_plain_ack(const segment&) const noexcept;
-  /// returns: whether it has acknowledged the output. requires: is_plain_ack().
+  /// returns: whether it has acknowledged some output. requires: is_plain_ack().
   [[nodiscard]] bool on_plain_ack(const segment&, instant now) noexcept;
   /// The bytes at the front of this object to which the short path is confined.
   [[nodiscard]] static constexpr std::size_t hot_bytes() noexcept;
@@ -161,8 +168,11 @@ class sender {
 
  private:
   struct timed_segment {
+    [[nodiscard]] explicit operator bool() const noexcept { return sent_at != never; }
+    void reset() noexcept { sent_at = never; }
+
     sequence at;
-    instant sent_at{};
+    instant sent_at = never;
   };
 
   [[nodiscard]] std::optional<piece> next_repair() const noexcept;
@@ -175,10 +185,12 @@ class sender {
   [[nodiscard]] sequence data_end() const noexcept;
   [[nodiscard]] bool owes_fin() const noexcept;
   void catch_up() noexcept;
+  void pace_single(std::uint32_t size, instant now) noexcept;
   void note_sent(sequence at, sequence end, instant now) noexcept;
   /// returns: bytes that have left the output.
   std::uint32_t acknowledge(const segment&, instant now);
   void measure(const segment&, instant now);
+  void measure_by_echo(std::uint32_t echo, instant now);
   void take_window(const segment&, instant now) noexcept;
 
   // path_mtu.cc
@@ -198,21 +210,22 @@ class sender {
   send_variables snd_;
   rtt_estimator rtt_;
   instant last_sent_at_{};  ///< for the restart after idleness
+  timed_segment timed_;     ///< whose ACK is a round-trip sample
   unsigned timeouts_ = 0;   ///< of retransmission since the last new ACK
   bool is_open_ = false;
   bool is_on_short_path_ = false;
   bool has_grown_window_ = false;  ///< on the short path: idleness would reduce it
-  // The short path touches none of the following members.
+  short_flight short_flight_;
+  // On a LAN, the short path touches none of the following members.
   loss_recovery losses_;
   pacer pacer_;
   black_hole_detection black_hole_;
-  std::optional<sequence> fin_;         ///< our FIN, once sent: the output ends there
-  std::optional<timed_segment> timed_;  ///< whose ACK is a round-trip sample
-  instant path_mtu_until_ = never;      ///< when a lowered mss is no longer believed
-  std::uint32_t retransmitted_ = 0;     ///< segments
-  std::uint32_t repaired_bytes_ = 0;    ///< retransmitted because they seemed to be lost
-  unsigned probes_ = 0;                 ///< into a window that is still closed
-  bool probe_owed_ = false;             ///< into a closed window
+  std::optional<sequence> fin_;       ///< our FIN, once sent: the output ends there
+  instant path_mtu_until_ = never;    ///< when a lowered mss is no longer believed
+  std::uint32_t retransmitted_ = 0;   ///< segments
+  std::uint32_t repaired_bytes_ = 0;  ///< retransmitted because they seemed to be lost
+  unsigned probes_ = 0;               ///< into a window that is still closed
+  bool probe_owed_ = false;           ///< into a closed window
   bool owes_syn_ = true;
   bool is_closing_ = false;
 };

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "dataplane/base/time.hh"
+#include "dataplane/tcp/limits.hh"
 #include "dataplane/tcp/segments/seq.hh"
 
 #include <cstdint>
@@ -12,6 +14,11 @@ namespace wirebird::tcp {
 /// connection.
 class tail_probe {
  public:
+  /// `active_at`: when data was last sent or acknowledged.
+  [[nodiscard]] static instant due_at(instant active_at, duration round_trip) noexcept {
+    return active_at + 2 * round_trip + limits::tail_probe_slack;
+  }
+
   /// One is to be sent.
   void owe() noexcept { is_owed_ = true; }
   [[nodiscard]] bool is_owed() const noexcept { return is_owed_; }
