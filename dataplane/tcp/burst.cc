@@ -16,6 +16,8 @@ namespace {
 constexpr std::size_t prefetched_frames_min = 4;
 /// Fewer connections stay in the cache.
 constexpr std::size_t prefetched_connections_min = 128;
+/// From so many connections on, the receivers of a burst's messages come from main memory.
+constexpr std::size_t uncached_connections_min = 2048;
 /// Frames between two stages of prefetching.
 constexpr std::size_t stage_frames = 2;
 
@@ -120,10 +122,24 @@ inline void connection::prefetch_handler() const noexcept {
   if (has_user()) user_if_any()->prefetch_state();
 }
 
+[[gnu::noinline]] void connection::prefetch_later_receivers() const noexcept {
+  // A delivery touches the front of a session. A virtual call would wait for its first line.
+  constexpr std::size_t handler_bytes = 6 * prefetch_stride;
+  constexpr std::size_t steps = 2;
+  if (const connection* const far = env_.receivers.ahead(steps + 1)) prefetch_members(*far);
+  if (const connection* const near = env_.receivers.ahead(steps);
+      near != nullptr && near->has_user()) {
+    prefetch_bytes<handler_bytes>(near->user_if_any());
+    near->own_output().prefetch_entries();
+  }
+  env_.receivers.pop();
+}
+
 void connection::prefetch_output() const noexcept {
   prefetch_members(*this);
   own_output().prefetch_entries();
-  if (!own_output().empty()) prefetch_cold_members();
+  if (!own_output().empty() && !sending_.is_on_short_path()) prefetch_cold_members();
+  env_.receivers.add(*this);
 }
 
 inline bool connection::announce_input(instant now) noexcept {
@@ -141,6 +157,7 @@ std::size_t stack::on_burst(std::span<frame> burst, datagram_source& source, ins
   std::array<segment_location, burst_frames> locations;
   source.locate(burst, locations.data());
   const bool prefetches = count >= prefetched_frames_min && used_ >= prefetched_connections_min;
+  env_.receivers.begin(prefetches && used_ >= uncached_connections_min);
   std::array<std::uint32_t, burst_frames> hashes;
   for (std::size_t i = 0; i < count; ++i) {
     const segment_location& at = locations[i];

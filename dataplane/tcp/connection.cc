@@ -96,6 +96,7 @@ stream::work_class connection::class_at(instant now) const noexcept {
 }
 
 [[gnu::flatten]] void connection::step(instant now) {
+  if (!env_.receivers.empty()) prefetch_later_receivers();
   // Reporting an ACK costs less than another place in a queue.
   if (receiving_.has_backlog() || !has_user() || state_ != state::established) {
     const stream::work_class own = class_at(now);

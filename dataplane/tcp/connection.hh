@@ -211,6 +211,7 @@ class connection final : public stream::connection,
   // burst.cc
   [[nodiscard]] static constexpr std::size_t hot_bytes() noexcept;
   void prefetch_cold_members() const noexcept;
+  void prefetch_later_receivers() const noexcept;
 
   environment& env_;
   state state_;

@@ -10,6 +10,7 @@
 #include "dataplane/tcp/counters.hh"
 #include "dataplane/tcp/demux.hh"
 #include "dataplane/tcp/emitter.hh"
+#include "dataplane/tcp/expected_receivers.hh"
 #include "dataplane/tcp/handshake/time_wait.hh"
 #include "dataplane/tcp/limits.hh"
 #include "dataplane/tcp/options.hh"
@@ -47,6 +48,7 @@ struct environment {
   std::uint16_t background_port = 0;                ///< see stack::serve_in_background()
   slice_queue offered{};  ///< the part of a backlog that its handler is reading
   duration uncharged{};   ///< of this iteration's sends; a lone message must not read the clock
+  expected_receivers receivers{};
   receive_credit credit{settings};
   window_pacer pacer{counts.segments_in};
   path_mtu_cache path_mtus{};

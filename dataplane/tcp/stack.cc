@@ -300,6 +300,7 @@ flow_status stack::status_of(const four_tuple& tuple) const noexcept {
 
 [[gnu::noinline]] void stack::remove(connection& ended) noexcept {
   --used_;
+  env_.receivers.clear();
   delete &ended;
 }
 
