@@ -253,7 +253,7 @@ send_end port_queue::send_burst(std::span<frame>& rest, bool segments_first) noe
   counts_.sent_bytes.add(bytes);
   if (partial_bytes > 0) counts_.sent_large.add();
   const bool refuses_tso = end == send_end::refused && packets[taken].is_large();
-  unstage(packets.subspan(taken), rest);
+  if (taken < packets.size()) unstage(packets.subspan(taken), rest);
   if (sent_of_first + partial_bytes > 0) skip_payload(rest.front(), sent_of_first + partial_bytes);
   burst_limit_ = end == send_end::full ? 1 : std::min(2 * burst_limit_, burst_frames);
   if (end != send_end::refused) return end;

@@ -234,7 +234,8 @@ tso_chain ethdev_queue::chain_for(leaving_packet& packet) const noexcept {
 /// returns: how many of the first `fit` chains are sent, or kept as overtaken packets.
 [[gnu::always_inline]] inline std::uint16_t ethdev_queue::offer(
     const std::array<rte_mbuf*, burst_frames>& chains, std::uint16_t fit) noexcept {
-  std::array<rte_mbuf*, burst_frames> burst = chains;
+  std::array<rte_mbuf*, burst_frames> burst;
+  std::copy_n(chains.begin(), fit, burst.begin());
   std::uint16_t sent = ring_ == nullptr
                            ? rte_eth_tx_burst(place_.device, place_.index, burst.data(), fit)
                            : ring_->send(place_.device, place_.index, {burst.data(), fit});
@@ -248,7 +249,7 @@ driver_queue::send_result ethdev_queue::send(std::span<leaving_packet> packets,
                                              counters& counts) noexcept {
   if (!overtaken_.empty() && !overtaken_.send(place_.device, place_.index, counts)) [[unlikely]]
     return {.end = send_end::full};
-  std::array<rte_mbuf*, burst_frames> chains{};
+  std::array<rte_mbuf*, burst_frames> chains;
   std::array<std::uint32_t, burst_frames> lent_bytes;
   std::array<std::uint16_t, burst_frames> lengths;
   std::uint16_t count = 0;

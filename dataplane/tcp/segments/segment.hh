@@ -55,11 +55,11 @@ struct segment {
   std::optional<timestamps> stamps;
   std::array<sack_block, sack_blocks_max> sack{};
   std::uint8_t sack_count = 0;
+  /// Received segments: an option did not fit, so it and the ones behind it were ignored.
+  bool options_cut = false;
 
   std::uint32_t header_bytes = 0;   ///< received segments: where the payload starts
   std::uint32_t payload_bytes = 0;  ///< received segments: how long it is
-  bool options_cut = false;         ///< received segments: an option did not fit; it and the
-                                    ///< ones behind it were ignored
 
   [[nodiscard]] bool has(std::uint8_t bit) const noexcept { return (flags & bit) != 0; }
   /// Sequence space that it takes (SEG.LEN): payload, SYN and FIN.
@@ -67,6 +67,7 @@ struct segment {
     return payload_bytes + (has(flag::syn) ? 1U : 0U) + (has(flag::fin) ? 1U : 0U);
   }
 };
+static_assert(sizeof(segment) <= 80, "GCC clears a larger object with a slow string instruction");
 
 inline constexpr std::uint32_t header_bytes_min = 20;
 inline constexpr std::uint32_t header_bytes_max = 60;
