@@ -91,7 +91,8 @@ bool connection::may_read_long(instant now) const noexcept {
          class_at(now) == stream::work_class::input && shared_.has_room_for_long_read();
 }
 
-[[gnu::noinline]] std::size_t connection::receive_long(mutable_bytes room, std::size_t bytes_max, instant now) {
+[[gnu::noinline]] std::size_t connection::receive_long(mutable_bytes room, std::size_t bytes_max,
+                                                       instant now) {
   std::array<slice, read_blocks_max> blocks;  // the first piece lies in the shared block
   std::array<iovec, read_blocks_max> pieces{{{room.data(), room.size()}}};
   std::size_t piece_count = 1;

@@ -69,8 +69,8 @@ class ring_server {
         self_.sockets.emplace(sockets::options{}, self_.memory, self_.timers, self_.tasks);
     transport.offer_rings(budget_);
     transport.keep_polling_quiet_rings();
-    require(transport.adopt_listener(
-                listener, self_.listeners.of(worker::listener_kind::unix_socket)) == 0,
+    require(transport.adopt_listener(listener,
+                                     self_.listeners.of(worker::listener_kind::unix_socket)) == 0,
             "cannot watch the listener");
   }
 

@@ -2,11 +2,11 @@
 #include "dataplane/base/random.hh"
 #include "tests/client/parser_comparison.hh"
 
-#include <gtest/gtest.h>
-
 #include <cstddef>
 #include <string>
 #include <string_view>
+
+#include <gtest/gtest.h>
 
 namespace wirebird::client {
 namespace {

@@ -2,9 +2,9 @@
 
 #include "protocol/gaps.hh"
 
-#include <gtest/gtest.h>
-
 #include <string>
+
+#include <gtest/gtest.h>
 
 namespace wirebird::protocol {
 namespace {
