@@ -1,7 +1,7 @@
 #pragma once
 
 #include "protocol/batch_item.hh"
-#include "protocol/gaps.hh"
+#include "protocol/byte_vector.hh"
 #include "protocol/limits.hh"
 #include "protocol/short_text.hh"
 
@@ -81,7 +81,7 @@ class batch_scanner {
       if (content == nullptr) return false;
     }
     // LMSG with an origin has a header size even without headers; the body does not.
-    if (has_origin && !item.has_headers()) at = find_gap(at, end_) + 1;
+    if (has_origin && !item.has_headers()) at = find_gap(at) + 1;
     return read_content(line, line + 5, at, content, item);
   }
 
@@ -90,7 +90,7 @@ class batch_scanner {
     if (end_ - line < message_bytes_min) return {};
     if (*line == 'H') ++line;
     if (!equal_words<std::uint32_t>(line, "PUB ")) return {};
-    return {line + 4, find_gap(line + 4, end_)};
+    return {line + 4, find_gap(line + 4)};
   }
 
  private:
@@ -100,9 +100,24 @@ class batch_scanner {
   [[nodiscard]] static bool is_line_end(const char* at) noexcept {
     return equal_words<std::uint16_t>(at, "\r\n");
   }
+  [[nodiscard]] static unsigned gaps_at(const char* at) noexcept {
+    return bits_of(load_vector(at) <= ' ');
+  }
+  /// returns: the first blank or control character, or the end of the input.
+  [[nodiscard]] const char* find_gap(const char* at) const noexcept {
+    for (; end_ - at >= 2 * vector_bytes; at += 2 * vector_bytes) [[likely]]
+      if (const std::uint64_t gaps = gaps_at(at) | gaps_at(at + vector_bytes) << vector_bytes)
+          [[likely]]
+        return at + static_cast<unsigned>(std::countr_zero(gaps));
+    if (end_ - at >= vector_bytes)
+      if (const std::uint64_t gaps = gaps_at(at))
+        return at + static_cast<unsigned>(std::countr_zero(gaps));
+    while (at != end_ && static_cast<unsigned char>(*at) > ' ') ++at;
+    return at;
+  }
   /// Moves `at` behind an argument and its blank. On success, body_bytes_min bytes follow there.
   [[nodiscard]] bool take_argument(const char*& at, std::string_view& argument) const noexcept {
-    const char* const gap = find_gap(at, end_);
+    const char* const gap = find_gap(at);
     if (gap == at || end_ - gap <= body_bytes_min || *gap != ' ') return false;
     argument = {at, gap};
     at = gap + 1;
