@@ -11,8 +11,8 @@ latency  The latency between two real processes, on sockets, virtio-user and mem
          disturbance.
 
 With --before, the first two compare both builds on the rings, and judge the targets. Those for
-time refer to release 0.3.0, or to 0.5.0 for a fan-out. Against any other version, a row may take
-1.1 times as long.
+time refer to release 0.7.0 for a lone message and the relays, to 0.5.0 for a fan-out, and otherwise
+to 0.3.0. Against any other version, a row may take 1.1 times as long.
 
 Each round of a row also times bare forwarding of one fixed load. The run counts as disturbed if
 that takes twice as long beside one row as beside another, or if bare forwarding of a relay takes
@@ -59,9 +59,9 @@ class Baseline(NamedTuple):
 
 ROWS = {
     'a lone message': Load('lone size=64', 0.9, key='first_ns', release='0.7.0'),
-    'relay, 100 clients': Load('relay senders=100', 0.95),
-    'relay, 1,000 clients': Load('relay senders=1000', 0.65, 5000),
-    'relay, 10,000 clients': Load('relay senders=10000', 0.85),
+    'relay, 100 clients': Load('relay senders=100', 0.9, release='0.7.0'),
+    'relay, 1,000 clients': Load('relay senders=1000', 1.03, 5000, release='0.7.0'),
+    'relay, 10,000 clients': Load('relay senders=10000', 0.9, release='0.7.0'),
     'fan-in, 1,000 clients': Load('fan-in senders=1000', 0.65),
     'requests, 1,000 clients': Load('requests senders=1000'),
     'requests with TLS, 1,000 clients': Load('requests senders=1000 tls=1'),
