@@ -1,8 +1,8 @@
 // The client's fast parser must agree with its general one on all input that it accepts.
-#include "dataplane/base/random.hh"
 #include "tests/client/parser_comparison.hh"
 
 #include <cstddef>
+#include <random>
 #include <string>
 #include <string_view>
 
@@ -15,7 +15,7 @@ using namespace std::string_view_literals;
 
 class message_maker {
  public:
-  [[nodiscard]] std::size_t below(std::size_t limit) { return choices_.next() % limit; }
+  [[nodiscard]] std::size_t below(std::size_t limit) { return choices_() % limit; }
 
   /// A valid message as a server spells it. Words may consist of digits, as sizes do.
   [[nodiscard]] std::string plain() {
@@ -45,7 +45,7 @@ class message_maker {
     return text;
   }
 
-  random choices_{1};
+  std::mt19937_64 choices_{1};
 };
 
 TEST(plain_messages, all_that_servers_send_take_the_fast_parser) {

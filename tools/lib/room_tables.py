@@ -173,7 +173,7 @@ TEST_ROOMS: dict[str, tuple[Names, Names]] = {
     'proxy': (('base', 'protocol', 'stream', 'proxy', 'broker', 'tests/broker'), ()),
     'sim': (DATAPLANE + ('protocol',), ('posix',)),
     'fuzz': (DATAPLANE + CONTROL + ('protocol', 'tests/protocol', 'tests/sim', 'tests/simulator',
-                                    'tests/tls'),
+                                    'tests/tls', 'tests/client'),
              ('posix', 'boost.asio')),
 }
 DPDK_ROOM = 'port'
