@@ -82,10 +82,12 @@ inline bool await(const std::atomic<std::uint64_t>& index, std::uint64_t known,
 }
 
 /// Reads a byte some pages beyond `index` until the ring has wrapped for the first time. The kernel
-/// then maps that page, and usually its neighbours.
+/// then maps that page, and usually its neighbours. A ring that has carried only a login stays as
+/// it is, because mapped pages count as the memory of the process.
 inline void map_ahead(const ring& shared, std::uint64_t index) noexcept {
   constexpr std::size_t lead_bytes = ring_bytes_min / 4;
-  if (index >= shared.size) return;
+  constexpr std::size_t login_bytes = 2048;
+  if (index < login_bytes || index >= shared.size) return;
   const volatile std::uint8_t* const later = shared.data + index + lead_bytes;
   [[maybe_unused]] const std::uint8_t ignored = *later;
 }

@@ -161,7 +161,7 @@ TEST_F(shared_rings, pages_are_mapped_before_messages_reach_them) {
   const std::string text(1000, 'x');
   const auto check = [&](const protocol::shm::ring& ring, const auto& send) {
     for (std::size_t used = 0; used + 2 * text.size() < ring_bytes; used += text.size()) {
-      ASSERT_TRUE(used <= ring_bytes / 4 || exists(ring, used + text.size())) << used;
+      ASSERT_TRUE(used <= ring_bytes / 3 || exists(ring, used + text.size())) << used;
       send();
       home_.skip(std::chrono::milliseconds(1));
       home_.run(3);
