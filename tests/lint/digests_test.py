@@ -32,6 +32,7 @@ class Digests(unittest.TestCase):
         (folder / 'meson-info/intro-tests.json').write_text(json.dumps([
             {'name': 'simulated', 'cmd': [str(program)], 'suite': ['wirebird:simulator'],
              'env': {'WIREBIRD_CORPUS': str(folder / 'corpus')}},
+            {'name': 'no_digests', 'cmd': ['true'], 'suite': ['wirebird:simulator'], 'env': {}},
             {'name': 'other', 'cmd': ['false'], 'suite': ['wirebird:unit'], 'env': {}}]))
         return folder
 
