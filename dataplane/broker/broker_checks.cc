@@ -80,7 +80,6 @@ class invariant_checks::of_worker {
     WIREBIRD_ASSERT(one.is_paused_for(review) == is_reviewed);
     WIREBIRD_ASSERT(!one.is_paused_for(turn) || one.upkeep_.is_queued());
     WIREBIRD_ASSERT(!one.is_paused_for(verdict) || awaits_login(one));
-    WIREBIRD_ASSERT(!one.is_paused_for(barrier) || one.barrier_.is_linked());
     WIREBIRD_ASSERT(!one.is_paused_for(engine) || std::ranges::count(all_.engine.held_, one.id()));
     WIREBIRD_ASSERT(!one.is_paused_for(storage) || one.dialect() != nullptr);
     WIREBIRD_ASSERT(!one.is_paused_for(predecessor) && !one.is_paused_for(first_list));
@@ -100,9 +99,6 @@ class invariant_checks::of_worker {
     WIREBIRD_ASSERT(!one.is_paused_for(turn) || one.upkeep_.is_queued());
     WIREBIRD_ASSERT(!one.is_paused_for(verdict) ||
                     (one.party() != nullptr ? awaits_login(one) : !one.is_registered()));
-    // A route also stops at a fence, until another worker signals the fence's mark.
-    WIREBIRD_ASSERT(!one.is_paused_for(barrier) || one.barrier_.is_linked() ||
-                    one.terms().link == link_class::route);
     WIREBIRD_ASSERT(!one.is_paused_for(first_list) || is_in_first_list || is_in_shared_walk(one) ||
                     one.to_send_.has_value() || one.upkeep_.is_queued());
     for (const pause_reason of_clients : {rate, review, engine, storage})
@@ -136,10 +132,9 @@ class invariant_checks::of_worker {
     const barrier_wait wait = one.barrier_.waits_for();
     WIREBIRD_ASSERT(one.barrier_.is_linked() == (wait != barrier_wait::none));
     WIREBIRD_ASSERT(one.is_paused_for(lanes) == (wait == barrier_wait::lanes));
-    // A known fault: a route has one pause for its fences and for its own barrier, so the mark of
-    // a fence also ends its wait for the queue members that may refuse a message.
-    WIREBIRD_ASSERT(wait == barrier_wait::none || !one.may_read() ||
-                    (wait == barrier_wait::responders && one.terms().link == link_class::route));
+    WIREBIRD_ASSERT(!one.is_paused_for(barrier) || one.barrier_.is_linked());
+    WIREBIRD_ASSERT(wait == barrier_wait::none || !one.may_read());
+    WIREBIRD_ASSERT(!one.is_paused_for(fence) || one.terms().link == link_class::route);
     WIREBIRD_ASSERT(!one.is_paused_for(fanout) || has_unfinished_fanout(one));
     WIREBIRD_ASSERT(!one.is_paused_for(order) || waits_for_older_records(one));
   }

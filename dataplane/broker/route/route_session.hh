@@ -55,9 +55,9 @@ class route_session : public link_session {
 
   // For connection_flow.
   void on_confirmed() const noexcept;
-  void stop_at_fence() noexcept { pause(pause_reason::barrier); }
+  void stop_at_fence() noexcept { pause(pause_reason::fence); }
   void pass_fence(instant now) {
-    if (is_paused_for(pause_reason::barrier)) resume(pause_reason::barrier, now);
+    if (is_paused_for(pause_reason::fence)) resume(pause_reason::fence, now);
   }
   void on_round_trip(duration measured) noexcept { compression_.on_round_trip(measured); }
 

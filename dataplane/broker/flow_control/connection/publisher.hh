@@ -34,6 +34,7 @@ enum class pause_reason : std::uint16_t {
   predecessor = 2048,  ///< an earlier link of the same peer still has messages
   order = 4096,        ///< other workers have sent messages that are older than its input
   first_list = 8192,   ///< a new link cannot get messages until it has sent its list of interest
+  fence = 16384,       ///< a connection of a route waits until the workers have passed a fence
 };
 
 class login_party;
