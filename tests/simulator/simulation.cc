@@ -13,10 +13,9 @@ namespace {
 
 /// A retransmission follows a lost frame within this time, unless it was lost many times.
 constexpr duration retransmission_time = 1100ms;
-/// The longest silence before a missing message counts as lost.
-constexpr duration delivery_stall_max = 5s;
-/// The same for a missing link or PONG, which may have to wait for a peer's timeout. By default, a
-/// hub closes the connection of a crashed leaf node after at most four PING intervals of 2 minutes.
+/// The longest silence before a link or a PONG counts as missing. Both may have to wait for a
+/// peer's timeout, and a hub closes the connection of a crashed leaf node after four PINGs of 2
+/// minutes.
 constexpr duration recovery_stall_max = 9min;
 
 /// Adds the remote ends of the open leaf connections.

@@ -73,6 +73,8 @@ class simulation {
   checker checks{*this};
   std::vector<std::unique_ptr<client>> clients;
   std::vector<std::unique_ptr<node>> nodes;  ///< with those that have stopped
+  /// The longest silence before a missing message counts as lost.
+  duration delivery_stall_max = 5s;
 
  private:
   /// returns: false if the condition is still false when nothing has happened for `stall_max`.

@@ -85,6 +85,15 @@ class checker {
   bool has_failed_ = false;
 };
 
+/// Whether the server has to process the message: a PONG has confirmed it (guarantee 4), its
+/// publisher is still there, or it had arrived when the publisher left (guarantee 7).
+[[nodiscard]] bool must_be_processed(const message&);
+/// Whether the publisher's node knew the subscription (guarantee 4), and no connection on the way
+/// has ended.
+[[nodiscard]] bool is_owed(const simulation&, const message&, const subscription&);
+/// Whether the subscription was gone before the period began. A subscription with a maximum lasts
+/// beyond its UNSUB, until it has got that many messages.
+[[nodiscard]] bool was_gone_in_period(const history&, const subscription&);
 /// Whether a server may have chosen this queue member for a message that its permissions deny.
 [[nodiscard]] bool may_have_refused(const simulation&, const message&, const subscription& member);
 /// Whether the choice of a queue member may have sent either message along an unusual path.

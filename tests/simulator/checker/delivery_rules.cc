@@ -12,11 +12,6 @@ namespace wirebird::simulator {
 
 namespace {
 
-/// A subscription with a maximum lasts beyond its UNSUB, until it has got that many messages.
-bool was_gone_in_period(const history& record, const subscription& member) {
-  return (member.max == 0 ? member.ended : member.gone) < record.period_start;
-}
-
 /// Whether a server may have chosen this queue member for the message, and then found it gone.
 bool may_have_missed(const history& record, const message& sent, const subscription& member) {
   if (member.queue.empty() || was_gone_in_period(record, member) ||
@@ -117,6 +112,10 @@ class publisher_order_rule final : public rule {
 };
 
 }  // namespace
+
+bool was_gone_in_period(const history& record, const subscription& one) {
+  return (one.max == 0 ? one.ended : one.gone) < record.period_start;
+}
 
 bool may_have_refused(const simulation& world, const message& sent, const subscription& member) {
   const history& record = world.record;

@@ -16,10 +16,29 @@ constexpr std::string_view notice_front = "Wirebird-Dropped: ";
 bool has_interval(const history& record, const message& sent, const subscription& to) {
   const auth::slow_consumer_rule& policy = to.owner->policy;
   if (policy.subjects.empty() || !to.queue.empty() || sent.inbox != nullptr) return false;
+  if (sent.qos > 0U && to.qos > 0U) return false;  // it is the delivery of a stream
   const std::string subject = record.subject_in(to.owner->account, sent);
   return std::ranges::any_of(policy.subjects, [&subject](const std::string& each) {
     return protocol::matches(each, subject);
   });
+}
+
+/// A request releases the waiting value of its subject.
+bool may_precede_request(const history& record, const delivery& got) {
+  return std::any_of(record.messages.begin() + static_cast<std::ptrdiff_t>(record.first_message),
+                     record.messages.end(), [&](const message& each) {
+                       return each.inbox != nullptr && !got.to.has(each) &&
+                              record.subject_in(got.to.owner->account, each) == got.subject;
+                     });
+}
+
+/// Whether a message of another publisher may have been dropped in front of this one.
+bool may_follow_other_publisher(const history& record, const delivery& got) {
+  return std::any_of(record.messages.begin() + static_cast<std::ptrdiff_t>(record.first_message),
+                     record.messages.end(), [&](const message& each) {
+                       return each.publisher != got.what.publisher && !got.to.has(each) &&
+                              record.matches(each, got.to);
+                     });
 }
 
 /// A subscription gets at most one value of a subject in each interval, and in the end the newest.
@@ -29,15 +48,21 @@ class interval_rule final : public rule {
     const client& reader = *got.to.owner;
     // The network can only delay a value, so this is the earliest time at which it may have left.
     instant left = got.what.sent.time;
-    const auto [last, is_first] = left_.try_emplace({got.to.sid, std::string(got.subject)}, left);
+    const auto [last, is_first] =
+        left_.try_emplace({got.to.sid, std::string(got.subject)}, instant::min());
     const message* const earlier =
         std::exchange(values_.try_emplace(last->first, &got.what).first->second, &got.what);
-    const bool is_released = reader.awaits_answer() || got.to.ended || reader.home.is_leaving();
+    const bool is_released = reader.awaits_answer() || got.to.ended || reader.home.is_leaving() ||
+                             !reader.close_reason().empty();
     if (!is_first && !is_released) left = std::max(left, last->second + reader.policy.interval);
     // Readers share the phase of an interval, which an early release to one of them does not move.
-    if (is_first || !is_released) last->second = left;
+    if (!is_released) last->second = left;
     if (got.at.time >= left || world.checks.known().is_waived("interval", *earlier, got.to))
       return "";
+    if (may_precede_request(world.record, got)) {
+      last->second = instant::min();
+      return "";
+    }
     return "came within the interval of the previous value";
   }
 
@@ -54,7 +79,7 @@ class interval_rule final : public rule {
         newest[record.messages[i].subject] = &record.messages[i];
       for (const auto& [subject, sent] : newest)
         if (record.matches(*sent, to) && has_interval(record, *sent, to) && !to.has(*sent) &&
-            known.may_publish(*sent) && known.may_deliver(*sent, to) &&
+            known.may_publish(*sent) && must_be_processed(*sent) && is_owed(world, *sent, to) &&
             !known.is_waived("interval", *sent, to))
           return describe(*sent, to) + " is the newest value, and has not arrived";
     }
@@ -91,6 +116,7 @@ class loss_notice_rule final : public rule {
       ++gap;
     }
     if (named == gap || world.record.has_link_fault ||
+        (named > gap && may_follow_other_publisher(world.record, got)) ||
         known.is_waived("loss notice", *previous, got.to))
       return "";
     return "reports " + std::to_string(named) + " behind a gap of " + std::to_string(gap);

@@ -16,7 +16,7 @@ class audience_index {
  public:
   explicit audience_index(const history& record) : record_(record) {
     for (const subscription& each : record.subscriptions)
-      if (each.request == nullptr && record.period_start < each.ended) all_.push_back(&each);
+      if (each.request == nullptr && !was_gone_in_period(record, each)) all_.push_back(&each);
   }
 
   const subscription_list& of(const message& sent) {
@@ -38,35 +38,6 @@ class audience_index {
   std::map<std::tuple<std::size_t, std::string_view, std::string_view>, subscription_list> known_;
 };
 
-/// Whether the server has to process the message: a PONG has confirmed it (guarantee 4), its
-/// publisher is still there, or it had arrived when the publisher left (guarantee 7).
-bool must_be_processed(const message& sent) {
-  const client& from = *sent.publisher;
-  if (sent.confirmed || sent.first_delivered || from.is_open()) return true;
-  if (sent.stream_end > from.acknowledged_bytes() || from.was_closed() || from.home.is_leaving())
-    return false;
-  // A client that has left first does not learn that its server has refused or closed it.
-  const std::string_view reason = from.close_reason();
-  return !from.may_be_closed ||
-         !(reason.starts_with("Slow Consumer") || reason.ends_with(" Exceeded"));
-}
-
-/// Whether the publisher's node knew the subscription (guarantee 4), and no connection on the way
-/// has ended.
-bool is_owed(const simulation& world, const message& sent, const subscription& to) {
-  const history& record = world.record;
-  const bool is_local = &sent.publisher->home == &to.owner->home;
-  if (to.ended || (!is_local && record.has_link_fault)) return false;
-  if (!world.checks.known().may_deliver(sent, to)) return false;
-  // If storage fails, an unacknowledged MQTT message may reach only some subscribers.
-  if (sent.qos > 0U && !sent.confirmed && sent.publisher->was_closed()) return false;
-  if (to.sent < record.period_start) return true;
-  // A service import passes on the first response only.
-  if (to.request != nullptr)
-    return sent.publisher->account == to.owner->account || to.received == 0;
-  return is_local && (to.owner == sent.publisher ? to.sent : to.confirmed) < sent.sent;
-}
-
 bool is_in_group(const subscription& one, const subscription& member) {
   return one.queue == member.queue && one.owner->account == member.owner->account;
 }
@@ -75,6 +46,12 @@ bool is_in_group(const subscription& one, const subscription& member) {
 bool may_have_taken(const history& record, const message& sent, const subscription& to) {
   const bool is_local = &sent.publisher->home == &to.owner->home;
   return !to.owner->is_open() || (!is_local && (to.ended || record.has_link_fault));
+}
+
+/// Whether the publisher's node takes this subscription for a receiver, although the subscriber's
+/// permissions deny the message. As in nats-server, a link announces subjects without deny rules.
+bool is_denied_behind_link(const simulation& world, const message& sent, const subscription& to) {
+  return &sent.publisher->home != &to.owner->home && !world.checks.known().may_deliver(sent, to);
 }
 
 /// A rule that allows as many losses in a period as the servers have counted.
@@ -204,7 +181,8 @@ class no_responders_rule final : public counted_loss_rule {
     if (sent.no_responders == 1) return sent.first_delivered ? "was delivered and got a 503" : "";
     if (!sent.first_delivered && !sent.inbox->ended &&
         std::ranges::none_of(audiences.of(sent), [&](const subscription* each) {
-          return may_have_taken(world.record, sent, *each) || lost.is_waived(sent, *each);
+          return may_have_taken(world.record, sent, *each) ||
+                 is_denied_behind_link(world, sent, *each) || lost.is_waived(sent, *each);
         }))
       lost.add(sent, *sent.inbox);
     return "";
@@ -274,6 +252,31 @@ class iteration_rule final : public rule {
 };
 
 }  // namespace
+
+bool must_be_processed(const message& sent) {
+  const client& from = *sent.publisher;
+  if (sent.confirmed || sent.first_delivered || from.is_open()) return true;
+  if (sent.stream_end > from.acknowledged_bytes() || from.was_closed() || from.home.is_leaving())
+    return false;
+  // A client that has left first does not learn that its server has refused or closed it.
+  const std::string_view reason = from.close_reason();
+  return !from.may_be_closed ||
+         !(reason.starts_with("Slow Consumer") || reason.ends_with(" Exceeded"));
+}
+
+bool is_owed(const simulation& world, const message& sent, const subscription& to) {
+  const history& record = world.record;
+  const bool is_local = &sent.publisher->home == &to.owner->home;
+  if (to.ended || (!is_local && record.has_link_fault)) return false;
+  if (!world.checks.known().may_deliver(sent, to)) return false;
+  // If storage fails, an unacknowledged MQTT message may reach only some subscribers.
+  if (sent.qos > 0U && !sent.confirmed && sent.publisher->was_closed()) return false;
+  if (to.sent < record.period_start) return true;
+  // A service import passes on the first response only.
+  if (to.request != nullptr)
+    return sent.publisher->account == to.owner->account || to.received == 0;
+  return is_local && (to.owner == sent.publisher ? to.sent : to.confirmed) < sent.sent;
+}
 
 void add_progress_rules(checker& all) {
   all.add("no loss", std::make_unique<no_loss_rule>());

@@ -133,6 +133,15 @@ void mqtt_client::acknowledge(const mqtt_delivery& got) {
                 two_bytes(got.id));
 }
 
+void mqtt_client::resume_acknowledging() {
+  if (std::exchange(acknowledges, true)) return;
+  for (mqtt_delivery& each : received) {
+    if (each.is_acknowledged) continue;
+    acknowledge(each);
+    each.is_acknowledged = true;
+  }
+}
+
 void mqtt_client::disconnect() {
   send_packet(first_byte_of(packet_type::disconnect), "");
   close();

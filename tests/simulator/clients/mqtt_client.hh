@@ -45,6 +45,8 @@ class mqtt_client final : public client {
   void publish_unrecorded(const std::string& topic, unsigned qos, bool retains,
                           const std::string& payload, const std::string& properties);
   void acknowledge(const mqtt_delivery&);
+  /// Acknowledges the messages that it has left open, and all later ones.
+  void resume_acknowledging();
   /// Sends DISCONNECT and closes.
   void disconnect();
 

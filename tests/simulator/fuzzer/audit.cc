@@ -19,6 +19,10 @@ constexpr std::size_t numbered_subjects_max = 4;
 /// Longer than each `interval`, so that no probe replaces that of the previous publisher.
 constexpr duration pause_for_intervals = 2100ms;
 
+bool is_addressed(const subscription& to, const arrival& copy) {
+  return to.owner->account == copy.account && protocol::matches(to.subject, copy.subject);
+}
+
 }  // namespace
 
 std::vector<std::string> audit::subjects_in(const std::string& account) const {
@@ -98,10 +102,23 @@ std::vector<arrival> audit::arrivals_of(const probe& sent) const {
 }
 
 bool audit::is_entitled(const subscription& to, const arrival& copy) const {
-  if (to.owner->account != copy.account || !protocol::matches(to.subject, copy.subject))
-    return false;
+  if (!is_addressed(to, copy)) return false;
   const std::optional<auth::permissions> may = setup_.permissions_of(*to.owner);
   return !may || auth::may_deliver(*may, copy.subject, to.queue);
+}
+
+/// A known fault: of several imports that copy a message into one account, only one serves a queue
+/// group. If the chosen member is behind a link and may not read that copy, the search for another
+/// member does not return to the other imports. The loss is counted in `queue_messages_lost`.
+bool audit::may_be_lost_between_imports(const probe& sent) const {
+  const std::vector<arrival> copies = arrivals_of(sent);
+  return std::ranges::any_of(copies, [&](const arrival& copy) {
+    return std::ranges::count(copies, copy.account, &arrival::account) > 1 &&
+           std::ranges::any_of(live_, [&](const subscription* member) {
+             return !member->queue.empty() && &member->owner->home != &sent.publisher->home &&
+                    is_addressed(*member, copy) && !is_entitled(*member, copy);
+           });
+  });
 }
 
 std::string audit::verify_probe(std::size_t number,
@@ -127,7 +144,7 @@ std::string audit::verify_probe(std::size_t number,
     }
   }
   for (const auto& [name, count] : groups)
-    if (count == 0 || (count > 1 && !is_copied_twice))
+    if ((count == 0 && !may_be_lost_between_imports(sent)) || (count > 1 && !is_copied_twice))
       return "has reached " + name + " " + std::to_string(count) + " times";
   return "";
 }

@@ -1,6 +1,7 @@
 #include "tests/simulator/fuzzer/fuzzed_run.hh"
 
 #include "dataplane/broker/options.hh"
+#include "dataplane/mqtt/mqtt.hh"
 #include "tests/simulator/nodes/host.hh"
 #include "tests/simulator/storage/storage_engine.hh"
 
@@ -25,7 +26,7 @@ constexpr duration reply_lifetime = 2min + 10s;
 /// The MQTT module keeps and charges some memory for this long. A stop does not release it.
 constexpr duration mqtt_cache_lifetime = 35s;
 
-/// Unlike the simulator's "short iterations", this rule allows for written and dropped bytes.
+/// Unlike the simulator's "short iterations", this rule allows for written and freed bytes.
 class short_iteration_rule final : public rule {
   std::string at_rest(const simulation& world) const override {
     for (const auto& each : world.nodes)
@@ -55,6 +56,8 @@ fuzzed_run::fuzzed_run(std::span<const std::uint64_t> records)
   for (const auto& each : sim_.nodes) heap_.add(*each->rules().account_table);
   choose_rules();
   if (setup_.has_engine()) engine_ = &sim_.keep<storage_engine>(sim_, 0U);
+  // The engine repeats a stored message for which the MQTT module had no memory.
+  if (has(feature::mqtt)) sim_.delivery_stall_max += mqtt::mqtt_rules().ack_wait;
   gauges_at_start_ = read_gauges(true);
 }
 

@@ -102,7 +102,9 @@ void fuzzed_run::mqtt_misbehave(choices& draw) {
     case 2: return device.reset();
     case 3: return device.stop_reading();
     case 4: return device.resume_reading();
-    default: device.acknowledges = !device.acknowledges;
+    default:
+      if (!device.acknowledges) return device.resume_acknowledging();
+      device.acknowledges = false;
   }
 }
 

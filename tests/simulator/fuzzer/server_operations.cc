@@ -50,9 +50,13 @@ void fuzzed_run::pause(choices& draw) {
   pass_time(has(feature::long_pauses) ? length : length % 151ms);
 }
 
-/// A link or an MQTT session cannot begin while the heap is full.
+/// A link or an MQTT session cannot begin while the heap is full, and an MQTT client gets no more
+/// than its Receive Maximum of messages until it acknowledges them.
 void fuzzed_run::settle(choices&) {
   heap_.other_bytes = 0;
+  for (client* const each : all_clients_)
+    if (auto* const device = dynamic_cast<mqtt_client*>(each); device && device->login.is_checked)
+      device->resume_acknowledging();
   sim_.settle();
   if (engine_ == nullptr || !engine_->has_lost_link() || sim_[0].is_leaving()) return;
   engine_->restart(1ms, 0);

@@ -141,8 +141,11 @@ void waivers::follow_counters() {
       open("an ended reply mapping", {no_loss}, [](const message& sent, const subscription& to) {
         return sent.response_to != nullptr && sent.publisher->account != to.owner->account;
       });
-    // A PONG does not wait for the lane on which another worker reports a missing responder.
-    if (at.options.workers > 1 && has_risen(at, {"fanouts_split"}))
+    // A known fault: a PONG does not wait for the busy lane on which another worker reports a
+    // missing responder, or returns a request whose queue member has gone.
+    const bool has_returned_late =
+        has_risen(at, {"queue_members_vanished"}) && has_risen(at, {"worker_queues_full"});
+    if (at.options.workers > 1 && (has_returned_late || has_risen(at, {"fanouts_split"})))
       open("a busy lane", {"prompt 503"}, [](const message&, const subscription&) { return true; });
     if (!has_risen(at, {"policy_dropped_msgs", "policy_conflated_msgs"})) continue;
     if (at.rules().no_fast_producer_stall && world_.nodes.size() > 1)

@@ -50,6 +50,8 @@ class cost_model {
   /// returns: the cost of all iterations as such, and of their readings of the clock.
   [[nodiscard]] duration overhead() const;
   [[nodiscard]] std::vector<term> terms() const;
+  /// returns: the sum of all changes of the accounts' memory that work() has charged.
+  [[nodiscard]] std::uint64_t table_bytes() const { return table_bytes_.value(); }
 
   counter iterations;
   counter clock_readings;

@@ -37,14 +37,30 @@ const worker::snapshot& default_snapshot() {
   return defaults;
 }
 
-/// The cost model charges each written byte as a copy, but the subscribers of a large message share
-/// its payload. The model also charges each freed byte of an account as a byte of a subscription,
-/// although a policy frees a dropped message without reading it.
-duration allowance_for_bytes(const broker::counters& counts) {
-  constexpr std::uint64_t written_bytes_per_ns = 20;
-  return duration(counts.out_bytes.value() / written_bytes_per_ns +
-                  counts.policy_dropped_bytes.value());
-}
+/// The counts for which the cost model overstates the work on large messages.
+struct byte_counts {
+  byte_counts(const broker::counters& counts, const cost_model& costs)
+      : written(counts.out_bytes.value()),
+        of_accounts(costs.table_bytes()),
+        subscription_changes(counts.subscriptions_added.value() +
+                             counts.subscriptions_removed.value()) {}
+
+  /// The model charges each written byte as a copy, but the subscribers of a large message share
+  /// its payload. The model also takes each change of an account's memory for the bytes of a
+  /// subscription, although a policy frees a message without reading it.
+  [[nodiscard]] duration allowance_since(const byte_counts& before) const {
+    constexpr std::uint64_t written_bytes_per_ns = 20;
+    constexpr std::uint64_t subscription_bytes_max = 2048;
+    const std::uint64_t changed = of_accounts - before.of_accounts;
+    const std::uint64_t of_subscriptions = std::min(
+        changed, subscription_bytes_max * (subscription_changes - before.subscription_changes));
+    return duration((written - before.written) / written_bytes_per_ns + changed - of_subscriptions);
+  }
+
+  std::uint64_t written;
+  std::uint64_t of_accounts;
+  std::uint64_t subscription_changes;
+};
 
 }  // namespace
 
@@ -181,7 +197,7 @@ void core::run(instant now) {
   costs_.skip_other_workers();
   const duration work_before = costs_.work();
   const duration overhead_before = costs_.overhead();
-  const duration for_bytes_before = allowance_for_bytes(self.broker.counts());
+  const byte_counts bytes_before(self.broker.counts(), costs_);
   clock_origin_ = now - (work_before + overhead_before) * host_.options.slowdown;
   host_.running_ = this;
   const bool is_busy = iterate(now);
@@ -191,7 +207,8 @@ void core::run(instant now) {
   const duration work = costs_.work() - work_before;
   const duration length = work + costs_.overhead() - overhead_before;
   longest_iteration = std::max(longest_iteration, length);
-  const duration for_bytes = allowance_for_bytes(self.broker.counts()) - for_bytes_before;
+  const duration for_bytes =
+      byte_counts(self.broker.counts(), costs_).allowance_since(bytes_before);
   longest_iteration_apart_from_bytes =
       std::max(longest_iteration_apart_from_bytes, length - time_.costs.bound(for_bytes));
   block_until(end);
