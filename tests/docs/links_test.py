@@ -123,7 +123,8 @@ class PauseReasonsTest(unittest.TestCase):
         metrics = (manual.ROOT / 'docs/metrics.md').read_text()
         counters = [name for row in self.rows for name in re.findall(r'`(\w+)`', row[-1])]
         self.assertTrue(counters)
-        self.assertEqual([name for name in counters if f'`broker_{name}_total`' not in metrics], [])
+        self.assertEqual([name for name in counters
+                          if f'`wirebird_broker_{name}_total`' not in metrics], [])
 
 
 if __name__ == '__main__':

@@ -4,29 +4,67 @@ import re
 
 HEAD = """# Metrics
 
-`/metrics` serves these metrics in Prometheus' text format. Every name has the prefix `wirebird_`.
-A metric appears only when its transport or feature is in use; the `connection_*` metrics need
-`/metrics?tcp=N`. This list is generated: `WIREBIRD_UPDATE=1 meson test -C BUILD released_names`.
+`/metrics` serves these metrics in Prometheus' text format. A metric appears only when its transport
+or feature is in use; those of single connections need `/metrics?tcp=N`. The series of a histogram
+add `_bucket`, `_sum` and `_count` to its name.
+
+## The ten that matter
+
+Sum a metric over its label `worker` to get the server's figure, but watch the busy ratio and the
+arena of each worker. The package also has [alerts](alerts.md) and a Grafana dashboard.
+
+| Metric | What it tells you |
+|---|---|
+"""
+FOREMOST = {
+    'wirebird_drops_total':
+        'What the server has lost, refused or closed. The label `reason` says why.',
+    'wirebird_message_latency_seconds': 'How long messages stay in the server.',
+    'wirebird_worker_busy_ratio': 'Whether a worker is saturated. Add workers if it stays near 1.',
+    'wirebird_arena_used_bytes':
+        'How much memory the backlogs take. Compare it with `wirebird_arena_limit_bytes`.',
+    'wirebird_subscriber_stall_seconds':
+        'Whether a slow subscriber [holds up publishers](back-pressure.md) now.',
+    'wirebird_connections': 'How many clients are connected.',
+    'wirebird_broker_in_msgs_total':
+        'How many messages arrive, including those from other servers and the storage engine.',
+    'wirebird_broker_no_subscriber_msgs_total':
+        'Whether messages reach no subscriber, as with a misspelt subject or an absent service.',
+    'wirebird_routes': 'Whether the cluster is complete. Expect one route for each other server.',
+    'wirebird_engine_up': 'Whether the storage engine of JetStream and MQTT answers.'}
+ALL = """
+## All metrics
+
+| Metric | Type | Labels | Meaning |
+|---|---|---|---|
 """
 DEPRECATED = """
 ## Deprecated metrics
 
 These names of earlier releases remain available. Use their successors in new alerts.
 `promtool check metrics` mistakes the word `us` in the `*_by_us_total` names for a unit.
+
+| Metric | Successor |
+|---|---|
 """
-COLUMNS = '\n| Metric | Type | Labels | Meaning |\n|---|---|---|---|\n'
 
 
-def render(texts):
+def table(rows: dict[str, str]) -> str:
+    return ''.join(f'| `{name}` | {cells} |\n' for name, cells in rows.items())
+
+
+def render(texts: list[str]) -> str:
     """`texts` are responses of /metrics."""
-    rows = {}
+    current, deprecated = {}, {}
     for text in texts:
         for name, meaning, kind, sample in re.findall(
-                r'^# HELP wirebird_(\S+) (.*)\n# TYPE \S+ (\w+)\n(wirebird_.*)?', text, re.M):
+                r'^# HELP (wirebird_\S+) (.*)\n# TYPE \S+ (\w+)\n(wirebird_.*)?', text, re.M):
             labels = ', '.join(f'`{key}`' for key in re.findall(r'(\w+)="', sample) if key != 'le')
             meaning = re.sub(r'([|<*])', r'\\\1', meaning)
-            rows[name] = f'| `{name}` | {kind} | {labels} | {meaning} |\n'
-    ordered = [rows[name] for name in sorted(rows)]
-    current = ''.join(row for row in ordered if '| Deprecated' not in row)
-    deprecated = ''.join(row for row in ordered if '| Deprecated' in row)
-    return HEAD + COLUMNS + current + DEPRECATED + COLUMNS + deprecated
+            if old := re.fullmatch(r'Deprecated(?: alias of |: (derive it from ))(\w+)\.', meaning):
+                deprecated[name] = f'{old[1] or ""}`{old[2]}`'
+            else:
+                current[name] = f'{kind} | {labels} | {meaning}'
+    assert FOREMOST.keys() <= current.keys(), FOREMOST.keys() - current.keys()
+    return (HEAD + table(FOREMOST) + ALL + table(dict(sorted(current.items()))) +
+            DEPRECATED + table(dict(sorted(deprecated.items()))))
