@@ -16,6 +16,7 @@ from common.processes import Failure
 from measurements import bench_compare, dpdk_table, manual
 
 TABLE = tables.Table(('Load', 'A', 'B'), [('one', 1, 2), ('two, small', 3, 4), ('two, large', 5)])
+MIXED_LOADS = 3  # the first ones of the README's chart
 OLD_SETUP = '*Measured with Wirebird 1.0.0 on another CPU.*\n\n'
 NEW_SETUP = '*Measured with Wirebird 1.2.3 and nats-server 1.2.3 on a CPU.*\n\n'
 
@@ -56,11 +57,25 @@ class PublishedPagesTest(unittest.TestCase):
         for page in manual.PAGE, manual.CHECKS:
             self.assertEqual(len(blocks.SETUP_BLOCK.findall(page.read_text('utf-8'))), 1, page)
 
-    def test_the_readme_quotes_one_table_of_the_manual(self) -> None:
-        quote, = blocks.BLOCK.finditer(manual.README.read_text('utf-8'))
-        rules = blocks.Block(quote['head'])
-        self.assertEqual(quote['body'].strip().splitlines(),
-                         list(rules.excerpt(published_table(rules.commands)).lines()))
+    def test_each_table_of_the_readme_quotes_the_manual(self) -> None:
+        quotes = list(blocks.BLOCK.finditer(manual.README.read_text('utf-8')))
+        self.assertTrue(quotes)
+        for quote in quotes:
+            rules = blocks.Block(quote['head'])
+            self.assertEqual(quote['body'].strip().splitlines(),
+                             list(rules.excerpt(published_table(rules.commands)).lines()))
+
+    def test_the_claim_of_the_readme_links_to_the_table_of_its_chart_and_has_its_ratios(
+            self) -> None:
+        ratios = [round(bench_compare.bars_of(str(own), str(peer))[0].length)
+                  for title, own, peer in published_table(['bench_compare']).rows
+                  if title in list(bench_compare.README_LOADS)[:MIXED_LOADS]]
+        self.assertEqual(len(ratios), MIXED_LOADS)
+        above = manual.PAGE.read_text('utf-8').partition('<!-- perf/run bench_compare -->')[0]
+        anchor = re.findall(r'^## (.+)', above, re.MULTILINE)[-1].lower().replace(' ', '-')
+        claim = ' '.join(manual.README.read_text('utf-8').split('**')[1].split())
+        self.assertIn(f' {min(ratios)} to {max(ratios)} times as much '
+                      f'[mixed traffic](docs/performance.md#{anchor})', claim)
 
     def test_the_chart_of_the_readme_has_the_figures_of_the_manual(self) -> None:
         chart = bench_compare.readme_chart(published_table(['bench_compare']))
