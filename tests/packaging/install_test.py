@@ -9,6 +9,7 @@ import subprocess
 import sys
 
 from tests import harness as server
+from tests.docs import manual
 from tests.packaging import cmake_projects, shipped
 from tests.packaging.shipped import ROOT, attempt, output, require
 
@@ -27,6 +28,23 @@ for line in "${@:2}"; do
   zpty -r shell seen '*<<wirebird*>>*'
   print -r -- "${${seen##*<<}%%>>*}"
 done'''
+# Runs in a mount namespace, whose changes to the system go to memory. $1 is the build.
+FRESH_SYSTEM = '''mkdir layers build
+mount -t tmpfs tmpfs layers
+for each in /etc /usr /var/cache; do
+  mkdir -p layers$each/{upper,work}
+  mount -t overlay -o lowerdir=$each,upperdir=layers$each/upper,workdir=layers$each/work none $each
+done
+find /usr/lib /usr/local/lib* -maxdepth 2 -name 'libwirebird*' -delete
+PATH=$PATH:/usr/sbin
+ldconfig
+unset LD_LIBRARY_PATH PKG_CONFIG_PATH
+ln -s "$1" build/install
+sudo() { "$@"; }
+'''
+USE_THE_LIBRARY = '''cc /usr/local/share/doc/libwirebird-dev/examples/subscribe.c -o subscribe \\
+  $(pkg-config --cflags --libs wirebird)
+ldd subscribe'''
 
 
 @functools.cache
@@ -70,6 +88,16 @@ def test_programs_work_without_the_checkout():
 
 def test_cmake_projects_link_the_shared_and_the_static_library():
     cmake_projects.check_installation(prefix(), wirebird())
+
+
+def test_a_program_finds_the_library_after_the_commands_of_the_guide():
+    require('cc', 'pkg-config', root=True)
+    guide = (ROOT / 'docs/install.md').read_text().partition('\n## From source\n')[2]
+    installation = re.findall(r'^sudo .*\n', manual.blocks(guide, 'sh')[0], re.MULTILINE)
+    script = FRESH_SYSTEM + ''.join(installation) + USE_THE_LIBRARY
+    printed = output('unshare', '--mount', 'bash', '-ec', script, 'bash', shipped.build(),
+                     cwd=server.folder())
+    assert re.search(r'libwirebird\.so\.1 => /usr/local/lib', printed), printed[-500:]
 
 
 def test_version_names_the_commit():
