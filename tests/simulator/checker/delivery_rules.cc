@@ -104,7 +104,9 @@ class publisher_order_rule final : public rule {
       newest = got.what.number;
       return "";
     }
-    if (may_take_detour(world, got, world.record.messages[newest])) return "";
+    if (may_take_detour(world, got, world.record.messages[newest]) ||
+        world.checks.known().is_waived("publisher order", got.what, got.to))
+      return "";
     return "was overtaken by #" + std::to_string(newest);
   }
 

@@ -23,6 +23,13 @@ bool has_interval(const history& record, const message& sent, const subscription
   });
 }
 
+bool may_share_table(const history& record, const subscription& reader) {
+  return std::ranges::any_of(record.subscriptions, [&reader](const subscription& each) {
+    return &each != &reader && each.subject == reader.subject &&
+           &each.owner->home == &reader.owner->home && each.owner->account == reader.owner->account;
+  });
+}
+
 /// A request releases the waiting value of its subject.
 bool may_precede_request(const history& record, const delivery& got) {
   return std::any_of(record.messages.begin() + static_cast<std::ptrdiff_t>(record.first_message),
@@ -53,10 +60,12 @@ class interval_rule final : public rule {
     const message* const earlier =
         std::exchange(values_.try_emplace(last->first, &got.what).first->second, &got.what);
     const bool is_released = reader.awaits_answer() || got.to.ended || reader.home.is_leaving() ||
-                             !reader.close_reason().empty();
+                             !reader.close_reason().empty() ||
+                             (got.to.qos && got.what.sent < got.to.confirmed);
     if (!is_first && !is_released) left = std::max(left, last->second + reader.policy.interval);
     // Readers share the phase of an interval, which an early release to one of them does not move.
-    if (!is_released) last->second = left;
+    // Nor does the first value of a reader that joins them.
+    if (!is_released && !(is_first && may_share_table(world.record, got.to))) last->second = left;
     if (got.at.time >= left || world.checks.known().is_waived("interval", *earlier, got.to))
       return "";
     if (may_precede_request(world.record, got)) {
@@ -97,6 +106,7 @@ class loss_notice_rule final : public rule {
     const auth::slow_consumer_rule& policy = got.to.owner->policy;
     const std::size_t named = reported_loss(got.headers);
     exceptions& known = world.checks.known();
+    if (got.to.qos) return "";  // the simulator's MQTT client does not read properties
     if (!got.to.owner->options.has_headers) return named == 0 ? "" : "has a notice without headers";
     if (!policy.report_loss)
       return named == 0 || known.is_waived("loss notice", got.what, got.to)

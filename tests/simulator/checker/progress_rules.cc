@@ -2,6 +2,7 @@
 #include "tests/simulator/simulation.hh"
 
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <set>
 
@@ -62,7 +63,12 @@ class counted_loss_rule : public rule {
 
   struct losses {
     void add(const message& sent, const subscription& to) {
-      if (!is_waived(sent, to) && count++ == 0) first = describe(sent, to);
+      if (is_waived(sent, to)) return;
+      // A service import passes on one response, so the others cannot be lost as well.
+      const bool is_imported =
+          to.request != nullptr && sent.publisher->account != to.owner->account;
+      if (is_imported && !imported_inboxes.insert(&to).second) return;
+      if (count++ == 0) first = describe(sent, to);
     }
     [[nodiscard]] bool is_waived(const message& sent, const subscription& to) const {
       return known.is_waived(rule_name, sent, to);
@@ -71,6 +77,7 @@ class counted_loss_rule : public rule {
     std::string_view rule_name;
     std::uint64_t count = 0;
     std::string first{};
+    std::set<const subscription*> imported_inboxes{};
   };
   /// Adds the losses of one message. returns: a violation of another kind, or an empty text.
   virtual std::string examine(const simulation&, const message&, audience_index&,
@@ -258,10 +265,11 @@ bool must_be_processed(const message& sent) {
   if (sent.confirmed || sent.first_delivered || from.is_open()) return true;
   if (sent.stream_end > from.acknowledged_bytes() || from.was_closed() || from.home.is_leaving())
     return false;
-  // A client that has left first does not learn that its server has refused or closed it.
-  const std::string_view reason = from.close_reason();
-  return !from.may_be_closed ||
-         !(reason.starts_with("Slow Consumer") || reason.ends_with(" Exceeded"));
+  // A client that has left first does not learn that its server has refused or closed it, which
+  // discards its input. After these reasons, the input is still processed.
+  constexpr std::array<std::string_view, 5> draining{"", "Client Closed", "Read Error",
+                                                     "Write Error", "Stale Connection"};
+  return !from.may_be_closed || std::ranges::count(draining, from.close_reason()) > 0;
 }
 
 bool is_owed(const simulation& world, const message& sent, const subscription& to) {

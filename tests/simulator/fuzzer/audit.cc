@@ -1,6 +1,7 @@
 #include "tests/simulator/fuzzer/audit.hh"
 
 #include "dataplane/auth/permission.hh"
+#include "dataplane/broker/options.hh"
 #include "protocol/subject.hh"
 #include "tests/simulator/fuzzer/fuzzed_run.hh"
 
@@ -47,6 +48,7 @@ std::vector<std::string> audit::subjects_in(const std::string& account) const {
 
 void audit::publish() {
   limits_met_before_ = limits_met();
+  lost_before_ = world_.count("queue_messages_lost");
   for (const subscription& each : world_.record.subscriptions)
     if (!each.ended) live_.push_back(&each);
   const std::vector<std::string>& names = world_.accounts.names;
@@ -107,17 +109,26 @@ bool audit::is_entitled(const subscription& to, const arrival& copy) const {
   return !may || auth::may_deliver(*may, copy.subject, to.queue);
 }
 
-/// A known fault: of several imports that copy a message into one account, only one serves a queue
-/// group. If the chosen member is behind a link and may not read that copy, the search for another
-/// member does not return to the other imports. The loss is counted in `queue_messages_lost`.
-bool audit::may_be_lost_between_imports(const probe& sent) const {
+/// The known faults in which a queue member behind a link refuses a message, and the search for
+/// another member ends with a counted loss (protocol/route/README.md).
+bool audit::may_end_search(const probe& sent) const {
+  if (world_.count("queue_messages_lost") == lost_before_) return false;
+  const node& from = sent.publisher->home;
   const std::vector<arrival> copies = arrivals_of(sent);
   return std::ranges::any_of(copies, [&](const arrival& copy) {
-    return std::ranges::count(copies, copy.account, &arrival::account) > 1 &&
-           std::ranges::any_of(live_, [&](const subscription* member) {
-             return !member->queue.empty() && &member->owner->home != &sent.publisher->home &&
-                    is_addressed(*member, copy) && !is_entitled(*member, copy);
-           });
+    const auto refuses = [&](const subscription* member) {
+      return !member->queue.empty() && &member->owner->home != &from &&
+             is_addressed(*member, copy) && !is_entitled(*member, copy);
+    };
+    const auto is_plain = [&](const subscription* each) {
+      return each->queue.empty() && is_addressed(*each, copy);
+    };
+    // Only one of several imports into an account serves a group, and the search stays with it.
+    const bool has_other_import = std::ranges::count(copies, copy.account, &arrival::account) > 1;
+    // A peer without FLOW would give its plain subscribers a second copy.
+    const bool would_repeat =
+        from.rules().route.connections_max == 0 && std::ranges::any_of(live_, is_plain);
+    return (has_other_import || would_repeat) && std::ranges::any_of(live_, refuses);
   });
 }
 
@@ -144,7 +155,7 @@ std::string audit::verify_probe(std::size_t number,
     }
   }
   for (const auto& [name, count] : groups)
-    if ((count == 0 && !may_be_lost_between_imports(sent)) || (count > 1 && !is_copied_twice))
+    if ((count == 0 && !may_end_search(sent)) || (count > 1 && !is_copied_twice))
       return "has reached " + name + " " + std::to_string(count) + " times";
   return "";
 }

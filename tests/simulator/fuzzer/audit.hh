@@ -46,7 +46,7 @@ class audit {
   /// returns: the probe after its mapping, and its imported copies.
   [[nodiscard]] std::vector<arrival> arrivals_of(const probe&) const;
   [[nodiscard]] bool is_entitled(const subscription&, const arrival&) const;
-  [[nodiscard]] bool may_be_lost_between_imports(const probe&) const;
+  [[nodiscard]] bool may_end_search(const probe&) const;
   /// Removes the probe's receipts from `unexplained`. returns: a violation, or an empty text.
   [[nodiscard]] std::string verify_probe(std::size_t number,
                                          std::map<receipt, unsigned>& unexplained) const;
@@ -61,6 +61,7 @@ class audit {
   std::vector<const message*> requests_;
   std::map<receipt, unsigned> received_;
   std::uint64_t limits_met_before_ = 0;
+  std::uint64_t lost_before_ = 0;  ///< queue messages
 };
 
 }  // namespace wirebird::simulator::fuzzer

@@ -178,15 +178,19 @@ void fuzzed_run::end_shortages() {
   }
 }
 
-bool fuzzed_run::run_audit(bool is_final) {
+bool fuzzed_run::run_audit() {
   if (sim_.checks.has_failed()) return true;
   waivers_.on_unrecorded(">");
+  const std::uint64_t evictions = sim_.count("slow_consumers_output_limit");
   audit_.emplace(sim_, setup_).publish();
   for (nats_client* const each : audit_->publishers()) {
     all_clients_.push_back(each);
     each->close();
   }
-  const bool is_conclusive = is_final || !audit_->has_met_a_limit();
+  // No reload enlarges an arena, which a client with hundreds of subscriptions can fill.
+  const bool is_conclusive = setup_.has_limits
+                                 ? !audit_->has_met_a_limit()
+                                 : sim_.count("slow_consumers_output_limit") == evictions;
   if (is_conclusive) audit_->verify();
   audit_.reset();
   return is_conclusive;
@@ -197,11 +201,9 @@ void fuzzed_run::finish() {
   choices none(0);
   settle(none);
   end_shortages();
-  if (!run_audit(false)) {
-    setup_.has_limits = false;
-    reload_nodes([](const node&) { return true; });
+  while (!run_audit()) {
+    if (std::exchange(setup_.has_limits, false)) reload_nodes([](const node&) { return true; });
     end_shortages();
-    run_audit(true);
   }
   if (sim_.checks.has_failed()) return;
   for (client* const each : all_clients_) each->number % 2 == 0 ? each->close() : each->reset();

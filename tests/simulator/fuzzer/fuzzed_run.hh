@@ -55,9 +55,9 @@ class fuzzed_run {
   /// Does what an operator would do before the audit: frees the heap, completes a reload, and
   /// reconnects the links that report refused interest.
   void end_shortages();
-  /// returns: false if a limit or a policy has interfered, and `is_final` is not set. The audit
-  /// then has to be repeated without them.
-  bool run_audit(bool is_final);
+  /// returns: false if a limit or a policy has interfered, or if a full arena has cost a client its
+  /// connection. The audit then has to be repeated without them.
+  bool run_audit();
   /// Ends early if the workers have used up the input's iterations.
   void pass_time(duration);
   /// returns: false if the input has used up its bytes or messages.

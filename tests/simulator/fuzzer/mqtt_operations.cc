@@ -8,9 +8,11 @@ namespace {
 
 using namespace std::string_literals;
 
-std::string any_properties(choices& draw) {
+std::string any_properties(choices& draw, const std::string& response_topic) {
+  const std::string response =
+      "\x08\0"s + static_cast<char>(response_topic.size()) + response_topic;
   return draw.among({""s, ""s, "\x26\0\1k\0\1v"s,  // a user property
-                     "\x08\0\003b/x\x09\0\2id"s,   // a response topic and correlation data
+                     response + "\x09\0\2id"s,     // a response topic and correlation data
                      "\x02\0\0\0\1"s,              // an expiry after one second
                      "\x23\0\1"s,                  // a topic alias
                      "\x01\1\x03\0\4text"s});      // a payload format and a content type
@@ -83,7 +85,9 @@ void fuzzed_run::mqtt_publish(choices& draw) {
   const unsigned qos = draw.below(3);
   const bool retains = draw.one_in(4);
   const std::size_t bytes = any_size(draw);
-  const std::string properties = any_properties(draw);
+  // As in publish_special(), no recorded message may become a response across a gateway.
+  const std::string properties =
+      any_properties(draw, device.home.options.has_gateways ? "b/reply" : "b/x");
   const bool is_recorded = device.login.is_checked && setup_.is_predictable() && topic[1] == '/';
   if (!is_recorded) waivers_.on_unrecorded(">");
   for (unsigned left = draw.among({1U, 1U, 3U, 20U}); left > 0 && may_send(bytes); --left) {

@@ -65,6 +65,8 @@ void fuzzed_run::on_unrecorded(nats_client& reader, subscription& to, std::strin
     check_permission(to, subject);
   else if (!reply.starts_with("$JS.ACK."))
     sim_.checks.fail("addressed", "SUB " + to.subject + " got " + std::string(subject));
+  // A response would acknowledge a stored message in the place of its MQTT client.
+  if (reply.starts_with("$JS.ACK.$MQTT_")) return;
   if (!to.response_delay || reply.empty() || !may_send(0)) return;
   // The empty response ends a stream of responses.
   const std::string inbox(reply);
@@ -94,7 +96,9 @@ void fuzzed_run::send_message(nats_client& from, message content, bool is_reques
   const auto may = setup_.permissions_of(from);
   if (may && !auth::may_publish(*may, subject) && content.alias.empty()) {
     // With `allow_responses`, a request that the client has received may permit this subject.
-    const bool may_be_response = may->responses && subject == busy_reply_subject;
+    // MQTT clients name `b/x` as their response topic.
+    const bool may_be_response = may->responses && (subject == busy_reply_subject ||
+                                                    (subject == "b.x" && has(feature::mqtt)));
     if (may_be_response || reloads_ > 0) waivers_.on_unrecorded(subject);
     return from.send(
         publish_text(subject, "", "", std::string(may_be_response ? "" : forbidden_payload)));

@@ -2,6 +2,7 @@
 
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/options.hh"
+#include "dataplane/mqtt/mqtt.hh"
 #include "protocol/subject_sets.hh"
 #include "tests/simulator/fuzzer/server_view.hh"
 #include "tests/simulator/simulation.hh"
@@ -33,6 +34,15 @@ bool may_pass(const node& at, const message& sent, const subscription& to) {
 waivers::waivers(simulation& world, const setup& of_input) : world_(world), setup_(of_input) {
   for (const auto& each : world.nodes) on_reloaded(*each);
   world.checks.follow(this);
+  if (!of_input.has(feature::mqtt)) return;
+  // A known fault: a stored message for which the MQTT module has no memory comes after `ack_wait`.
+  open(
+      "a repeated MQTT message", {"publisher order"},
+      [&world](const message& sent, const subscription& to) {
+        return sent.qos > 0U && to.qos > 0U &&
+               world.now() - sent.sent.time >= mqtt::mqtt_rules().ack_wait;
+      },
+      true);
 }
 
 waivers::~waivers() {
