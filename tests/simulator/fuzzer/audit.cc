@@ -109,25 +109,22 @@ bool audit::is_entitled(const subscription& to, const arrival& copy) const {
   return !may || auth::may_deliver(*may, copy.subject, to.queue);
 }
 
-/// The known faults in which a queue member behind a link refuses a message, and the search for
-/// another member ends with a counted loss (protocol/route/README.md).
+/// The known faults in which a queue member of another worker or server refuses a message, and the
+/// search for another member ends with a counted loss (protocol/route/README.md).
 bool audit::may_end_search(const probe& sent) const {
   if (world_.count("queue_messages_lost") == lost_before_) return false;
   const node& from = sent.publisher->home;
   const std::vector<arrival> copies = arrivals_of(sent);
   return std::ranges::any_of(copies, [&](const arrival& copy) {
     const auto refuses = [&](const subscription* member) {
-      return !member->queue.empty() && &member->owner->home != &from &&
+      const node& home = member->owner->home;
+      return !member->queue.empty() && (&home != &from || home.options.workers > 1) &&
              is_addressed(*member, copy) && !is_entitled(*member, copy);
-    };
-    const auto is_plain = [&](const subscription* each) {
-      return each->queue.empty() && is_addressed(*each, copy);
     };
     // Only one of several imports into an account serves a group, and the search stays with it.
     const bool has_other_import = std::ranges::count(copies, copy.account, &arrival::account) > 1;
-    // A peer without FLOW would give its plain subscribers a second copy.
-    const bool would_repeat =
-        from.rules().route.connections_max == 0 && std::ranges::any_of(live_, is_plain);
+    // A peer without FLOW would give a second copy to its plain subscribers, recorded or not.
+    const bool would_repeat = world_.nodes.size() > 1 && from.rules().route.connections_max == 0;
     return (has_other_import || would_repeat) && std::ranges::any_of(live_, refuses);
   });
 }
