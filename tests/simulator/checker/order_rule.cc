@@ -21,12 +21,13 @@ class confirmed_order_rule final : public rule {
     if (!is_covered(world, got)) return "";
 
     // Between clusters, the path may depend on the subject. `keep_last` has no order between
-    // subjects.
+    // subjects, and an import can deliver the same published subject under another one.
     const node& origin = sent.publisher->home;
     const bool is_near =
         origin.options.cluster == got.to.owner->home.options.cluster && !got.to.owner->keeps_last();
     const message*& newest =
-        newest_[{got.to.sid, &origin, is_near ? std::string_view() : sent.subject}];
+        newest_[{got.to.sid, &origin, is_near ? std::string_view() : sent.subject,
+                 std::string(got.to.owner->keeps_last() ? got.subject : "")}];
     if (newest == nullptr || newest->number <= sent.number) {
       newest = &sent;
       return "";
@@ -63,7 +64,9 @@ class confirmed_order_rule final : public rule {
     moment at;
   };
   std::map<std::size_t, std::vector<progress>> delivered_;  ///< by publisher
-  std::map<std::tuple<std::size_t, const node*, std::string_view>, const message*> newest_;
+  /// By subscription, origin, published subject and delivered subject.
+  std::map<std::tuple<std::size_t, const node*, std::string_view, std::string>, const message*>
+      newest_;
 };
 
 }  // namespace
