@@ -18,9 +18,11 @@ bool may_have_missed(const history& record, const message& sent, const subscript
       !protocol::matches(member.subject, record.subject_in(member.owner->account, sent)))
     return false;
   const node& home = member.owner->home;
-  if (&home != &sent.publisher->home) return member.ended || record.has_link_fault;
+  // The history learns only at the end of a period which subscriptions a reload has revoked.
+  const bool may_have_ended = member.ended || home.count("subscriptions_revoked") > 0;
+  if (&home != &sent.publisher->home) return may_have_ended || record.has_link_fault;
   if (member.end_confirmed < sent.sent) return false;
-  return (member.ended || home.is_leaving()) && home.count("queue_members_vanished") > 0;
+  return (may_have_ended || home.is_leaving()) && home.count("queue_members_vanished") > 0;
 }
 
 /// Whether a leaf connection may lie between the two, with a choice of nodes on the way.
