@@ -34,6 +34,9 @@ class exceptions {
   [[nodiscard]] virtual bool may_publish(const message&) const { return true; }
   /// requires: history::matches().
   [[nodiscard]] virtual bool may_deliver(const message&, const subscription&) const { return true; }
+  /// Whether the server has removed the subscription. The history learns of a revocation or of a
+  /// closed connection only later, through the client.
+  [[nodiscard]] virtual bool is_removed(const subscription&) const { return false; }
   /// Whether an event excuses a violation of this rule that concerns this message or a later one.
   [[nodiscard]] virtual bool is_waived(std::string_view /*rule_name*/, const message&,
                                        const subscription&) {

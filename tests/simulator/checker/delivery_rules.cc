@@ -13,16 +13,16 @@ namespace wirebird::simulator {
 namespace {
 
 /// Whether a server may have chosen this queue member for the message, and then found it gone.
-bool may_have_missed(const history& record, const message& sent, const subscription& member) {
+bool may_have_missed(const simulation& world, const message& sent, const subscription& member) {
+  const history& record = world.record;
   if (member.queue.empty() || was_gone_in_period(record, member) ||
       !protocol::matches(member.subject, record.subject_in(member.owner->account, sent)))
     return false;
   const node& home = member.owner->home;
-  // The history learns only at the end of a period which subscriptions a reload has revoked.
-  const bool may_have_ended = member.ended || home.count("subscriptions_revoked") > 0;
-  if (&home != &sent.publisher->home) return may_have_ended || record.has_link_fault;
+  const bool has_ended = member.ended || world.checks.known().is_removed(member);
+  if (&home != &sent.publisher->home) return has_ended || record.has_link_fault;
   if (member.end_confirmed < sent.sent) return false;
-  return (may_have_ended || home.is_leaving()) && home.count("queue_members_vanished") > 0;
+  return (has_ended || home.is_leaving()) && home.count("queue_members_vanished") > 0;
 }
 
 /// Whether a leaf connection may lie between the two, with a choice of nodes on the way.
@@ -72,7 +72,7 @@ class addressed_rule final : public rule {
       return "";
     if (is_echo && std::ranges::any_of(world.record.subscriptions, [&](const subscription& each) {
           return each.queue == got.to.queue && &each.owner->home != &got.to.owner->home &&
-                 (may_have_missed(world.record, got.what, each) ||
+                 (may_have_missed(world, got.what, each) ||
                   may_have_refused(world, got.what, each));
         }))
       return "";
@@ -147,7 +147,7 @@ bool may_take_detour(const simulation& world, const delivery& got, const message
         (may_have_refused(world, got.what, each) || may_have_refused(world, overtaker, each)))
       return true;
     return (each.queue == got.to.queue || is_new_behind_link) &&
-           (may_have_missed(record, got.what, each) || may_have_missed(record, overtaker, each));
+           (may_have_missed(world, got.what, each) || may_have_missed(world, overtaker, each));
   });
 }
 

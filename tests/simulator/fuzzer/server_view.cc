@@ -140,6 +140,12 @@ void print_counters(const simulation& world) {
     }
 }
 
+bool is_listed(const subscription& one) {
+  if (!one.owner->home.is_running()) return false;
+  const std::optional<listed_subscriptions> listed = listed_for(*one.owner);
+  return listed && (one.qos || listed->sids.contains(std::to_string(one.sid)));
+}
+
 void end_refused_subscriptions(simulation& world) {
   for (const auto& each : world.clients) {
     if (!each->is_open() || each->awaits_answer()) continue;

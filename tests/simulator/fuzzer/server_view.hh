@@ -6,6 +6,7 @@
 namespace wirebird::simulator {
 class node;
 class simulation;
+struct subscription;
 }  // namespace wirebird::simulator
 
 /// What an operator can read from the servers' configuration and monitoring, and do about it.
@@ -30,6 +31,9 @@ struct arrival {
 
 /// Writes the broker's counters that are not zero to the standard output, for each worker.
 void print_counters(const simulation&);
+
+/// Whether the server lists the subscription. For an MQTT filter, only its connection must exist.
+[[nodiscard]] bool is_listed(const subscription&);
 
 /// An error does not always name the SUB that it refuses. So this ends each subscription in the
 /// history that its server does not list. It fails if the client has got fewer errors than that.

@@ -186,6 +186,10 @@ bool waivers::may_deliver(const message& sent, const subscription& to) const {
   return !may || auth::may_deliver(*may, subject, to.queue);
 }
 
+bool waivers::is_removed(const subscription& one) const {
+  return !is_listed(one);
+}
+
 bool waivers::is_waived(std::string_view rule_name, const message& sent, const subscription& to) {
   follow_counters();
   return std::ranges::any_of(all_, [&](const waiver& each) {

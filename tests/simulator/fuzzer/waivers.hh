@@ -43,6 +43,7 @@ class waivers final : public exceptions {
   // exceptions.
   [[nodiscard]] bool may_publish(const message&) const override;
   [[nodiscard]] bool may_deliver(const message&, const subscription&) const override;
+  [[nodiscard]] bool is_removed(const subscription&) const override;
   [[nodiscard]] bool is_waived(std::string_view rule_name, const message&,
                                const subscription&) override;
   void on_silence() override;
