@@ -6,12 +6,23 @@
 #include "dataplane/port/signals_blocked.hh"
 
 #include <cerrno>
+#include <chrono>
+#include <thread>
 
 #include <glob.h>
+#include <rte_cycles.h>
 #include <rte_eal.h>
 #include <rte_errno.h>
 #include <rte_hypervisor.h>
 #include <unistd.h>
+
+/// Replaces DPDK's function, with which DPDK waits for each of its new threads in steps of 1 µs. A
+/// real-time thread has no timer slack, so such a short sleep can end before the thread has left
+/// its CPU. Under SCHED_FIFO, a new thread on the same CPU would then never run without the yield.
+extern "C" [[gnu::visibility("default")]] void rte_delay_us_sleep(unsigned int us) {
+  std::this_thread::yield();
+  std::this_thread::sleep_for(std::chrono::microseconds(us));
+}
 
 namespace wirebird::port {
 
