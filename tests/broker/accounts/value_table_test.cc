@@ -173,6 +173,27 @@ TEST_F(reader_policy, a_stalled_reader_keeps_its_shared_values_while_the_heap_ha
   EXPECT_EQ(stalled.messages().size(), symbols);
 }
 
+// The reader's destructor asserts that no table is still counted for it.
+TEST_F(reader_policy, a_table_that_a_full_heap_empties_no_longer_counts_for_its_stalled_reader) {
+  constexpr std::size_t symbols = 100;
+  use(prices());
+  auto stalled = subscribed(watchlist(0, symbols));
+  auto prompt = subscribed(watchlist(0, symbols));
+  auto writer = cluster.connect("A");
+  stalled.on_wire().stalled = true;
+  for (std::size_t i = 0; i < symbols; ++i)
+    writer.publish("px." + std::to_string(i), std::string(1000, 'x'));
+  cluster.advance(1s);
+  ASSERT_EQ(prompt.messages().size(), symbols);
+  ASSERT_EQ(shown().flow.dropped.messages, 0U);
+  cluster.rules.heap_bytes_max = 1;
+  cluster.reload();
+  writer.publish("px.99", std::string(2000, 'x'));
+  EXPECT_EQ(shown().flow.dropped.messages, 2U) << "the retained value and the larger one";
+  stalled.on_wire().reset();
+  cluster.settle();
+}
+
 TEST_F(reader_policy, a_watchlist_has_its_interval_while_its_account_may_still_subscribe) {
   constexpr std::size_t symbols = 100;
   use(prices());

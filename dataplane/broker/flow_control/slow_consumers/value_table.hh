@@ -71,6 +71,8 @@ class value_table {
   value_table(interval_group&, table_readers& owner, reader_list<catch_up_order_tag>& by_catch_up);
   value_table(const value_table&) = delete;
   value_table& operator=(const value_table&) = delete;
+  /// store() can erase the last row without a call of expire(), and so leave a retainer behind.
+  ~value_table() { set_retainer(nullptr); }
 
   /// returns: about the memory of a table with a single message, including its subject.
   [[nodiscard]] static constexpr std::size_t bytes_with_one_row(std::size_t bytes) noexcept {
