@@ -53,6 +53,7 @@ class intact_rule final : public rule {
     if (sent.inbox != nullptr && sent.publisher->account != got.to.owner->account) return "";
     if (sent.inbox != nullptr && got.reply != sent.inbox->subject)
       return "has the reply subject " + std::string(got.reply);
+    if (got.to.owner->has_declined_headers && got.headers.empty()) return "";
     const bool keeps_headers = sent.has_headers && got.to.owner->options.has_headers;
     return without_loss_notice(got.headers) == (keeps_headers ? message_headers : "")
                ? ""

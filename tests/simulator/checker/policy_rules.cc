@@ -48,6 +48,15 @@ bool may_follow_other_publisher(const history& record, const delivery& got) {
                      });
 }
 
+/// Whether the subscription has a value of another publisher that the server may have processed
+/// after this one, although it was sent earlier.
+bool has_concurrent_value(const history& record, const message& sent, const subscription& to) {
+  return std::ranges::any_of(record.messages, [&](const message& each) {
+    return each.publisher != sent.publisher && each.subject == sent.subject && to.has(each) &&
+           sent.sent < each.confirmed && sent.sent < each.first_delivered;
+  });
+}
+
 /// A subscription gets at most one value of a subject in each interval, and in the end the newest.
 class interval_rule final : public rule {
   std::string on_delivery(const simulation& world, const delivery& got) override {
@@ -89,7 +98,7 @@ class interval_rule final : public rule {
       for (const auto& [subject, sent] : newest)
         if (record.matches(*sent, to) && has_interval(record, *sent, to) && !to.has(*sent) &&
             known.may_publish(*sent) && must_be_processed(*sent) && is_owed(world, *sent, to) &&
-            !known.is_waived("interval", *sent, to))
+            !has_concurrent_value(record, *sent, to) && !known.is_waived("interval", *sent, to))
           return describe(*sent, to) + " is the newest value, and has not arrived";
     }
     return "";
@@ -107,6 +116,7 @@ class loss_notice_rule final : public rule {
     const std::size_t named = reported_loss(got.headers);
     exceptions& known = world.checks.known();
     if (got.to.qos) return "";  // the simulator's MQTT client does not read properties
+    if (got.to.owner->has_declined_headers && got.headers.empty()) return "";
     if (!got.to.owner->options.has_headers) return named == 0 ? "" : "has a notice without headers";
     if (!policy.report_loss)
       return named == 0 || known.is_waived("loss notice", got.what, got.to)

@@ -65,6 +65,8 @@ class client : protected actor, private stream::handler {
   bool may_be_closed = false;          ///< otherwise an error or a close by the server is a failure
   /// Otherwise each message that it gets must be in the history.
   bool accepts_unrecorded = false;
+  /// A later CONNECT has turned headers off, so messages may arrive with or without them.
+  bool has_declined_headers = false;
   std::string input;  ///< read and not parsed yet
 
  protected:

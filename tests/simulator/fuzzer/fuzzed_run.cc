@@ -165,6 +165,9 @@ void fuzzed_run::end_shortages() {
   for (const node* const each : sim_.running_nodes())
     if (close_refusing_links(sim_, *each)) engine_->restart(1ms, 0);
   sim_.run(2ms);
+  // An MQTT session withholds messages until a call that a lost link has carried times out.
+  if (has(feature::mqtt) && (has(feature::faults) || has(feature::stops)))
+    sim_.run(mqtt::mqtt_rules().api_timeout);
   choices none(0);
   settle(none);
   // A link that waits for the arena is silent, but counts each retry. The wait has to end when the

@@ -110,13 +110,15 @@ void fuzzed_run::send_other_verb(choices& draw) {
 /// The server refuses these, and closes the connection for most of them.
 void fuzzed_run::send_bad_input(choices& draw) {
   nats_client& from = any_client(draw);
-  from.send(draw.among<std::string>(
+  const std::string no_headers = "CONNECT {\"headers\":false,\"no_responders\":true}\r\n";
+  const auto text = draw.among<std::string>(
       {"SUB a..x bad\r\n", "SUB a.x _sys_ bad\r\n", "PUB a.x _R_.x 0\r\n\r\n",
        "PUB $NRG.x 0\r\n\r\n", "PUB _GR_.x 0\r\n\r\n", "-ERR 'the end'\r\n", "NOTHING\r\n",
        "PUB a.x\r\n", "PUB a.x 1\r\nxyz\r\n", "PUB a.x 2000000\r\n",
        "SUB " + std::string(5000, 's') + " bad\r\n", "CONNECT {\r\n", "INFO {\r\n",
-       "CONNECT {\"protocol\":7}\r\n", "CONNECT {\"user\":\"unknown\"}\r\n",
-       "CONNECT {\"headers\":false,\"no_responders\":true}\r\n"}));
+       "CONNECT {\"protocol\":7}\r\n", "CONNECT {\"user\":\"unknown\"}\r\n", no_headers});
+  if (text == no_headers) from.has_declined_headers = true;
+  from.send(text);
 }
 
 }  // namespace wirebird::simulator::fuzzer
