@@ -54,14 +54,18 @@ void fuzzed_run::pause(choices& draw) {
 /// than its Receive Maximum of messages until it acknowledges them.
 void fuzzed_run::settle(choices&) {
   heap_.other_bytes = 0;
+  // The charges of all nodes can fill the heap by themselves, and a full heap keeps links closed.
+  if (has(feature::small_memory)) heap_.bytes_max = small_heap_bytes - 1;
   for (client* const each : all_clients_)
     if (auto* const device = dynamic_cast<mqtt_client*>(each); device && device->login.is_checked)
       device->resume_acknowledging();
   sim_.settle();
-  if (engine_ == nullptr || !engine_->has_lost_link() || sim_[0].is_leaving()) return;
-  engine_->restart(1ms, 0);
-  sim_.run(2ms);
-  sim_.settle();
+  if (engine_ != nullptr && engine_->has_lost_link() && !sim_[0].is_leaving()) {
+    engine_->restart(1ms, 0);
+    sim_.run(2ms);
+    sim_.settle();
+  }
+  heap_.bytes_max = SIZE_MAX;
 }
 
 /// Replaces the record of the server, of a user or of an account, and reloads one node or all.
