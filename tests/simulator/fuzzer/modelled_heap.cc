@@ -2,8 +2,6 @@
 
 #include "dataplane/base/heap.hh"
 
-#include <algorithm>
-
 namespace wirebird::simulator::fuzzer {
 
 namespace {
@@ -45,7 +43,7 @@ std::size_t modelled_heap::committed_bytes() const {
   if (is_empty) return 0;
   std::size_t sum = other_bytes;
   for (const auto& each : records_) sum += each->heap_bytes.load(std::memory_order_relaxed);
-  return std::min(sum, bytes_max);
+  return sum > empty_above_bytes ? 0 : sum;
 }
 
 }  // namespace wirebird::simulator::fuzzer

@@ -22,8 +22,8 @@ class modelled_heap {
   [[nodiscard]] std::size_t committed_bytes() const;
 
   std::size_t other_bytes = 0;
-  std::size_t bytes_max = SIZE_MAX;  ///< the workers see no larger heap
-  bool is_empty = false;             ///< the workers see no charges either
+  std::size_t empty_above_bytes = SIZE_MAX;  ///< the workers take a larger heap for empty
+  bool is_empty = false;                     ///< the workers see no charges either
 
  private:
   std::vector<std::shared_ptr<accounts::account_record>> records_;

@@ -54,8 +54,9 @@ void fuzzed_run::pause(choices& draw) {
 /// than its Receive Maximum of messages until it acknowledges them.
 void fuzzed_run::settle(choices&) {
   heap_.other_bytes = 0;
-  // The charges of all nodes can fill the heap by themselves, and a full heap keeps links closed.
-  if (has(feature::small_memory)) heap_.bytes_max = small_heap_bytes - 1;
+  // The charges of all nodes can fill the heap by themselves. That shortage must end too, because
+  // it keeps links closed and stored MQTT messages in their stream.
+  if (has(feature::small_memory)) heap_.empty_above_bytes = small_heap_bytes / 2;
   for (client* const each : all_clients_)
     if (auto* const device = dynamic_cast<mqtt_client*>(each); device && device->login.is_checked)
       device->resume_acknowledging();
@@ -65,7 +66,7 @@ void fuzzed_run::settle(choices&) {
     sim_.run(2ms);
     sim_.settle();
   }
-  heap_.bytes_max = SIZE_MAX;
+  heap_.empty_above_bytes = SIZE_MAX;
 }
 
 /// Replaces the record of the server, of a user or of an account, and reloads one node or all.
