@@ -22,7 +22,7 @@ FAULTS: Faults = {
     # A queue member of an importing account leaves its entries in the exporter's account behind.
     'dangling_import': ('broker/client/stream_shadows.cc', 'stream_shadows::remove',
                         'if (original.group != nullptr) return;',
-                        'heap-use-after-free|violates "gauges"'),
+                        'heap-use-after-free|violates "gauges"|outlives its table'),
     # A PONG behind the backlog of a slow-consumer policy is lost.
     'lost_pong': ('broker/flow_control/slow_consumers/client_backlog.cc',
                   'client_backlog::hold_reply', 'if (!held_.empty()) return true;',
