@@ -1,4 +1,4 @@
-"""Runs each sequence while one direction of the account's link is as late as possible, and the
+"""Runs each sequence while one direction of a link of the engine is as late as possible, and the
 clients are on slow lines. No result may be wrong.
 
 WIREBIRD_SEEDS=7 replays a seed, and WIREBIRD_SEEDS=1-50 searches a range."""
@@ -77,6 +77,8 @@ class Delayed:
     def connect(self, _=None):
         app = RelayedApplication(self.server)
         app.relay = self.relay
+        if self.relay.late is self.relay.responses:
+            app.line_rate = None  # the relay itself puts the deliveries in front of each response
         return app
 
     def interlude(self, random):
@@ -132,7 +134,8 @@ def run_delayed(workers):
     add_streams(setting.connect(), 'a')
     delays = {'the engine reads late': (setting.relay.to_engine, False),
               'the engine reads late behind bursts': (setting.relay.to_engine, True),
-              'the node reads late': (setting.relay.to_node, False)}
+              'the node reads late': (setting.relay.to_node, False),
+              'the node reads responses late': (setting.relay.responses, False)}
     for seed in seeds():
         for sequence in ALL_SEQUENCES:
             for delay, how in delays.items():

@@ -78,14 +78,15 @@ class Direction:
 class Relay:
     """Give the node `program` as its engine, and then call start().
 
-    `to_engine` and `to_node` are the directions of the account's link. The direction in `late`, if
-    any, moves only when a client waits and nothing else can happen."""
+    `to_engine` and `to_node` are the directions of the account's link, and `responses` is the
+    direction of the system account's link that leads to the node. The direction in `late`, if any,
+    moves only when a client waits and nothing else can happen."""
 
     def __init__(self, engine):
         self.listener = cleanup.enter_context(socket.create_server(('127.0.0.1', 0)))
         self.listener.setblocking(False)
         self.links, self.pids, self.folder = [], [], folder()
-        self.to_engine = self.to_node = self.late = None
+        self.to_engine = self.to_node = self.responses = self.late = None
         # An engine before 2.14 has its links in its first configuration, which this script edits.
         self.program = engines.pretending(engines.script(f'''
             for word; do [ "$last" = --config ] && file=$word; last=$word; done
@@ -110,6 +111,7 @@ class Relay:
             return node.is_ready() and node.has_logged('The storage engine is ready')
 
         wait_for('the links of the engine', is_ready)
+        assert self.to_node and self.responses
         self.pids = [node.child.pid, *(pid for pid in descendants_of(node.child.pid)
                                        if program_of(pid).startswith('nats-server'))]
 
@@ -123,6 +125,8 @@ class Relay:
             each.transfer()
             if b'"user":"$G"' in each.held:  # the engine's CONNECT
                 self.to_engine, self.to_node = link
+            elif b'"user":"$SYS"' in each.held:
+                self.responses = link[1]
             each.release()
             each.transfer()
 
@@ -130,7 +134,10 @@ class Relay:
         return any([each.transfer() for link in self.links for each in link])
 
     def settle(self):
-        """Returns when all that is left to happen depends on the late direction."""
+        """Returns when all that is left to happen depends on the late direction.
+
+        While the relay holds a response, the engine can send megabytes of the deliveries behind
+        that response. So the node reads the responses first, unless they are the late direction."""
         while True:
             wait_until('an idle node and engine', lambda: (
                 not self.transfer() and is_idle(self.pids) and not self.transfer()))
@@ -138,7 +145,7 @@ class Relay:
                       if each.held and each is not self.late]
             if not prompt:
                 return
-            for each in prompt:
+            for each in [self.responses] if self.responses in prompt else prompt:
                 each.release()
             self.transfer()
 
