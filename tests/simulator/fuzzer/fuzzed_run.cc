@@ -30,22 +30,23 @@ constexpr duration mqtt_cache_lifetime = 35s;
 /// A known fault: before a PONG or a close, one iteration writes all values that wait for the
 /// interval of a client. That is at most as many messages as the client has received.
 duration time_to_flush_values(const simulation& world, const node& server) {
-  constexpr duration time_per_value = 100ns;
   std::map<const client*, std::size_t> received;
   std::size_t most = 0;
   for (const subscription& each : world.record.subscriptions)
     if (&each.owner->home == &server && each.owner->policy.interval != 0s)
       most = std::max(most, received[each.owner] += each.received + each.received_unrecorded);
-  return static_cast<duration::rep>(most) * time_per_value;
+  return static_cast<duration::rep>(most) * core::allowance_per_message;
 }
 
-/// Unlike the simulator's "short iterations", this rule allows for written and freed bytes.
+/// Unlike the simulator's "short iterations", this rule allows for written and freed bytes. An
+/// iteration gets the time of a flush only for as many values as it has written messages.
 class short_iteration_rule final : public rule {
   std::string at_rest(const simulation& world) const override {
     for (const auto& each : world.nodes)
       for (const core& worker : each->machine().cores)
-        if (worker.longest_iteration_apart_from_bytes >
-            world.time.costs.bound(1ms + time_to_flush_values(world, *each)))
+        if (worker.longest_iteration_apart_from_output > world.time.costs.bound(1ms) ||
+            worker.longest_iteration_apart_from_bytes >
+                world.time.costs.bound(1ms + time_to_flush_values(world, *each)))
           return "an iteration of " + each->name + " took " +
                  std::to_string(worker.longest_iteration_apart_from_bytes / 1us) +
                  " us apart from its bytes";

@@ -198,6 +198,7 @@ void core::run(instant now) {
   const duration work_before = costs_.work();
   const duration overhead_before = costs_.overhead();
   const byte_counts bytes_before(self.broker.counts(), costs_);
+  const std::uint64_t messages_before = self.broker.counts().out_msgs.value();
   clock_origin_ = now - (work_before + overhead_before) * host_.options.slowdown;
   host_.running_ = this;
   const bool is_busy = iterate(now);
@@ -211,6 +212,11 @@ void core::run(instant now) {
       byte_counts(self.broker.counts(), costs_).allowance_since(bytes_before);
   longest_iteration_apart_from_bytes =
       std::max(longest_iteration_apart_from_bytes, length - time_.costs.bound(for_bytes));
+  const duration for_messages =
+      static_cast<duration::rep>(self.broker.counts().out_msgs.value() - messages_before) *
+      allowance_per_message;
+  longest_iteration_apart_from_output = std::max(
+      longest_iteration_apart_from_output, length - time_.costs.bound(for_bytes + for_messages));
   block_until(end);
 
   if (!is_busy && falls_asleep()) {

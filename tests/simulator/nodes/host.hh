@@ -36,6 +36,9 @@ class core final : public actor,
   duration longest_iteration{};  ///< without the slowdown
   /// The same without the allowance for the bytes that this very iteration has written or dropped.
   duration longest_iteration_apart_from_bytes{};
+  /// The same with a further allowance for each message that this very iteration has written.
+  duration longest_iteration_apart_from_output{};
+  static constexpr duration allowance_per_message = std::chrono::nanoseconds(100);
 
  private:
   void run(instant now) override;
