@@ -1,5 +1,6 @@
 #include "dataplane/port/eal.hh"
 
+#include "dataplane/port/ethdev/redirect_import.hh"
 #include "dataplane/port/main_lcore.hh"
 #include "dataplane/port/memory.hh"
 #include "dataplane/port/page_choice.hh"
@@ -8,25 +9,25 @@
 #include <cerrno>
 #include <chrono>
 #include <thread>
+#include <tuple>
 
 #include <glob.h>
-#include <rte_cycles.h>
 #include <rte_eal.h>
 #include <rte_errno.h>
 #include <rte_hypervisor.h>
 #include <unistd.h>
 
-/// Replaces DPDK's function, with which DPDK waits for each of its new threads in steps of 1 µs. A
-/// real-time thread has no timer slack, so such a short sleep can end before the thread has left
-/// its CPU. Under SCHED_FIFO, a new thread on the same CPU would then never run without the yield.
-extern "C" [[gnu::visibility("default")]] void rte_delay_us_sleep(unsigned int us) {
-  std::this_thread::yield();
-  std::this_thread::sleep_for(std::chrono::microseconds(us));
-}
-
 namespace wirebird::port {
 
 namespace {
+
+/// DPDK waits for each of its new threads in steps of 1 µs. A real-time thread has no timer slack,
+/// so such a short sleep can end before the thread has left its CPU. Under SCHED_FIFO, a new thread
+/// on the same CPU would then never run without the yield.
+void yield_and_sleep(unsigned int microseconds) {
+  std::this_thread::yield();
+  std::this_thread::sleep_for(std::chrono::microseconds(microseconds));
+}
 
 /// On Hyper-V this driver attaches to every NetVSC interface without a route, unasked. Naming a
 /// driver that is not installed would end DPDK's start.
@@ -94,6 +95,9 @@ std::string eal::initialise(const eal_options& options) {
   memory_notice_ = pages->notice;
   const bool huge = pages->is_huge;
   const std::size_t bytes = huge ? options.huge_bytes : options.ordinary_bytes;
+  // A build of DPDK that lacks this import keeps its own sleep, which is enough on most hosts.
+  std::ignore = redirect_import("librte_eal.so", "rte_delay_us_sleep",
+                                reinterpret_cast<void*>(&yield_and_sleep));
   int result = 0;
   {
     const main_lcore lcore(options, huge);

@@ -55,6 +55,18 @@ def test_tap_with_tls():
     check_stack('tap:client0', 'client0', tlsca=certificates.pair('ca')[0])
 
 
+def test_the_stack_starts_with_real_time_priority_on_one_cpu():
+    require_root()
+    if subprocess.call(['chrt', '--fifo', '1', 'true']):
+        raise Skipped('important: needs real-time priority')
+    # The kernel kills the program if it spins for 20 s.
+    nats = Library(prefix=['prlimit', '--rttime=20000000', 'taskset', '-c',
+                           str(max(os.sched_getaffinity(0))), 'chrt', '--fifo', '1'])
+    nats('use_nic', 'tap:client2', OWN)
+    expect(os.sched_getscheduler(nats.child.pid), os.SCHED_FIFO)
+    nats.close()
+
+
 def test_af_xdp():
     require_root()
     command('ip link add client1 type veth peer name server1')
