@@ -111,21 +111,25 @@ bool audit::is_entitled(const subscription& to, const arrival& copy) const {
 
 /// The known faults in which a queue member of another worker or server refuses a message, and the
 /// search for another member ends with a counted loss (protocol/route/README.md).
-bool audit::may_end_search(const probe& sent) const {
+bool audit::may_end_search(const probe& sent, std::string_view queue) const {
   if (world_.count("queue_messages_lost") == lost_before_) return false;
   const node& from = sent.publisher->home;
   const std::vector<arrival> copies = arrivals_of(sent);
   return std::ranges::any_of(copies, [&](const arrival& copy) {
     const auto refuses = [&](const subscription* member) {
       const node& home = member->owner->home;
-      return !member->queue.empty() && (&home != &from || home.options.workers > 1) &&
+      return member->queue == queue && (&home != &from || home.options.workers > 1) &&
              is_addressed(*member, copy) && !is_entitled(*member, copy);
     };
     // Only one of several imports into an account serves a group, and the search stays with it.
     const bool has_other_import = std::ranges::count(copies, copy.account, &arrival::account) > 1;
     // A peer without FLOW would give a second copy to its plain subscribers, recorded or not.
     const bool would_repeat = world_.nodes.size() > 1 && from.rules().route.connections_max == 0;
-    return (has_other_import || would_repeat) && std::ranges::any_of(live_, refuses);
+    // A copy that crosses the importer's leaf connection cannot return to the exporter's members.
+    const bool may_cross_as_copy =
+        !setup_.is_predictable() && copy.account != sent.publisher->account;
+    return (has_other_import || would_repeat || may_cross_as_copy) &&
+           std::ranges::any_of(live_, refuses);
   });
 }
 
@@ -152,7 +156,8 @@ std::string audit::verify_probe(std::size_t number,
     }
   }
   for (const auto& [name, count] : groups)
-    if ((count == 0 && !may_end_search(sent)) || (count > 1 && !is_copied_twice))
+    if ((count == 0 && !may_end_search(sent, name.substr(0, name.find(' ')))) ||
+        (count > 1 && !is_copied_twice))
       return "has reached " + name + " " + std::to_string(count) + " times";
   return "";
 }

@@ -46,7 +46,7 @@ class audit {
   /// returns: the probe after its mapping, and its imported copies.
   [[nodiscard]] std::vector<arrival> arrivals_of(const probe&) const;
   [[nodiscard]] bool is_entitled(const subscription&, const arrival&) const;
-  [[nodiscard]] bool may_end_search(const probe&) const;
+  [[nodiscard]] bool may_end_search(const probe&, std::string_view queue) const;
   /// Removes the probe's receipts from `unexplained`. returns: a violation, or an empty text.
   [[nodiscard]] std::string verify_probe(std::size_t number,
                                          std::map<receipt, unsigned>& unexplained) const;
