@@ -34,10 +34,13 @@ def configurations(kind):
 
 
 def leak(server):
-    """Returns a client that has subscribed until even short subjects were refused."""
+    """Returns a client that has subscribed until even short subscriptions were refused.
+
+    Long ids take the memory, and all subscriptions share one subject. Distinct subjects would send
+    megabytes of interest over the link, which would close if the peer did not read them at once."""
     client, numbers = server.client('shop'), itertools.count()
     for padding in PADDING, '':
-        while not client.errors_of(''.join(f'SUB leak.{number}{padding} {number}\r\n'
+        while not client.errors_of(''.join(f'SUB leak {number}{padding}\r\n'
                                            for number in itertools.islice(numbers, 200))):
             pass
     return client
