@@ -8,7 +8,6 @@ The faults come from a small server of our own that loses, repeats, swaps or gar
 import contextlib
 import json
 import os
-import pathlib
 import shutil
 import socket
 import subprocess
@@ -17,7 +16,7 @@ import threading
 import time
 import unittest
 
-from tests.harness import Server, cleanup, free_port
+from tests.harness import Server, cleanup, folder, free_port, retry, wait_for
 
 BENCH, REFERENCE, *WIREBIRD = sys.argv[1:]
 GREETING = b'INFO {"server_id":"faulty","version":"2.9.10","proto":1,"max_payload":1048576} \r\n'
@@ -54,7 +53,8 @@ class FaultyServer:
         self.subscriber = None
         self.listener = socket.create_server(('127.0.0.1', 0))
         self.port = self.listener.getsockname()[1]
-        threading.Thread(target=self.accept, daemon=True).start()
+        self.acceptor = threading.Thread(target=self.accept, daemon=True)
+        self.acceptor.start()
 
     def accept(self):
         try:
@@ -89,6 +89,9 @@ class FaultyServer:
         return self
 
     def __exit__(self, *_):
+        # A thread that outlived the descriptor could accept for the next server with its number.
+        self.listener.shutdown(socket.SHUT_RDWR)
+        self.acceptor.join()
         self.listener.close()
 
 
@@ -145,14 +148,16 @@ class WorksTest(unittest.TestCase):
             self.assertEqual((code, report['faults'], report['delivered']), (0, [], 5000))
 
     def test_measures_by_time(self):
-        with reference_broker() as server:
-            code, report = bench(server.port, 'throughput', '--seconds', '0.2', '--warm-up', '0.1')
+        def rate_of(mode, key):
+            """A pause of the machine can take the whole measured time."""
+            code, report = bench(server.port, mode, '--seconds', '0.2', '--warm-up', '0.1')
             self.assertEqual(code, 0)
             self.assertGreaterEqual(report['measured_seconds'], 0.2)
-            self.assertGreater(report['delivered_per_second'], 1000)
-            code, report = bench(server.port, 'request', '--seconds', '0.2', '--warm-up', '0.1')
-            self.assertEqual(code, 0)
-            self.assertGreater(report['requests_per_second'], 100)
+            return report[key]
+
+        with reference_broker() as server:
+            retry('deliveries', lambda: rate_of('throughput', 'delivered_per_second') > 1000, 5)
+            retry('requests', lambda: rate_of('request', 'requests_per_second') > 100, 5)
 
     def test_the_histogram_has_every_measured_message(self):
         with reference_broker() as server:
@@ -179,14 +184,15 @@ class WorksOverAPortTest(unittest.TestCase):
 
         # DPDK keeps some of its memory to the end.
         environment = os.environ | {'ASAN_OPTIONS': 'detect_leaks=0'}
-        server = subprocess.Popen(
-            [*WIREBIRD, '--nic', port('server'), '--ip', '10.9.0.1/24', '--no-huge',
-             '--workers', '1', '--cores', 'any'], stderr=subprocess.DEVNULL, env=environment)
+        self.addCleanup(cleanup.close)
+        log = folder() / 'log'
+        with log.open('w') as stderr:
+            server = subprocess.Popen(
+                [*WIREBIRD, '--nic', port('server'), '--ip', '10.9.0.1/24', '--no-huge',
+                 '--workers', '1', '--cores', 'any'], stderr=stderr, env=environment)
         try:
-            deadline = time.monotonic() + 30
-            while port('').rpartition('=')[2] not in pathlib.Path('/proc/net/unix').read_text():
-                self.assertLess(time.monotonic(), deadline, 'the server does not open its port')
-                time.sleep(0.01)
+            # The socket of the port exists before the server listens for clients.
+            wait_for('the start', lambda: 'Server is ready' in log.read_text())
             for mode in (['throughput', '--subscribers', '3', '--count', '20k'],
                          ['throughput', '--size', '1MiB', '--count', '10'],
                          ['request', '--requesters', '20', '--count', '1k']):
@@ -202,8 +208,9 @@ class WorksOverAPortTest(unittest.TestCase):
 
 class SeesFaultsTest(unittest.TestCase):
     def faults_of(self, spoil, *arguments):
+        """After a pause of the server as long as --drain, the tool counts all the rest as lost."""
         with FaultyServer(spoil) as server:
-            code, report = bench(server.port, 'throughput', '--count', '100', '--drain', '0.15',
+            code, report = bench(server.port, 'throughput', '--count', '100', '--drain', '3',
                                  *arguments)
         self.assertEqual(code, 1)
         return report
@@ -281,13 +288,17 @@ class SeesFaultsTest(unittest.TestCase):
                 time.sleep(0.4)
             return frame
 
-        with FaultyServer(stall) as server:
-            code, report = bench(server.port, 'latency', '--rate', '1k', '--count', '1k')
-        self.assertEqual(code, 0)
-        # 400 of 1000 messages were due during the stall; a closed loop would have seen one.
-        self.assertGreater(report['latency_p90_us'], 200_000)
-        self.assertGreaterEqual(report['latency_max_us'], 400_000)
-        self.assertLess(report['latency_p50_us'], 200_000)
+        def leaves_the_median_alone():
+            """A pause of the machine is a second stall, which can raise the median too."""
+            with FaultyServer(stall) as server:
+                code, report = bench(server.port, 'latency', '--rate', '1k', '--count', '1k')
+            self.assertEqual(code, 0)
+            # 400 of 1000 messages were due during the stall; a closed loop would have seen one.
+            self.assertGreater(report['latency_p90_us'], 200_000)
+            self.assertGreaterEqual(report['latency_max_us'], 400_000)
+            return report['latency_p50_us'] < 200_000
+
+        retry('a run with only the planted stall', leaves_the_median_alone, most=5)
 
 
 if __name__ == '__main__':

@@ -69,7 +69,7 @@ def test_threads_divide_the_clients_and_check_every_message():
                  *ca)['delivered'], 200)
     lossy = url_of(Server(config='mappings { "bench.>": "elsewhere.>" }'))
     for words in ('jobs',), ('throughput', '--publishers', 2, '--subscribers', 2, '--subjects', 2):
-        expect(bench(*words, '--count', 80, '--threads', 3, '--drain', '100ms', '-s', lossy,
+        expect(bench(*words, '--count', 80, '--threads', 3, '--drain', '2s', '-s', lossy,
                      code=FAILED)['lost'], 80)
 
 
@@ -137,7 +137,7 @@ def test_changed_and_lost_messages_are_faults():
         "bench.*.*.000007": "bench.$1.$2.000008" }''')
     report = bench('ticks', '-s', url_of(server), '--count', 1000, code=FAILED)
     assert 'a wrong message' in report['faults'][0], report
-    lossy = '-s', url_of(server), '--subject', 'lossy', '--drain', '100ms'
+    lossy = '-s', url_of(server), '--subject', 'lossy', '--drain', '2s'
     expect(bench('jobs', '--count', 80, *lossy, code=FAILED)['faults'], ['80 messages lost'])
     assert 'was lost' in bench('quiet', '--publishers', 0, *lossy, code=FAILED)['faults'][0]
     assert 'nothing more arrived' in verify(server, *lossy[2:], '--max-size', 9,
