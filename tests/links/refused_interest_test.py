@@ -82,6 +82,19 @@ def expect_delivery(publisher, subscriber, wanted):
     subscriber.messages.clear()
 
 
+def wait_for_first_list(publisher, subscriber, wanted):
+    """A new link sends its list in any order, and a later subscription can overtake it."""
+    def is_complete():
+        missing = set(wanted) - {each.subject for each in subscriber.flush().messages}
+        for each in missing:
+            publisher.publish(each)
+        settle([publisher], [subscriber])
+        return not missing
+
+    wait_for('the first list of interest', is_complete)
+    subscriber.messages.clear()
+
+
 def subscribe_all(client, wanted):
     lines = ''.join(f'SUB {each} {each.removesuffix(PADDING)}\r\n' for each in wanted)
     expect(client.errors_of(lines), [])
@@ -122,6 +135,7 @@ def check_link(kind):
         wait_for('the gauge to fall', lambda: not refusing(small))
         peer = Server(config=f'server_name: peer\n{ACCOUNTS}{other}', workers=1)
         subscribe_all(service := peer.client('shop'), many)
+    wait_for_first_list(publisher, service, many)
     expect_delivery(publisher, service, many)
     expect(refusing(small), [])
 
@@ -147,6 +161,7 @@ def test_leaf_connection_at_the_limit_of_its_account():
     nodes.operator_of(hub).ask(f'SERVER.{hub.id}.KICK', cid=link['id'])
     wait_for('a new link', lambda: [
         each for each in hub.json_of('/leafz')['leafs'] if each['id'] != link['id']])
+    wait_for_first_list(publisher, service, wanted)
     expect_delivery(publisher, service, wanted)
     expect(refusing(hub), [])
 
