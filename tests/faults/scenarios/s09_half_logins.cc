@@ -41,7 +41,8 @@ void send_spread_over(crowd& senders, std::string_view bytes, milliseconds span)
 
 // CONNECT, byte by byte, a second or a fifth of one apart. All of them get their PONG in the end.
 void drip(stage& on) {
-  const std::size_t count = on.is_full() ? 10'000 : 400;
+  // The growth includes the probe's backlog after a pause, which must be small beside the crowd.
+  const std::size_t count = on.is_full() ? 10'000 : 2000;
   const milliseconds pause = on.is_full() ? milliseconds(1000) : milliseconds(150);
   const std::string login = "CONNECT {\"a\":1}\r\nPING\r\n";
   const std::size_t before = on.broker().child().resident_bytes();
