@@ -23,9 +23,7 @@ config_sources = files('command_line.cc', 'cpu_list.cc', 'duration.cc', 'effecti
   'flags/client_commands.cc', 'nics.cc', 'file/system_sources.cc', 'file/url_list.cc',
   'source_lists.cc')
 version_args = ['-DWIREBIRD_VERSION="@0@"'.format(meson.project_version())]
-# GCC 12 takes a variant's other members for uninitialised when sanitized (its bug 105562).
-config_args = control_args + version_args \
-  + cpp.get_supported_arguments('-Wno-maybe-uninitialized')
+config_args = control_args + version_args
 config_rows_lib = static_library('config_rows', config_rows,
   include_directories: root_include, cpp_args: config_args,
   dependencies: [accounts_dep, auth_dep, base_dep, protocol_dep],

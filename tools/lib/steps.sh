@@ -16,7 +16,7 @@ printf -v measure %q "$(realpath "$(dirname "${BASH_SOURCE[0]}")")/measure"
 # Warnings are errors with the compilers of Debian 12, which CI uses. Other versions warn of other
 # things, which must not stop a user's build.
 if grep -qsx 'VERSION_CODENAME=bookworm' /etc/os-release; then
-  clang='ccache clang++-16' werror=true
+  clang='ccache clang++-22' werror=true
 else
   clang='ccache clang++' werror=false
 fi
