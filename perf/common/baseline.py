@@ -4,6 +4,7 @@
 """
 
 import csv
+import os
 import pathlib
 from collections.abc import Iterable, Iterator
 
@@ -51,6 +52,11 @@ def compare(count: float, toolchain: str, record: Record | None) -> tuple[Row, b
     return (f'{earlier:,.1f}', f'{percent:+.1f}%{note}'), percent >= limit and not note
 
 
+def is_comparable(toolchain: str, record: Record | None) -> bool:
+    """A record of another compiler fails in CI. Elsewhere, it only leaves the count unjudged."""
+    return os.environ.get('CI') != 'true' or not record or record['toolchain'] == toolchain
+
+
 def judge(options: Options, counts: Iterable[tuple[str, float]], baseline: pathlib.Path,
           toolchain: str) -> Table:
     release = baseline.parent / 'release' / baseline.name
@@ -67,11 +73,16 @@ def judge(options: Options, counts: Iterable[tuple[str, float]], baseline: pathl
                 options.check(name in saved and not has_grown,
                               f'"{name}" has grown by {GROWTH_PERCENT_MAX} % or has no baseline. '
                               'If that is intended, use --save and say why in the commit.')
+                options.check(is_comparable(toolchain, saved.get(name)),
+                              f'"{name}" has no baseline for {toolchain}. Record it with --save.')
             if options.save_release:
                 update(release, RELEASE_COLUMNS, record | {'release': options.save_release})
             else:
                 options.check(not has_drifted, f'"{name}" has grown too much since the last '
                               f'release. An exception needs a limit and a reason in {release}.')
+                options.check(is_comparable(toolchain, released.get(name)),
+                              f'"{name}" has no count of the last release for {toolchain}. Build '
+                              'that release with this compiler, and use --save-release.')
             yield name, f'{count:,.1f}', *baseline_cells, *release_cells
 
     return Table(('Row', 'Instructions', 'Baseline', 'Change', 'Last release', 'Change'), rows())

@@ -1,8 +1,10 @@
 """The verdicts of perf/instructions and perf/nic_instructions, on given counts."""
 
+import os
 import pathlib
 import tempfile
 import unittest
+from unittest import mock
 
 from common import baseline, cli
 from common.processes import Failure
@@ -11,7 +13,7 @@ from common.processes import Failure
 class BaselineTest(unittest.TestCase):
     def setUp(self):
         self.file = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory())) / 'counts.csv'
-        self.file.write_text('row,instructions,toolchain\nticks,100,GCC 12\njobs,200,GCC 12\n')
+        self.file.write_text('row,instructions,toolchain\nticks,100,GCC 16\njobs,200,GCC 16\n')
         (self.file.parent / 'release').mkdir()
         self.write_release('')
 
@@ -19,7 +21,7 @@ class BaselineTest(unittest.TestCase):
         (self.file.parent / 'release/counts.csv').write_text(
             ','.join(baseline.RELEASE_COLUMNS) + '\n' + rows)
 
-    def passes(self, toolchain='GCC 12', flags='', **counts):
+    def passes(self, toolchain='GCC 16', flags='', **counts):
         options = cli.parser_of('instructions').read(flags.split())
         list(baseline.judge(options, counts.items(), self.file, toolchain).lines())
         return not options.missed_targets
@@ -28,8 +30,17 @@ class BaselineTest(unittest.TestCase):
         self.assertTrue(self.passes(ticks=102.9, jobs=100))
         self.assertFalse(self.passes(ticks=103.1, jobs=100))
 
+    @mock.patch.dict(os.environ, CI='')
     def test_another_compiler_is_not_judged(self):
-        self.assertTrue(self.passes('GCC 14', ticks=150))
+        self.assertTrue(self.passes('GCC 17', ticks=150))
+
+    @mock.patch.dict(os.environ, CI='true')
+    def test_in_ci_both_records_must_be_those_of_the_compiler(self):
+        self.assertFalse(self.passes('GCC 17', ticks=100))
+        self.write_release('ticks,100,GCC 16,abc,,\n')
+        self.assertFalse(self.passes('GCC 17', '--save', ticks=100))
+        self.assertTrue(self.passes('GCC 17', '--save-release abc', ticks=100))
+        self.assertTrue(self.passes('GCC 17', ticks=100))
 
     def test_a_row_needs_a_baseline(self):
         self.assertFalse(self.passes(replies=1))
@@ -40,20 +51,20 @@ class BaselineTest(unittest.TestCase):
         self.assertFalse(self.passes(jobs=210))
 
     def test_saving_does_not_restart_the_three_percent(self):
-        self.write_release('ticks,100,GCC 12,abc,,\n')
+        self.write_release('ticks,100,GCC 16,abc,,\n')
         self.assertTrue(self.passes(flags='--save', ticks=102))
         self.assertFalse(self.passes(ticks=104))
         self.assertFalse(self.passes(flags='--save', ticks=104))
         self.assertFalse(self.passes(ticks=104))
 
     def test_an_exception_has_a_limit_and_a_reason(self):
-        self.write_release('ticks,95,GCC 12,abc,6,a new check\njobs,190,GCC 12,abc,6,\n')
+        self.write_release('ticks,95,GCC 16,abc,6,a new check\njobs,190,GCC 16,abc,6,\n')
         self.assertTrue(self.passes(ticks=100))
         self.assertFalse(self.passes(ticks=101))
         self.assertRaises(Failure, self.passes, jobs=200)
 
     def test_a_new_release_ends_an_exception(self):
-        self.write_release('ticks,50,GCC 12,abc,150,a new check\n')
+        self.write_release('ticks,50,GCC 16,abc,150,a new check\n')
         self.assertTrue(self.passes(flags='--save-release def', ticks=98))
         self.assertTrue(self.passes(ticks=100))
         self.assertFalse(self.passes(ticks=102))
