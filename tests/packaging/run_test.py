@@ -38,7 +38,7 @@ def small_project():
     builds = {f'{folder}/meson.build': STEP.format(names) for folder, names in OUTPUTS.items()}
     copies = {path: (ROOT / path).read_text()
               for path in ('tools/run', 'tools/setup', 'tools/lib/steps.sh', 'meson_options.txt',
-                           'tools/lib/run_settings.sh')}
+                           'tools/lib/run_settings.sh', 'tools/lib/toolchain.sh')}
     for path, text in {'meson.build': PROJECT, **scripts, **builds, **copies}.items():
         (root / path).parent.mkdir(parents=True, exist_ok=True)
         (root / path).write_text(text)

@@ -2,6 +2,9 @@
 # For tools/check, tools/test and .ci/run: configure, build, test, and note how each step ended.
 # All builds lie in build/, all results in $results, which tools/summary adds up.
 
+# shellcheck source=tools/lib/toolchain.sh
+source "$(dirname "${BASH_SOURCE[0]}")/toolchain.sh"
+
 jobs=${WIREBIRD_JOBS:-$(nproc)}
 
 # One object for all build directories that compile a file in the same way, in every clone and in
@@ -13,13 +16,7 @@ export CCACHE_BASEDIR CCACHE_NOHASHDIR=1 CCACHE_SLOPPINESS=locale
 printf -v measure %q "$(realpath "$(dirname "${BASH_SOURCE[0]}")")/measure"
 
 # The compiler and the options of all builds but the release build.
-# Warnings are errors with the compilers of Debian 12, which CI uses. Other versions warn of other
-# things, which must not stop a user's build.
-if grep -qsx 'VERSION_CODENAME=bookworm' /etc/os-release; then
-  clang='ccache clang++-22' werror=true
-else
-  clang='ccache clang++' werror=false
-fi
+clang='ccache clang++-22'
 checking=(-Dbuildtype=debug -Doptimization=1 -Db_lundef=false)
 fully_sanitised=("${checking[@]}" '-Db_sanitize=address,undefined')
 # UBSan's checks of every pointer double the compile time of optimised code, so only the fuzzers and
@@ -92,20 +89,26 @@ download() {
   timed "download $1" "${@:2}" || record "download $1" skipped
 }
 
-# configure DIR OPTION...: sets the build directory up, anew when its options have changed.
+# configure DIR OPTION...: sets the build directory up, anew when its options or its compiler have
+# changed.
 configure() {
-  local dir=$1
-  shift
-  local wanted="${CXX:-default} $*"
-  if [[ -f $dir/build.ninja && $(cat "$dir/.options" 2>/dev/null) == "$wanted" ]]; then
-    return 0
+  local werror=false library compiler
+  # Warnings are errors with the compilers that CI uses, GCC 16 and clang 22. Other versions warn of
+  # other things, which must not stop a user's build.
+  if [[ ${CXX-} == "$clang" ]]; then
+    werror=true
+    # By itself, clang takes the standard library of the distribution's GCC.
+    printf -v library %q "--gcc-install-dir=$(gcc_directory)"
+    local -x CXX="$clang $library"
+  elif [[ $(env "${default_compiler[@]}" -dumpversion) =~ ^16(\.|$) ]]; then
+    werror=true
   fi
-  rm -rf "$dir"
   # With ccache, CCACHE_PREFIX adds the precompiled headers.
   if [[ -z ${CXX-} && -n ${CCACHE_PREFIX-} ]] && ! command -v ccache >/dev/null; then
-    local -x CXX="$CCACHE_PREFIX c++"
+    printf -v compiler %q "$(type -P c++)"
+    local -x CXX="$CCACHE_PREFIX $compiler"
   fi
-  meson setup "$dir" . -Dwerror=$werror "$@" && printf '%s\n' "$wanted" >"$dir/.options"
+  set_up_build "$1" . -Dwerror=$werror "${@:2}"
 }
 
 # configure_release: sets up build/release, which tools/run and tools/test share. Meson looks for

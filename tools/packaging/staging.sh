@@ -2,6 +2,8 @@
 # For tools/package and tools/image: their common options, the build, and its installed files.
 
 repository=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../..")
+# shellcheck source=tools/lib/toolchain.sh
+source "$repository/tools/lib/toolchain.sh"
 build='' output=$repository/build/packages
 architecture=$(dpkg --print-architecture)
 # A cross build sets these: the target's files, the prefix of binutils, and what runs a program.
@@ -53,9 +55,8 @@ prepare_build() {
   if [[ -z $build ]]; then
     build=$repository/build/package${sysroot:+-$architecture}
     [[ -n $sysroot ]] || "$repository/tools/setup" package
-    [[ -f $build/build.ninja ]] || meson setup "$build" "$repository" -Dbuildtype=release \
-      -Dmarch="$baseline" -Ddpdk=enabled -Dtests=disabled \
-      ${sysroot:+--cross-file "$sysroot/cross.ini"} >&2
+    set_up_build "$build" "$repository" -Dbuildtype=release -Dmarch="$baseline" -Ddpdk=enabled \
+      -Dtests=disabled ${sysroot:+--cross-file "$sysroot/cross.ini"} >&2
     ninja -C "$build" installed >&2
   fi
   [[ -f $build/meson-info/intro-buildoptions.json ]] || fail "$build is not a Meson build directory"
