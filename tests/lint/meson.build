@@ -8,9 +8,9 @@ foreach linter : ['flake8', 'mypy', 'shellcheck', 'eslint']
   test(linter, find_program('../../tools/lint'), args: linter, suite: needs_linters, timeout: 180,
     workdir: meson.project_source_root())  # tools/check adds relative paths
 endforeach
-foreach slow : ['lint', 'scripts']
+foreach slow : ['format', 'lint', 'scripts']
   test(slow + '_judges', find_program('python3'), args: files(slow + '_test.py'),
-    suite: slow == 'lint' ? needs_linters : 'lint', timeout: 120)
+    suite: slow == 'scripts' ? 'lint' : needs_linters, timeout: 120)
 endforeach
 foreach judge : ['rooms', 'tidy', 'summary', 'passed', 'harness',
   'advisories', 'digests', 'compatibility']
