@@ -46,7 +46,7 @@ def newest():
 
 def require_node(browser=False):
     """Skips a test that needs the JavaScript client, and perhaps Chromium, if one is missing."""
-    if not shutil.which('node') or not (ROOT / 'tests/system/node/node_modules/ws').exists():
+    if not shutil.which('node') or not (ROOT / 'tests/system/node/node_modules/@nats-io').exists():
         raise Skipped('important: the JavaScript client is missing; tools/test downloads it')
     if browser and not shutil.which('chromium'):
         raise Skipped('important: Chromium is not installed')

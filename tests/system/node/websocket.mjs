@@ -6,7 +6,6 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import * as nats from '@nats-io/nats-core';
-import WebSocket from 'ws';
 import { Chromium } from './chromium.mjs';
 import { install, live_page } from './in_browser.mjs';
 import { in_time, play } from './scenarios.mjs';
@@ -34,7 +33,6 @@ async function for_each_line(action) {
 }
 
 if (process.argv[2] === 'node') {
-  globalThis.WebSocket = WebSocket;
   await for_each_line((name, url) => play(name, { ...nats, connect: nats.wsconnect, assert, url }));
 } else {
   const browser = new Chromium();
