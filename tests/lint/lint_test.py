@@ -25,15 +25,17 @@ class LintTest(unittest.TestCase):
         with tempfile.TemporaryDirectory() as folder:
             root = pathlib.Path(folder).resolve()
             commands = [{'file': '../../a/main.cc',
-                         'command': 'clang++ -I../.. -std=gnu++20 -c ../../a/main.cc'}]
+                         'command': 'clang++ -I../.. -std=gnu++23 -c ../../a/main.cc'}]
             for path, text in {'tools/lib/unlinted.txt': '\n'.join([*LINTER, *exempt]),
                                'build/test/compile_commands.json': json.dumps(commands),
                                **files}.items():
                 (root / path).parent.mkdir(parents=True, exist_ok=True)
                 (root / path).write_text(text)
-            for path in (*LINTER, '.clang-tidy', '.eslintrc.json'):
+            for path in (*LINTER, '.clang-tidy'):
                 if path not in files:
                     shutil.copy(ROOT / path, root / path)
+            (root / 'tests/system').mkdir(parents=True)
+            (root / 'tests/system/node').symlink_to(ROOT / 'tests/system/node')
             subprocess.run(['git', 'init', '-q', folder], check=True)
             done = subprocess.run([root / 'tools/lint', linter], check=False, text=True,
                                   stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
@@ -57,6 +59,9 @@ class LintTest(unittest.TestCase):
                 ('mypy', 'tools/a', '#!/usr/bin/env python3\n' + UNTYPED, 'no-untyped-def'),
                 ('shellcheck', 'tools/a', '#!/usr/bin/env bash\nrm $1\n', 'SC2086'),
                 ('eslint', 'a.js', 'export const a = missing?.b;\n', 'no-undef'),
+                ('eslint', 'a.js', 'export const a = process.pid;\n', 'no-undef'),
+                ('eslint', 'b/a.mjs', 'export const a = process.pid == 1;\n', 'eqeqeq'),
+                ('eslint', 'b/a.mjs', 'export var a = 1;\n', 'no-var'),
                 ('clang-tidy', 'a/main.cc', NULL_AS_ZERO, 'modernize-use-nullptr'),
                 ('clang-tidy', 'a/new.hh', 'inline int CamelCase;\n', 'identifier-naming')):
             with self.subTest(linter=linter, path=path):
