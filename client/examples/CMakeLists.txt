@@ -1,7 +1,7 @@
 # Builds the examples against an installed libwirebird:
 #
 #   cmake -S /usr/share/doc/libwirebird-dev/examples -B examples && cmake --build examples
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(wirebird_examples C CXX)
 
 find_package(wirebird 0.5 REQUIRED)

@@ -1,5 +1,5 @@
 # An application that links the static library in each way that users may.
-cmake_minimum_required(VERSION 3.16)
+cmake_minimum_required(VERSION 4.4)
 project(application C)
 
 find_package(wirebird 99 QUIET)
