@@ -11,7 +11,7 @@ import sys
 import types
 
 import measurements
-from common.options import Options, Parser
+from common.options import ROOT, Options, Parser
 from common.processes import ERRORS, Failure
 from common.tables import Output, lines_of
 from tests import harness
@@ -54,6 +54,8 @@ def output_of(name: str, options: Options) -> Output:
 
 def run(name: str, arguments: list[str]) -> int:
     options = parser_of(name).read(arguments)
+    # As in tools/lib/toolchain.sh, the compiler and the Node.js of tools/setup come first.
+    os.environ['PATH'] = os.pathsep.join([str(ROOT / 'build/toolchain/bin'), *os.get_exec_path()])
     harness.enter_own_network()
     _, files_max = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))

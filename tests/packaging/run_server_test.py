@@ -26,6 +26,7 @@ def clone():
     for path, body in {'bin/ninja': 'echo "$*" >>builds',
                        'bin/dpkg-query': 'shift 2; printf "%s installed\\n" "$@"',
                        'tools/lib/steps.sh': STEPS,
+                       'tools/lib/conda_tools': 'true',
                        'tools/lib/peers': f'echo once >>downloads; echo "{newest()}"',
                        'build/release/control/wirebird': f'exec "{os.path.abspath(WIREBIRD)}" "$@"',
                        }.items():

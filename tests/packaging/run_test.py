@@ -27,6 +27,7 @@ STAND_INS = {
     'dpkg-query': 'shift 2; [ ! -e installed ] || printf "%s installed\\n" "$@"',
     'apt-get': 'echo "output of apt-get $*"; touch installed',
     'id': 'echo 1000',
+    'cmake': 'echo cmake version 4.4',
     # It skips the commands that would change this machine.
     'sudo': '[ "$1" = apt-get ] || [ "$1" = env ] || exit 0; exec "$@"',
 }
@@ -38,7 +39,8 @@ def small_project():
     builds = {f'{folder}/meson.build': STEP.format(names) for folder, names in OUTPUTS.items()}
     copies = {path: (ROOT / path).read_text()
               for path in ('tools/run', 'tools/setup', 'tools/lib/steps.sh', 'meson_options.txt',
-                           'tools/lib/run_settings.sh', 'tools/lib/toolchain.sh')}
+                           'tools/lib/run_settings.sh', 'tools/lib/toolchain.sh',
+                           'tools/lib/conda_tools')}
     for path, text in {'meson.build': PROJECT, **scripts, **builds, **copies}.items():
         (root / path).parent.mkdir(parents=True, exist_ok=True)
         (root / path).write_text(text)
@@ -123,4 +125,5 @@ def test_setup_goes_on_without_an_optional_package_but_not_in_ci():
 
 
 if __name__ == '__main__':
+    os.environ.pop('CXX', None)  # The builds with clang set it, and tools/setup would check it.
     sys.exit(server.run(globals(), sys.argv[1:]))

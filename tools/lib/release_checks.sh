@@ -8,6 +8,15 @@ last_release=0070288d
 # and those of system headers must stay absolute to match the entries of other clones.
 fresh_clone=/src/wirebird
 
+# lend_micromamba ROOT: with it, tools/setup in the root takes GCC and Node.js from conda-forge. The
+# way there may need this machine's mirror or proxy, and the authorities that it trusts.
+lend_micromamba() {
+  local authorities=/usr/local/share/ca-certificates
+  install -D "$(type -P micromamba)" "$1/usr/local/bin/micromamba" && mkdir -p "$1/etc/conda" &&
+    micromamba config list channel_alias mirrored_channels proxy_servers >"$1/etc/conda/.condarc" &&
+    { [[ ! -d $authorities ]] || cp -rL --parents "$authorities" "$1"; }
+}
+
 # fresh_root SUITE ROOT LOGIN: a minimal system with a clone of the last commit.
 fresh_root() {
   local more=()
@@ -16,6 +25,7 @@ fresh_root() {
   rm -rf --one-file-system "$2" && mkdir -p "${2%/*}" &&
     tools/lib/debian_root "$1" "$2" "${more[@]}" &&
     git clone --quiet --depth 1 "file://$PWD" "$2$fresh_clone" || return
+  lend_micromamba "$2" || return
   # The root lacks this machine's settings for npm, such as a registry and its certificate.
   npm ci --prefix "$2$fresh_clone/tests/system/node" --no-audit --no-fund || return
   printf '127.0.0.1 localhost\n127.0.1.1 %s\n' "$HOSTNAME" >>"$2/etc/hosts"
@@ -30,6 +40,7 @@ fresh_root() {
 # share that directory as their compiler cache.
 fresh() {
   local name root login parts part network failed_before
+  type -P micromamba >/dev/null || { echo 'soak: the fresh systems need micromamba' >&2 && exit 1; }
   [[ -z $cache ]] || install -d -m 777 "$cache" || exit 1
   [[ ${#names[@]} -gt 0 ]] || names=({bookworm,trixie}-{root,user} sid-root)
   for name in "${names[@]}"; do
@@ -67,7 +78,7 @@ build_clone() {
   local version
   version=$(grep -m 1 '^  version: ' meson.build) || return
   grep -qxF "$version" "$1/meson.build" || sed -i "0,/^  version: .*/s//$version/" "$1/meson.build"
-  (cd "$1" && configure build/release -Dbuildtype=release) &&
+  (cd "$1" && configure build/release -Dbuildtype=release -Dwerror=false) &&
     build_listed "$1/build/release" "${@:2}"
 }
 

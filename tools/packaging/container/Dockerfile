@@ -1,7 +1,10 @@
 # From the root of the repository:  docker build -f tools/container/Dockerfile -t wirebird .
 # tools/image builds the same image without Docker, and reads its settings from the last stage.
 FROM debian:bookworm AS build
+# Debian's GCC is too old, so tools/setup takes GCC 16 from conda-forge.
+COPY --from=mambaorg/micromamba:2 /bin/micromamba /usr/local/bin/micromamba
 COPY tools/setup /src/tools/setup
+COPY tools/lib/conda_tools tools/lib/toolchain.sh /src/tools/lib/
 # The build dependencies, with libjs-chart.js, which the dashboard embeds.
 RUN /src/tools/setup package
 COPY . /src
