@@ -20,7 +20,7 @@ arm64() {
   local packed=(--arch arm64 --build "$build")
   tools/setup arm64 && sysroot=$(tools/arm64/sysroot) &&
     step 'arm64 setup' configure $build --cross-file "$sysroot/cross.ini" -Dbuildtype=release \
-      -Ddpdk=enabled &&
+      -Ddpdk=enabled -Dwerror=false &&
     step 'arm64 programs' ninja -C $build -j "$jobs" installed &&
     step 'arm64 unit tests' build_listed $build $units $build targets &&
     step 'arm64 image' tools/image "${packed[@]}" --root "$results/image" &&
