@@ -9,6 +9,8 @@ endif
 
 test('run_script', find_program('python3'), suite: 'lint',
   args: files('run_test.py'), env: python_path, timeout: 60)
+test('toolchain', find_program('python3'), suite: 'lint',
+  args: files('toolchain_test.py'), env: python_path, timeout: 30)
 test('engine_notice', find_program('python3'), suite: 'lint',
   args: files('engine_notice_test.py'), env: python_path, timeout: 60)
 run_script_environment = pages_environment
