@@ -19,11 +19,13 @@ std::uint32_t outsiders_at(const subscription& entry, const match_result& plan,
   if (entry.retired) return 0;
   if (entry.kind == subscriber_kind::client) return entry.owner->terms().is_mqtt ? 0 : 1;
   std::uint32_t count = entry.weight;
-  for (std::size_t index = subgroups.begin; index < subgroups.end; ++index)
-    for (const auto entries : {plan.group(index).remote(), plan.link_members(index)})
+  for (std::size_t index = subgroups.begin; index < subgroups.end; ++index) {
+    const group_members members = plan.group(index);
+    for (const auto entries : {members.remote(), plan.link_members(index)})
       for (const subscription* const one : entries)
         if (index != subgroups.restricted && !one->retired && is_same_place(entry, *one))
           count -= std::min(count, one->weight);
+  }
   return count;
 }
 

@@ -96,8 +96,8 @@ successor lame_duck_host::find_successor(const queue_group& group) {
   const std::string_view pattern = plain_subject(group.subject->text());
   const match_ref plan = with_.interest.match(pattern, account_of(group.subject->text()));
   successor best = successor::none;
-  for (const auto entries :
-       {plan->group_named(group.text()).cluster(), plan->link_members_named(group.text())})
+  const group_members members = plan->group_named(group.text());
+  for (const auto entries : {members.cluster(), plan->link_members_named(group.text())})
     for (const subscription* const entry : entries)
       if (protocol::includes(plain_subject(entry->subject->text()), pattern))
         best = std::max(best, as_successor(*entry));
