@@ -25,10 +25,6 @@ constexpr std::string_view escape_advice = "in a login, write / as %2F and a com
   throw failure(cause::invalid, text);
 }
 
-bool contains(std::string_view text, std::string_view part) {
-  return text.find(part) != text.npos;
-}
-
 std::string_view trimmed(std::string_view text) {
   for (std::size_t before = 0; std::exchange(before, text.size()) != text.size();) {
     for (const std::string_view blank : {" ", "\t", "\r", "\n", "\v", "\f", "\u00a0", "\ufeff"}) {
@@ -73,7 +69,7 @@ struct url_parts {
   /// Whether the host and the port cannot be mistaken for the beginning of a login.
   [[nodiscard]] bool is_clearly_a_server() const {
     return host == "localhost" || is_ip_address(std::string(host)) ||
-           (port == default_port && contains(host, "."));
+           (port == default_port && host.contains("."));
   }
 };
 
@@ -86,8 +82,8 @@ server_url parse_local_url(std::string_view text, transport over) {
   return {.user_info = std::string(text.substr(0, start > 0 ? start - 1 : 0)),
           .host = std::string(path),
           .over = over,
-          .may_be_secret = contains(path, "@/") ||
-                           (contains(path, "@") && path.find_first_of(",: ") != path.npos)};
+          .may_be_secret = path.contains("@/") ||
+                           (path.contains("@") && path.find_first_of(",: ") != path.npos)};
 }
 
 std::string checked_port(std::string_view digits) {
@@ -139,15 +135,15 @@ void protect_possible_secret(server_url& url, const url_parts& parts, bool is_li
 bool is_likely_cut_by_slash(const url_parts& parts) {
   const url_parts rest(parts.path.substr(parts.path.rfind('@') + 1));
   return parts.has_capitals() || !rest.port.empty() || rest.is_clearly_a_server() ||
-         (!contains(parts.host, ".") && (contains(rest.host, ".") || !parts.login.empty()));
+         (!parts.host.contains(".") && (rest.host.contains(".") || !parts.login.empty()));
 }
 
 using url_texts = std::span<const std::string_view>;
 
 /// If the first entry is the beginning of a login with commas, the index of its end; else 0.
 std::size_t possible_login_end(url_texts entries) {
-  for (std::size_t i = 1; i < entries.size() && !contains(entries[i], "://"); ++i)
-    if (contains(entries[i], "@")) return i;
+  for (std::size_t i = 1; i < entries.size() && !entries[i].contains("://"); ++i)
+    if (entries[i].contains("@")) return i;
   return 0;
 }
 
@@ -158,12 +154,12 @@ server_url parse_first_entry(url_texts entries) {
   if (end == 0 || (!parts.login.empty() && parts.login == later.login)) return url;
   // The rest of a secret reads as a token. Lists seldom mix passwords with tokens, or begin every
   // URL with a scheme except the one that has the token.
-  const bool ends_url = end + 1 == entries.size() || contains(entries[end + 1], "://");
+  const bool ends_url = end + 1 == entries.size() || entries[end + 1].contains("://");
   const bool is_unusual = parts.login.empty()
-                              ? parts.has_capitals() || (ends_url && contains(entries[0], "://"))
-                              : contains(parts.login, ":");
-  const bool is_domain = contains(parts.host, ".") && !parts.has_capitals();
-  protect_possible_secret(url, parts, is_unusual && !is_domain && !contains(later.login, ":"));
+                              ? parts.has_capitals() || (ends_url && entries[0].contains("://"))
+                              : parts.login.contains(":");
+  const bool is_domain = parts.host.contains(".") && !parts.has_capitals();
+  protect_possible_secret(url, parts, is_unusual && !is_domain && !later.login.contains(":"));
   return url;
 }
 
@@ -201,7 +197,7 @@ server_url server_url::parse(std::string_view text) {
   if (parts.host == "." || parts.host == "..") return parse_local_url("", transport::unix_socket);
   server_url url{std::string(parts.login), checked_host(parts), checked_port(parts.port),
                  parts.scheme == "tls"};
-  if (contains(parts.path, "@")) protect_possible_secret(url, parts, is_likely_cut_by_slash(parts));
+  if (parts.path.contains("@")) protect_possible_secret(url, parts, is_likely_cut_by_slash(parts));
   return url;
 }
 
@@ -230,7 +226,7 @@ std::vector<server_url> server_url::parse_list(std::string_view text) {
 std::string server_url::text() const {
   if (may_be_secret) return "the server of an ambiguous URL (" + std::string(escape_advice) + ')';
   if (is_local()) return (over == transport::shared_memory ? "shm://" : "unix://") + host;
-  return (contains(host, ":") ? '[' + host + ']' : host) + ':' + port;
+  return (host.contains(":") ? '[' + host + ']' : host) + ':' + port;
 }
 
 const server_url& first_usable(std::span<const server_url> urls) {

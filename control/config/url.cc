@@ -19,9 +19,6 @@ struct malformed : std::runtime_error {
 bool is_letter(char one) noexcept {
   return (one >= 'a' && one <= 'z') || (one >= 'A' && one <= 'Z');
 }
-bool is_one_of(std::string_view set, char one) noexcept {
-  return set.find(one) != std::string_view::npos;
-}
 
 /// Takes `scheme:` off the text, if there is one.
 std::string take_scheme(std::string_view& text) {
@@ -34,7 +31,7 @@ std::string take_scheme(std::string_view& text) {
       text.remove_prefix(i + 1);
       return scheme;
     }
-    if (i == 0 || !(is_digit(text[i]) || is_one_of("+-.", text[i]))) break;
+    if (i == 0 || !(is_digit(text[i]) || std::string_view("+-.").contains(text[i]))) break;
   }
   return "";
 }
@@ -57,7 +54,7 @@ std::string unescape(std::string_view text, part of) {
       continue;
     }
     const bool is_plain = static_cast<unsigned char>(one) >= 0x80 || is_letter(one) ||
-                          is_digit(one) || is_one_of(host_marks, one);
+                          is_digit(one) || host_marks.contains(one);
     if (of == part::host && !is_plain)
       throw malformed("invalid character " + quoted(std::string_view(&one, 1)) + " in host name");
     result += one;
@@ -80,7 +77,7 @@ std::string read_host(std::string_view text) {
 
 void read_user(std::string_view text, url& into) {
   const bool is_good = std::ranges::all_of(text, [](char one) {
-    return is_letter(one) || is_digit(one) || is_one_of("-._:~!$&'()*+,;=%@", one);
+    return is_letter(one) || is_digit(one) || std::string_view("-._:~!$&'()*+,;=%@").contains(one);
   });
   if (!is_good) throw malformed("net/url: invalid userinfo");
   const auto colon = text.find(':');
@@ -98,7 +95,7 @@ void read_parts(std::string_view text, url& into) {
   text = text.substr(0, text.find('?'));
   if (!text.starts_with('/')) {
     if (!into.scheme.empty()) return;
-    if (is_one_of(text.substr(0, text.find('/')), ':'))
+    if (text.substr(0, text.find('/')).contains(':'))
       throw malformed("first path segment in URL cannot contain colon");
   }
   if (text.starts_with("//") && (!into.scheme.empty() || !text.starts_with("///"))) {

@@ -383,7 +383,5 @@ template <typename... Functions>
 struct overloaded : Functions... {
   using Functions::operator()...;
 };
-template <typename... Functions>  // clang 16 does not find this out by itself
-overloaded(Functions...) -> overloaded<Functions...>;
 
 }  // namespace wirebird::protocol::plane

@@ -40,48 +40,44 @@ std::string process_name(pid_t pid) {
   return name.substr(0, name.find('\n'));
 }
 
-bool mentions(std::string_view text, std::string_view part) {
-  return text.find(part) != text.npos;
-}
-
 /// Sanitizers also write harmless notes.
 bool has_sanitizer_report(std::string_view text) {
-  if (mentions(text, ": runtime error: ")) return true;
-  return mentions(text, "Sanitizer") &&
-         (mentions(text, "ERROR: ") || mentions(text, "WARNING: ThreadSanitizer") ||
-          mentions(text, "fatal error") || mentions(text, "CHECK failed"));
+  if (text.contains(": runtime error: ")) return true;
+  return text.contains("Sanitizer") &&
+         (text.contains("ERROR: ") || text.contains("WARNING: ThreadSanitizer") ||
+          text.contains("fatal error") || text.contains("CHECK failed"));
 }
 
 bool is_fault_line(std::string_view line) {
   // A session remains, with its timer and its output, if its peer takes no last bytes.
   if (const std::size_t at = line.find("Leftovers:"); at != line.npos)
-    return line.find_first_of("123456789", at) != line.npos && mentions(line, "sessions=0");
+    return line.find_first_of("123456789", at) != line.npos && line.contains("sessions=0");
   const bool is_failed_check =
-      line.starts_with("wirebird: ") && (mentions(line, ".cc:") || mentions(line, ".hh:"));
+      line.starts_with("wirebird: ") && (line.contains(".cc:") || line.contains(".hh:"));
   return is_failed_check || has_sanitizer_report(line) ||
-         (mentions(line, "system call ") && mentions(line, " is not allowed"));
+         (line.contains("system call ") && line.contains(" is not allowed"));
 }
 
 /// returns: the child whose end a server reports in this line, or an empty string. A silent
 /// wirebird-control is not counted, because a pause of the machine can cause that.
 std::string ended_child(std::string_view line) {
-  if (mentions(line, "the next one is waited for")) return "";  // with `control: external`
-  if (mentions(line, "wirebird-control has ended") ||
-      mentions(line, "wirebird-control cannot be greeted") ||
-      (mentions(line, "wirebird-control is silent (") && !mentions(line, "(Killed")))
+  if (line.contains("the next one is waited for")) return "";  // with `control: external`
+  if (line.contains("wirebird-control has ended") ||
+      line.contains("wirebird-control cannot be greeted") ||
+      (line.contains("wirebird-control is silent (") && !line.contains("(Killed")))
     return "wirebird-control";
-  if (mentions(line, "wirebird-keeper has ended")) return "wirebird-keeper";
-  if (mentions(line, "The storage engine has ended") ||
-      mentions(line, "The storage engine does not end"))
+  if (line.contains("wirebird-keeper has ended")) return "wirebird-keeper";
+  if (line.contains("The storage engine has ended") ||
+      line.contains("The storage engine does not end"))
     return "wirebird-engine";
   return "";
 }
 
 /// After these reloads, wirebird-control exits so that its successor can start other helpers.
 bool announces_planned_end(std::string_view line) {
-  return mentions(line, "services have other options") ||
-         mentions(line, "discovery has other options") ||
-         mentions(line, "leafnodes has its first remote");
+  return line.contains("services have other options") ||
+         line.contains("discovery has other options") ||
+         line.contains("leafnodes has its first remote");
 }
 
 bool is_open_for_appending(pid_t pid, const std::string& descriptor) {

@@ -17,10 +17,6 @@ std::vector<std::string> split(const std::string& text, char at) {
   return parts;
 }
 
-bool has(const std::vector<std::string>& all, std::string_view one) {
-  return std::ranges::find(all, one) != all.end();
-}
-
 /// Parses lines `number:controllers:path`; in version 2 `controllers` is empty.
 std::optional<std::string> own_path(const std::string& root, std::string_view controller, bool v2) {
   std::ifstream file(root + "/proc/self/cgroup");
@@ -29,7 +25,7 @@ std::optional<std::string> own_path(const std::string& root, std::string_view co
     const std::size_t second = line.find(':', first + 1);
     if (second == std::string::npos) continue;
     const std::string controllers = line.substr(first + 1, second - first - 1);
-    if (v2 ? controllers.empty() : has(split(controllers, ','), controller))
+    if (v2 ? controllers.empty() : std::ranges::contains(split(controllers, ','), controller))
       return line.substr(second + 1);
   }
   return std::nullopt;
@@ -47,7 +43,8 @@ std::optional<mount> mount_of(const std::string& root, std::string_view controll
     const std::vector<std::string> words = split(line, ' ');
     const auto dash = std::ranges::find(words, "-");
     if (words.size() < 5 || words.end() - dash < 4) continue;
-    if (v2 ? dash[1] == "cgroup2" : dash[1] == "cgroup" && has(split(dash[3], ','), controller))
+    if (v2 ? dash[1] == "cgroup2"
+           : dash[1] == "cgroup" && std::ranges::contains(split(dash[3], ','), controller))
       return mount{words[3], words[4]};
   }
   return std::nullopt;
