@@ -46,15 +46,15 @@ std::unique_ptr<port::port> open_port(const port::nic_spec& nic, const interface
   wanted.memories = {&memory};
   wanted.frames_per_queue = frames_max;
   auto opened = port::port::open(wanted);
-  if (!opened) throw failure(cause::unreachable, opened.error);
-  return std::move(opened.value);
+  if (!opened) throw failure(cause::unreachable, opened.error());
+  return std::move(*opened);
 }
 
 }  // namespace
 
 std::shared_ptr<own_stack> open_own_stack(const nic_settings& settings) {
   const auto nic = port::parse_nic_spec(settings.nic);
-  if (!nic) throw failure(cause::invalid, nic.error);
+  if (!nic) throw failure(cause::invalid, nic.error());
   return std::make_shared<port_stack>(*nic, addresses_of(settings, *nic));
 }
 

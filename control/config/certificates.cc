@@ -17,27 +17,27 @@ result<std::shared_ptr<const tls::context>> load_context(const tls_block& block,
                                                          const sources& from) {
   std::string error;
   const auto content_of = [&](const std::string& path) {
-    sources::file file = from.open(path);
-    if (error.empty() && !file.error.empty()) error = "open " + path + ": " + file.error;
-    return std::move(file.text);
+    result<std::string> file = from.open(path);
+    if (error.empty() && !file) error = "open " + path + ": " + file.error();
+    return std::move(file).value_or("");
   };
   tls::credentials files;
   for (const tls_block::key_pair& each : block.certificates)
     files.own.push_back({content_of(each.cert_file), auth::secret(protocol::with_correct_key_labels(
                                                          content_of(each.key_file)))});
-  if (!error.empty()) return {nullptr, "error parsing X509 certificate/key pair: " + error};
+  if (!error.empty()) return std::unexpected("error parsing X509 certificate/key pair: " + error);
   if (!block.ca_file.empty()) files.authorities = content_of(block.ca_file);
-  if (!error.empty()) return {nullptr, error};
+  if (!error.empty()) return std::unexpected(error);
   return tls::context::make(block.rules, files);
 }
 
 /// The file is read again for each attempt to connect, so a fault does not stop the server.
 void check_credentials(options& run, const std::string& path, const sources& from) {
-  const sources::file file = from.open(path);
-  if (!file.error.empty())
-    run.notes.push_back("cannot read the leafnode credentials " + path + ": " + file.error);
-  else if (const auto found = jwt::read_credentials(file.text); !found)
-    run.notes.push_back("invalid leafnode credentials in " + path + ": " + found.error);
+  const result<std::string> file = from.open(path);
+  if (!file)
+    run.notes.push_back("cannot read the leafnode credentials " + path + ": " + file.error());
+  else if (const auto found = jwt::read_credentials(*file); !found)
+    run.notes.push_back("invalid leafnode credentials in " + path + ": " + found.error());
 }
 
 }  // namespace
@@ -46,9 +46,9 @@ std::vector<std::string> load_certificates(options& run, const sources& from) {
   std::vector<std::string> errors;
   const auto load = [&](std::optional<tls_block>& block) {
     if (!block) return;
-    auto result = load_context(*block, from);
-    block->loaded = std::move(result.value);
-    if (block->loaded == nullptr) errors.push_back(block->place + result.error);
+    const auto context = load_context(*block, from);
+    block->loaded = context.value_or(nullptr);
+    if (!context) errors.push_back(block->place + context.error());
   };
   load(run.tls);
   if (errors.empty()) load(run.monitor.tls);  // it has the same files

@@ -129,7 +129,7 @@ command finish_check(const options& run, const std::string& program, further_che
   for (const std::string& each : deployment_warnings(run)) warn(each);
   if (check != nullptr) {
     const auto warnings = check(run);
-    if (!warnings) return fail(program, warnings.error);
+    if (!warnings) return fail(program, warnings.error());
     for (const std::string& each : *warnings) warn(each);
   }
   if (const std::string line = source_summary(run); !line.empty())

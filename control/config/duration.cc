@@ -76,12 +76,12 @@ std::string_view take_unit(std::string_view& rest) noexcept {
 
 result<duration> parse_duration(std::string_view text) {
   const auto fault = [text](std::string what) {
-    return error_result("time: " + std::move(what) + " " + quoted(text));
+    return std::unexpected("time: " + std::move(what) + " " + quoted(text));
   };
   std::string_view rest = text;
   const bool negative = rest.starts_with('-');
   if (negative || rest.starts_with('+')) rest.remove_prefix(1);
-  if (rest == "0") return {duration::zero()};
+  if (rest == "0") return duration::zero();
   if (rest.empty()) return fault("invalid duration");
 
   std::uint64_t sum = 0;
@@ -101,7 +101,7 @@ result<duration> parse_duration(std::string_view text) {
     sum += part;
   }
   const auto nanoseconds = static_cast<std::int64_t>(sum);
-  return {std::chrono::nanoseconds(negative ? -nanoseconds : nanoseconds)};
+  return std::chrono::nanoseconds(negative ? -nanoseconds : nanoseconds);
 }
 
 std::string to_text(duration length) {

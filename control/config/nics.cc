@@ -27,20 +27,20 @@ result<> check_gateway(const nic_options& device, const ip_address& gateway) {
   std::string networks;
   bool is_near = false;
   for (const auto& [address, length] : ours) {
-    if (gateway == address) return error_result(start + "our own address");
+    if (gateway == address) return std::unexpected(start + "our own address");
     // An address with a full-length prefix has no network, so any gateway lies outside it.
     const bool may_be_outside = is_link_local || length == (address.is_v4() ? 32 : 128);
     is_near = is_near || share_prefix(gateway, address, may_be_outside ? 0U : length);
     networks += (networks.empty() ? "" : ",") + to_string(address) + "/" + std::to_string(length);
   }
   if (is_near) return {};
-  return error_result(start + "not in the network of --ip " + networks);
+  return std::unexpected(start + "not in the network of --ip " + networks);
 }
 
 result<> check_addresses(const nic_options& device) {
   const bool is_xdp = device.nic.starts_with("af_xdp:");
   if (device.dhcp && is_xdp)
-    return error_result(
+    return std::unexpected(
         "--ip dhcp does not work with af_xdp: let the kernel obtain the lease, and omit --ip");
   if (!device.interface) return {};
   for (const auto& gateway : {device.gateway, device.other_gateway})
@@ -53,11 +53,11 @@ result<> add_nic_address(std::string_view text, nic_options& device) {
   const bool is_first = !device.interface && !device.dhcp;
   if (text == "dhcp") {
     device.dhcp = true;
-    return is_first ? result<>() : error_result("only the first address can be dhcp");
+    return is_first ? result<>() : std::unexpected("only the first address can be dhcp");
   }
   const auto address = parse_interface_address(text);
   if (!address)
-    return error_result("ip " + quoted(text) + " is not of the form ADDRESS/LENGTH, or dhcp");
+    return std::unexpected("ip " + quoted(text) + " is not of the form ADDRESS/LENGTH, or dhcp");
   if (is_first)
     device.interface = address;
   else
@@ -67,9 +67,9 @@ result<> add_nic_address(std::string_view text, nic_options& device) {
 
 result<> add_nic_gateway(std::string_view text, nic_options& device) {
   const auto address = parse_ip(text);
-  if (!address) return error_result("gateway " + quoted(text) + " is not an address");
+  if (!address) return std::unexpected("gateway " + quoted(text) + " is not an address");
   if (device.other_gateway || (device.gateway && device.gateway->is_v4() == address->is_v4()))
-    return error_result("gateway takes one address of IPv4 and one of IPv6");
+    return std::unexpected("gateway takes one address of IPv4 and one of IPv6");
   device.other_gateway = address;
   if (!device.gateway || address->is_v4()) std::swap(device.gateway, device.other_gateway);
   return {};
@@ -85,7 +85,7 @@ result<> read_nic_parameter(std::string_view parameter, nic_options& device) {
     return {};
   }
   const auto nodes = parse_cpu_list(content);
-  if (!nodes || nodes->size() != 1) return error_result("node is the number of a NUMA node");
+  if (!nodes || nodes->size() != 1) return std::unexpected("node is the number of a NUMA node");
   device.node = nodes->front();
   return {};
 }
@@ -102,13 +102,13 @@ result<> read_nic_parameters(std::string_view text, nic_options& device) {
 /// The options `ip` and `gateway` belong to the first device.
 result<> apply_address_options(const options& run, nic_options& first) {
   if (run.interface || run.dhcp) {
-    if (first.interface || first.dhcp) return error_result("use either ip= or --ip");
+    if (first.interface || first.dhcp) return std::unexpected("use either ip= or --ip");
     first.interface = run.interface;
     first.dhcp = run.dhcp;
     first.more_addresses = run.more_addresses;
   }
   if (run.gateway) {
-    if (first.gateway) return error_result("use either gateway= or --gateway");
+    if (first.gateway) return std::unexpected("use either gateway= or --gateway");
     first.gateway = run.gateway;
     first.other_gateway = run.other_gateway;
   }
@@ -122,13 +122,14 @@ result<> add_nic(const std::string& text, options& run) {
   device.virtual_addresses = run.virtual_addresses;
   result<> read = read_nic_parameters(text, device);
   if (read && run.nics.size() == 1) read = apply_address_options(run, device);
-  if (!read) return error_result(prefix + read.error);
+  if (!read) return std::unexpected(prefix + read.error());
   // AF_XDP can take the address of its interface.
   if (!device.interface && !device.dhcp && !text.starts_with("af_xdp:"))
-    return error_result(is_alone ? "--nic needs --ip ADDRESS/LENGTH: our own address on that port"
-                                 : prefix + "each device needs an address: add ip=ADDRESS/LENGTH");
+    return std::unexpected(is_alone
+                               ? "--nic needs --ip ADDRESS/LENGTH: our own address on that port"
+                               : prefix + "each device needs an address: add ip=ADDRESS/LENGTH");
   if (const auto checked = check_addresses(device); !checked)
-    return error_result((is_alone ? "" : prefix) + checked.error);
+    return std::unexpected((is_alone ? "" : prefix) + checked.error());
   return {};
 }
 
@@ -140,7 +141,7 @@ result<> check_distinct_addresses(const std::vector<nic_options>& all) {
     if (device.interface) own.push_back(*device.interface);
     for (const interface_address& one : own)
       if (std::ranges::count(earlier, one.address) > 0)
-        return error_result("--nic: two devices have the address " + to_string(one.address));
+        return std::unexpected("--nic: two devices have the address " + to_string(one.address));
     for (const interface_address& one : own)
       if (!share_prefix(one.address, *parse_ip("fe80::"), 10)) earlier.push_back(one.address);
   }
@@ -156,16 +157,17 @@ result<> settle_nics(options& run) {
                               : !run.virtual_addresses.empty() ? "--virtual_ip"
                                                                : nullptr;
     if (given == nullptr) return {};
-    return error_result(std::string(given) +
-                        " needs --nic: without a port of our own the kernel has the addresses");
+    return std::unexpected(std::string(given) +
+                           " needs --nic: without a port of our own the kernel has the addresses");
   }
   if (auto added = add_nic(run.nic, run); !added) return added;
   for (const std::string& text : run.more_nics)
     if (auto added = add_nic(text, run); !added) return added;
   const std::size_t workers = run.cores.empty() ? run.workers.value_or(0) : run.cores.size();
   if (workers != 0 && workers < run.nics.size())
-    return error_result("--nic: " + std::to_string(run.nics.size()) +
-                        " devices need at least as many workers, not " + std::to_string(workers));
+    return std::unexpected("--nic: " + std::to_string(run.nics.size()) +
+                           " devices need at least as many workers, not " +
+                           std::to_string(workers));
   return check_distinct_addresses(run.nics);
 }
 

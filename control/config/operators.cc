@@ -27,14 +27,14 @@ std::string read_operator(const std::string& source, const sources& from, option
                           std::vector<jwt::operator_claims>& into) {
   // A token begins with the encoding of `{"`, and has three parts.
   const bool is_inline = source.starts_with("eyJ") && std::ranges::count(source, '.') == 2;
-  const sources::file file = is_inline ? sources::file{source, ""} : from.open(source);
-  if (!file.error.empty())
-    return "error parsing operator JWT: open " + source.substr(0, 256) + ": " + file.error;
-  const std::string_view token = jwt::token_in(file.text);
+  const result<std::string> file = is_inline ? source : from.open(source);
+  if (!file)
+    return "error parsing operator JWT: open " + source.substr(0, 256) + ": " + file.error();
+  const std::string_view token = jwt::token_in(*file);
   if (token.empty()) return "error parsing operator JWT: " + source + ": the file is empty";
   auto claims = jwt::decode_operator(token);
   if (!claims)
-    return "error parsing operator JWT: " + (is_inline ? "" : source + ": ") + claims.error;
+    return "error parsing operator JWT: " + (is_inline ? "" : source + ": ") + claims.error();
   const std::string_view version =
       run.reported_version.empty() ? nats_version : run.reported_version;
   if (version_numbers(claims->assert_server_version) > version_numbers(version))
@@ -85,7 +85,7 @@ std::string operator_mode_conflict(const options& run, const sources& from) {
   if (mode.resolver.kind == resolver_kind::url && mode.preloaded && !mode.preloaded->empty())
     return "resolver preloads only available for writeable resolver types MEM/DIR/CACHE_DIR";
   for (const std::string& path : {mode.tls.ca_file, mode.tls.cert_file, mode.tls.key_file})
-    if (const std::string error = path.empty() ? "" : from.open(path).error; !error.empty())
+    if (const std::string error = path.empty() ? "" : from.open(path).error_or(""); !error.empty())
       return std::string("resolver_tls: open ").append(path).append(": ").append(error);
   return "";
 }

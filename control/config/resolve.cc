@@ -27,12 +27,12 @@ result<> check_no_auth_user(const auth::rules& rules, const std::string& name) {
   if (name.empty()) return {};
   const std::string option = "no_auth_user: " + quoted(name) + " ";
   if (rules.users.empty() || rules.single_user)
-    return error_result(option + "present, but users are not defined");
+    return std::unexpected(option + "present, but users are not defined");
   const bool known =
       std::ranges::any_of(rules.users, [&name](const auth::user& one) { return one.name == name; });
   if (known) return {};
-  return error_result(option +
-                      "not present as user in authorization block or account configuration");
+  return std::unexpected(option +
+                         "not present as user in authorization block or account configuration");
 }
 
 /// Blocks that name no credential leave the server open. An empty list may have lost its users.
@@ -41,7 +41,8 @@ result<> settle_open_server(reading& to) {
   if (rules.required() || (!rules.mentioned && !to.has_accounts)) return {};
   // The accounts of a hub may be for its leaf nodes alone.
   if (to.has_empty_user_list && (rules.mentioned || !to.into.leaf.is_on()))
-    return error_result("accounts names no user: leave the empty list out to admit every client");
+    return std::unexpected(
+        "accounts names no user: leave the empty list out to admit every client");
   to.note(std::string(rules.mentioned ? "authorization names no user and no token"
                                       : "accounts names no user") +
           ": the server is open, and every client may publish and subscribe to everything in $G");
@@ -50,25 +51,25 @@ result<> settle_open_server(reading& to) {
 
 result<> check_lame_duck(const lame_duck& leave) {
   if (leave.grace < leave.length) return {};
-  return error_result("lame duck grace period (" + to_text(leave.grace) +
-                      ") should be strictly lower than lame duck duration (" +
-                      to_text(leave.length) + ")");
+  return std::unexpected("lame duck grace period (" + to_text(leave.grace) +
+                         ") should be strictly lower than lame duck duration (" +
+                         to_text(leave.length) + ")");
 }
 
 result<> check_payload(const client_limits& limits) {
   if (limits.max_payload == UINT32_MAX || limits.max_payload <= limits.max_pending) return {};
-  return error_result("max_payload (" + std::to_string(limits.max_payload) +
-                      ") cannot be higher than max_pending (" + std::to_string(limits.max_pending) +
-                      ")");
+  return std::unexpected("max_payload (" + std::to_string(limits.max_payload) +
+                         ") cannot be higher than max_pending (" +
+                         std::to_string(limits.max_pending) + ")");
 }
 
 result<> check_cluster(const reading& read, const cluster_options& cluster) {
   if (!cluster.port) {
     if (read.into.discovery.is_on())
-      return error_result(
+      return std::unexpected(
           "discovery is for servers of a cluster: it needs a cluster port, e.g. --cluster");
     if (read.routes_by_flag)
-      return error_result("solicited routes require cluster capabilities, e.g. --cluster");
+      return std::unexpected("solicited routes require cluster capabilities, e.g. --cluster");
     return {};
   }
   return check_advertise(cluster.advertise, "route", "Cluster");
@@ -79,12 +80,12 @@ result<> check_registry(const std::string& name, const std::vector<std::string>&
                         const std::string& ca_file, const std::string& cert_file,
                         const std::string& key_file) {
   if (!key_file.empty() && cert_file.empty())
-    return error_result("discovery " + name + "_key_file needs " + name + "_cert_file");
+    return std::unexpected("discovery " + name + "_key_file needs " + name + "_cert_file");
   const auto plain = std::ranges::find_if(
       urls, [](const std::string& each) { return parse_url(each).scheme != "https"; });
   if (plain == urls.end() || (ca_file.empty() && cert_file.empty())) return {};
-  return error_result("discovery has TLS files for " + name + ", so it needs https:// URLs, not " +
-                      *plain);
+  return std::unexpected("discovery has TLS files for " + name +
+                         ", so it needs https:// URLs, not " + *plain);
 }
 
 result<> check_discovery(const discovery_options& of) {
@@ -98,12 +99,12 @@ result<> check_discovery(const discovery_options& of) {
 result<> check_control(const options& run) {
   const control_plane& asked = run.control;
   if (asked.external && asked.link.empty())
-    return error_result("control: external needs control_link, the socket on which it connects");
+    return std::unexpected("control: external needs control_link, the socket on which it connects");
   if (!asked.external && !asked.link.empty())
-    return error_result("control_link is for control: external");
+    return std::unexpected("control_link is for control: external");
   const bool wants = asked.external || !asked.socket.empty() || asked.listen.has_value();
   if (wants && !run.monitor.http_port)
-    return error_result(
+    return std::unexpected(
         "wirebird-control has options but there is no monitoring port for it to serve");
   return {};
 }
@@ -112,9 +113,9 @@ result<> check_services(const options& run) {
   const services_options& asked = run.services;
   if (!asked.is_on()) return {};
   if (!run.limits.headers)
-    return error_result("the catalogue of services does not work with no_header_support");
+    return std::unexpected("the catalogue of services does not work with no_header_support");
   if (asked.max_memory / 4 < asked.max_body)
-    return error_result("services max_memory needs to be at least four times max_body");
+    return std::unexpected("services max_memory needs to be at least four times max_body");
   return {};
 }
 
@@ -135,8 +136,8 @@ result<> place_workers(const reading& read, options& run) {
   if (run.cores.empty()) return {};
   const auto listed = static_cast<unsigned>(run.cores.size());
   if (read.asked_workers && *read.asked_workers != listed)
-    return error_result("--workers " + std::to_string(*read.asked_workers) + " and --cores of " +
-                        std::to_string(listed) + " do not agree");
+    return std::unexpected("--workers " + std::to_string(*read.asked_workers) + " and --cores of " +
+                           std::to_string(listed) + " do not agree");
   run.workers = listed;
   return {};
 }
@@ -198,7 +199,7 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
         settle_open_server(to), settle_nics(run), check_cluster(to, run.cluster),
         check_system_account(to), check_account_name(run), check_control(run), check_services(run),
         check_discovery(run.discovery), place_workers(to, run)})
-    if (!checked) made.conflicts.push_back(checked.error);
+    if (!checked) made.conflicts.push_back(checked.error());
   settle_jetstream(to);
   settle_ocsp(to);
   settle_unix_socket(to);

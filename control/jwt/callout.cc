@@ -98,7 +98,7 @@ response_claims open_response(const callout& of, const server_keys& keys, std::s
     require(opened.has_value(), "Auth callout violation: the response cannot be decrypted");
   }
   auto response = decode_response(opened ? *opened : body);
-  if (!response) throw invalid_token("Auth callout response not valid: " + response.error);
+  if (!response) throw invalid_token("Auth callout response not valid: " + response.error());
   return std::move(*response);
 }
 
@@ -147,12 +147,12 @@ result<callout_message> write_request(const callout& of, const callout_server& s
   out.add("version", 2);
   out.end_object();
   std::string token = server.keys.signing.encode(std::move(out).finish());
-  if (!of.xkey) return {callout_message{{}, std::move(token)}};
+  if (!of.xkey) return callout_message{{}, std::move(token)};
   std::optional<std::string> sealed = server.keys.curve.seal(token, *of.xkey);
-  if (!sealed) return {std::nullopt, "The xkey of the auth callout is a weak key"};
-  return {callout_message{
+  if (!sealed) return std::unexpected("The xkey of the auth callout is a weak key");
+  return callout_message{
       "NATS/1.0\r\nNats-Server-Xkey: " + server.keys.curve.public_text() + "\r\n\r\n",
-      std::move(*sealed)}};
+      std::move(*sealed)};
 }
 
 result<user_claims> read_response(const callout& of, const server_keys& keys, std::string_view body,
@@ -174,7 +174,7 @@ result<user_claims> read_response(const callout& of, const server_keys& keys, st
             "Auth callout signing key is unknown:", response.issuer);
 
     auto issued = decode_user(response.user_token);
-    const std::string error = issued ? std::string(issued->time_error(now)) : issued.error;
+    const std::string error = issued ? std::string(issued->time_error(now)) : issued.error();
     if (!error.empty()) throw invalid_token("User JWT of the auth callout not valid: " + error);
     user = std::move(*issued);
     require(user.subject == of.user_key,

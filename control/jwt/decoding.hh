@@ -18,9 +18,9 @@ result<Claims> decode_with(auto read) {
   try {
     Claims found;
     read(found);
-    return {std::move(found)};
+    return found;
   } catch (const invalid_token& error) {
-    return {std::nullopt, error.what()};
+    return std::unexpected(error.what());
   }
 }
 

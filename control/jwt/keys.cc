@@ -61,10 +61,10 @@ result<credentials> read_credentials(std::string_view text) {
   try {
     credentials found = parse_credentials(text);
     if (const auto user = decode_user(found.token); !user)
-      return {std::nullopt, "the user token is not valid: " + user.error};
-    return {std::move(found)};
+      return std::unexpected("the user token is not valid: " + user.error());
+    return found;
   } catch (const invalid_token& error) {
-    return {std::nullopt, error.what()};
+    return std::unexpected(error.what());
   }
 }
 

@@ -121,7 +121,7 @@ activation_claims read_activation(const std::string& token, const import_claim& 
   auto found = decode_activation(token);
   if (!found)
     throw invalid_token("import " + excerpt(of.subject) +
-                        " contains an invalid activation token: " + found.error);
+                        " contains an invalid activation token: " + found.error());
   require(found->issuer == of.account || found->issuer_account == of.account,
           "the activation token is from another exporter, in import", of.subject);
   require(found->subject == importer, "the activation token is for another account, in import",

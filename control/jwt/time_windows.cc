@@ -34,10 +34,10 @@ std::optional<cctz::time_zone> find_zone(const std::string& name) {
 
 result<unix_seconds> end_of_time_window(const auth::user_restrictions& restrictions,
                                         unix_seconds now) {
-  if (restrictions.times.empty() && restrictions.time_zone.empty()) return {0};
+  if (restrictions.times.empty() && restrictions.time_zone.empty()) return 0;
   const std::optional<cctz::time_zone> zone = find_zone(restrictions.time_zone);
-  if (!zone) return {std::nullopt, "Unknown time zone " + excerpt(restrictions.time_zone)};
-  if (restrictions.times.empty()) return {0};
+  if (!zone) return std::unexpected("Unknown time zone " + excerpt(restrictions.time_zone));
+  if (restrictions.times.empty()) return 0;
 
   const cctz::civil_second local =
       cctz::convert(cctz::time_point<cctz::seconds>(cctz::seconds(now)), *zone);
@@ -55,8 +55,8 @@ result<unix_seconds> end_of_time_window(const auth::user_restrictions& restricti
     const unix_seconds first = end.pre.time_since_epoch().count();
     latest = std::max(latest, first > now ? first : end.post.time_since_epoch().count());
   }
-  if (latest == 0) return {std::nullopt, "Outside connect times"};
-  return {latest};
+  if (latest == 0) return std::unexpected("Outside connect times");
+  return latest;
 }
 
 }  // namespace wirebird::jwt

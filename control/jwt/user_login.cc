@@ -37,7 +37,7 @@ auth::signing_key apply_signer(user_claims& user, const auth::account_logins& ac
   require(user.restrictions == auth::user_restrictions{},
           "User JWT is not valid: scoped users require no permissions or limits set");
   auto expanded = expand_templates(signer->scope->restrictions.may, user, account);
-  if (!expanded) throw invalid_token("User JWT generated invalid permissions: " + expanded.error);
+  if (!expanded) throw invalid_token("User JWT generated invalid permissions: " + expanded.error());
   user.restrictions = signer->scope->restrictions;
   user.restrictions.may = std::move(*expanded);
   return *signer;
@@ -66,7 +66,7 @@ unix_seconds check_place_and_time(const user_claims& user, const ip_address& fro
   if (!sources.empty() && std::ranges::none_of(sources, has_client))
     throw invalid_token("Bad src Ip " + to_string(from));
   const result<unix_seconds> window_end = end_of_time_window(user.restrictions, now);
-  if (!window_end) throw invalid_token(window_end.error);
+  if (!window_end) throw invalid_token(window_end.error());
   if (user.expires <= 0) return *window_end;
   return *window_end == 0 ? user.expires : std::min(user.expires, *window_end);
 }
@@ -112,12 +112,12 @@ void admit(user_claims& user, const auth::account_logins* account, bool is_from_
 result<user_claims> check_user_token(std::string_view token, std::string_view sentinel,
                                      unix_seconds now) {
   if (token.empty() && sentinel.empty())
-    return {std::nullopt, "Authentication requires a user JWT"};
+    return std::unexpected("Authentication requires a user JWT");
   result<user_claims> user = decode_user(token.empty() ? sentinel : token);
   if (!user && !sentinel.empty()) user = decode_user(sentinel);
-  if (!user) return {std::nullopt, "User JWT not valid: " + user.error};
+  if (!user) return std::unexpected("User JWT not valid: " + user.error());
   if (const std::string_view error = user->time_error(now); !error.empty())
-    return {std::nullopt, "User JWT no longer valid: " + std::string(error)};
+    return std::unexpected("User JWT no longer valid: " + std::string(error));
   return user;
 }
 

@@ -46,7 +46,7 @@ result<> push_token(const engine_access& engine, const std::string& account,
                                          "$SYS.REQ.ACCOUNT." + account + ".CLAIMS.UPDATE", token);
   return read_reply(reply, "result", [&](json_ref document) -> result<> {
     if (document.as_object().contains("data")) return {};
-    return error_result("it refuses the token");
+    return std::unexpected("it refuses the token");
   });
 }
 
@@ -56,13 +56,13 @@ result<account_status> check_account(const engine_access& engine, const std::str
   return read_reply(reply, "limits", [&](json_ref info) -> result<account_status> {
     const boost::json::value* const error = info.as_object().if_contains("error");
     if (error != nullptr && error->at("err_code").as_int64() != not_enabled_for_account)
-      return error_result(error->at("description").as_string().c_str());
-    if (error != nullptr) return {account_status{false, expected.tiers.empty()}};
+      return std::unexpected(error->at("description").as_string().c_str());
+    if (error != nullptr) return account_status{false, expected.tiers.empty()};
     const auto is_shown = [&info](const auto& tier) {
       return shows_tier(info, tier.first, tier.second);
     };
-    return {account_status{
-        true, !expected.tiers.empty() && std::ranges::all_of(expected.tiers, is_shown)}};
+    return account_status{true,
+                          !expected.tiers.empty() && std::ranges::all_of(expected.tiers, is_shown)};
   });
 }
 
@@ -74,7 +74,7 @@ bool has_loaded_account(const engine_access& engine, const std::string& account)
                           std::move(options).finish());
   // ACCOUNTZ also shows the empty account that a subscription on the route has caused.
   const auto is_enabled = read_reply(reply, "account", [](json_ref document) -> result<bool> {
-    return {document.at("data").at("account_detail").at("jetstream_enabled").as_bool()};
+    return document.at("data").at("account_detail").at("jetstream_enabled").as_bool();
   });
   return is_enabled && *is_enabled;
 }
@@ -84,7 +84,7 @@ result<tier_usage> read_tier_usage(const engine_access& engine, const std::strin
   return read_reply(reply, "result", [&](json_ref info) -> result<tier_usage> {
     const boost::json::value* const error = info.as_object().if_contains("error");
     if (error != nullptr && error->at("err_code").as_int64() != not_enabled_for_account)
-      return error_result(error->at("description").as_string().c_str());
+      return std::unexpected(error->at("description").as_string().c_str());
     const boost::json::value* const tiers = info.as_object().if_contains("tiers");
     tier_usage used{error == nullptr, tiers != nullptr};
     for (unsigned replicas = 1; tiers != nullptr && replicas <= replicas_max; ++replicas) {
@@ -93,7 +93,7 @@ result<tier_usage> read_tier_usage(const engine_access& engine, const std::strin
       if (tier->at("streams").as_int64() > 0) used.streams |= tier_of(replicas);
       if (tier->at("consumers").as_int64() > 0) used.consumers |= tier_of(replicas);
     }
-    return {used};
+    return used;
   });
 }
 
@@ -105,8 +105,8 @@ result<engine_capacity> read_capacity(const engine_access& engine) {
     const auto of = [&data](const char* total, const char* reserved) {
       return storage_capacity{data.at("config").at(total).as_int64(), data.at(reserved).as_int64()};
     };
-    return {engine_capacity{of("max_memory", "reserved_memory"),
-                            of("max_storage", "reserved_storage")}};
+    return engine_capacity{of("max_memory", "reserved_memory"),
+                           of("max_storage", "reserved_storage")};
   });
 }
 

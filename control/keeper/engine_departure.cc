@@ -98,7 +98,7 @@ bool engine_departure::advance(const engine_access& engine, const std::string& s
   if (!has_announced_) {
     // A request without a reply subject causes a STATSZ event, which the broker edits.
     const std::string subject = "$SYS.REQ.SERVER." + engine.id + ".STATSZ";
-    has_announced_ = publish_to_engine(engine.port, engine.secret, subject).succeeded;
+    has_announced_ = publish_to_engine(engine.port, engine.secret, subject).has_value();
     due_ = worker::read_clock() + first_survey_delay;
     return false;
   }
@@ -123,25 +123,25 @@ bool engine_departure::survey(const engine_access& engine, const std::string& sy
   states_.clear();
   const auto own = request_from_engine(engine.port, engine.secret, prefix + ".JSZ",
                                        R"({"accounts":true,"consumer":true,"limit":10000000})");
-  const auto decide = [&](json_ref jsz) -> result<> {
+  const auto decide = [&](json_ref jsz) -> result<bool> {
     const std::vector<raft_group> all = read_raft_groups(jsz, system_account);
     // The API refuses other requests while the metadata has no leader.
-    if (plan_step_down(engine, all.front())) return {false};
+    if (plan_step_down(engine, all.front())) return false;
     const auto stored = std::span(all).subspan(1);
     for (const raft_group& each : stored) plan_step_down(engine, each);
     const auto is_needed = [](const raft_group& group) { return group.other_servers.size() < 2; };
-    if (!step_downs_.empty() || std::ranges::any_of(stored, is_needed)) return {false};
+    if (!step_downs_.empty() || std::ranges::any_of(stored, is_needed)) return false;
     const auto leader = request_from_engine(engine.port, engine.secret, "$SYS.REQ.SERVER.PING.JSZ",
                                             R"({"leader_only":true})");
     const std::string own_name = text_member(jsz.at("server"), "name");
     const auto stays = [&](const std::string& name) {
       return name != own_name && state_of(engine, name) == server_state::staying;
     };
-    return read_reply(leader, "leader", [&](json_ref reply) {
-      return result<>{keeps_quorums(stored, reply, stays)};
+    return read_reply(leader, "leader", [&](json_ref reply) -> result<bool> {
+      return keeps_quorums(stored, reply, stays);
     });
   };
-  return read_reply(own, "list of streams", decide).succeeded;
+  return read_reply(own, "list of streams", decide).value_or(false);
 }
 
 engine_departure::server_state engine_departure::state_of(const engine_access& engine,
@@ -154,11 +154,11 @@ engine_departure::server_state engine_departure::state_of(const engine_access& e
                                         std::move(filter).finish());
   const auto state = read_reply(varz, "state", [&name](json_ref reply) -> result<server_state> {
     // Older releases ignore `exact_match`, and also answer to a part of their name.
-    if (text_member(reply.at("server"), "name") != name) return {server_state::unknown};
+    if (text_member(reply.at("server"), "name") != name) return server_state::unknown;
     // A nats-server leaves its Raft groups when its lame duck mode begins.
     const boost::json::value* const own = reply.at("data").as_object().if_contains("wirebird");
     const bool is_leaving = own != nullptr && has_flag(*own, "lame_duck");
-    return {is_leaving ? server_state::leaving : server_state::staying};
+    return is_leaving ? server_state::leaving : server_state::staying;
   });
   return states_[name] = state ? *state : server_state::unknown;
 }

@@ -114,7 +114,7 @@ result<> check_store(const engine_program& program, const std::string& store_dir
   std::string conflict = conflict_at(program.api_level);
   if (!conflict.empty() && program.api_level > 0)
     conflict = conflict_at(api_level_of(program.path, program.version));
-  if (!conflict.empty()) return error_result(std::move(conflict));
+  if (!conflict.empty()) return std::unexpected(std::move(conflict));
   return {};
 }
 
@@ -132,8 +132,8 @@ result<> check_configuration(const engine_program& program, const std::string& t
   const program_result checked =
       run_briefly(program.path, {"-t", "--config", inherited_path(trial)}, {trial.get()});
   if (checked.has_succeeded) return {};
-  return error_result("the storage engine, nats-server " + program.version.text() +
-                      ", refuses its configuration: " + checked.output);
+  return std::unexpected("the storage engine, nats-server " + program.version.text() +
+                         ", refuses its configuration: " + checked.output);
 }
 
 }  // namespace wirebird::agent

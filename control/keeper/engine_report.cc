@@ -39,22 +39,22 @@ result<bool> lists_memory_streams(std::string_view body) {
   return read_reply(reply, "list of streams", [&](json_ref document) -> result<bool> {
     for (json_ref account : json_list(document.at("data"), "account_details"))
       for (json_ref detail : json_list(account, "stream_detail"))
-        if (detail.at("config").at("storage").as_string() != "file") return {true};
-    return {false};
+        if (detail.at("config").at("storage").as_string() != "file") return true;
+    return false;
   });
 }
 
 result<bool> has_memory_streams(const engine_access& engine) {
   const auto reply = request_jsz(engine, all_stream_configurations);
-  if (!reply) return error_result(reply.error);
+  if (!reply) return std::unexpected(reply.error());
   return lists_memory_streams(*reply);
 }
 
 std::string describe_usage(const engine_access& engine, bool with_streams) {
   const result<engine_capacity> capacity = read_capacity(engine);
-  if (!capacity) return capacity.error;
+  if (!capacity) return capacity.error();
   const result<bool> in_memory = with_streams ? has_memory_streams(engine) : result<bool>{true};
-  if (!in_memory) return in_memory.error;
+  if (!in_memory) return in_memory.error();
   std::string text;
   for (const storage_capacity& each : {capacity->memory, capacity->file})
     text += std::to_string(each.total) + " " + std::to_string(each.reserved_by_streams) + " ";
@@ -74,7 +74,7 @@ result<std::set<std::string>> accounts_with_silent_sources(const engine_access& 
                 std::ranges::any_of(json_list(detail, "sources"), is_silent_source))
               names.emplace(account.at("id").as_string().c_str());
           }
-        return {std::move(names)};
+        return names;
       });
 }
 
@@ -88,13 +88,13 @@ result<account_status> check_clustered_account(const engine_access& engine,
   return read_reply(reply, "limits", [&](json_ref document) -> result<account_status> {
     const auto listed = json_list(document.at("data"), "account_details");
     // The engine fetches a token only when it needs the account.
-    if (listed.empty() && !expected.token.empty()) return {account_status{is_wanted, true}};
-    if (listed.empty()) return {account_status{false, !is_wanted}};
+    if (listed.empty() && !expected.token.empty()) return account_status{is_wanted, true};
+    if (listed.empty()) return account_status{false, !is_wanted};
     const auto flat = expected.tiers.find("");
-    if (flat == expected.tiers.end()) return {account_status{true, is_wanted}};
-    return {account_status{
+    if (flat == expected.tiers.end()) return account_status{true, is_wanted};
+    return account_status{
         true, shows_storage_limit(listed[0].at("reserved_memory"), flat->second.memory) &&
-                  shows_storage_limit(listed[0].at("reserved_storage"), flat->second.storage)}};
+                  shows_storage_limit(listed[0].at("reserved_storage"), flat->second.storage)};
   });
 }
 
@@ -111,7 +111,7 @@ result<std::map<unsigned, std::string>> streams_by_replicas(const engine_access&
                       for (json_ref detail : json_list(listed, "stream_detail"))
                         names.emplace(detail.at("config").at("num_replicas").to_number<unsigned>(),
                                       detail.at("name").as_string().c_str());
-                      return {std::move(names)};
+                      return names;
                     });
 }
 
@@ -119,10 +119,10 @@ bool has_current_assignments(const engine_access& engine) {
   const auto reply =
       request_from_engine(engine.port, engine.secret, "$SYS.REQ.SERVER." + engine.id + ".HEALTHZ",
                           R"({"js-meta-only":true})");
-  const auto is_ok = [](json_ref document) {
-    return result<>{document.at("data").at("status").as_string() == "ok"};
+  const auto is_ok = [](json_ref document) -> result<bool> {
+    return document.at("data").at("status").as_string() == "ok";
   };
-  return read_reply(reply, "status", is_ok).succeeded;
+  return read_reply(reply, "status", is_ok).value_or(false);
 }
 
 }  // namespace wirebird::agent

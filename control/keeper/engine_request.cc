@@ -30,13 +30,13 @@ result<std::string> read_engine_reply(int connection) {
     std::string_view input(buffer.data(), static_cast<std::size_t>(size));
     for (auto event = reader.next(input); event != protocol::event::need_more;
          event = reader.next(input)) {
-      if (event == protocol::event::message) return {std::string(reader.message().body)};
+      if (event == protocol::event::message) return std::string(reader.message().body);
       if (event == protocol::event::err)
-        return error_result(std::string(reader.parser().err().text));
-      if (event == protocol::event::error) return error_result("the reply is malformed");
+        return std::unexpected(std::string(reader.parser().err().text));
+      if (event == protocol::event::error) return std::unexpected("the reply is malformed");
     }
   }
-  return error_result("there is no reply");
+  return std::unexpected("there is no reply");
 }
 
 /// The keepers of a cluster share the system account, so each request has its own inbox.
@@ -65,7 +65,7 @@ result<std::string> exchange_with_engine(std::uint16_t port, std::string_view se
   const sockaddr_in address{AF_INET, htons(port), {htonl(INADDR_LOOPBACK)}, {}};
   if (connect(connection.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0 ||
       send(connection.get(), request.data(), request.size(), MSG_NOSIGNAL) != std::ssize(request))
-    return error_result("the request cannot be sent");
+    return std::unexpected("the request cannot be sent");
   return read_engine_reply(connection.get());
 }
 
@@ -87,8 +87,9 @@ result<> publish_to_engine(std::uint16_t port, std::string_view secret, std::str
   std::string operations;
   for (const std::string_view each : {subject, std::string_view(inbox)})
     protocol::append_publish(operations, {.subject = each, .reply = {}, .headers = {}, .body = {}});
-  const result<std::string> echo = exchange_with_engine(port, secret, inbox, operations);
-  return {echo.error.empty(), echo.error};
+  const std::string error = exchange_with_engine(port, secret, inbox, operations).error_or("");
+  if (!error.empty()) return std::unexpected(error);
+  return {};
 }
 
 std::span<const boost::json::value> json_list(json_ref parent, const char* key) {

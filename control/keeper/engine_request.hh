@@ -30,11 +30,11 @@ using json_ref = const boost::json::value&;
 template <typename Read>
 auto read_reply(const result<std::string>& reply, const char* content, Read read)
     -> decltype(read(boost::json::value())) {
-  if (!reply) return error_result(reply.error);
+  if (!reply) return std::unexpected(reply.error());
   try {
     return read(boost::json::parse(*reply));
   } catch (const std::exception&) {
-    return error_result(std::string("the reply has no ") + content);
+    return std::unexpected(std::string("the reply has no ") + content);
   }
 }
 

@@ -155,10 +155,10 @@ result<account_status> engine_updater::apply(const std::string& name,
                                              const account_setup& account) {
   if (!account.token.empty())
     if (const result<> pushed = push_token(access_, name, account.token); !pushed)
-      return error_result(pushed.error);
+      return std::unexpected(pushed.error());
   if (mode_ == link_mode::route) return check_clustered_account(access_, name, account);
   // An account with a link but without JetStream gets no answer.
-  if (mode_ == link_mode::at_start && account.tiers.empty()) return {account_status{false, true}};
+  if (mode_ == link_mode::at_start && account.tiers.empty()) return account_status{false, true};
   return check_account(access_, name, account);
 }
 
@@ -174,7 +174,7 @@ void engine_updater::update_account(instant now) {
   }
   give_up_at_ = never;
   if (!found) {
-    restart_cause_ = "it does not confirm the change of account " + name + ": " + found.error;
+    restart_cause_ = "it does not confirm the change of account " + name + ": " + found.error();
     return unconfirmed_.clear();
   }
   unconfirmed_.pop_front();

@@ -109,11 +109,11 @@ class other_process {
   }
 
   [[nodiscard]] config::map read(const std::string& configuration) const {
-    const auto open_file = [this](const std::string& name) -> config::sources::file {
+    const auto open_file = [this](const std::string& name) -> result<std::string> {
       const std::filesystem::path file = seen_from_here(name);
       std::error_code error;
       // Reading a FIFO, a device or a file in /proc could block, or take bytes from its reader.
-      if (std::filesystem::file_size(file, error) == 0 || error) return {};
+      if (std::filesystem::file_size(file, error) == 0 || error) return "";
       return config::system_sources(false).open(file);
     };
     const auto environment = [this](const std::string& name) { return variable(name); };

@@ -120,7 +120,7 @@ class keeper {
     program_ = std::move(found);
     // Since the first check, only this release or an older one has written to the store.
     if (has_started_) return "";
-    return check_store(program_, arguments_.store_dir, arguments_.is_clustered).error;
+    return check_store(program_, arguments_.store_dir, arguments_.is_clustered).error_or("");
   }
 
   [[nodiscard]] int timeout_ms() const {
@@ -151,7 +151,7 @@ class keeper {
     if (!taken->query) return true;
     const std::string reply =
         taken->query == keeper_command::check
-            ? check_configuration(program_, whole_content(taken->candidate)).error
+            ? check_configuration(program_, whole_content(taken->candidate)).error_or("")
             : usage_report(taken->query == keeper_command::measure_streams);
     send_report(keeper_report::reply, taken->query_id + reply);
     return true;
@@ -176,7 +176,7 @@ class keeper {
       if (const result<> checked = check_configuration(program_, next.body); !checked)
         return send_report(
             keeper_report::not_applied,
-            std::to_string(next.serial) + " " + checked.error + "; it keeps the previous one");
+            std::to_string(next.serial) + " " + checked.error() + "; it keeps the previous one");
     setup_ = std::move(next);
     if (engine_) engine_->updater.on_setup(*setup_);
   }
@@ -274,7 +274,7 @@ class keeper {
     const std::string cause =
         " storage engine needs a restart, which would lose its memory streams: that waits until "
         "there are none, or until Wirebird is restarted" +
-        (would_lose ? "" : " (its streams are unknown: " + would_lose.error + ")");
+        (would_lose ? "" : " (its streams are unknown: " + would_lose.error() + ")");
     send_report(keeper_report::warning, "The" + cause);
     if (engine_->updater.needs_restart())
       send_report(keeper_report::not_applied,
@@ -345,7 +345,7 @@ class keeper {
       send_report(keeper_report::error,
                   "The storage engine has ended" + cause + "; it is started again");
     else if (const result<> checked = check_configuration(program_, setup_->body); !checked)
-      fail(checked.error);
+      fail(checked.error());
     else
       fail("the storage engine has ended during its start" + cause + ": " + last_error_);
   }

@@ -50,7 +50,7 @@ result<single_replica_lines> list_single_replicas(const engine_access& engine,
         if (stream.at("config").at("num_replicas").as_int64() == 1)
           add_single_replica(lines, name, stream);
     }
-    return {lines};
+    return lines;
   };
   return read_reply(request_from_engine(engine.port, engine.secret,
                                         "$SYS.REQ.SERVER." + engine.id + ".JSZ", options),

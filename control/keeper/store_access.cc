@@ -61,12 +61,12 @@ result<engine_identity> own_identity(const fs::path& store, const store_owner& o
                                      std::vector<std::string>& warnings) {
   const engine_identity own{.user = owner};
   const store_trial trial = try_store(store, own);
-  if (trial.denied_path.empty()) return {own};
+  if (trial.denied_path.empty()) return own;
   std::string problem = refusal_of(trial, geteuid());
   if (owner.uid != geteuid()) problem += ", or run Wirebird as " + name_of_user(owner.uid);
-  if (access(store.c_str(), R_OK | W_OK | X_OK) != 0) return error_result(problem);
+  if (access(store.c_str(), R_OK | W_OK | X_OK) != 0) return std::unexpected(problem);
   warnings.push_back("streams or consumers may be missing, because " + problem);
-  return {own};
+  return own;
 }
 
 /// Chooses the weakest identity that can use the whole store. A store of another user is never
@@ -76,8 +76,8 @@ result<engine_identity> choose_identity(const fs::path& store, const store_owner
   if (geteuid() != 0) return own_identity(store, owner, warnings);
   if (owner.uid != 0) {
     const store_trial trial = try_store(store, {.user = owner});
-    if (trial.has_passed()) return {engine_identity{.user = owner}};
-    if (trial.has_identity) return error_result(refusal_of(trial, owner.uid));
+    if (trial.has_passed()) return engine_identity{.user = owner};
+    if (trial.has_identity) return std::unexpected(refusal_of(trial, owner.uid));
     warnings.push_back("the storage engine runs as root, because it cannot become " +
                        name_of_user(owner.uid) +
                        ", who owns the store: that needs CAP_SETUID and CAP_SETGID");
@@ -92,11 +92,11 @@ result<engine_identity> choose_identity(const fs::path& store, const store_owner
             std::string("the storage engine keeps ") +
             (*each.capability == CAP_DAC_OVERRIDE ? "CAP_DAC_OVERRIDE" : "CAP_DAC_READ_SEARCH") +
             ", because root cannot use " + failed.denied_path + " without it");
-      return {each};
+      return each;
     }
     failed = std::move(trial);
   }
-  return error_result(refusal_of(failed, 0));
+  return std::unexpected(refusal_of(failed, 0));
 }
 
 owned_descriptor open_for_lock(const store_directory& store) {
@@ -160,7 +160,7 @@ store_access take_store(const std::string& store_dir, const std::string& user) {
   if (!result.error.empty()) return result;
   const auto identity = choose_identity(store, found.owner, result.warnings);
   if (!identity)
-    result.error = owned + ", and " + identity.error;
+    result.error = owned + ", and " + identity.error();
   else if (!assume_identity(*identity))
     result.error = owned + ", and the engine cannot give up its rights: " + std::strerror(errno);
   else if (!result.lock || access(store.c_str(), R_OK | W_OK | X_OK) != 0)

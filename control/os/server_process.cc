@@ -74,11 +74,11 @@ result<pid_t> read_pid_file(const std::string& path) {
   constexpr std::size_t bytes_max = 4096;
   std::string text(bytes_max, ' ');
   std::ifstream file(path, std::ios::binary);
-  if (!file) return error_result("cannot read " + path + ": " + std::strerror(errno));
+  if (!file) return std::unexpected("cannot read " + path + ": " + std::strerror(errno));
   file.read(text.data(), std::ssize(text));
   text.erase(text.find_last_not_of(" \t\r\n") + 1);  // as `echo $! >FILE` leaves it
-  if (const std::optional<pid_t> pid = pid_in(text)) return {*pid};
-  return error_result("invalid pid: " + path + " is not a file with a process ID");
+  if (const std::optional<pid_t> pid = pid_in(text)) return *pid;
+  return std::unexpected("invalid pid: " + path + " is not a file with a process ID");
 }
 
 }  // namespace
@@ -102,15 +102,15 @@ result<pid_t> find_server(const std::string& program, const std::string& target)
     if (std::error_code none; std::filesystem::is_regular_file(target, none))
       return read_pid_file(target);
     const std::optional<pid_t> pid = pid_in(target);
-    if (!pid) return error_result("invalid pid: " + target);
-    return {*pid};
+    if (!pid) return std::unexpected("invalid pid: " + target);
+    return *pid;
   }
   const std::vector<pid_t> found = servers_of(program);
-  if (found.empty()) return error_result("no " + program + " processes running");
-  if (found.size() == 1) return {found.front()};
+  if (found.empty()) return std::unexpected("no " + program + " processes running");
+  if (found.size() == 1) return found.front();
   std::string list = "multiple " + program + " processes running:\n";
   for (const pid_t one : found) list += std::to_string(one) + "\n";
-  return error_result(list);
+  return std::unexpected(list);
 }
 
 }  // namespace wirebird::agent

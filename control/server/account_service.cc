@@ -44,14 +44,14 @@ result<> account_service::open(const config::options& options) {
   resolver_ = std::make_unique<resolver_thread>(options);
   const std::string failure = "Can't start the account resolver: ";
   if (const result<> opened = resolver_->open(options); !opened)
-    return error_result(failure + opened.error);
+    return std::unexpected(failure + opened.error());
   if (const result<> probed = resolver_->probe(); !probed) {
-    if (options.nic.empty()) return error_result(failure + probed.error);
+    if (options.nic.empty()) return std::unexpected(failure + probed.error());
     // The kernel may reach the URL only through the NIC, once the workers serve it.
     log_.warning(
         "The first request to the account resolver has failed, perhaps because the NIC carries no "
         "traffic yet: " +
-        probed.error);
+        probed.error());
   } else {
     resolver_->prefetch(engine_.stored_accounts());
   }
@@ -118,14 +118,14 @@ void account_service::stop() {
 std::optional<account_lookup> account_service::find(std::string_view key) {
   const std::lock_guard guard(mutex_);
   if (!pinned_.empty() && !std::ranges::binary_search(pinned_, key, std::less<>()))
-    return account_lookup{nullptr,
-                          "Account " + std::string(key) + " not listed as operator pinned account"};
+    return std::unexpected("Account " + std::string(key) +
+                           " not listed as operator pinned account");
   const auto found = usable_.find(key);
   if (found == usable_.end()) return std::nullopt;
   // The resolver looks for a renewed token.
   if (found->second->expires > 0 && resolver_clock().wall_seconds() > found->second->expires)
     return std::nullopt;
-  return account_lookup{found->second, ""};
+  return found->second;
 }
 
 void account_service::fetch(std::string key, std::function<void(account_lookup)> done) {
@@ -178,17 +178,18 @@ void account_service::conclude(resolver_update& update) {
     if (usable_.erase(each.name) > 0 && each.defined != nullptr)
       usable_.emplace(each.defined->logins->key, each.defined->logins);
   for (const auto& [key, error] : update.answers) {
-    account_lookup result{nullptr, error};
+    account_lookup found = std::unexpected(error);
     if (const auto id = table.id_of(key); id && error.empty()) {
-      result.logins = table.find(*id)->logins;
+      auto logins = table.find(*id)->logins;
       // Until the system account has a token, each login looks for one again.
-      if (result.logins == nullptr)
-        result.logins = logins_without_token(key);
+      if (logins == nullptr)
+        logins = logins_without_token(key);
       else
-        usable_.emplace(result.logins->key, result.logins);
+        usable_.emplace(logins->key, logins);
+      found = std::move(logins);
     }
     while (auto waiter = waiting_.extract(key))
-      answers.emplace_back(std::move(waiter.mapped()), result);
+      answers.emplace_back(std::move(waiter.mapped()), found);
   }
   guard.unlock();
   for (auto& [done, result] : answers) done(std::move(result));

@@ -48,7 +48,7 @@ std::string nic_fault(const config::options& options) {
   if (options.nics.empty()) return "";
 #ifdef WIREBIRD_HAVE_PORT
   const auto specs = parse_nic_specs(options.nics);
-  if (!specs) return specs.error;
+  if (!specs) return specs.error();
   for (std::size_t i = 0; i < specs->size(); ++i)
     if (const std::string fault = address_fault(options.nics[i], (*specs)[i]); !fault.empty())
       return (specs->size() > 1 ? shown((*specs)[i]) + ": " : "") + fault;
@@ -140,7 +140,7 @@ result<std::vector<std::string>> check_options(const config::options& options) {
        {nic_fault(options), workers_fault(options), syslog_fault(options.log),
         advertised_fault("client_advertise", options.client_advertise),
         advertised_fault("websocket advertise", for_websocket), shared_port_fault(options)})
-    if (!fault.empty()) return error_result(fault);
+    if (!fault.empty()) return std::unexpected(fault);
   result<std::vector<std::string>> warnings = check_engine(options);
   if (const auto memory = memory_limit_warning(options); warnings && memory)
     warnings->push_back(*memory);

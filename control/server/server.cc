@@ -96,21 +96,21 @@ int server::run(bool tries_io_uring, const std::string& idle_notice) {
   if (const std::string why_not = privileges_.become_user(nic, options_.config_file);
       !why_not.empty())
     return fail(why_not);
-  if (const result<> opened = accounts_.open(options_); !opened) return fail(opened.error);
+  if (const result<> opened = accounts_.open(options_); !opened) return fail(opened.error());
   const auto has_signal = [this] { return !signals_.received.empty(); };
-  if (const result<> up = engine_.start(first.identity, has_signal); !up) return fail(up.error);
+  if (const result<> up = engine_.start(first.identity, has_signal); !up) return fail(up.error());
   if (!privileges_.notice().empty()) log_.warning(privileges_.notice());
   for (const std::string& notice : transport_.notices()) log_.warning(notice);
   for (const std::string& path : transport_.paths()) log_.info("Packets come through " + path);
   if (const std::string fault = leave_to_workers(placed); !fault.empty()) log_.warning(fault);
   const std::string unadvertised = advertise(options_, transport_.port(), first.identity);
-  if (const result<> opened = open_control(); !opened) return fail(opened.error);
+  if (const result<> opened = open_control(); !opened) return fail(opened.error());
   for (worker::worker* const each : workers_.all())
     if (each->http) each->http->limit(budget_.files.pages);
   if (const std::string why_not = privileges_.drop(nic); !why_not.empty()) return fail(why_not);
   if (const std::string why_not = log_.renew(); !why_not.empty()) return fail(why_not);
   if (const auto ready = ocsp_.start(options_, *workers_.all()[0]); !ready)
-    return fail(ready.error);
+    return fail(ready.error());
   check_nic(transport_, workers_, control_, log_);
   control_.wait_for_pages(has_signal);
   if (auto fault = listen_for_websocket(first.identity.websocket, transport_, log_); !fault.empty())
@@ -118,8 +118,9 @@ int server::run(bool tries_io_uring, const std::string& idle_notice) {
   // With `ignore_unsupported`, the engine may have failed.
   if (first.identity.jetstream || !options_.jetstream.is_on)
     if (const auto done = listen_for_mqtt(options_, first.identity, transport_, log_); !done)
-      return fail(done.error);
-  if (const auto up = transport_.listen(worker::listener_kind::client); !up) return fail(up.error);
+      return fail(done.error());
+  if (const auto up = transport_.listen(worker::listener_kind::client); !up)
+    return fail(up.error());
   log_.info("Listening for client connections on " + transport_.listens_on());
   if (options_.tls)
     log_.info(options_.tls->rules.allows_plain ? "TLS available for client connections"
@@ -195,25 +196,25 @@ std::string server::open(const placement& placed) {
     return why_not;
   dhcp_.apply_to(options_);
   if (const result<> opened = open_unix_socket(); !opened)
-    return "unix_socket: cannot listen at " + options_.unix_socket.path + ": " + opened.error;
+    return "unix_socket: cannot listen at " + options_.unix_socket.path + ": " + opened.error();
   auto& told = snapshots_.first().identity.websocket;
   if (auto fault = open_websocket(options_, transport_, workers_.all(), told); !fault.empty())
     return fault;
   if (auto done = open_mqtt(options_, transport_, workers_.all(), snapshots_.first().identity);
       !done) {
-    if (!options_.ignore_unsupported) return done.error;
-    log_.warning(done.error + "; mqtt is ignored");
+    if (!options_.ignore_unsupported) return done.error();
+    log_.warning(done.error() + "; mqtt is ignored");
   }
   if (auto fault = cluster_.open(options_, transport_, workers_.all()); !fault.empty())
     return fault;
-  return engine_.open(transport_, workers_.all(), placed.others).error;
+  return engine_.open(transport_, workers_.all(), placed.others).error_or("");
 }
 
 result<> server::open_unix_socket() {
   const config::unix_socket_options& wanted = options_.unix_socket;
   if (wanted.path.empty()) return {};
   auto listener = socket_file_.listen(wanted, privileges_.next_uid(), privileges_.next_gid());
-  if (!listener) return error_result(listener.error);
+  if (!listener) return std::unexpected(listener.error());
   std::string line = "Listening for local clients on " + wanted.path;
   std::unique_ptr<sockets::ring_budget> rings;
   if (wanted.offers_rings()) {
@@ -221,7 +222,7 @@ result<> server::open_unix_socket() {
     line += ", with shared memory for " + std::to_string(rings->available());
   }
   if (const int error = transport_.adopt_unix_socket(listener->release(), std::move(rings)))
-    return error_result(cause_of(error));
+    return std::unexpected(cause_of(error));
   log_.info(line);
   return {};
 }

@@ -98,7 +98,7 @@ class server {
   void serve_reloads();
   void cancel_reloads();
   void report_confirmation(result<>);
-  void report_reload(const reload_answer&, result<>);
+  void report_reload(const reload_answer&, const result<>&);
   void begin_reload();
   result<> check_reload(prepared_reload&);
   result<> make_snapshot(prepared_reload&);

@@ -37,13 +37,13 @@ void server::serve_reloads() {
   if (auto confirmed = reloads_.outcome(accounts_.is_reloading() || engine_.is_changing(),
                                         engine_.progress(), event_loop::now())) {
     if (*confirmed && !accounts_.reload_error().empty())
-      *confirmed = error_result(accounts_.reload_error());
+      *confirmed = std::unexpected(accounts_.reload_error());
     report_confirmation(*confirmed);
   }
 }
 
 void server::cancel_reloads() {
-  const result<> cancelled = error_result("the server is shutting down");
+  const result<> cancelled = std::unexpected("the server is shutting down");
   report_confirmation(cancelled);
   if (!reload_steps_.empty()) report_reload(answer_reload_, cancelled);
   if (is_reload_wanted_) report_reload(control_.take_reload_requests(), cancelled);
@@ -51,23 +51,24 @@ void server::cancel_reloads() {
 }
 
 void server::report_confirmation(result<> outcome) {
-  if (!outcome) outcome.error += "; all other changes are in effect";
+  if (!outcome) outcome.error() += "; all other changes are in effect";
   for (const reload_answer& each : reloads_.take()) {
     if (outcome && engine_.progress().has_engine) log_.info("Reloaded the storage engine");
     report_reload(each, outcome);
   }
 }
 
-void server::report_reload(const reload_answer& answer, result<> outcome) {
-  while (outcome.error.ends_with('\n')) outcome.error.pop_back();
+void server::report_reload(const reload_answer& answer, const result<>& outcome) {
+  std::string error = outcome.error_or("");
+  while (error.ends_with('\n')) error.pop_back();
   if (outcome)
     log_.info("Reloaded server configuration");
   else
-    log_.error("Failed to reload server configuration: " + outcome.error);
-  manager_.on_reload_end(outcome.error);
+    log_.error("Failed to reload server configuration: " + error);
+  manager_.on_reload_end(error);
   // Reading a large configuration takes several times the memory that stays in use.
   if (options_.prefault == 0) allocator::return_own_free_pages();
-  if (answer) answer({.error = outcome.error});
+  if (answer) answer({.error = error});
 }
 
 void server::begin_reload() {
@@ -83,11 +84,11 @@ void server::begin_reload() {
   if (options_.config_file.empty())
     return report_reload(
         answer_reload_,
-        error_result("can only reload config when a file is provided using -c or --config"));
+        std::unexpected("can only reload config when a file is provided using -c or --config"));
   const auto reload = std::make_shared<prepared_reload>();
   reload_steps_.attempt_on_thread([reload, read_again = read_again_]() -> result<> {
     config::command read = read_again();
-    if (!read.run) return error_result(read.fault);
+    if (!read.run) return std::unexpected(read.fault);
     reload->next = std::move(*read.run);
     return {};
   });
@@ -102,15 +103,15 @@ result<> server::check_reload(prepared_reload& reload) {
   reload.next.generation = options_.generation + 1;
   dhcp_.apply_to(reload.next);
   reload.plan = config::plan_reload(options_, reload.next);
-  if (!reload.plan.refusal.empty()) return error_result(reload.plan.refusal);
+  if (!reload.plan.refusal.empty()) return std::unexpected(reload.plan.refusal);
   if (result<> checked = make_snapshot(reload); !checked) return checked;
   if (const auto settings = control_.describe(reload.next, *reload.snapshot); !settings)
-    return error_result(settings.error);
+    return std::unexpected(settings.error());
   try {
     tls_service_.prepare_for(*reload.snapshot);
     auth_service_.prepare_for(reload.next);
   } catch (const std::system_error& error) {
-    return error_result(thread_failure(error));
+    return std::unexpected(thread_failure(error));
   }
   return ocsp_.prepare(reload.next);
 }
@@ -126,7 +127,8 @@ result<> server::make_snapshot(prepared_reload& reload) {
   add_tls(reload.next, next_snapshot);
   next_snapshot.sources = allowed_sources_of(reload.next);
   const std::string error = advertise(reload.next, transport_.port(), next_snapshot.identity);
-  return {error.empty(), error};
+  if (!error.empty()) return std::unexpected(error);
+  return {};
 }
 
 void server::add_preparation(const std::shared_ptr<prepared_reload>& reload) {
@@ -140,8 +142,9 @@ void server::add_preparation(const std::shared_ptr<prepared_reload>& reload) {
       const config::logging& wanted = reload->next.log;
       reload->files.add(wanted.file);
       auto opened = open_log_file({wanted.file, wanted.size_limit, wanted.files_max});
-      reload->log_file = std::move(opened.value);
-      return {reload->log_file != nullptr, opened.error};
+      if (!opened) return std::unexpected(opened.error());
+      reload->log_file = std::move(*opened);
+      return {};
     });
   engine_.prepare_reload(reload_steps_, reload->next);
 }
@@ -150,7 +153,7 @@ void server::add_commit(const std::shared_ptr<prepared_reload>& reload) {
   // This step decides: it either fails without an effect, or is the first change.
   reload_steps_.attempt([this, reload]() -> result<> {
     const std::string error = log_.change(reload->next.log, std::move(reload->log_file));
-    if (!error.empty()) return error_result(error);
+    if (!error.empty()) return std::unexpected(error);
     reload->files.keep();
     return {};
   });
@@ -186,7 +189,7 @@ void server::add_commit(const std::shared_ptr<prepared_reload>& reload) {
 
 void server::commit_to_workers(prepared_reload& reload) {
   // Accounts, routes or lame duck mode may have changed the snapshot while the reload was waiting.
-  if (reload.snapshot_base != snapshots_.count()) check(make_snapshot(reload).succeeded);
+  if (reload.snapshot_base != snapshots_.count()) check(make_snapshot(reload).has_value());
   worker::snapshot& next_snapshot = *reload.snapshot;
   if (reload.next.jetstream.is_on != options_.jetstream.is_on)
     engine_.describe(reload.next, next_snapshot.identity);

@@ -1,8 +1,7 @@
 #pragma once
 
-#include <optional>
+#include <expected>
 #include <string>
-#include <utility>
 
 namespace wirebird {
 
@@ -10,59 +9,14 @@ namespace wirebird {
 /// except protocol/ may include this header, which needs no library and no exceptions.
 ///
 ///     result<int> read_port(std::string_view text) {
-///       if (text.empty()) return error_result("the port is missing");
-///       return {4222};
+///       if (text.empty()) return std::unexpected("the port is missing");
+///       return 4222;
 ///     }
+///
+/// A default-constructed result is a success, so `return {};` reports one. Only a failure has an
+/// `error()`; use `error_or("")` where the result may be either. A result that holds a smart
+/// pointer never holds a null one.
 template <typename Value = void>
-struct [[nodiscard]] result {
-  std::optional<Value> value;
-  std::string error{};
-
-  explicit operator bool() const noexcept { return value.has_value(); }
-  // NOLINTBEGIN(bugprone-unchecked-optional-access): the caller has checked
-  Value& operator*() noexcept { return *value; }
-  const Value& operator*() const noexcept { return *value; }
-  Value* operator->() noexcept { return &*value; }
-  const Value* operator->() const noexcept { return &*value; }
-  // NOLINTEND(bugprone-unchecked-optional-access)
-};
-
-/// The result of a factory that returns a smart pointer. The pointer is null after an error.
-template <typename Pointer>
-  requires requires(Pointer pointer) {
-    typename Pointer::element_type;
-    pointer.get();
-  }
-struct [[nodiscard]] result<Pointer> {
-  Pointer value;
-  std::string error{};
-
-  explicit operator bool() const noexcept { return value != nullptr; }
-  auto& operator*() const noexcept { return *value; }
-  auto* operator->() const noexcept { return value.get(); }
-};
-
-/// The result of an action that has no value. `return {};` reports success.
-template <>
-struct [[nodiscard]] result<void> {
-  bool succeeded = true;
-  std::string error{};
-
-  explicit operator bool() const noexcept { return succeeded; }
-};
-
-/// Converts to a failed result of any type.
-class [[nodiscard]] error_result {
- public:
-  explicit error_result(std::string reason) noexcept : reason_(std::move(reason)) {}
-
-  template <typename Value>
-  operator result<Value>() && noexcept {
-    return {{}, std::move(reason_)};
-  }
-
- private:
-  std::string reason_;
-};
+using result = std::expected<Value, std::string>;
 
 }  // namespace wirebird

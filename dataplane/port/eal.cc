@@ -84,14 +84,14 @@ std::vector<std::string> arguments_for(const eal_options& options, std::size_t m
 result<std::unique_ptr<eal>> eal::start(const eal_options& options) {
   std::unique_ptr<eal> made(new eal(options));
   std::string error = made->initialise(options);
-  if (!error.empty()) return error_result(std::move(error));
-  return {std::move(made)};
+  if (!error.empty()) return std::unexpected(std::move(error));
+  return made;
 }
 
 std::string eal::initialise(const eal_options& options) {
   const auto pages = choose_pages(options, {!options.no_huge && huge_pages_hold(options.huge_bytes),
                                             free_huge_bytes_by_node(), ordinary_memory()});
-  if (!pages) return pages.error;
+  if (!pages) return pages.error();
   memory_notice_ = pages->notice;
   const bool huge = pages->is_huge;
   const std::size_t bytes = huge ? options.huge_bytes : options.ordinary_bytes;

@@ -91,15 +91,15 @@ result<std::unique_ptr<frame_pool_dpdk>> frame_pool_dpdk::make(unsigned queue, c
   if (mempool == nullptr && node != SOCKET_ID_ANY)
     mempool = make_mempool(name, wanted, SOCKET_ID_ANY);
   if (mempool == nullptr)
-    return error_result("no DPDK memory for " + std::to_string(wanted.frames) +
-                        " frames: " + rte_strerror(rte_errno));
+    return std::unexpected("no DPDK memory for " + std::to_string(wanted.frames) +
+                           " frames: " + rte_strerror(rte_errno));
   std::unique_ptr<frame_pool_dpdk> pool(new frame_pool_dpdk(*mempool, wanted.lost_at_end));
   rte_mempool_obj_iter(mempool, prepare, pool.get());
   // The AF_XDP driver takes it that all frames lie in one piece, and does not look.
   if (!wanted.for_hardware && mempool->nb_mem_chunks != 1)
-    return error_result("DPDK's memory is in too many pieces for " + std::to_string(wanted.frames) +
-                        " frames in a row");
-  return {std::move(pool)};
+    return std::unexpected("DPDK's memory is in too many pieces for " +
+                           std::to_string(wanted.frames) + " frames in a row");
+  return pool;
 }
 
 frame_pool_dpdk::~frame_pool_dpdk() {

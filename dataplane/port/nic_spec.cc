@@ -140,13 +140,14 @@ result<> read_virtio_option(std::string_view option, nic_spec& into) {
   } else if (key == "queues") {
     into.queue_pairs = number(value, virtio_queue_pairs_max).value_or(0);
     if (into.queue_pairs == 0)
-      return error_result("queues is a number from 1 to " + std::to_string(virtio_queue_pairs_max));
+      return std::unexpected("queues is a number from 1 to " +
+                             std::to_string(virtio_queue_pairs_max));
   } else if (key == "mac") {
     into.mac = lower_hex(value);
     if (!is_unicast_mac(into.mac))
-      return error_result("mac is a unicast address, as in mac=02:00:00:00:00:01");
+      return std::unexpected("mac is a unicast address, as in mac=02:00:00:00:00:01");
   } else {
-    return error_result(unknown_option(option, into.kind));
+    return std::unexpected(unknown_option(option, into.kind));
   }
   return {};
 }
@@ -223,7 +224,7 @@ std::string read_option(std::string_view option, nic_spec& into) {
   } else if (option == "ecn") {
     into.ecn = true;
   } else if (key == "route") {
-    return read_route(value, into.routes).error;
+    return read_route(value, into.routes).error_or("");
   } else if (key == "mtu") {
     const unsigned most = is_xdp ? xdp_mtu_max : jumbo_mtu_max;
     into.mtu = number(value, most);
@@ -240,7 +241,7 @@ std::string read_option(std::string_view option, nic_spec& into) {
              " to " + std::to_string(ring_entries_max);
     (key == "rx_ring" ? into.receive_ring : into.send_ring) = static_cast<std::uint16_t>(entries);
   } else if (into.kind == nic_kind::virtio_user) {
-    return read_virtio_option(option, into).error;
+    return read_virtio_option(option, into).error_or("");
   } else if (into.is_hardware()) {
     return read_hardware_option(option, into);
   } else if (is_xdp && option == "zero_copy") {
@@ -365,8 +366,8 @@ result<nic_spec> parse_nic_spec(std::string_view text) {
   } else {
     fault = "expected " + std::string(forms);
   }
-  if (!fault.empty()) return {std::nullopt, prefix + fault};
-  return {std::move(made), {}};
+  if (!fault.empty()) return std::unexpected(prefix + fault);
+  return made;
 }
 
 std::string shown(const nic_spec& spec) {

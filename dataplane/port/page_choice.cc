@@ -71,17 +71,17 @@ std::string memory_text(std::size_t bytes) {
 result<page_choice> choose_pages(const eal_options& options, const free_memory& free) {
   const bool has_enough = !options.no_huge && free.has_huge_bytes;
   const std::string beside_nics = has_enough ? shortage_beside_nics(options, free) : "";
-  if (has_enough && beside_nics.empty()) return {huge_pages(options, free)};
+  if (has_enough && beside_nics.empty()) return huge_pages(options, free);
   if (!options.physical_reason.empty())
-    return error_result(has_enough
-                            ? options.physical_reason + ", so it needs huge pages: " + beside_nics
-                            : huge_pages_remedy(options, free));
+    return std::unexpected(has_enough ? options.physical_reason +
+                                            ", so it needs huge pages: " + beside_nics
+                                      : huge_pages_remedy(options, free));
   // DPDK reserves without asking and dies, or the kernel's out-of-memory killer ends some process.
   if (free.ordinary && *free.ordinary < options.ordinary_bytes)
-    return error_result(memory_text(options.ordinary_bytes - *free.ordinary) +
-                        " are missing, because the port needs " +
-                        memory_text(options.ordinary_bytes) + " of memory and " +
-                        memory_text(*free.ordinary) + " are available: use fewer workers");
+    return std::unexpected(memory_text(options.ordinary_bytes - *free.ordinary) +
+                           " are missing, because the port needs " +
+                           memory_text(options.ordinary_bytes) + " of memory and " +
+                           memory_text(*free.ordinary) + " are available: use fewer workers");
   page_choice ordinary;
   if (!options.no_huge)
     ordinary.notice =
@@ -89,7 +89,7 @@ result<page_choice> choose_pages(const eal_options& options, const free_memory& 
                     : "no " + memory_text(options.huge_bytes) + " of free huge pages " +
                           "(vm.nr_hugepages" + missing_huge_pages(options, free) + ")") +
         ", so the port uses ordinary ones; --no-huge says that this is meant";
-  return {ordinary};
+  return ordinary;
 }
 
 }  // namespace wirebird::port

@@ -83,23 +83,26 @@ std::string port::claim(const port_options& options, parts& made) {
   }
   if (spec.kind == nic_kind::tap) {
     auto taken = tap_device::attach(spec, options.memories);
-    made.device = std::move(taken.value);
-    return taken.error;
+    if (!taken) return taken.error();
+    made.device = std::move(*taken);
+    return {};
   }
   if (spec.kind != nic_kind::af_xdp) return {};
   const unsigned there = receive_queues_of(spec.name);
   if (there > spec.first_queue) made.queues = std::min(made.queues, there - spec.first_queue);
   allow_locked_memory();
   auto taken = xdp_claim::take(spec, made.queues);
-  made.xdp = std::move(taken.value);
-  return taken.error;
+  if (!taken) return taken.error();
+  made.xdp = std::move(*taken);
+  return {};
 }
 
 std::string port::attach_device(const port_options& options, parts& made) {
   if (options.nic.kind == nic_kind::tap) return {};
   auto attached = nic::attach(options.nic, options.ours, made.queues, made.eal->log());
-  made.device = std::move(attached.value);
-  return attached.error;
+  if (!attached) return attached.error();
+  made.device = std::move(*attached);
+  return {};
 }
 
 std::string port::make_pools(const port_options& options, std::uint32_t mtu, parts& made) {
@@ -109,12 +112,12 @@ std::string port::make_pools(const port_options& options, std::uint32_t mtu, par
     const unsigned worker = options.first_worker + index;
     auto pool = frame_pool_dpdk::make(worker, shape_of_pool(options, mtu),
                                       node < 0 ? made.device->memory_node() : node);
-    if (!pool) return pool.error + missing_frames(options, mtu, options.workers - index);
-    if (node >= 0 && pool.value->node() != node && !options.no_huge && made.memory_notice.empty())
+    if (!pool) return pool.error() + missing_frames(options, mtu, options.workers - index);
+    if (node >= 0 && (*pool)->node() != node && !options.no_huge && made.memory_notice.empty())
       made.memory_notice = "NUMA node " + std::to_string(node) +
                            " has no room for the frames of worker " + std::to_string(worker) +
                            ", so they lie on another";
-    made.pools.push_back(std::move(pool.value));
+    made.pools.push_back(std::move(*pool));
   }
   return {};
 }
@@ -131,7 +134,7 @@ result<> port::make_all_pools(std::span<const port_options> all,
     std::string fault = make_pools(options, options.nic.mtu.value_or(made.device->own_mtu()), made);
     // DPDK's memory was reserved before the device could name its MTU.
     if (!fault.empty() && !options.nic.mtu) fault = make_pools(options, mtu_default, made);
-    if (!fault.empty()) return error_result(std::move(fault));
+    if (!fault.empty()) return std::unexpected(std::move(fault));
   }
   return {};
 }
@@ -170,8 +173,8 @@ port::~port() {
 
 result<std::unique_ptr<port>> port::open(const port_options& options) {
   auto opened = open_all({&options, 1});
-  if (!opened) return error_result(std::move(opened.error));
-  return {std::move(opened->front())};
+  if (!opened) return std::unexpected(std::move(opened.error()));
+  return std::move(opened->front());
 }
 
 result<std::vector<std::unique_ptr<port>>> port::open_all(std::span<const port_options> all) {
@@ -180,28 +183,28 @@ result<std::vector<std::unique_ptr<port>>> port::open_all(std::span<const port_o
   for (const port_options& options : all) {
     parts& made = *claimed.emplace_back(std::make_unique<parts>());
     if (std::string fault = claim(options, made); !fault.empty())
-      return error_result(std::move(fault));
+      return std::unexpected(std::move(fault));
     add_requirements(options, made.hardware, environment);
   }
   auto started = eal::start(environment);
-  if (!started) return error_result(std::move(started.error));
-  const std::shared_ptr<eal> dpdk = std::move(started.value);
+  if (!started) return std::unexpected(std::move(started.error()));
+  const std::shared_ptr<eal> dpdk = std::move(*started);
   // Starting a device clears DPDK's log, which tells why another one could not be probed.
   for (std::size_t i = 0; i < all.size(); ++i) {
     claimed[i]->eal = dpdk;
     if (std::string fault = attach_device(all[i], *claimed[i]); !fault.empty())
-      return error_result(std::move(fault));
+      return std::unexpected(std::move(fault));
   }
   if (result<> made = make_all_pools(all, claimed); !made)
-    return error_result(std::move(made.error));
+    return std::unexpected(std::move(made.error()));
   std::vector<std::unique_ptr<port>> ports;
   for (std::size_t i = 0; i < all.size(); ++i) {
     auto opened = start(all[i], std::move(claimed[i]));
-    if (!opened) return error_result(std::move(opened.error));
-    ports.push_back(std::move(opened.value));
+    if (!opened) return std::unexpected(std::move(opened.error()));
+    ports.push_back(std::move(*opened));
   }
   dpdk->log().include_warnings();
-  return {std::move(ports)};
+  return ports;
 }
 
 result<std::unique_ptr<port>> port::start(const port_options& options,
@@ -209,7 +212,7 @@ result<std::unique_ptr<port>> port::start(const port_options& options,
   made->name = options.nic.name;
   made->is_hardware = options.nic.is_hardware();
   std::string fault = open_device(options, *made);
-  if (!fault.empty()) return error_result(std::move(fault));
+  if (!fault.empty()) return std::unexpected(std::move(fault));
   const device_facts& facts = made->device->facts();
   made->path = path_of(facts);
 
@@ -230,19 +233,19 @@ result<std::unique_ptr<port>> port::start(const port_options& options,
   if (!options.nic.is_hardware() && facts.limits.external_buffers)
     for (unsigned index = 0; index < options.workers; ++index)
       if (const result<> lent = opened->lend_arena(index); !lent)
-        opened->parts_->lending_notice = lent.error;
+        opened->parts_->lending_notice = lent.error();
   opened->parts_->device->attach_peer();
   if (!options.nic.host.empty() && !options.ours.is_leased)
     fault = opened->share_with_host(options.nic.host, facts.capabilities.mtu, options.ours);
-  if (!fault.empty()) return error_result(std::move(fault));
-  return {std::move(opened)};
+  if (!fault.empty()) return std::unexpected(std::move(fault));
+  return opened;
 }
 
 std::string port::share_with_host(const std::string& interface, std::uint32_t mtu,
                                   const own_traffic& ours) {
   auto host = host_interface::open(interface, parts_->device->facts().mac, mtu, ours);
-  if (!host) return host.error;
-  parts_->host = std::move(host.value);
+  if (!host) return host.error();
+  parts_->host = std::move(*host);
   const frame_sorter& sorter = parts_->sorter.emplace(ours, port_set(parts_->host_ports.data()));
   for (const auto& view : parts_->views) {
     view->share_with_kernel(sorter);
@@ -268,7 +271,7 @@ packet_queue& port::queue(unsigned index) noexcept {
 }
 
 std::string port::map_arena(unsigned worker) {
-  return parts_->is_hardware ? lend_arena(worker).error : parts_->lending_notice;
+  return parts_->is_hardware ? lend_arena(worker).error_or("") : parts_->lending_notice;
 }
 
 result<> port::lend_arena(unsigned worker) {
@@ -278,7 +281,7 @@ result<> port::lend_arena(unsigned worker) {
   const std::string copies =
       parts_->name + " sends copies of payloads instead of reading them in place: ";
   if (!facts.limits.external_buffers)
-    return error_result(copies + "its driver sends only from its own buffers");
+    return std::unexpected(copies + "its driver sends only from its own buffers");
   check(parts_->is_hardware || memory->blocks_in_use() == 0, "sharing an arena erases it");
   // Mapping pins memory, so it covers only as much as is in flight at a time. This also bounds what
   // a NIC can hold.
@@ -286,7 +289,7 @@ result<> port::lend_arena(unsigned worker) {
   const mutable_bytes front =
       memory->prefer_front(std::min(mapped_bytes_max, memory->limit_bytes() / 8));
   if (const std::string cause = parts_->device->map_for_dma(front); !cause.empty())
-    return error_result(copies + cause);
+    return std::unexpected(copies + cause);
   parts_->device->queue(worker).use_arena(*memory, front);
   return {};
 }
@@ -338,7 +341,7 @@ std::string port::fault() {
     return parts_->name +
            " was reset by its host or firmware, and works again only after a restart";
   if (const result<> left = parts_->device->remove_members(parts_->watch->events().failed); !left)
-    return left.error;
+    return left.error();
   for (std::size_t index = 0; index < parts_->watchdogs.size(); ++index)
     if (parts_->watchdogs[index].has_expired())
       return parts_->name + " has stopped sending: queue " + std::to_string(index) +

@@ -87,12 +87,12 @@ result<rss_key> read_key(std::uint16_t device) {
   hash.rss_key = kept.data();
   hash.rss_key_len = key_bytes_max;
   if (rte_eth_dev_rss_hash_conf_get(device, &hash) != 0)
-    return error_result("the device does not say how it hashes");
+    return std::unexpected("the device does not say how it hashes");
   if ((hash.rss_hf & RTE_ETH_RSS_NONFRAG_IPV4_TCP) == 0)
-    return error_result("the device does not hash TCP over IPv4 although it says that it can");
+    return std::unexpected("the device does not hash TCP over IPv4 although it says that it can");
   rss_key key{};
   std::copy_n(kept.begin(), key.size(), key.begin());
-  return {key};
+  return key;
 }
 
 }  // namespace
@@ -119,7 +119,7 @@ spread spread_over_queues(std::uint16_t device, std::uint16_t queues, unsigned w
   if (rte_eth_dev_rss_reta_query(device, taken.data(), entries) != 0)
     return {{}, "the device does not show the table of its queues"};
   const result<rss_key> used = read_key(device);
-  if (!used) return {{}, used.error};
+  if (!used) return {{}, used.error()};
   if (!std::has_single_bit(entries)) return {};
   rss_layout layout{*used, even_table(entries, workers), is_written};
   for (std::size_t entry = 0; entry < entries; ++entry) {

@@ -27,13 +27,13 @@ void connection::on_local_events(std::uint32_t events) noexcept {
   if (failure_ || ready_.has_end()) return lose(stream::end_reason::peer_closed);
   auto opened = ring_channel::open(request, *this, shared_, descriptor_);
   if (opened) {
-    rings_ = std::move(opened.value);
+    rings_ = std::move(*opened);
     process_.uses_shared_memory = true;
     shared_.counts.shm_opened.add();
     return;
   }
   shared_.counts.shm_refused.add();
-  const std::string line = "-ERR '" + opened.error + "'\r\n";
+  const std::string line = "-ERR '" + opened.error() + "'\r\n";
   ::send(descriptor_, line.data(), line.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
   lose(stream::end_reason::aborted_by_us);
 }

@@ -67,8 +67,8 @@ void use_server_tls_engine(commands::connect_settings& settings,
       tls::settings rules;
       rules.verifies_servers = verifies;
       const auto made = tls::context::make(rules, *files);
-      if (!made) throw start_error("TLS: " + made.error);
-      shared->terms = made.value;
+      if (!made) throw start_error("TLS: " + made.error());
+      shared->terms = *made;
     }
     return std::make_unique<tls_client>(*shared, std::move(below),
                                         to.host.substr(0, to.host.find('%')));

@@ -138,7 +138,7 @@ std::size_t memory_nic::memory_bytes(const options& settings) noexcept {
 }
 
 memory_nic::memory_nic(std::uint16_t index, const options& settings, arena& memory)
-    : pool_(port::frame_pool_dpdk::make(index, {.frames = settings.frames}, -1).value) {
+    : pool_(port::frame_pool_dpdk::make(index, {.frames = settings.frames}, -1).value_or(nullptr)) {
   require(pool_ != nullptr && index < queues_max, "no frame pool");
   rings_ = std::make_unique<rings>(pool_->mempool(), settings);
   queue_data[index] = rings_.get();

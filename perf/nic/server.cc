@@ -45,7 +45,7 @@ server::server(const settings& chosen, instant start)
   port::eal_options memory;
   memory.no_huge = true;
   memory.ordinary_bytes = (std::size_t{16} << 20) + chosen.workers * memory_nic::memory_bytes(nic);
-  eal_ = port::eal::start(memory).value;
+  eal_ = port::eal::start(memory).value_or(nullptr);
   require(eal_ != nullptr, "DPDK did not start");
 
   net::link_options link;

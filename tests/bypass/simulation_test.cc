@@ -117,7 +117,7 @@ class simulation : public ::testing::TestWithParam<std::tuple<device, bool>> {
     port::eal_options options;
     options.no_huge = true;
     options.ordinary_bytes = std::size_t{64} << 20;
-    eal = port::eal::start(options).value;
+    eal = port::eal::start(options).value_or(nullptr);
     ASSERT_NE(eal, nullptr);
   }
   static void TearDownTestSuite() { eal.reset(); }

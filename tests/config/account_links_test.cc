@@ -22,7 +22,7 @@ using testing::IsEmpty;
 
 resolved resolved_text(const std::string& file) {
   sources one_file;
-  one_file.open = [&file](const std::string&) { return sources::file{file, ""}; };
+  one_file.open = [&file](const std::string&) { return file; };
   return resolve(read_configuration("f", one_file).content);
 }
 

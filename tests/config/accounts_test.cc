@@ -19,7 +19,7 @@ using testing::HasSubstr;
 command read(const std::string& file) {
   const std::array words{"wirebird", "-c", "f"};
   sources one_file;
-  one_file.open = [&file](const std::string&) { return sources::file{file, ""}; };
+  one_file.open = [&file](const std::string&) { return file; };
   one_file.environment = [](const std::string&) { return std::nullopt; };
   return read_command_line(static_cast<int>(words.size()), words.data(), one_file);
 }

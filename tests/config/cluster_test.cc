@@ -14,7 +14,7 @@ namespace {
 command read_cluster(const std::string& file, std::vector<const char*> words) {
   words.insert(words.begin(), {"wirebird", "-c", "f"});
   sources one_file;
-  one_file.open = [&file](const std::string&) { return sources::file{file, ""}; };
+  one_file.open = [&file](const std::string&) { return file; };
   one_file.environment = [](const std::string&) { return std::nullopt; };
   return read_command_line(static_cast<int>(words.size()), words.data(), one_file);
 }

@@ -18,10 +18,11 @@ struct memory {
   [[nodiscard]] read_result read(const std::string& text) {
     files["main.conf"] = text;
     return read_configuration("main.conf",
-                              {[this](const std::string& path) -> sources::file {
+                              {[this](const std::string& path) -> result<std::string> {
                                  const auto found = files.find(path);
-                                 if (found == files.end()) return {"", "no such file or directory"};
-                                 return {found->second, ""};
+                                 if (found == files.end())
+                                   return std::unexpected("no such file or directory");
+                                 return found->second;
                                },
                                [this](const std::string& name) -> std::optional<std::string> {
                                  const auto found = variables.find(name);

@@ -123,7 +123,7 @@ command read(const generator::drawn& from) {
   std::vector<const char*> argv{"wirebird", "-c", "f"};
   for (const std::string& flag : from.flags) argv.push_back(flag.c_str());
   sources one_file;
-  one_file.open = [&](const std::string&) { return sources::file{from.file, ""}; };
+  one_file.open = [&](const std::string&) { return from.file; };
   one_file.environment = [](const std::string&) { return std::nullopt; };
   return read_command_line(static_cast<int>(argv.size()), argv.data(), one_file);
 }

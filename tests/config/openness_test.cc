@@ -17,9 +17,7 @@ options started_options_of(const std::string& file) {
   const std::array words{"wirebird", "-c", "f"};
   const command read = read_command_line(
       static_cast<int>(words.size()), words.data(),
-      {[&file](const std::string&) -> sources::file {
-         return {file, ""};
-       },
+      {[&file](const std::string&) { return file; },
        [](const std::string&) -> std::optional<std::string> { return std::nullopt; }});
   EXPECT_TRUE(read.run) << file << read.error;
   return read.run.value_or(options());

@@ -14,9 +14,7 @@ command read(const std::string& file, std::vector<const char*> words) {
   if (!file.empty()) words.insert(words.end(), {"-c", "f"});
   return read_command_line(
       static_cast<int>(words.size()), words.data(),
-      {[&file](const std::string&) -> sources::file {
-         return {file, ""};
-       },
+      {[&file](const std::string&) { return file; },
        [](const std::string&) -> std::optional<std::string> { return std::nullopt; }});
 }
 

@@ -264,9 +264,7 @@ const std::map<std::string_view, std::string> samples{
 }  // namespace
 
 options options_of(const std::string& file) {
-  const sources from{[&file](const std::string&) -> sources::file {
-                       return {file, ""};
-                     },
+  const sources from{[&file](const std::string&) { return file; },
                      [](const std::string&) -> std::optional<std::string> { return "\"secret\""; }};
   const read_result read = read_configuration("f", from);
   EXPECT_EQ(read.error, "") << file;

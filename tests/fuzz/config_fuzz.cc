@@ -26,9 +26,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   }
   argv[static_cast<std::size_t>(count++)] = "-c";
   argv[static_cast<std::size_t>(count++)] = "f";
-  const sources from{[&text](const std::string&) -> sources::file {
-                       return {text, ""};
-                     },
+  const sources from{[&text](const std::string&) { return text; },
                      [](const std::string& name) -> std::optional<std::string> { return name; },
                      {.values = 10'000, .text_bytes = 1 << 20}};
   const command first = read_command_line(count, argv.data(), from);

@@ -29,7 +29,7 @@ void check_error(std::string_view error) {
 }
 
 void check_user(const jwt::result<auth::user>& user) {
-  check_error(user.error);
+  check_error(user.error_or(""));
   if (!user || !user->may) return;
   for (const auth::permission* const each : {&user->may->publish, &user->may->subscribe})
     for (const auto* const rules : {&each->allow, &each->deny})
@@ -40,7 +40,7 @@ void check_user(const jwt::result<auth::user>& user) {
 /// Logs in with each signing key of the account, which expands the templates of its scopes.
 void use_account(std::string_view token) {
   const auto account = jwt::decode_account(token);
-  check_error(account.error);
+  check_error(account.error_or(""));
   if (!account) return;
   for (const auth::signing_key& each : account->logins->signing_keys) {
     jwt::user_claims user;
@@ -53,7 +53,7 @@ void use_account(std::string_view token) {
 
 void use_user(std::string_view token) {
   const auto user = jwt::decode_user(token);
-  check_error(user.error);
+  check_error(user.error_or(""));
   if (user) check_user(jwt::admit_callout_user(*user, nullptr, {}, {1'700'000'000, {}}));
 }
 
@@ -83,11 +83,11 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     switch (data[0]) {
       case 'a': use_account(token); break;
       case 'u': use_user(token); break;
-      case 'o': check_error(jwt::decode_operator(token).error); break;
-      case 'v': check_error(jwt::decode_activation(token).error); break;
-      case 'r': check_error(jwt::decode_response(token).error); break;
-      case 'c': check_error(jwt::read_credentials(token).error); break;
-      default: check_error(jwt::decode_generic(token).error); break;
+      case 'o': check_error(jwt::decode_operator(token).error_or("")); break;
+      case 'v': check_error(jwt::decode_activation(token).error_or("")); break;
+      case 'r': check_error(jwt::decode_response(token).error_or("")); break;
+      case 'c': check_error(jwt::read_credentials(token).error_or("")); break;
+      default: check_error(jwt::decode_generic(token).error_or("")); break;
     }
   }
   return 0;

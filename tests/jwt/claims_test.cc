@@ -24,13 +24,13 @@ struct account_token : testing::Test {
   void expect_error(const std::string& members, const char* words) const {
     const auto found = decoded(members);
     EXPECT_FALSE(found) << members.substr(0, 200);
-    EXPECT_NE(found.error.find(words), std::string::npos) << found.error;
+    EXPECT_NE(found.error_or("").find(words), std::string::npos) << found.error_or("");
   }
 };
 
 TEST_F(account_token, absent_limits_allow_nothing) {
   const auto found = decode_account(issue(root, own, "account"));
-  ASSERT_TRUE(found) << found.error;
+  ASSERT_TRUE(found) << found.error();
   EXPECT_EQ(found->limits.connections, 0);
   EXPECT_FALSE(found->limits.enables_jetstream());
   EXPECT_EQ(found->logins->key, own.public_text());
@@ -66,7 +66,7 @@ TEST_F(account_token, invalid_content_is_named) {
 
 TEST_F(account_token, old_service_import_is_turned_round) {
   const auto found = decoded(importing("'type':'service','subject':'here','to':'there'"));
-  ASSERT_TRUE(found) << found.error;
+  ASSERT_TRUE(found) << found.error();
   EXPECT_EQ(found->imports.at(0).subject, "there");
   EXPECT_EQ(found->imports.at(0).local_subject, "here");
 }
@@ -92,7 +92,7 @@ TEST(operator_token, fields_are_read_and_other_signers_refused) {
   const key_pair root = key_pair::generate(auth::key_role::op);
   const std::string members = "'strict_signing_key_usage':true,'assert_server_version':'2.10.0'";
   const auto found = decode_operator(issue(root, root, "operator", members));
-  ASSERT_TRUE(found) << found.error;
+  ASSERT_TRUE(found) << found.error();
   EXPECT_TRUE(found->strict_signing_key_usage);
   EXPECT_EQ(found->assert_server_version, "2.10.0");
   EXPECT_FALSE(decode_operator(issue(root, root, "operator", "'assert_server_version':'2'")));
@@ -114,9 +114,9 @@ TEST(credentials_file, gives_the_token_and_its_key) {
   };
   const std::string token = issue(account, *user, "user");
   const auto read = read_credentials(file(token));
-  ASSERT_TRUE(read) << read.error;
+  ASSERT_TRUE(read) << read.error();
   EXPECT_EQ(read->token, token);
-  EXPECT_EQ(read_credentials(token).error, "no valid user seed follows the token");
+  EXPECT_EQ(read_credentials(token).error_or(""), "no valid user seed follows the token");
   EXPECT_FALSE(read_credentials(""));
   EXPECT_FALSE(
       read_credentials(file(issue(account, key_pair::generate(auth::key_role::user), "user"))));

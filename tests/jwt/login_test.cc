@@ -18,7 +18,7 @@ unix_seconds end_of(std::vector<auth::time_window> windows, const char* zone, un
   auth::user_restrictions restrictions;
   restrictions.times = std::move(windows);
   restrictions.time_zone = zone;
-  return end_of_time_window(restrictions, now).value.value_or(-1);
+  return end_of_time_window(restrictions, now).value_or(-1);
 }
 
 TEST(time_windows, may_cross_midnight) {
@@ -80,7 +80,7 @@ TEST(templates, expansion_is_limited_in_bytes) {
   auth::permission_lists lists;
   lists.publish_allow.assign(3000, "{{name()}}");
   EXPECT_TRUE(expanded(lists, "short"));
-  EXPECT_EQ(expanded(lists, std::string(2000, 'x').c_str()).error,
+  EXPECT_EQ(expanded(lists, std::string(2000, 'x').c_str()).error_or(""),
             "the templates expand to too much text");
 }
 

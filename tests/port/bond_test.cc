@@ -42,7 +42,7 @@ TEST(bond, continues_until_its_last_member_is_removed) {
   eal_options options;
   options.no_huge = true;
   options.ordinary_bytes = std::size_t{64} << 20;
-  const auto dpdk = eal::start(options).value;
+  const auto dpdk = eal::start(options).value_or(nullptr);
   ASSERT_NE(dpdk, nullptr);
   nic_spec spec;
   spec.kind = nic_kind::pci;
@@ -50,8 +50,8 @@ TEST(bond, continues_until_its_last_member_is_removed) {
   spec.pci_addresses = {"net_null0", "net_null1", "net_null2"};
   for (const std::string& name : spec.pci_addresses)
     ASSERT_EQ(rte_eal_hotplug_add("vdev", name.c_str(), "no-rx=1"), 0);
-  const std::array pools{frame_pool_dpdk::make(0, {.frames = 8192}, -1).value};
-  const auto bond = nic::attach(spec, {}, 1, dpdk->log()).value;
+  const std::array pools{frame_pool_dpdk::make(0, {.frames = 8192}, -1).value_or(nullptr)};
+  const auto bond = nic::attach(spec, {}, 1, dpdk->log()).value_or(nullptr);
   ASSERT_NE(bond, nullptr);
   ASSERT_EQ(bond->start(pools, {}, dpdk->log()), "");
   ASSERT_TRUE(all_links_come_up(*bond));
@@ -64,7 +64,7 @@ TEST(bond, continues_until_its_last_member_is_removed) {
     EXPECT_TRUE(bond->links()[i].is_active);
     rte_dev_event_callback_process(spec.pci_addresses[i].c_str(), RTE_DEV_EVENT_REMOVE);
     EXPECT_EQ(watch->is_gone(), is_last);
-    EXPECT_EQ(bond->remove_members(watch->events().failed).succeeded, !is_last);
+    EXPECT_EQ(bond->remove_members(watch->events().failed).has_value(), !is_last);
     EXPECT_TRUE(bond->links()[i].has_failed);
     EXPECT_FALSE(bond->links()[i].is_up);
   }

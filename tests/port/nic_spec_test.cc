@@ -9,15 +9,15 @@ namespace wirebird::port {
 namespace {
 
 TEST(nic_spec, turns_the_send_limit_off) {
-  EXPECT_TRUE(parse_nic_spec("af_xdp:eth0").value->limits_sending);
-  EXPECT_FALSE(parse_nic_spec("af_xdp:eth0,no_send_limit").value->limits_sending);
+  EXPECT_TRUE(parse_nic_spec("af_xdp:eth0")->limits_sending);
+  EXPECT_FALSE(parse_nic_spec("af_xdp:eth0,no_send_limit")->limits_sending);
 }
 
 TEST(nic_spec, tap_with_a_name_is_read) {
   for (const std::string_view name : {"wirebird0", "a", "x.y-z_0", "fifteen-bytes-0"}) {
     const auto result = parse_nic_spec("tap:" + std::string(name));
-    ASSERT_TRUE(result.value) << result.error;
-    EXPECT_EQ(result.value->name, name);
+    ASSERT_TRUE(result) << result.error();
+    EXPECT_EQ(result->name, name);
   }
 }
 
@@ -25,42 +25,42 @@ TEST(nic_spec, names_that_the_kernel_or_dpdk_would_not_take_as_written_are_refus
   for (const std::string_view name :
        {".", "..", "a/b", "a:b", "a b", "wb%d", "a=b", "[a]", "a\tb", "a\x7f", "\xc3\xa4"}) {
     const auto result = parse_nic_spec("tap:" + std::string(name));
-    EXPECT_FALSE(result.value) << name;
-    EXPECT_NE(result.error.find("not a name"), std::string::npos) << result.error;
+    EXPECT_FALSE(result) << name;
+    EXPECT_NE(result.error_or("").find("not a name"), std::string::npos) << result.error_or("");
   }
 }
 
 TEST(nic_spec, af_xdp_has_an_interface_and_options) {
   const auto plain = parse_nic_spec("af_xdp:eth1");
-  ASSERT_TRUE(plain.value) << plain.error;
-  EXPECT_EQ(plain.value->kind, nic_kind::af_xdp);
-  EXPECT_EQ(plain.value->name, "eth1");
-  EXPECT_FALSE(plain.value->zero_copy);
-  EXPECT_FALSE(plain.value->queues_chosen);
-  EXPECT_EQ(plain.value->busy_budget, 0U);
+  ASSERT_TRUE(plain) << plain.error();
+  EXPECT_EQ(plain->kind, nic_kind::af_xdp);
+  EXPECT_EQ(plain->name, "eth1");
+  EXPECT_FALSE(plain->zero_copy);
+  EXPECT_FALSE(plain->queues_chosen);
+  EXPECT_EQ(plain->busy_budget, 0U);
 
   const auto all = parse_nic_spec("af_xdp:eth1,queue=3,busy_budget=64,zero_copy");
-  ASSERT_TRUE(all.value) << all.error;
-  EXPECT_TRUE(all.value->zero_copy);
-  EXPECT_TRUE(all.value->queues_chosen);
-  EXPECT_EQ(all.value->first_queue, 3U);
-  EXPECT_EQ(all.value->busy_budget, 64U);
+  ASSERT_TRUE(all) << all.error();
+  EXPECT_TRUE(all->zero_copy);
+  EXPECT_TRUE(all->queues_chosen);
+  EXPECT_EQ(all->first_queue, 3U);
+  EXPECT_EQ(all->busy_budget, 64U);
 }
 
 TEST(nic_spec, pci_addresses_get_their_domain_and_lower_case) {
   for (const std::string_view text : {"pci:0000:0A:1f.7", "pci:0a:1f.7", "pci:0000:0a:1f.7"}) {
     const auto result = parse_nic_spec(text);
-    ASSERT_TRUE(result.value) << result.error;
-    EXPECT_EQ(result.value->kind, nic_kind::pci);
-    EXPECT_EQ(result.value->name, "0000:0a:1f.7");
+    ASSERT_TRUE(result) << result.error();
+    EXPECT_EQ(result->kind, nic_kind::pci);
+    EXPECT_EQ(result->name, "0000:0a:1f.7");
   }
 }
 
 TEST(nic_spec, pci_device_may_have_an_interface_for_the_host) {
   const auto result = parse_nic_spec("pci:0a:1f.7,host=lan0");
-  ASSERT_TRUE(result.value) << result.error;
-  EXPECT_EQ(result.value->name, "0000:0a:1f.7");
-  EXPECT_EQ(result.value->host, "lan0");
+  ASSERT_TRUE(result) << result.error();
+  EXPECT_EQ(result->name, "0000:0a:1f.7");
+  EXPECT_EQ(result->host, "lan0");
 }
 
 TEST(nic_spec, routes_are_limited_and_do_not_reach_the_driver) {
@@ -68,30 +68,31 @@ TEST(nic_spec, routes_are_limited_and_do_not_reach_the_driver) {
   for (std::size_t i = 0; i < static_routes_max; ++i)
     text += ",route=10.1." + std::to_string(i) + ".0/24@10.0.0.1";
   const auto full = parse_nic_spec(text + ",c=3");
-  ASSERT_TRUE(full.value) << full.error;
-  EXPECT_EQ(full.value->arguments, "b=[1,2],c=3");
-  EXPECT_EQ(full.value->routes.size(), static_routes_max);
-  EXPECT_TRUE(parse_nic_spec(text + ",route=::/0@fe80::1").error.ends_with("at most 64 routes"));
+  ASSERT_TRUE(full) << full.error();
+  EXPECT_EQ(full->arguments, "b=[1,2],c=3");
+  EXPECT_EQ(full->routes.size(), static_routes_max);
+  EXPECT_TRUE(
+      parse_nic_spec(text + ",route=::/0@fe80::1").error_or("").ends_with("at most 64 routes"));
 }
 
 TEST(nic_spec, several_pci_addresses_make_a_bond) {
   const auto plain = parse_nic_spec("pci:01:00.0+0000:01:00.1");
-  ASSERT_TRUE(plain.value) << plain.error;
-  EXPECT_EQ(plain.value->bond, bond_mode::active_backup);
-  EXPECT_EQ(plain.value->pci_addresses, (std::vector<std::string>{"0000:01:00.0", "0000:01:00.1"}));
-  EXPECT_EQ(shown(*plain.value), "bond 0000:01:00.0+0000:01:00.1");
+  ASSERT_TRUE(plain) << plain.error();
+  EXPECT_EQ(plain->bond, bond_mode::active_backup);
+  EXPECT_EQ(plain->pci_addresses, (std::vector<std::string>{"0000:01:00.0", "0000:01:00.1"}));
+  EXPECT_EQ(shown(*plain), "bond 0000:01:00.0+0000:01:00.1");
 
   const auto lacp = parse_nic_spec("pci:01:00.0+01:00.1,bond=lacp");
-  ASSERT_TRUE(lacp.value) << lacp.error;
-  EXPECT_EQ(lacp.value->bond, bond_mode::lacp);
+  ASSERT_TRUE(lacp) << lacp.error();
+  EXPECT_EQ(lacp->bond, bond_mode::lacp);
 }
 
 TEST(nic_spec, virtual_devices_keep_their_arguments) {
   const auto result = parse_nic_spec("vdev:net_af_packet0,iface=eth1,qpairs=2");
-  ASSERT_TRUE(result.value) << result.error;
-  EXPECT_EQ(result.value->kind, nic_kind::vdev);
-  EXPECT_EQ(result.value->name, "net_af_packet0");
-  EXPECT_EQ(result.value->arguments, "iface=eth1,qpairs=2");
+  ASSERT_TRUE(result) << result.error();
+  EXPECT_EQ(result->kind, nic_kind::vdev);
+  EXPECT_EQ(result->name, "net_af_packet0");
+  EXPECT_EQ(result->arguments, "iface=eth1,qpairs=2");
 }
 
 TEST(nic_spec, refusals_say_what_is_wrong) {
@@ -156,8 +157,8 @@ TEST(nic_spec, refusals_say_what_is_wrong) {
         row{"vdev:net_memif0,id=1,peer_offloads", "is for net_vhost"},
         row{"vdev:eth1", "not a virtual device of DPDK"}}) {
     const auto result = parse_nic_spec(wanted.text);
-    EXPECT_FALSE(result.value) << wanted.text;
-    EXPECT_NE(result.error.find(wanted.part), std::string::npos) << result.error;
+    EXPECT_FALSE(result) << wanted.text;
+    EXPECT_NE(result.error_or("").find(wanted.part), std::string::npos) << result.error_or("");
   }
 }
 

@@ -18,9 +18,9 @@ namespace wirebird::port::testing {
 /// For what `--nic` would say, with 10.222.0.2 as our address.
 inline port_options options_for_nic(const std::string& text) {
   const auto spec = parse_nic_spec(text);
-  EXPECT_TRUE(spec.value) << spec.error;
+  EXPECT_TRUE(spec) << spec.error();
   port_options options;
-  options.nic = spec.value.value_or(nic_spec{});
+  options.nic = spec.value_or(nic_spec{});
   options.ours.address = {ip_address::from_v4(0x0ADE0002), 24};
   options.no_huge = true;
   options.frames_per_queue = 512;
@@ -35,9 +35,9 @@ inline port_options options_for(const std::string& name) {
 /// A port that must open; the child that asked ends with a failure otherwise.
 inline std::unique_ptr<port> open_port(const port_options& options) {
   result<std::unique_ptr<port>> opened = port::open(options);
-  EXPECT_TRUE(opened) << opened.error;
+  EXPECT_TRUE(opened) << opened.error();
   if (!opened) _exit(1);
-  return std::move(opened.value);
+  return std::move(*opened);
 }
 
 /// Polls until a frame comes that `wanted` accepts; others are dropped. Empty after 5 s.

@@ -38,7 +38,7 @@ TEST(page_choice, the_queues_of_a_nic_cannot) {
   EXPECT_FALSE(chosen->is_huge);
   EXPECT_TRUE(chosen->notice.starts_with("NUMA node 1 lacks 30 MiB ")) << chosen->notice;
   options.physical_reason = "there is no IOMMU";
-  const std::string error = choose_pages(options, with_free_pages(200, 2)).error;
+  const std::string error = choose_pages(options, with_free_pages(200, 2)).error_or("");
   EXPECT_NE(error.find("NUMA node 1 lacks 30 MiB "), std::string::npos) << error;
 }
 
@@ -47,7 +47,8 @@ TEST(page_choice, a_shortage_of_the_whole_machine_names_the_amount) {
   const std::string notice = choose_pages(bond_on_two_nodes(), free)->notice;
   EXPECT_NE(notice.find("; 28 MiB are missing"), std::string::npos) << notice;
   free.ordinary = 120 * one_mebibyte;
-  EXPECT_TRUE(choose_pages(bond_on_two_nodes(), free).error.starts_with("8 MiB are missing"));
+  EXPECT_TRUE(
+      choose_pages(bond_on_two_nodes(), free).error_or("").starts_with("8 MiB are missing"));
 }
 
 }  // namespace

@@ -15,8 +15,8 @@ namespace {
 std::string error_of(const port_options& options) {
   const result<std::unique_ptr<port>> opened = port::open(options);
   EXPECT_FALSE(opened);
-  EXPECT_EQ(opened.error.find('\n'), std::string::npos) << opened.error;
-  return opened.error;
+  EXPECT_EQ(opened.error_or("").find('\n'), std::string::npos) << opened.error_or("");
+  return opened.error_or("");
 }
 
 /// `part` must be in the one sentence that opening with these options gives.

@@ -126,15 +126,17 @@ TEST_F(port_vdev, what_the_driver_says_is_the_cause_of_a_refusal) {
     const result<std::unique_ptr<port>> opened =
         port::open(options_for_nic("vdev:net_af_packet0,iface=nosuchthing"));
     ASSERT_FALSE(opened);
-    EXPECT_TRUE(opened.error.starts_with("virtual device net_af_packet0 could not be opened: "))
-        << opened.error;
+    EXPECT_TRUE(
+        opened.error_or("").starts_with("virtual device net_af_packet0 could not be opened: "))
+        << opened.error_or("");
   });
   in_child([] {
     const result<std::unique_ptr<port>> opened =
         port::open(options_for_nic("vdev:net_nosuchdriver0"));
     ASSERT_FALSE(opened);
-    EXPECT_TRUE(opened.error.starts_with("virtual device net_nosuchdriver0 could not be opened"))
-        << opened.error;
+    EXPECT_TRUE(
+        opened.error_or("").starts_with("virtual device net_nosuchdriver0 could not be opened"))
+        << opened.error_or("");
   });
 }
 

@@ -84,8 +84,8 @@ class xdp_program_test : public tap_test {
     traffic_.is_shared = is_shared;
     auto loaded = xdp_program::load(sockets, traffic_);
     close(sockets);
-    ASSERT_TRUE(loaded) << loaded.error;
-    program_ = std::move(loaded.value);
+    ASSERT_TRUE(loaded) << loaded.error();
+    program_ = std::move(*loaded);
   }
 
   /// Without a socket, a packet of ours is dropped; others go on to the kernel.

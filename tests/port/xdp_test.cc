@@ -237,8 +237,8 @@ TEST_F(port_xdp, refusals_say_what_is_wrong_and_what_to_do) {
     in_child([&] {
       const result<std::unique_ptr<port>> opened = port::open(options_for_nic(nic));
       ASSERT_FALSE(opened);
-      EXPECT_NE(opened.error.find(part), std::string::npos) << opened.error;
-      EXPECT_EQ(opened.error.find('\n'), std::string::npos) << opened.error;
+      EXPECT_NE(opened.error_or("").find(part), std::string::npos) << opened.error_or("");
+      EXPECT_EQ(opened.error_or("").find('\n'), std::string::npos) << opened.error_or("");
     });
   };
   refuses("af_xdp:wbv9", "there is no interface wbv9");
@@ -279,9 +279,9 @@ TEST_F(port_xdp, refusals_name_the_missing_right) {
       ASSERT_TRUE(drop_capability(static_cast<unsigned>(capability)));
       const result<std::unique_ptr<port>> opened = port::open(options_for_nic("af_xdp:wbv0"));
       ASSERT_FALSE(opened);
-      EXPECT_NE(opened.error.find(std::string("no right to use AF_XDP: it takes ") + name),
+      EXPECT_NE(opened.error_or("").find(std::string("no right to use AF_XDP: it takes ") + name),
                 std::string::npos)
-          << opened.error;
+          << opened.error_or("");
     });
 }
 
@@ -295,7 +295,8 @@ TEST_F(port_xdp, program_of_another_process_is_left_alone) {
   in_child([] {
     const result<std::unique_ptr<port>> opened = port::open(options_for_nic("af_xdp:wbv0"));
     ASSERT_FALSE(opened);
-    EXPECT_NE(opened.error.find("has an XDP program already"), std::string::npos) << opened.error;
+    EXPECT_NE(opened.error_or("").find("has an XDP program already"), std::string::npos)
+        << opened.error_or("");
   });
   EXPECT_EQ(program_of("wbv0"), id);
   close(link);
@@ -307,7 +308,7 @@ TEST_F(port_xdp, what_the_kernel_says_against_it_is_the_cause) {
   in_child([] {
     const result<std::unique_ptr<port>> opened = port::open(options_for_nic("af_xdp:wbv0"));
     ASSERT_FALSE(opened);
-    EXPECT_NE(opened.error.find("MTU"), std::string::npos) << opened.error;
+    EXPECT_NE(opened.error_or("").find("MTU"), std::string::npos) << opened.error_or("");
   });
   EXPECT_EQ(program_of("wbv0"), 0U);
 }
@@ -316,7 +317,8 @@ TEST_F(port_xdp, a_jumbo_mtu_that_the_driver_refuses_has_its_remedy) {
   ASSERT_TRUE(ip("link set wbv0 mtu 9001") && ip("link set wbv1 mtu 9001"));
   in_child([] {
     const auto opened = port::open(options_for_nic("af_xdp:wbv0,mtu=3000"));
-    EXPECT_TRUE(opened.error.ends_with(": ip link set wbv0 mtu 3000")) << opened.error;
+    EXPECT_TRUE(opened.error_or("").ends_with(": ip link set wbv0 mtu 3000"))
+        << opened.error_or("");
   });
 }
 

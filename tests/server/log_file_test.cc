@@ -48,19 +48,19 @@ class log_file : public testing::Test {
 TEST_F(log_file, comes_back_after_it_was_deleted) {
   for (const std::uint64_t limit : {0U, 1000U}) {
     const auto made = open_log_file({path(), limit});
-    EXPECT_EQ(write(*made.value, "one"), 0);
+    EXPECT_EQ(write(*made.value(), "one"), 0);
     std::filesystem::remove(path());
-    EXPECT_EQ(write(*made.value, "two"), 0);
+    EXPECT_EQ(write(*made.value(), "two"), 0);
     EXPECT_THAT(content(), HasSubstr("two"));
   }
 }
 
 TEST_F(log_file, begins_anew_at_its_limit_although_it_was_moved_away) {
   const auto made = open_log_file({path(), 100});
-  EXPECT_EQ(write(*made.value, "one"), 0);
+  EXPECT_EQ(write(*made.value(), "one"), 0);
   std::filesystem::rename(path(), folder_ / "elsewhere");
-  EXPECT_EQ(write(*made.value, std::string(100, 'x')), 0);
-  EXPECT_EQ(write(*made.value, "two"), 0);
+  EXPECT_EQ(write(*made.value(), std::string(100, 'x')), 0);
+  EXPECT_EQ(write(*made.value(), "two"), 0);
   EXPECT_THAT(content(), HasSubstr("two"));
 }
 
@@ -68,7 +68,7 @@ TEST_F(log_file, keeps_as_many_files_as_wanted_and_no_other_file_goes) {
   const std::vector<std::string> others{"log.old", "log.2026.01.01", "other"};
   for (const std::string& name : others) std::ofstream(folder_ / name) << "x";
   const auto made = open_log_file({path(), 100, 3});
-  for (int i = 0; i < 10; ++i) EXPECT_EQ(write(*made.value, std::string(200, 'x'), i), 0);
+  for (int i = 0; i < 10; ++i) EXPECT_EQ(write(*made.value(), std::string(200, 'x'), i), 0);
   std::vector<std::string> left = names();
   for (const std::string& name : others) EXPECT_EQ(std::erase(left, name), 1U) << name;
   ASSERT_EQ(left.size(), 3U);
@@ -78,8 +78,8 @@ TEST_F(log_file, keeps_as_many_files_as_wanted_and_no_other_file_goes) {
 
 TEST_F(log_file, tells_when_the_disk_is_full) {
   const auto made = open_log_file({"/dev/full"});
-  ASSERT_NE(made.value, nullptr);
-  EXPECT_EQ(write(*made.value, "lost"), ENOSPC);
+  ASSERT_TRUE(made) << made.error();
+  EXPECT_EQ(write(*made.value(), "lost"), ENOSPC);
 }
 
 TEST_F(log_file, waits_for_the_reader_of_a_pipe_that_others_made_non_blocking) {

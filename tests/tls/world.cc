@@ -46,10 +46,9 @@ const credentials& shared_files() {
 
 std::shared_ptr<const context> context_with(const settings& rules) {
   const auto result = context::make(rules, shared_files());
-  check(result.value != nullptr, "no context");
-  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(result.value->handle()),
-                              X509_V_FLAG_NO_CHECK_TIME);
-  return result.value;
+  check(result.has_value(), "no context");
+  X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param((*result)->handle()), X509_V_FLAG_NO_CHECK_TIME);
+  return *result;
 }
 
 client::client(bool speaks_1_3) {

@@ -170,7 +170,7 @@ class server_process final : public managed_server {
 
 std::unique_ptr<managed_server> local_server(const std::string& target) {
   const result<pid_t> pid = agent::find_server(server_program(), target);
-  if (!pid) throw failure(pid.error.substr(0, pid.error.find_last_not_of('\n') + 1));
+  if (!pid) throw failure(pid.error().substr(0, pid.error().find_last_not_of('\n') + 1));
   return std::make_unique<server_process>(*pid);
 }
 

@@ -351,10 +351,10 @@ class reader {
           placed(at_.here(), fault + "too many files include each other: the limits are " +
                                  std::to_string(includes_nested_max) + " levels and " +
                                  std::to_string(includes_max) + " files"));
-    sources::file file = all_.from.open(path);
-    if (!file.error.empty()) throw syntax_error(fault + "open " + path + ": " + file.error);
+    result<std::string> file = all_.from.open(path);
+    if (!file) throw syntax_error(fault + "open " + path + ": " + file.error());
     try {
-      for (entry& one : reader(all_, path, file.text, {depth_ + 1, nested_}).read())
+      for (entry& one : reader(all_, path, *file, {depth_ + 1, nested_}).read())
         into.set(std::move(one));
     } catch (const syntax_error& error) {
       throw syntax_error(fault + error.what());
@@ -383,9 +383,9 @@ class reader {
 read_result read_configuration(const std::string& path, const sources& from) {
   reader::shared all{from, expansion(from.most)};
   try {
-    const sources::file file = from.open(path);
-    if (!file.error.empty()) return {{}, "open " + path + ": " + file.error};
-    map content = reader(all, path, file.text, {}).read();
+    const result<std::string> file = from.open(path);
+    if (!file) return {{}, "open " + path + ": " + file.error()};
+    map content = reader(all, path, *file, {}).read();
     return {std::move(content), "", std::move(all.notes)};
   } catch (const syntax_error& error) {
     return {{}, error.what()};

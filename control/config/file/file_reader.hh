@@ -2,6 +2,7 @@
 
 #include "control/config/file/expansion.hh"
 #include "control/config/file/value.hh"
+#include "dataplane/base/result.hh"
 
 #include <functional>
 #include <optional>
@@ -12,11 +13,8 @@ namespace wirebird::config {
 
 /// Where configuration text and variables come from; a test hands in its own.
 struct sources {
-  struct file {
-    std::string text;
-    std::string error;  ///< why it cannot be read, in the system's words; else empty
-  };
-  std::function<file(const std::string& path)> open;
+  /// returns: the text of the file, or why it cannot be read, in the system's words.
+  std::function<result<std::string>(const std::string& path)> open;
   std::function<std::optional<std::string>(const std::string& name)> environment;
   bounds most = {};
   /// Uses the first value of a variable that has more text, as nats-server does. Only for reading

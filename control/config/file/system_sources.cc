@@ -15,25 +15,26 @@ namespace wirebird::config {
 
 namespace {
 
-sources::file without_byte_order_mark(std::string text) {
+result<std::string> without_byte_order_mark(std::string text) {
   if (text.starts_with("\xff\xfe") || text.starts_with("\xfe\xff"))
-    return {"", "the file is encoded in UTF-16 or UTF-32: save it as UTF-8"};
+    return std::unexpected("the file is encoded in UTF-16 or UTF-32: save it as UTF-8");
   if (constexpr std::string_view mark = "\xef\xbb\xbf"; text.starts_with(mark))
     text.erase(0, mark.size());
-  return {std::move(text), ""};
+  return text;
 }
 
 }  // namespace
 
 sources system_sources(bool may_wait) {
-  return {[may_wait](const std::string& path) -> sources::file {
+  return {[may_wait](const std::string& path) -> result<std::string> {
             std::error_code unknown;
             const auto kind = std::filesystem::status(path, unknown).type();
-            if (kind == std::filesystem::file_type::directory) return {"", "is a directory"};
+            if (kind == std::filesystem::file_type::directory)
+              return std::unexpected("is a directory");
             if (!may_wait && kind == std::filesystem::file_type::fifo)
-              return {"", "is a FIFO, which only a start can read"};
+              return std::unexpected("is a FIFO, which only a start can read");
             std::ifstream stream(path, std::ios::binary);
-            if (!stream) return {"", lower_case(std::strerror(errno))};
+            if (!stream) return std::unexpected(lower_case(std::strerror(errno)));
             std::string text;
             std::array<char, 16 * 1024> piece{};
             while (stream && text.size() <= file_bytes_max) {
@@ -41,8 +42,8 @@ sources system_sources(bool may_wait) {
               text.append(piece.data(), static_cast<std::size_t>(stream.gcount()));
             }
             if (text.size() > file_bytes_max)
-              return {"", "file too large: the limit is " + std::to_string(file_bytes_max >> 20) +
-                              " MiB"};
+              return std::unexpected("file too large: the limit is " +
+                                     std::to_string(file_bytes_max >> 20) + " MiB");
             return without_byte_order_mark(std::move(text));
           },
           [](const std::string& name) -> std::optional<std::string> {

@@ -2,6 +2,7 @@
 
 #include "control/config/file/scalar_reader.hh"
 #include "control/config/file/text_cursor.hh"
+#include "dataplane/base/result.hh"
 #include "protocol/spelling.hh"
 
 #include <algorithm>
@@ -43,14 +44,10 @@ std::optional<bool> as_boolean(std::string_view text) noexcept {
   return std::nullopt;
 }
 
-struct number {
-  std::int64_t value = 0;
-  std::string_view fault;  ///< Go's words, or empty
-};
-
 /// As Go reads an integer without a given base: `10`, `0x1f`, `0o17`, `017`, `0b11`, `1_000`.
-number as_number(std::string_view text) {
-  constexpr std::string_view parse_error = "parse error";
+/// The error is in Go's words.
+result<std::int64_t> as_number(std::string_view text) {
+  constexpr const char* parse_error = "parse error";
   const bool negative = text.starts_with('-');
   if (negative || text.starts_with('+')) text.remove_prefix(1);
   int base = 10;
@@ -62,15 +59,15 @@ number as_number(std::string_view text) {
   std::string digits;
   for (const char one : text)
     if (one != '_') digits += one;
-  if (digits.empty() || text.ends_with('_')) return {0, parse_error};
+  if (digits.empty() || text.ends_with('_')) return std::unexpected(parse_error);
   std::uint64_t magnitude = 0;
   const char* const end = digits.data() + digits.size();
   const auto parsed = std::from_chars(digits.data(), end, magnitude, base);
-  if (parsed.ptr != end) return {0, parse_error};
+  if (parsed.ptr != end) return std::unexpected(parse_error);
   constexpr std::uint64_t most = std::numeric_limits<std::int64_t>::max();
-  if (parsed.ec != std::errc{} || magnitude > most) return {0, "value out of range"};
+  if (parsed.ec != std::errc{} || magnitude > most) return std::unexpected("value out of range");
   const auto value = static_cast<std::int64_t>(magnitude);
-  return {negative ? -value : value, {}};
+  return negative ? -value : value;
 }
 
 /// A size as a configuration file has it: `512MB`.
@@ -103,9 +100,9 @@ std::string add_flag(const option& known, const std::string& spelling,
              ": parse error";
     content.content = *truth;
   } else if (known.type.flag == flag_kind::number) {
-    const number read = as_number(*text);
-    if (!read.fault.empty()) return invalid(*text, spelling, read.fault);
-    content.content = read.value;
+    const result<std::int64_t> read = as_number(*text);
+    if (!read) return invalid(*text, spelling, read.error());
+    content.content = *read;
   } else if (known.type.flag == flag_kind::size) {
     const auto bytes = as_size(*text);
     if (!bytes) return invalid(*text, spelling, "a size such as 1073741824, 512MB or 1G is wanted");

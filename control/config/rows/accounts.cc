@@ -142,19 +142,19 @@ result<> check_system_account(const reading& read) {
   const accounts::account* const found = find_account(read.into, name);
   const bool is_defined = found != nullptr && name != accounts::global_name;
   if (!is_defined && name != accounts::default_system_name)
-    return error_result("error resolving system account: account missing");
+    return std::unexpected("error resolving system account: account missing");
   const bool lacks_one = !is_defined && read.no_system_account;
   if (!lacks_one || read.into.ignore_unsupported || read.error_without_system_account.empty())
     return {};
-  return error_result(read.error_without_system_account);
+  return std::unexpected(read.error_without_system_account);
 }
 
 result<> check_account_name(const options& run) {
   if (run.is_standalone()) return {};
   for (const auto& one : run.accounts)
     if (one->name.find_first_of(" \t\n\f\r") != std::string::npos)
-      return error_result("account " + quoted(one->name) +
-                          " has white space in its name, which routes cannot carry");
+      return std::unexpected("account " + quoted(one->name) +
+                             " has white space in its name, which routes cannot carry");
   return {};
 }
 

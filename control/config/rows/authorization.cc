@@ -145,8 +145,8 @@ void read_listener_logins(reading& to, const entry& one, const std::string& bloc
 result<> check_listener_logins(const auth::rules& all, const auth::listener_logins& own,
                                const std::string& block) {
   if (!own.has_credentials() || all.users.empty() || all.single_user) return {};
-  return error_result(block + " authentication " + (own.token.empty() ? "username" : "token") +
-                      " not compatible with presence of users/nkeys");
+  return std::unexpected(block + " authentication " + (own.token.empty() ? "username" : "token") +
+                         " not compatible with presence of users/nkeys");
 }
 
 login_block read_login_block(reading& to, const map& fields, bool is_main) {

@@ -58,27 +58,28 @@ constexpr auto callout_rows = rows_for<auth::callout_rules>({
 
 result<> check_sentinel(const auth::rules& rules) {
   if (rules.default_sentinel.empty()) return {};
-  if (!rules.by_tokens) return error_result("default sentinel requires operators and accounts");
+  if (!rules.by_tokens) return std::unexpected("default sentinel requires operators and accounts");
   const auto user = jwt::decode_user(rules.default_sentinel.reveal());
-  if (!user) return error_result("default sentinel JWT not valid: " + user.error);
+  if (!user) return std::unexpected("default sentinel JWT not valid: " + user.error());
   // Only the account knows whether the scope of a scoped user makes it a bearer.
   const bool may_be_scoped =
       !user->issuer_account.empty() && user->restrictions == auth::user_restrictions{};
   if (user->restrictions.is_bearer || may_be_scoped) return {};
-  return error_result("default sentinel must be a bearer token");
+  return std::unexpected("default sentinel must be a bearer token");
 }
 
 result<> check_callout(reading& to, const auth::callout_rules& callout) {
   const options& run = to.into;
   if (run.authorization.by_tokens)
-    return error_result("operators do not allow authorization callouts to be configured directly");
+    return std::unexpected(
+        "operators do not allow authorization callouts to be configured directly");
   if (!has_account(run, callout.account))
-    return error_result("auth_callout account " + quoted(callout.account) +
-                        " not found in configured accounts");
+    return std::unexpected("auth_callout account " + quoted(callout.account) +
+                           " not found in configured accounts");
   for (const std::string& name : callout.allowed_accounts)
     if (!has_account(run, name))
-      return error_result("auth_callout allowed account " + quoted(name) +
-                          " not found in configured accounts");
+      return std::unexpected("auth_callout allowed account " + quoted(name) +
+                             " not found in configured accounts");
   for (const std::string& name : callout.auth_users)
     if (std::ranges::count(run.authorization.users, name, &auth::user::name) == 0)
       to.note("auth_callout: the user " + quoted(name) + " in auth_users is not defined");
@@ -112,7 +113,7 @@ result<> settle_token_logins(reading& to) {
     for (std::optional<tls_block>* const block : {&run.tls, &run.websocket.tls})
       if (*block) (*block)->rules.keeps_peer_chain = true;
   if (run.websocket.port && !run.websocket.jwt_cookie.empty() && !rules.by_tokens)
-    return error_result(
+    return std::unexpected(
         "trusted operators or trusted keys configuration is required for JWT authentication "
         "via cookie " +
         quoted(run.websocket.jwt_cookie));

@@ -162,12 +162,12 @@ constexpr auto gateway_rows = rows_for<options, &options::gateways>({
 
 result<> check_supercluster(const options& run) {
   const gateway_options& asked = run.gateways;
-  if (asked.name.empty()) return error_result("gateway has no name");
+  if (asked.name.empty()) return std::unexpected("gateway has no name");
   if (!asked.port)
-    return error_result("gateway " + quoted(asked.name) +
-                        " has no port specified (select -1 for random port)");
+    return std::unexpected("gateway " + quoted(asked.name) +
+                           " has no port specified (select -1 for random port)");
   if (!run.cluster.name.empty() && run.cluster.name != asked.name)
-    return error_result("cluster name conflicts between cluster and gateway definitions");
+    return std::unexpected("cluster name conflicts between cluster and gateway definitions");
   return check_advertise(asked.advertise, "gateway", "Gateway");
 }
 
@@ -216,7 +216,7 @@ result<> settle_gateways(reading& to) {
   }
   if (asked.name.empty() && !asked.port) return {};
   if (auto checked = check_supercluster(run); !checked)
-    return drop_faulty_gateways(run, checked.error) ? result<>() : checked;
+    return drop_faulty_gateways(run, checked.error()) ? result<>() : checked;
   run.cluster.name = asked.name;
   settle_gateway_tls(run);
   return {};

@@ -176,13 +176,13 @@ std::optional<value> feature_flags_value(const options& of) {
 
 result<> check_jetstream(const options& run) {
   if (!is_domain_name(run.jetstream.domain))
-    return error_result("invalid domain name: may not contain ., * or > or white space");
-  if (!run.limits.headers) return error_result("jetstream does not work with no_header_support");
+    return std::unexpected("invalid domain name: may not contain ., * or > or white space");
+  if (!run.limits.headers) return std::unexpected("jetstream does not work with no_header_support");
   if (!has_clustered_engine(run)) return {};
   if (run.server_name.empty())
-    return error_result("jetstream cluster requires `server_name` to be set");
+    return std::unexpected("jetstream cluster requires `server_name` to be set");
   if (run.cluster.name.empty())
-    return error_result("jetstream cluster requires `cluster.name` to be set");
+    return std::unexpected("jetstream cluster requires `cluster.name` to be set");
   return {};
 }
 
@@ -215,14 +215,14 @@ void read_engine_entries(reading& to, const reading::engine_entries& given) {
       if (enables_jetstream(one.content)) read_jetstream_block(to, one);
     for (const entry& one : given.store_dirs) read_text(to, one, run.jetstream.store_dir);
     for (const entry& one : given.accounts) read_account_jetstream(to, one);
-    if (auto checked = check_jetstream(run); !checked) to.error(checked.error);
+    if (auto checked = check_jetstream(run); !checked) to.error(checked.error());
   } else {
     read_domain_of_others(to, given);
   }
   for (const entry& one : given.feature_flags) read_feature_flags(to, one);
   for (const entry& one : given.mqtt) read_mqtt_block(to, one);
   if (!run.mqtt.port) return;
-  if (auto checked = check_mqtt(run); !checked) to.error(checked.error);
+  if (auto checked = check_mqtt(run); !checked) to.error(checked.error());
 }
 
 bool is_encryption_key(const entry& field) {

@@ -217,20 +217,20 @@ result<> check_leaf(const options& run) {
   };
   for (const remote_hub& each : run.leaf.remotes) {
     if (is_unknown(each.account))
-      return error_result("cannot find local account " + quoted(each.account) +
-                          " specified in leafnode remote");
+      return std::unexpected("cannot find local account " + quoted(each.account) +
+                             " specified in leafnode remote");
     if (run.operators.is_on() && !auth::read_nkey(auth::key_role::account, each.account))
-      return error_result(
+      return std::unexpected(
           "operator mode requires account nkeys in remotes. Please add an `account` key to "
           "each remote in your `leafnodes` section");
   }
   std::vector<std::string> named{run.leaf.account};
   for (const auth::user& each : run.leaf.users) named.push_back(each.account);
   if (const auto lacking = std::ranges::find_if(named, is_unknown); lacking != named.end())
-    return error_result("cannot find account " + quoted(*lacking) +
-                        " specified in leafnode authorization");
+    return std::unexpected("cannot find account " + quoted(*lacking) +
+                           " specified in leafnode authorization");
   if (run.operators.is_on() && !run.leaf.users.empty())
-    return error_result("operator mode does not allow specifying users in leafnode config");
+    return std::unexpected("operator mode does not allow specifying users in leafnode config");
   return {};
 }
 
@@ -281,7 +281,7 @@ result<> settle_leaf_nodes(reading& to) {
   }
   if (!asked.is_on()) return {};
   if (auto checked = check_leaf(run); !checked)
-    return drop_faulty_leaf_nodes(run, checked.error) ? result<>() : checked;
+    return drop_faulty_leaf_nodes(run, checked.error()) ? result<>() : checked;
   if (asked.port) settle_leaf_logins(run);
   for (const remote_hub& each : asked.remotes) {
     if (!each.tls) asked.usual_remote_tls.emplace();

@@ -54,8 +54,8 @@ result<> check_advertise(const std::string& address, const std::string& kind,
                          const std::string& field) {
   const std::string fault = address_fault(address);
   if (fault.empty() || fault.ends_with("missing port in address")) return {};
-  return error_result("Error setting " + kind + " INFO with " + field + ".Advertise value of " +
-                      address + ", err=" + fault);
+  return std::unexpected("Error setting " + kind + " INFO with " + field + ".Advertise value of " +
+                         address + ", err=" + fault);
 }
 
 }  // namespace wirebird::config

@@ -160,17 +160,17 @@ result<> check_mqtt(const options& run) {
   const auth::listener_logins& own = run.mqtt.logins;
   const auth::rules& all = run.authorization;
   if (!run.jetstream.is_on && !run.has_links())
-    return error_result("mqtt requires JetStream to be enabled if running in standalone mode");
-  if (!run.limits.headers) return error_result("mqtt does not work with no_header_support");
+    return std::unexpected("mqtt requires JetStream to be enabled if running in standalone mode");
+  if (!run.limits.headers) return std::unexpected("mqtt does not work with no_header_support");
   if (own.has_credentials() && run.operators.is_on())
-    return error_result(
+    return std::unexpected(
         "mqtt authorization cannot be combined with an operator: clients send a bearer token as "
         "their password");
   if (auto checked = check_listener_logins(all, own, "mqtt"); !checked) return checked;
   if (!own.no_auth_user.empty() &&
       (all.single_user || std::ranges::count(all.users, own.no_auth_user, &auth::user::name) == 0))
-    return error_result("mqtt no_auth_user: " + quoted(own.no_auth_user) +
-                        " not present as user in authorization block or account configuration");
+    return std::unexpected("mqtt no_auth_user: " + quoted(own.no_auth_user) +
+                           " not present as user in authorization block or account configuration");
   return {};
 }
 

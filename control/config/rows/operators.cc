@@ -89,7 +89,7 @@ void read_resolver_duration(reading& to, const entry& field, duration& into) {
   if (!text) return;
   const auto parsed = parse_duration(*text);
   if (!parsed)
-    to.error(field.content.where, parsed.error);
+    to.error(field.content.where, parsed.error());
   else if (*parsed < duration::zero())
     to.error(field.content.where, "resolver " + field.key + " can not be negative");
   else if (*parsed > duration::zero())
@@ -140,16 +140,17 @@ constexpr block_of<resolver_options> resolver_fields("Resolver", resolver_rows);
 result<> check_resolver(const resolver_options& of) {
   if (!of.has_directory()) return {};
   if (of.directory.empty())
-    return error_result("dir has no value and needs to point to a directory");
+    return std::unexpected("dir has no value and needs to point to a directory");
   if (of.kind == resolver_kind::full) {
-    if (of.ttl != duration::zero()) return error_result("FULL does not accept ttl");
+    if (of.ttl != duration::zero()) return std::unexpected("FULL does not accept ttl");
     if (of.deletes_files && !of.allows_delete)
-      return error_result("hard_delete has no effect without delete");
+      return std::unexpected("hard_delete has no effect without delete");
     return {};
   }
-  if (of.interval != resolver_options().interval) return error_result("CACHE does not accept sync");
-  if (of.allows_delete) return error_result("CACHE does not accept allow_delete");
-  if (of.deletes_files) return error_result("CACHE does not accept hard_delete");
+  if (of.interval != resolver_options().interval)
+    return std::unexpected("CACHE does not accept sync");
+  if (of.allows_delete) return std::unexpected("CACHE does not accept allow_delete");
+  if (of.deletes_files) return std::unexpected("CACHE does not accept hard_delete");
   return {};
 }
 
@@ -167,7 +168,7 @@ void read_resolver(reading& to, const entry& one) {
              "dir and type state=[FULL|CACHE]" +
                  hint);
   else if (const auto checked = check_resolver(resolver); !checked)
-    to.error(one.content.where, checked.error + hint);
+    to.error(one.content.where, checked.error() + hint);
 }
 
 void read_resolver_tls(reading& to, const entry& one) {
@@ -199,7 +200,7 @@ void read_preload(reading& to, const entry& one) {
     if (token == nullptr)
       to.error(each.content.where, "preload map value should be a string JWT");
     else if (const auto claims = jwt::decode_generic(*token); !claims)
-      to.error(each.content.where, "invalid account JWT: " + claims.error);
+      to.error(each.content.where, "invalid account JWT: " + claims.error());
     else if (claims->type != "account")
       to.error(each.content.where,
                "invalid account JWT: its type is " + jwt::excerpt(claims->type));
@@ -275,7 +276,7 @@ void check_resolver_tls_change(reload_plan& plan, const options& now, const opti
         "resolver_tls would trust other authorities, because ca_file is missing: is an included "
         "file empty? If you mean that, restart the server";
   for (const std::string* const path : {&after.ca_file, &after.cert_file, &after.key_file})
-    if (!path->empty() && system_sources(false).open(*path).text.empty())
+    if (!path->empty() && system_sources(false).open(*path).value_or("").empty())
       plan.refusal = "resolver_tls: cannot read " + *path;
 }
 

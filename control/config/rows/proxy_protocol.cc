@@ -29,13 +29,13 @@ result<> check_proxy_protocol(const options& run) {
         std::pair{"mqtt proxy_protocol", run.mqtt.proxy_protocol},
         std::pair{"services proxy_protocol", run.services.proxy_protocol}})
     if (is_on && run.proxy_protocol_trusted.empty())
-      return error_result(
+      return std::unexpected(
           std::string(name) +
           " needs proxy_protocol_trusted, the networks of the load balancers: otherwise every "
           "client could choose its own address");
   if (run.monitor.proxy_protocol && !std::ranges::all_of(run.control.allow, is_every_address) &&
       std::ranges::any_of(run.proxy_protocol_trusted, is_every_address))
-    return error_result(
+    return std::unexpected(
         "proxy_protocol_trusted contains every address, so with monitor_proxy_protocol any "
         "client could claim an address of monitor_allow: list only the load balancers");
   return {};

@@ -174,7 +174,7 @@ std::optional<duration> reading::length(const entry& one) {
   if (!written) return std::nullopt;
   const auto parsed = parse_duration(*written);
   if (parsed) return *parsed;
-  error(one.content.where, "error parsing " + one.key + ": " + parsed.error);
+  error(one.content.where, "error parsing " + one.key + ": " + parsed.error());
   return std::nullopt;
 }
 

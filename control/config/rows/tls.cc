@@ -132,10 +132,10 @@ result<> settle_tls(reading& to) {
   if (run.cluster.tls) settle_routes(to, *run.cluster.tls);
   if (!to.https_port) return {};
   if (run.monitor.http_port)
-    return error_result("can't specify both HTTP (" + std::to_string(*run.monitor.http_port) +
-                        ") and HTTPs (" + std::to_string(*to.https_port) + ") ports");
+    return std::unexpected("can't specify both HTTP (" + std::to_string(*run.monitor.http_port) +
+                           ") and HTTPs (" + std::to_string(*to.https_port) + ") ports");
   if (!run.tls || run.tls->certificates.empty())
-    return error_result("TLS cert and key required for HTTPS");
+    return std::unexpected("TLS cert and key required for HTTPS");
   run.monitor.http_port = to.https_port;
   run.monitor.tls = block_of_pages(*run.tls);
   return {};

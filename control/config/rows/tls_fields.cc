@@ -155,7 +155,7 @@ void read_time_limit(reading& to, const entry& one, duration& timeout) {
     length = *number;
   } else if (const auto* text = one.content.as<std::string>()) {
     const auto parsed = parse_duration(*text);
-    if (!parsed) return tls_error(to, one.content, "'timeout' " + parsed.error);
+    if (!parsed) return tls_error(to, one.content, "'timeout' " + parsed.error());
     length = *parsed;
   } else {
     return tls_error(to, one.content, "'timeout' wrong type");

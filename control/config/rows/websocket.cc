@@ -193,15 +193,15 @@ result<> check_websocket(const options& run) {
   const ws& asked = run.websocket;
   if (!asked.port) return {};
   if (!asked.is_secure() && !asked.no_tls)
-    return error_result("websocket requires TLS configuration");
+    return std::unexpected("websocket requires TLS configuration");
   for (const std::string& each : asked.allowed_origins)
     if (const url read = parse_url(each);
         read.scheme.empty() || read.host.empty() || !read.error.empty())
-      return error_result("unable to parse allowed origin: " + quoted(each) +
-                          " is not SCHEME://HOST[:PORT]");
+      return std::unexpected("unable to parse allowed origin: " + quoted(each) +
+                             " is not SCHEME://HOST[:PORT]");
   for (const auto& [name, content] : asked.headers)
     if (!is_free_header(name, content))
-      return error_result("websocket: invalid header " + quoted(name) + " not allowed");
+      return std::unexpected("websocket: invalid header " + quoted(name) + " not allowed");
   return check_listener_logins(run.authorization, run.authorization.over_websocket, "websocket");
 }
 

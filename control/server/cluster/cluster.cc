@@ -34,7 +34,7 @@ std::string cluster::serve(protocol::link_kind kind, const link_policy& policy,
   const result<> bound = connections.bind(worker::listener_of(kind), host, *wanted_port);
   hosts_[index_of(kind)] = host;
   ports_[index_of(kind)] = connections.bound(worker::listener_of(kind)).port;
-  return bound.error;
+  return bound.error_or("");
 }
 
 std::string cluster::open(const config::options& options, transport& connections,
@@ -82,7 +82,7 @@ std::string cluster::listen(transport& connections) {
   for (std::size_t i = 0; i < ports_.size(); ++i) {
     if (ports_[i] == 0) continue;
     const auto kind = worker::listener_of(static_cast<protocol::link_kind>(i));
-    if (const result<> done = connections.listen(kind); !done) return done.error;
+    if (const result<> done = connections.listen(kind); !done) return done.error();
     log_.info(std::string("Listening for ") + kinds[i] + " connections on " +
               config::join_host_port(hosts_[i], ports_[i]));
   }

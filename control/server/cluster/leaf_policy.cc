@@ -124,7 +124,7 @@ void leaf_policy::use(const config::options& next) {
     const auto last = dialled.find(each.key);
     if (last == dialled.end()) continue;
     dialled_credentials_.insert(*last);
-    const std::string text = config::system_sources(false).open(each.credentials).text;
+    const std::string text = config::system_sources(false).open(each.credentials).value_or("");
     if (sha256(text) == last->second || !jwt::read_credentials(text)) continue;
     registry_.take_events();  // so that the registry knows a connection that has just opened
     registry_.close_if(
@@ -147,7 +147,7 @@ dial_terms leaf_policy::dial(const protocol::plane::dial_route& order) const {
   if (said.pass.empty()) said.auth_token = said.user;
   said.nkey = remote->seed.reveal();
   if (!remote->credentials.empty()) {
-    said.jwt = config::system_sources(false).open(remote->credentials).text;
+    said.jwt = config::system_sources(false).open(remote->credentials).value_or("");
     dialled_credentials_[remote->key] = sha256(said.jwt);
     // The worker reports it like any other invalid file.
     if (said.jwt.empty() || said.jwt.size() > credentials_bytes_max) said.jwt = "unreadable";

@@ -105,8 +105,8 @@ result<> control_link::open(const config::options& options, const worker::snapsh
   events_.clients.set_budget(std::min(around.memory.heap / 4, client_event_bytes_max));
   prepare_captures(options);
   prepare_process(options, around);
-  if (auto error = process_->open(); !error.empty()) return error_result(error);
-  if (auto error = listeners_.open(options); !error.empty()) return error_result(error);
+  if (auto error = process_->open(); !error.empty()) return std::unexpected(error);
+  if (auto error = listeners_.open(options); !error.empty()) return std::unexpected(error);
   if (options.services.gateway)
     log_.info("Starting http gateway on " + to_string(*options.services.gateway));
   open_relays();
@@ -117,7 +117,7 @@ result<> control_link::open(const config::options& options, const worker::snapsh
   const auto now = static_cast<std::uint64_t>(worker::read_clock().time_since_epoch().count());
   times_ = {.start_ns = now, .start_wall_ns = wall_clock_ns(), .load_ns = now};
   const result<std::string> settings = describe(options, first);
-  if (!settings) return error_result(settings.error);
+  if (!settings) return std::unexpected(settings.error());
   show_accounts();
   memory_->write_settings(*settings);
   events_.show_global_account(has_system_users(options));
@@ -186,8 +186,8 @@ result<> control_link::make_memory(const memory_budget& budget, std::size_t clos
          shrink_lists(wanted, memory_->error() != 0))
     is_reduced = true;
   if (memory_->error() != 0)
-    return error_result(std::string("cannot make the memory for wirebird-control: ") +
-                        std::strerror(memory_->error()));
+    return std::unexpected(std::string("cannot make the memory for wirebird-control: ") +
+                           std::strerror(memory_->error()));
   if (is_reduced)
     log_.warning("Monitoring lists at most " + std::to_string(wanted.connections) +
                  " connections and " + std::to_string(wanted.list_bytes >> 20U) +
@@ -210,13 +210,13 @@ void control_link::wait_for_pages(const std::function<bool()>& is_interrupted) {
 
 result<std::string> control_link::describe(const config::options& options,
                                            const worker::snapshot& shown) const {
-  if (!memory_) return {""};
+  if (!memory_) return "";
   std::string text = settings_text(
       options, shown.identity, shown.rules,
       {host_, port_, link_ports_, cluster_name_, *engine_, ocsp_cache_, has_reload_failed_}, times_,
       workers_.size());
-  if (text.size() <= status_memory::settings_bytes_max) return {std::move(text)};
-  return error_result(
+  if (text.size() <= status_memory::settings_bytes_max) return text;
+  return std::unexpected(
       "the settings for wirebird-control are too large (" + std::to_string(text.size()) +
       " bytes, the limit is " + std::to_string(status_memory::settings_bytes_max) +
       "): shorten monitor_allow, monitor_authorization, server_tags or server_metadata");
@@ -224,7 +224,7 @@ result<std::string> control_link::describe(const config::options& options,
 
 void control_link::show(const config::options& options, const worker::snapshot& now) {
   const result<std::string> settings = describe(options, now);
-  if (!settings) return log_.error(settings.error);
+  if (!settings) return log_.error(settings.error());
   if (memory_) memory_->write_settings(*settings);
 }
 

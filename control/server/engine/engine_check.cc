@@ -72,7 +72,7 @@ void add_capacity_warning(const config::options& run, const config::engine_versi
   defaults.file.total =
       static_cast<std::int64_t>(std::min<std::uintmax_t>(space / 4 * 3, INT64_MAX));
   if (const result<> fits = check_default_capacity(run, defaults); !fits)
-    all.push_back("on this machine, the start would fail: " + fits.error);
+    all.push_back("on this machine, the start would fail: " + fits.error());
 }
 
 void add_disk_warning(const config::options& run, std::vector<std::string>& all) {
@@ -88,7 +88,7 @@ void add_disk_warning(const config::options& run, std::vector<std::string>& all)
 }
 
 result<> check_engine_program(const config::options& run, const engine_program& program) {
-  if (!program.error.empty()) return error_result(program.error);
+  if (!program.error.empty()) return std::unexpected(program.error);
   if (auto safe = check_advisories(run, program.version, program.path); !safe) return safe;
   if (auto fits = check_reservations(run, {}, nullptr); !fits) return fits;
   config::engine_inputs inputs;
@@ -108,7 +108,7 @@ result<> check_advisories(const config::options& run, const config::engine_versi
                           const std::string& program) {
   if (!version.has_advisories() || (!run.operators.is_on() && !serves_several_accounts(run)))
     return {};
-  return error_result(
+  return std::unexpected(
       "nats-server " + version.text() + " (" + program +
       ") has known security advisories and may not serve several accounts: install " +
       std::string(config::repaired_engines) + ", and set jetstream_engine to its path");
@@ -118,7 +118,7 @@ result<> check_limits_change(const config::options& now, const config::options& 
                              const config::engine_version& version) {
   if (version >= config::engine_version{2, 15, 0} || config::has_same_limits_block(now, next))
     return {};
-  return error_result(
+  return std::unexpected(
       "config reload not supported for JetStream: its limits have changed, and the storage engine, "
       "nats-server " +
       version.text() + ", is older than 2.15");
@@ -148,14 +148,14 @@ std::vector<std::string> engine_warnings(const config::options& run,
 
 result<std::vector<std::string>> check_engine(const config::options& run) {
   using warnings = std::vector<std::string>;
-  if (!run.jetstream.is_on) return {warnings()};
+  if (!run.jetstream.is_on) return warnings();
   const std::vector<std::string> candidates = engine_candidates(run.jetstream.engine);
   const engine_program program = choose_engine(candidates, run.jetstream.engine);
   if (candidates.empty()) {
     warnings all = storage_warnings(run);
     all.push_back("on this machine, " + program.error);
     add_disk_warning(run, all);
-    return {std::move(all)};
+    return all;
   }
   const result<> checked = check_engine_program(run, program);
   if (checked) {
@@ -163,10 +163,10 @@ result<std::vector<std::string>> check_engine(const config::options& run) {
     if (const auto older = downgrade_warning(program, store_dir_of(run))) all.push_back(*older);
     add_capacity_warning(run, program.version, all);
     add_disk_warning(run, all);
-    return {std::move(all)};
+    return all;
   }
-  if (run.ignore_unsupported) return {warnings{checked.error + "; jetstream and mqtt are ignored"}};
-  return error_result(checked.error);
+  if (run.ignore_unsupported) return warnings{checked.error() + "; jetstream and mqtt are ignored"};
+  return std::unexpected(checked.error());
 }
 
 }  // namespace wirebird::agent

@@ -66,7 +66,8 @@ result<> engine_plan::open(const config::options& run) {
   std::ranges::replace(path, 'M', '0');
   const auto url = tokens_.open(
       path, [new_operator](const std::string& key) { return new_operator.copy_of(key, {}, 0); });
-  if (!url) return error_result("cannot serve account JWTs to the storage engine: " + url.error);
+  if (!url)
+    return std::unexpected("cannot serve account JWTs to the storage engine: " + url.error());
   operator_ = new_operator;
   inputs.operator_token = new_operator.token();
   inputs.resolver_url = *url;

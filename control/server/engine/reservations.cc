@@ -44,12 +44,13 @@ result<> check_restart(const storage_kind& kind, std::int64_t limit,
                        const result<engine_usage>& found) {
   const std::string start =
       std::string("this change of ") + kind.option + " needs a restart of the storage engine, ";
-  if (!found) return error_result(start + "whose streams are unknown: " + found.error);
-  if (found->has_memory_streams) return error_result(start + "which would lose its memory streams");
+  if (!found) return std::unexpected(start + "whose streams are unknown: " + found.error());
+  if (found->has_memory_streams)
+    return std::unexpected(start + "which would lose its memory streams");
   const std::int64_t reserved = ((*found).*kind.capacity).reserved_by_streams;
   if (limit < 0 || reserved <= limit) return {};
-  return error_result(std::string(kind.option) + " is below the " + std::to_string(reserved) +
-                      " bytes that streams reserve");
+  return std::unexpected(std::string(kind.option) + " is below the " + std::to_string(reserved) +
+                         " bytes that streams reserve");
 }
 
 /// returns: the most that one account reserves in addition.
@@ -74,11 +75,11 @@ result<> check_capacity(const storage_kind& kind, const configured_accounts& acc
   for (const config::engine_account& one : accounts)
     if (left >= 0) left -= std::max<std::int64_t>(one.limits.*kind.limit, 0);
   if (left < 0)
-    return error_result(start + "the JetStream limits of all accounts exceed the " + total);
+    return std::unexpected(start + "the JetStream limits of all accounts exceed the " + total);
   if (growth <= capacity.total - capacity.reserved_by_streams) return {};
-  return error_result(start + "an account needs " + std::to_string(growth) +
-                      " more bytes, but streams reserve " +
-                      std::to_string(capacity.reserved_by_streams) + " of the " + total);
+  return std::unexpected(start + "an account needs " + std::to_string(growth) +
+                         " more bytes, but streams reserve " +
+                         std::to_string(capacity.reserved_by_streams) + " of the " + total);
 }
 
 }  // namespace
@@ -88,8 +89,8 @@ result<engine_usage> parse_usage(const std::string& report) {
   std::istringstream text(report);
   for (storage_capacity* const each : {&usage.memory, &usage.file})
     text >> each->total >> each->reserved_by_streams;
-  if (text >> usage.has_memory_streams) return {usage};
-  return error_result(report.empty() ? "there is no reply" : report);
+  if (text >> usage.has_memory_streams) return usage;
+  return std::unexpected(report.empty() ? "there is no reply" : report);
 }
 
 std::optional<keeper_command> needed_measurement(const config::options& now,
@@ -115,7 +116,7 @@ result<> check_reservations(const config::options& run, const configured_account
     if (running != nullptr) {
       const result<engine_usage>& found = *running;
       if (!found)
-        return error_result("the capacity of the storage engine is unknown: " + found.error);
+        return std::unexpected("the capacity of the storage engine is unknown: " + found.error());
       capacity = (*found).*kind.capacity;
     }
     if (const std::int64_t limit = store_limit(kind, run); limit > 0) capacity.total = limit;

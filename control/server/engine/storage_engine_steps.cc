@@ -70,7 +70,7 @@ void storage_engine::add_attempt(step_sequence& steps, const config::options& ru
     result<> outcome = is_prepared() ? step() : result<>();
     if (!outcome) begin_stop();
     if (outcome || !run.ignore_unsupported) return outcome;
-    log_.warning(outcome.error + "; jetstream and mqtt are ignored");
+    log_.warning(outcome.error() + "; jetstream and mqtt are ignored");
     return {};
   });
 }
@@ -101,13 +101,13 @@ void storage_engine::add_opening(step_sequence& steps, const config::options& ru
   add_wait(steps, is_checked, store_check_time_max);
   add_attempt(steps, run, [this, &inputs]() -> result<> {
     if (program_.empty())
-      return error_result(failure_.empty() ? "the storage engine cannot be started" : failure_);
+      return std::unexpected(failure_.empty() ? "the storage engine cannot be started" : failure_);
     if (inputs.link_port != 0) return {};
     const auto link =
         sockets::bind_listener({ip_address::from_v4(INADDR_LOOPBACK), 0}, link_buffers_);
     link_listener_.reset(link.descriptor);
     if (const int error = link.error != 0 ? link.error : sockets::start_listening(link.descriptor))
-      return error_result("cannot listen for the storage engine: " + cause_of(error));
+      return std::unexpected("cannot listen for the storage engine: " + cause_of(error));
     inputs.link_port = link.port;
     inputs.secret = new_link_secret();
     return {};
@@ -136,7 +136,10 @@ void storage_engine::add_start(step_sequence& steps, const config::options& run,
     return is_interrupted() || (!started_id_.empty() && (!awaits_tiers || changes_.awaits_links()));
   };
   add_wait(steps, is_recovered, recovery_wait_max);
-  add_attempt(steps, run, [this] { return result<>{failure_.empty(), failure_}; });
+  add_attempt(steps, run, [this]() -> result<> {
+    if (!failure_.empty()) return std::unexpected(failure_);
+    return {};
+  });
 }
 
 void storage_engine::send_query(keeper_command query, std::string_view file) {
@@ -180,10 +183,11 @@ void storage_engine::add_field_check(step_sequence& steps, const config::options
     send_query(keeper_command::check, config::derive_engine_configuration(next, plan_.inputs).body);
   });
   steps.wait([this] { return reply_.has_value(); }, keeper_reply_time_max);
-  steps.attempt([this] {
+  steps.attempt([this]() -> result<> {
     const std::string error =
         reply_.value_or("timeout while the storage engine checks the configuration");
-    return result<>{error.empty(), error};
+    if (!error.empty()) return std::unexpected(error);
+    return {};
   });
 }
 

@@ -69,11 +69,11 @@ token_server::~token_server() {
 result<std::string> token_server::open(const std::string& secret, minter plain) {
   const sockets::open_result bound =
       sockets::bind_listener({ip_address::from_v4(INADDR_LOOPBACK), 0});
-  if (bound.error != 0) return error_result(cause_of(bound.error));
+  if (bound.error != 0) return std::unexpected(cause_of(bound.error));
   listener_watch_.reset();
   listener_.reset(bound.descriptor);
   if (const int error = sockets::start_listening(listener_.get()); error != 0)
-    return error_result(cause_of(error));
+    return std::unexpected(cause_of(error));
   path_prefix_ = "/" + secret + "/";
   plain_ = std::move(plain);
   try {
@@ -83,9 +83,9 @@ result<std::string> token_server::open(const std::string& secret, minter plain) 
       std::erase_if(exchanges_, [this](exchange& each) { return !serve(each); });
     });
   } catch (const std::system_error& error) {
-    return error_result(loop_ ? thread_failure(error) : error.code().message());
+    return std::unexpected(loop_ ? thread_failure(error) : error.code().message());
   }
-  return {"http://127.0.0.1:" + std::to_string(bound.port) + "/" + secret + "/"};
+  return "http://127.0.0.1:" + std::to_string(bound.port) + "/" + secret + "/";
 }
 
 void token_server::load_with(loader load) {

@@ -30,13 +30,13 @@ class waiting_reloads {
                                                 instant now) const {
     if (answers_.empty() || (is_changing && now < deadline_)) return std::nullopt;
     if (is_changing)
-      return result<>{false,
-                      std::string(engine.has_engine ? "the storage engine" : "the resolver") +
-                          " has not confirmed the change yet"};
-    if (!engine.error.empty()) return result<>{false, engine.error};
+      return std::unexpected(
+          std::string(engine.has_engine ? "the storage engine" : "the resolver") +
+          " has not confirmed the change yet");
+    if (!engine.error.empty()) return std::unexpected(engine.error);
     for (const std::string& account : engine.refused)
       if (!refused_before_.contains(account))
-        return result<>{false, "the JetStream limits of account " + account + " do not fit"};
+        return std::unexpected("the JetStream limits of account " + account + " do not fit");
     return result<>{};
   }
   [[nodiscard]] std::vector<reload_answer> take() noexcept { return std::exchange(answers_, {}); }

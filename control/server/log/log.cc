@@ -29,9 +29,8 @@ auto place_of(auto& settings) {
 result<std::unique_ptr<log_target>> target_of(const config::logging& settings) {
   if (!settings.file.empty())
     return open_log_file({settings.file, settings.size_limit, settings.files_max});
-  if (goes_to_syslog(settings))
-    return {std::make_unique<syslog_target>(settings.remote_syslog), ""};
-  return {std::make_unique<stderr_target>(), ""};
+  if (goes_to_syslog(settings)) return std::make_unique<syslog_target>(settings.remote_syslog);
+  return std::make_unique<stderr_target>();
 }
 
 /// returns: null if the system cannot start another thread.
@@ -86,11 +85,13 @@ std::string log::change(const config::logging& next, std::unique_ptr<log_target>
 
 /// Opens the target that settings_ name.
 std::string log::move(std::chrono::milliseconds patience, std::unique_ptr<log_target> opened) {
-  result<std::unique_ptr<log_target>> there{std::move(opened)};
-  if (!there) there = target_of(settings_);
-  if (there.value == nullptr) return there.error;
+  if (opened == nullptr) {
+    auto target = target_of(settings_);
+    if (!target) return target.error();
+    opened = std::move(*target);
+  }
   try {
-    next_ = std::make_unique<log_writer>(std::move(there.value), goes_to_syslog(settings_));
+    next_ = std::make_unique<log_writer>(std::move(opened), goes_to_syslog(settings_));
   } catch (const std::system_error& error) {
     return thread_failure(error);
   }
@@ -164,7 +165,7 @@ void log::error_at_once(std::string_view text) const {
   settings.size_limit = 0;  // only the writing thread rotates the file
   const log_record record = record_with(settings, log_level::error, text);
   const auto target = target_of(settings);
-  if (target.value == nullptr || !target.value->open().empty() || target.value->write(record) != 0)
+  if (!target || !(*target)->open().empty() || (*target)->write(record) != 0)
     static_cast<void>(stderr_target().write(record));
 }
 

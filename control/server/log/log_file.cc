@@ -103,14 +103,14 @@ result<std::unique_ptr<log_target>> open_log_file(const log_file_settings& setti
   const std::string& path = settings.path;
   const int file =
       ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_NONBLOCK | O_CLOEXEC, may_group_read);
-  if (file >= 0) return {std::make_unique<file_target>(settings, file), ""};
+  if (file >= 0) return std::make_unique<file_target>(settings, file);
   const int cause = errno;
   std::string error = "error opening file: open " + path + ": " + cause_of(cause);
   if (cause == EROFS || cause == EACCES)
     error +=
         ": check the permissions of the file and its directories, and the service's "
         "ReadWritePaths";
-  return {nullptr, std::move(error)};
+  return std::unexpected(std::move(error));
 }
 
 bool is_backup_of(std::string_view file, std::string_view name) noexcept {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/auth/account_logins.hh"
+#include "dataplane/base/result.hh"
 
 #include <functional>
 #include <memory>
@@ -10,11 +11,9 @@
 
 namespace wirebird::agent {
 
-struct account_lookup {
-  /// Null: the account is unknown or not trusted. Otherwise the workers already have it.
-  std::shared_ptr<const auth::account_logins> logins;
-  std::string error{};  ///< why it is null, for the log
-};
+/// The logins of an account that the workers already have. The error is for the log, and says why
+/// the account is unknown or not trusted.
+using account_lookup = result<std::shared_ptr<const auth::account_logins>>;
 
 /// Gives logins the accounts of operator mode. Called on the login threads; never blocks.
 class account_source {

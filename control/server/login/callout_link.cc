@@ -58,9 +58,9 @@ void callout_link::on_due(request_map::iterator entry) {
   const instant now = event_loop::now();
   open_request& open = entry->second;
   if (now >= open.deadline)
-    return finish(entry,
-                  {std::nullopt, open.was_taken ? "Auth callout response not received in time"
-                                                : "No auth callout service has taken the request"});
+    return finish(
+        entry, std::unexpected(open.was_taken ? "Auth callout response not received in time"
+                                              : "No auth callout service has taken the request"));
   const std::string reply = inbox_ + entry->first;
   open.was_taken =
       client_of(open.account, open.deadline)
@@ -74,7 +74,7 @@ void callout_link::on_message(const std::string& account, const protocol::messag
   const auto entry = requests_.find(message.subject.substr(inbox_.size()));
   if (entry == requests_.end() || entry->second.account != account) return;
   if (!message.body.empty() || !message.headers.starts_with("NATS/1.0 503"))
-    return finish(entry, {std::string(message.body)});
+    return finish(entry, std::string(message.body));
   open_request& open = entry->second;
   open.was_taken = false;
   // The last attempt leaves time for its 503, so that the error names the right cause.

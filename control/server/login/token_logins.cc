@@ -91,8 +91,8 @@ void token_logins::begin(const job_pointer& next) {
   std::string_view sentinel = rules.default_sentinel.reveal();
   if (asked.is_local && rules.local_needs_secret) sentinel = {};
   auto user = jwt::check_user_token(asked.said.jwt.reveal(), sentinel, read_login_time().now);
-  if (!user) return refuse(*next, std::move(user.error));
-  next->claims = std::move(user.value);
+  if (!user) return refuse(*next, std::move(user.error()));
+  next->claims = std::move(*user);
   find_account(next);
 }
 
@@ -125,20 +125,20 @@ void token_logins::on_fetched(const std::string& key, const account_lookup& foun
 }
 
 void token_logins::on_account(const job_pointer& next, const account_lookup& found) {
-  if (found.logins == nullptr) return refuse(*next, "Account JWT lookup error: " + found.error);
+  if (!found) return refuse(*next, "Account JWT lookup error: " + found.error());
   auth::login_question& asked = *next->login.question;
   jwt::user_claims claims = std::move(*next->claims);  // NOLINT(bugprone-unchecked-optional-access)
   if (next->callout)
-    return conclude(*next, jwt::admit_callout_user(std::move(claims), found.logins.get(), asked,
-                                                   read_login_time()));
-  auto user = jwt::admit_user(std::move(claims), *found.logins, asked, read_login_time());
-  if (!user || !needs_callout(*found.logins, user->name)) return conclude(*next, std::move(user));
+    return conclude(
+        *next, jwt::admit_callout_user(std::move(claims), found->get(), asked, read_login_time()));
+  auto user = jwt::admit_user(std::move(claims), **found, asked, read_login_time());
+  if (!user || !needs_callout(**found, user->name)) return conclude(*next, std::move(user));
   // The service gets the token that was verified, never one that the default sentinel replaced.
   const auth::secret& fallback = next->by->configured().default_sentinel;
   if (!fallback.empty() && !jwt::decode_user(asked.said.jwt.reveal())) asked.said.jwt = fallback;
   next->sentinel = user->token;
-  next->callout = {found.logins->key, found.logins, found.logins->callout->xkey};
-  next->callout_account = found.logins->key;
+  next->callout = {(*found)->key, *found, (*found)->callout->xkey};
+  next->callout_account = (*found)->key;
   call_out(next);
 }
 
@@ -151,7 +151,7 @@ void token_logins::call_out(const job_pointer& next) {
       jwt::write_request(request, *server(), *next->login.question, next->sentinel.get(),
                          std::chrono::floor<std::chrono::seconds>(now).count(),
                          std::chrono::floor<std::chrono::seconds>(now + timeout).count());
-  if (!message) return refuse(*next, std::move(message.error));
+  if (!message) return refuse(*next, std::move(message.error()));
   std::unique_lock guard(mutex_);
   std::size_t& open = callouts_[next->callout_account];
   if (open == callouts_per_account_max || !next->login.window->park()) {
@@ -176,13 +176,13 @@ void token_logins::on_response(const job_pointer& next, const jwt::result<std::s
     next->login.window->unpark();
     if (--callouts_[next->callout_account] == 0) callouts_.erase(next->callout_account);
   }
-  if (!body) return refuse(*next, body.error);
+  if (!body) return refuse(*next, body.error());
   const jwt::callout& request = *next->callout;  // NOLINT(bugprone-unchecked-optional-access)
   const jwt::login_time time = read_login_time();
   auto issued = jwt::read_response(request, server()->keys, *body, time.now);
-  if (!issued) return refuse(*next, std::move(issued.error));
+  if (!issued) return refuse(*next, std::move(issued.error()));
   if (request.account != nullptr) {
-    next->claims = std::move(issued.value);
+    next->claims = std::move(*issued);
     return find_account(next);
   }
   auto user = jwt::admit_callout_user(std::move(*issued), nullptr, *next->login.question, time);
@@ -191,7 +191,7 @@ void token_logins::on_response(const job_pointer& next, const jwt::result<std::s
 }
 
 void token_logins::conclude(job& done, jwt::result<auth::user> user) {
-  if (!user) return refuse(done, std::move(user.error));
+  if (!user) return refuse(done, std::move(user.error()));
   const auth::login_question& asked = *done.login.question;
   auth::login_answer answer = answer_to(asked, *done.by, auth::verdict::accepted);
   answer.proxy = asked.proxy;

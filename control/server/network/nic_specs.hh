@@ -16,15 +16,15 @@ inline result<std::vector<port::nic_spec>> parse_nic_specs(
   std::set<std::string> used;
   for (const config::nic_options& each : nics) {
     const auto spec = port::parse_nic_spec(each.nic);
-    if (!spec) return error_result(spec.error);
+    if (!spec) return std::unexpected(spec.error());
     std::set<std::string> names(spec->pci_addresses.begin(), spec->pci_addresses.end());
     names.insert(spec->name);
     if (!spec->host.empty()) names.insert(spec->host);
     for (const std::string& name : names)
-      if (!used.insert(name).second) return error_result("--nic: " + name + " is named twice");
+      if (!used.insert(name).second) return std::unexpected("--nic: " + name + " is named twice");
     specs.push_back(*spec);
   }
-  return {std::move(specs)};
+  return specs;
 }
 
 }  // namespace wirebird::agent

@@ -99,7 +99,7 @@ std::string transport::open(const config::options& options, const sockets::optio
                          " is an address of the kernel");
   }
   for (const std::string& warning : take_dial_ports(options)) notices_.push_back(warning);
-  return bind(worker::listener_kind::client, options.host, options.port).error;
+  return bind(worker::listener_kind::client, options.host, options.port).error_or("");
 }
 
 std::vector<std::string> transport::take_dial_ports(const config::options& options) {
@@ -127,10 +127,10 @@ std::vector<std::string> transport::take_dial_ports(const config::options& optio
 result<> transport::bind(worker::listener_kind kind, const std::string& host, std::uint16_t port) {
   const std::string where = config::join_host_port(host, port);
   const auto address = listen_address(host);
-  if (!address) return error_result(listen_error(kind, where, "no such host"));
+  if (!address) return std::unexpected(listen_error(kind, where, "no such host"));
   for (worker::worker* const one : workers_) one->sources.put_in_front(one->listeners, kind);
   const sockets::listen_result made = bind_address(kind, {*address, port});
-  if (made.error != 0) return error_result(listen_error(kind, where, cause_of(made.error)));
+  if (made.error != 0) return std::unexpected(listen_error(kind, where, cause_of(made.error)));
   const std::string own = *address == ip_address{} ? port_host_ : to_string(*address);
   bound_[static_cast<std::size_t>(kind)] = {nics_.empty() ? host : own, made.port};
   return {};
@@ -234,7 +234,7 @@ result<> transport::listen(worker::listener_kind kind) {
   const int descriptor = listeners_[static_cast<std::size_t>(kind)];
   const int error = descriptor < 0 ? 0 : sockets::start_listening(descriptor);
   if (error == 0) return {};
-  return error_result(listen_error(kind, listens_on(kind), cause_of(error)));
+  return std::unexpected(listen_error(kind, listens_on(kind), cause_of(error)));
 }
 
 std::vector<std::string> transport::news(instant now) {

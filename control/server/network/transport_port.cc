@@ -103,7 +103,7 @@ struct transport::opening_nic {
 std::string transport::open_ports(const config::options& options, const sockets::options& limits,
                                   std::span<const unsigned> workers_by_nic, dhcp_sessions& dhcp) {
   auto specs = parse_nic_specs(options.nics);
-  if (!specs) return specs.error;
+  if (!specs) return specs.error();
   const std::size_t count = specs->size();
   const auto about = [count](const opening_nic& nic, const std::string& error) {
     return count > 1 ? shown(nic.spec) + ": " + error : error;
@@ -125,7 +125,7 @@ std::string transport::open_ports(const config::options& options, const sockets:
     all.push_back(std::move(nic));
   }
   auto opened = port::port::open_all(wanted);
-  if (!opened) return opened.error;
+  if (!opened) return opened.error();
   if (std::string why_not = open_sockets(limits); !why_not.empty()) return why_not;
   for (std::size_t i = 0; i < count; ++i) {
     all[i].device = std::move((*opened)[i]);

@@ -48,7 +48,7 @@ std::string open_websocket(const config::options& options, transport& connection
     each->proxies.put_in_front(each->listeners, websocket_kind);
   }
   if (result<> done = connections.bind(websocket_kind, wanted.host, *wanted.port); !done)
-    return done.error;
+    return done.error();
   made.host = made.listen_host = connections.bound(websocket_kind).host;
   made.port = made.listen_port = connections.bound(websocket_kind).port;
   made.is_secure = wanted.is_secure();
@@ -59,7 +59,7 @@ std::string open_websocket(const config::options& options, transport& connection
 std::string listen_for_websocket(const protocol::websocket_info& at, transport& connections,
                                  log& to) {
   if (at.listen_port == 0) return "";
-  if (result<> done = connections.listen(websocket_kind); !done) return done.error;
+  if (result<> done = connections.listen(websocket_kind); !done) return done.error();
   to.info("Listening for websocket clients on " + std::string(at.scheme()) + "://" +
           connections.listens_on(websocket_kind));
   if (!at.is_secure) to.warning("Websocket not configured with TLS. DO NOT USE IN PRODUCTION!");

@@ -66,13 +66,13 @@ result<response> read_response(const question& asked, std::string_view der) {
   const auto* bytes = reinterpret_cast<const unsigned char*>(der.data());
   const auto whole = freed_by(OCSP_RESPONSE_free,
                               d2i_OCSP_RESPONSE(nullptr, &bytes, static_cast<long>(der.size())));
-  if (!whole) return error_result("the response is malformed");
+  if (!whole) return std::unexpected("the response is malformed");
   if (const int code = OCSP_response_status(whole.get()); code != OCSP_RESPONSE_STATUS_SUCCESSFUL)
-    return error_result(std::string("the responder says ") + OCSP_response_status_str(code));
+    return std::unexpected(std::string("the responder says ") + OCSP_response_status_str(code));
   const auto body = freed_by(OCSP_BASICRESP_free, OCSP_response_get1_basic(whole.get()));
-  if (!body) return error_result("the response is malformed");
+  if (!body) return std::unexpected("the response is malformed");
   if (!is_authorised(body.get(), asked.issuer.handle()))
-    return error_result("the response is signed neither by the issuer nor by its OCSP delegate");
+    return std::unexpected("the response is signed neither by the issuer nor by its OCSP delegate");
   for (const EVP_MD* const digest : {EVP_sha1(), EVP_sha256()}) {
     const auto id = freed_by(
         OCSP_CERTID_free, OCSP_cert_to_id(digest, asked.subject.handle(), asked.issuer.handle()));
@@ -83,13 +83,13 @@ result<response> read_response(const question& asked, std::string_view der) {
         OCSP_resp_find_status(body.get(), id.get(), &code, nullptr, nullptr, &from, &until) != 1)
       continue;
     if (!unix_time_of(from) || (until != nullptr && !unix_time_of(until)))
-      return error_result("the response has a malformed time");
+      return std::unexpected("the response has a malformed time");
     const status says = code == V_OCSP_CERTSTATUS_GOOD      ? status::good
                         : code == V_OCSP_CERTSTATUS_REVOKED ? status::revoked
                                                             : status::unknown;
-    return {response{std::string(der), says, unix_time_of(from).value_or(0), unix_time_of(until)}};
+    return response{std::string(der), says, unix_time_of(from).value_or(0), unix_time_of(until)};
   }
-  return error_result("the response is about another certificate");
+  return std::unexpected("the response is about another certificate");
 }
 
 }  // namespace

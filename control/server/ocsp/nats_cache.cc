@@ -33,15 +33,15 @@ double parse_cache_time(const char* text) {
 
 result<nats_revocations> read_nats_revocations(const std::string& path) {
   const result<std::string> file = read_stored_file(path, nats_cache_bytes_max);
-  if (!file) return error_result(file.error);
+  if (!file) return std::unexpected(file.error());
   nats_revocations found;
   std::string_view text = *file;
   if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);  // an editor's byte order mark
-  if (text.empty()) return {std::move(found)};
+  if (text.empty()) return found;
   boost::system::error_code error;
   const boost::json::value entries = boost::json::parse(text, error);
   if (!entries.is_object())
-    return error_result(path + " is not a JSON object" + (error ? ": " + error.message() : ""));
+    return std::unexpected(path + " is not a JSON object" + (error ? ": " + error.message() : ""));
   for (const auto& each : entries.get_object()) {
     const std::string fingerprint = protocol::from_base64(each.key());
     const std::string_view name = string_member(each.value(), "resp_status");
@@ -50,7 +50,7 @@ result<nats_revocations> read_nats_revocations(const std::string& path) {
     else if (name != "good" && name != "unknown")
       ++found.damaged_entries;
   }
-  return {std::move(found)};
+  return found;
 }
 
 }  // namespace wirebird::agent::ocsp

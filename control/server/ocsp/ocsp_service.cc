@@ -38,22 +38,23 @@ result<> ocsp_service::start(const config::options& options, worker::worker& fir
     const result<ocsp::response> latest = each.target->current();
     const std::string about = " for certificate at '" + each.cert_file + "': ";
     if (!latest && !ocsp::tolerates_missing_staples(options))
-      return error_result("bad OCSP status update" + about + latest.error);
+      return std::unexpected("bad OCSP status update" + about + latest.error());
     if (latest && latest->says != ocsp::status::good && each.must_be_good)
-      return error_result("found existing OCSP status" + about + ocsp::status_name(latest->says));
+      return std::unexpected("found existing OCSP status" + about +
+                             ocsp::status_name(latest->says));
   }
   return {};
 }
 
 result<> ocsp_service::prepare(const config::options& options) {
   auto new_setup = ocsp::setup::make(options, current_.get());
-  if (!new_setup) return error_result(new_setup.error);
+  if (!new_setup) return std::unexpected(new_setup.error());
   try {
-    if (new_setup->is_needed() && !thread_) thread_ = std::make_unique<ocsp::ocsp_thread>(loop_);
+    if ((*new_setup)->is_needed() && !thread_) thread_ = std::make_unique<ocsp::ocsp_thread>(loop_);
   } catch (const std::runtime_error& error) {
-    return error_result(std::string("cannot start OCSP: ") + error.what());
+    return std::unexpected(std::string("cannot start OCSP: ") + error.what());
   }
-  prepared_ = std::move(new_setup.value);
+  prepared_ = std::move(*new_setup);
   return {};
 }
 

@@ -40,7 +40,7 @@ bool peer_checker::check_link(const std::shared_ptr<peer_check>& one) {
   const response_cache::finding found = cache_.find(asked, policy.rules);
   if (found.current) return on_status(*one, *found.current);
   if (waiting_ >= waiting_checks_max)
-    return on_outcome(*one, {error_result("too many handshakes wait for responders"), false},
+    return on_outcome(*one, {std::unexpected("too many handshakes wait for responders"), false},
                       found.was_revoked);
   ++waiting_;
   client_.ask(asked, std::move(urls), policy.rules.timeout,
@@ -59,9 +59,9 @@ bool peer_checker::on_outcome(peer_check& one, const responder_client::outcome& 
   if (!got.was_reached)
     return on_failure(
         one, "Failed OCSP response fetch",
-        got.verified.error + (was_revoked ? "; its last status was revoked" : ""),
+        got.verified.error() + (was_revoked ? "; its last status was revoked" : ""),
         rules.allows_unreachable && !was_revoked ? "allow_when_ca_unreachable" : nullptr);
-  if (!got.verified) return on_failure(one, "Failed OCSP response parse", got.verified.error);
+  if (!got.verified) return on_failure(one, "Failed OCSP response parse", got.verified.error());
   if (!got.verified->is_current(rules.default_lifetime, rules.clock_skew))
     return on_failure(one, "OCSP response not in effectivity window");
   cache_.store(question_of(one), *got.verified);

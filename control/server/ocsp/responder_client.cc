@@ -27,9 +27,9 @@ std::string url_for_get(std::string url, const std::string& request) {
 responder_client::outcome outcome_of(const question& asked, const http_pool::response& got) {
   const bool has_body = got.status == 200 && !got.body.empty();
   if (got.failed != http_pool::failure::none)
-    return {error_result(got.error), has_body && got.failed == http_pool::failure::too_large};
+    return {std::unexpected(got.error), has_body && got.failed == http_pool::failure::too_large};
   if (has_body) return {asked.verify(got.body), true};
-  return {error_result("no response, HTTP status " + std::to_string(got.status)), false};
+  return {std::unexpected("no response, HTTP status " + std::to_string(got.status)), false};
 }
 
 /// A verified response replaces only an older one, and a network error replaces no response.
@@ -53,7 +53,6 @@ void responder_client::ask(const question& asked, std::vector<std::string> urls,
   query& one = place->second;
   one.receivers.push_back(std::move(on_outcome));
   if (!is_new) return;
-  one.best.verified.error = "no available ocsp servers";
   loop_.post(std::bind_front(&responder_client::try_next_url, this, place));
 }
 
@@ -92,7 +91,8 @@ void responder_client::on_response(query_entry entry, bool is_get,
   (is_get ? one.get : one.post).reset();
   outcome got = outcome_of(one.asked, received);
   if (!got.verified)
-    got.verified.error = config::without_credentials(one.urls.front()) + ": " + got.verified.error;
+    got.verified.error() =
+        config::without_credentials(one.urls.front()) + ": " + got.verified.error();
   if (replaces(got, one.best)) one.best = std::move(got);
   const result<response>& known = one.best.verified;
   if (!known || known->seconds_left(assumed_lifetime) <= 0) {

@@ -35,7 +35,7 @@ class responder_client {
     std::vector<std::string> urls;  ///< the present one is in front; empty: the query has ended
     duration timeout;
     std::vector<receiver> receivers{};
-    outcome best{};
+    outcome best{std::unexpected("no available ocsp servers")};
     instant deadline{};
     event_loop::handle timer{};  ///< null once the GET was sent
     event_loop::handle get{};

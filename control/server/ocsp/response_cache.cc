@@ -41,7 +41,7 @@ void response_cache::load() {
   const result<std::string> text = read_stored_file(path(), 2 * cache_bytes_max);
   if (!text)
     return out_.lines.push_back(
-        {log_level::warning, "Unable to load OCSP peer cache: " + text.error});
+        {log_level::warning, "Unable to load OCSP peer cache: " + text.error()});
   std::istringstream lines(*text);
   std::size_t damaged = 0;
   for (std::string line; std::getline(lines, line);) {
@@ -64,7 +64,8 @@ void response_cache::import_revocations() {
   const result<nats_revocations> found = read_nats_revocations(file);
   if (!found)
     return out_.lines.push_back(
-        {log_level::warning, "Unable to load the OCSP peer cache of nats-server: " + found.error});
+        {log_level::warning,
+         "Unable to load the OCSP peer cache of nats-server: " + found.error()});
   for (const auto& [fingerprint, time] : found->cached_at) {
     if (const auto own = items_.find(fingerprint); own != items_.end())
       own->second.revoked_at = time;
@@ -99,9 +100,9 @@ void response_cache::save() {
     text.append(protocol::to_base64(each.content.der)).append("\n");
   }
   const result<> written = write_stored_file(path(), text);
-  is_saved_ = written.succeeded;
+  is_saved_ = written.has_value();
   if (!written)
-    out_.lines.push_back({log_level::error, "Unable to save OCSP peer cache: " + written.error});
+    out_.lines.push_back({log_level::error, "Unable to save OCSP peer cache: " + written.error()});
 }
 
 response_cache::finding response_cache::find(const question& asked,

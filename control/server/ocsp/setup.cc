@@ -62,13 +62,13 @@ result<std::unique_ptr<setup>> setup::make(const config::options& options, const
   for (const auto& each : options.gateways.remotes) visit(each.tls, "Gateway", role::link);
   visit(options.leaf.tls, "Leafnode", role::leaf);
   for (const auto& each : options.leaf.remotes) visit(each.tls, "Leafnode", role::leaf);
-  if (!added) return error_result(added.error);
+  if (!added) return std::unexpected(added.error());
   if (options.ocsp.cache) new_setup->cache_ = *options.ocsp.cache;
   if (std::ranges::none_of(new_setup->uses_, [](const use& each) {
         return each.policy.rules.verifies || each.policy.needs_status;
       }))
     new_setup->cache_.is_on = false;
-  return {std::move(new_setup)};
+  return new_setup;
 }
 
 result<> setup::add(const config::options& options, const config::tls_block& block,
@@ -90,7 +90,7 @@ result<> setup::add(const config::options& options, const config::tls_block& blo
     if (!issuer) {
       std::string error = "OCSP stapling: no issuers found for certificate at '" + file +
                           "': append the issuer to that file, or add it to ca_file";
-      if (!tolerates_missing_staples(options)) return error_result(std::move(error));
+      if (!tolerates_missing_staples(options)) return std::unexpected(std::move(error));
       lines_.push_back({log_level::error, std::move(error)});
       continue;
     }

@@ -23,7 +23,7 @@ result<response> if_current(result<response> got) {
   if (!got || (got->seconds_left(endless_lifetime) > 0 &&
                got->is_current(endless_lifetime, staple_clock_skew)))
     return got;
-  return error_result("the response has expired or is not valid yet");
+  return std::unexpected("the response has expired or is not valid yet");
 }
 
 duration renewal_pause_of(const response& latest) {
@@ -53,7 +53,7 @@ void staple_renewer::use(const std::vector<staple_plan>& plans) {
   for (const staple_plan& each : plans) {
     if (each.target->is_pending() && !each.stored_at.empty()) {
       const result<std::string> file = read_stored_file(each.stored_at, response_bytes_max);
-      const result<response> stored = if_current(each.asked.verify(file.value.value_or("")));
+      const result<response> stored = if_current(each.asked.verify(file.value_or("")));
       if (stored && stored->says == status::good) each.target->update(stored);
     }
     renew(jobs_.emplace_back(std::make_shared<job>(job{each})));
@@ -83,10 +83,11 @@ void staple_renewer::on_result(job& one, const result<response>& got) {
       ", checking again in " + std::to_string(pause / std::chrono::seconds(1)) + "s";
   if (!latest)
     return out_.lines.push_back(
-        {log_level::error, "Bad OCSP status update" + about + latest.error + again});
+        {log_level::error, "Bad OCSP status update" + about + latest.error() + again});
   if (!plan.stored_at.empty())
     if (const result<> written = write_stored_file(plan.stored_at, latest->der); !written)
-      out_.lines.push_back({log_level::warning, "Cannot store the OCSP staple: " + written.error});
+      out_.lines.push_back(
+          {log_level::warning, "Cannot store the OCSP staple: " + written.error()});
   const std::string text = "Received OCSP status" + about + status_name(latest->says);
   // A reload with a bad certificate does not end a running server.
   if (!is_good && plan.must_be_good && plan.target->was_ever_good())

@@ -28,7 +28,7 @@ class staple {
   std::atomic<bool> is_pending_{true};
   std::atomic<bool> was_ever_good_{false};
   mutable std::mutex mutex_;  ///< guards latest_
-  result<response> latest_;
+  result<response> latest_{std::unexpect};  ///< an error without a text until the first update
 };
 
 /// What a configuration wants for one certificate.

@@ -100,8 +100,8 @@ result<> reserve_pid_file(const std::string& path) {
        (errno != ENOSPC && errno != EDQUOT)))
     return {};
   const std::string cause = cause_of(errno);
-  return error_result(std::string("Could not write pidfile: ") + (file ? "write " : "open ") +
-                      path + ": " + cause);
+  return std::unexpected(std::string("Could not write pidfile: ") + (file ? "write " : "open ") +
+                         path + ": " + cause);
 }
 
 void tentative_files::add(const std::string& path) {

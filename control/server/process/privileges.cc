@@ -116,7 +116,7 @@ std::string privileges::drop(std::string_view nic) {
   if (may_set_bounds) capng_apply(CAPNG_SELECT_BOUNDS);
   if (capng_apply(CAPNG_SELECT_CAPS) != 0) return failure("give up capabilities");
   if (prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) return failure("renounce rights");
-  return restrict_other_threads().error;
+  return restrict_other_threads().error_or("");
 }
 
 }  // namespace wirebird::agent

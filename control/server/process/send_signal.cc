@@ -35,7 +35,7 @@ std::string send_signal(const std::string& program, const std::string& request) 
   if (const auto more = target.find('='); more != std::string::npos)
     return "invalid signal parameters: [" + target.substr(more + 1) + "]";
   const result<pid_t> pid = find_server(program, target);
-  if (!pid) return pid.error;
+  if (!pid) return pid.error();
   const auto number = signal_of(command);
   if (!number) return "unknown signal \"" + command + "\"";
   if (::kill(*pid, *number) == 0) return "";

@@ -78,7 +78,7 @@ result<> restrict_thread(const std::filesystem::path& task) {
     if (status_of_thread(task).is_restricted()) return {};
     std::this_thread::sleep_for(std::chrono::milliseconds(1));
   }
-  return error_result("user: thread " + id + " does not give up its capabilities");
+  return std::unexpected("user: thread " + id + " does not give up its capabilities");
 }
 
 }  // namespace

@@ -177,7 +177,7 @@ account_resolver::offer_outcome account_resolver::admit(std::shared_ptr<const st
                                                         std::string_view key, token_origin origin) {
   offer_outcome outcome;
   auto claims = trust_.verify(*token, key, &outcome.account);
-  outcome.error = claims.error;
+  outcome.error = claims.error_or("");
   if (!claims) return outcome;
   outcome.is_skipped = origin == token_origin::pushed && options_.kind != resolver_kind::full &&
                        !is_needed(outcome.account) && !store_.knows(outcome.account);
@@ -243,7 +243,7 @@ std::string account_resolver::load_stored(const std::string& key) {
   }
   if (found.token.empty()) return found.error.empty() ? "account missing" : found.error;
   auto claims = trust_.verify(found.token, key);
-  return claims ? activate(std::move(*claims)) : "account validation failed: " + claims.error;
+  return claims ? activate(std::move(*claims)) : "account validation failed: " + claims.error();
 }
 
 void account_resolver::fetch(const std::string& key) {

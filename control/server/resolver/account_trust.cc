@@ -28,9 +28,9 @@ jwt::result<jwt::account_claims> account_trust::verify(std::string_view token, s
   if (!claims) return claims;
   if (subject != nullptr) *subject = claims->subject;
   if (!key.empty() && claims->subject != key)
-    return {std::nullopt, "subject does not match jwt content"};
+    return std::unexpected("subject does not match jwt content");
   const auto signer = signers_.find(claims->issuer);
-  if (signer == signers_.end()) return {std::nullopt, refusal_of(claims->issuer)};
+  if (signer == signers_.end()) return std::unexpected(refusal_of(claims->issuer));
   if (signer->second) {
     auto logins = std::make_shared<auth::account_logins>(*claims->logins);
     logins->requires_signing_key = true;

@@ -136,7 +136,7 @@ void claims_service::confirm_updates(instant now) {
 
 void claims_service::on_delete(const protocol::message_view& one) {
   const auto request = jwt::decode_generic(jwt::token_in(one.body));
-  const std::string refusal = request ? refusal_of_deletion(resolver_, *request) : request.error;
+  const std::string refusal = request ? refusal_of_deletion(resolver_, *request) : request.error();
   if (!request || !refusal.empty()) {
     const std::string by = request ? request->subject.substr(0, auth::nkey_text_size) : "";
     return respond(one.reply, "", "delete accounts request by " + by + " failed", refusal);

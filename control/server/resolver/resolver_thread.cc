@@ -19,22 +19,23 @@ resolver_thread::resolver_thread(const config::options& options)
 
 result<> resolver_thread::open(const config::options& options) {
   has_wanted_.reset(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
-  if (!has_wanted_) return error_result(cause_of(errno));
+  if (!has_wanted_) return std::unexpected(cause_of(errno));
   wanted_watch_.set(has_wanted_.get());
   try {
     if (resolver_.options().kind == config::resolver_kind::url) fetcher_.emplace(loop_);
   } catch (const std::runtime_error&) {
-    return error_result("a URL resolver needs libcurl.so.4 (apt install libcurl4)");
+    return std::unexpected("a URL resolver needs libcurl.so.4 (apt install libcurl4)");
   }
   const std::string error = resolver_.open(options.operators.preloaded);
-  return {error.empty(), error};
+  if (!error.empty()) return std::unexpected(error);
+  return {};
 }
 
 result<> resolver_thread::probe() {
   result<> outcome;
   if (!fetcher_) return outcome;
   fetcher_->fetch(resolver_.options(), tls_, "", [&outcome](const result<std::string>& got) {
-    if (!got) outcome = error_result(got.error);
+    if (!got) outcome = std::unexpected(got.error());
   });
   loop_.run_until([this] { return fetcher_->open_requests() == 0; });
   return outcome;
@@ -82,7 +83,7 @@ resolver_update resolver_thread::first_round(worker::worker& first,
 void resolver_thread::look_up(const std::string& key) {
   if (!fetcher_) return claims_->look_up(key);
   fetcher_->fetch(resolver_.options(), tls_, key, [this, key](const result<std::string>& got) {
-    resolver_.on_lookup(key, got.value.value_or(""), got ? "the response is empty" : got.error);
+    resolver_.on_lookup(key, got.value_or(""), got ? "the response is empty" : got.error());
   });
 }
 

@@ -47,7 +47,7 @@ std::string token_store::open(const events& callbacks) {
     const std::string_view token = found.token;
     const auto claims = trust_.verify(token, key);
     if (!claims)
-      return callbacks.on_warning("Ignoring " + files.path_of(key) + ": " + claims.error);
+      return callbacks.on_warning("Ignoring " + files.path_of(key) + ": " + claims.error());
     const key_bytes bytes = account_key_of(key).value_or(key_bytes{});
     entries_.emplace(bytes, entry_of(*claims, token));
     ++stored_;

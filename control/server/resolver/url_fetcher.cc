@@ -12,7 +12,7 @@ namespace {
 /// libcurl caches authorities, connections and TLS sessions under the path of a file, but compares
 /// a text by its content. So a renewed file takes effect only if it is passed as a text.
 http_pool::pem_file current_content(const std::string& path) {
-  return {path, path.empty() ? "" : config::system_sources(false).open(path).text};
+  return {path, path.empty() ? "" : config::system_sources(false).open(path).value_or("")};
 }
 
 }  // namespace
@@ -32,9 +32,9 @@ void url_fetcher::fetch(const config::resolver_options& server, const config::re
   *entry = pool_.send(std::move(asked), [this, entry, url, done](http_pool::response got) {
     open_.erase(entry);
     const bool is_complete = got.failed == http_pool::failure::none;
-    if (is_complete && got.status == 200) return done({std::string(jwt::token_in(got.body))});
-    done(error_result("could not fetch <" + config::without_credentials(url) +
-                      ">: " + (is_complete ? "status " + std::to_string(got.status) : got.error)));
+    if (is_complete && got.status == 200) return done(std::string(jwt::token_in(got.body)));
+    done(std::unexpected("could not fetch <" + config::without_credentials(url) + ">: " +
+                         (is_complete ? "status " + std::to_string(got.status) : got.error)));
   });
 }
 

@@ -23,8 +23,8 @@ std::string reason_in(const rte_flow_error& error) {
 result<std::unique_ptr<flow_isolation>> flow_isolation::begin(std::uint16_t device,
                                                               const own_traffic& ours) {
   rte_flow_error error{};
-  if (rte_flow_isolate(device, 1, &error) != 0) return error_result(reason_in(error));
-  return {std::unique_ptr<flow_isolation>(new flow_isolation(device, ours))};
+  if (rte_flow_isolate(device, 1, &error) != 0) return std::unexpected(reason_in(error));
+  return std::unique_ptr<flow_isolation>(new flow_isolation(device, ours));
 }
 
 std::string flow_isolation::take_addresses(std::uint16_t queues, const rss_key& key) {

@@ -70,14 +70,14 @@ result<std::unique_ptr<driver>> nic::attach(const nic_spec& spec, const own_traf
   if (spec.is_hardware())
     fault = made->find_hardware(log);
   else if (spec.kind == nic_kind::virtio_user)
-    fault = made->add_virtio_user(log).error;
+    fault = made->add_virtio_user(log).error_or("");
   else if (spec.kind == nic_kind::vdev)
     fault = made->add_virtual(spec.name, spec.arguments, log);
   else
     fault = made->add_virtual(unused_device_name("net_af_xdp"), xdp_device::arguments(spec, queues),
                               log);
-  if (!fault.empty()) return error_result(std::move(fault));
-  return {std::move(made)};
+  if (!fault.empty()) return std::unexpected(std::move(fault));
+  return made;
 }
 
 /// DPDK probed the devices when it started, and only its log has the reason of a failure.
@@ -120,15 +120,15 @@ std::string nic::add_virtual(const std::string& name, const std::string& argumen
 result<> nic::add_virtio_user(eal_log& log) {
   const unsigned pairs = std::min(spec_.queue_pairs, workers_);
   auto opened = vhost::relay::open(spec_.name, spec_.listens, pairs);
-  if (!opened) return error_result(shown(spec_) + ": " + opened.error);
-  relay_ = std::move(opened.value);
+  if (!opened) return std::unexpected(shown(spec_) + ": " + opened.error());
+  relay_ = std::move(*opened);
   const std::string mac = spec_.mac.empty() ? to_string(macs_for(spec_.name).ours) : spec_.mac;
   std::string fault = add_virtual(unused_device_name("net_virtio_user"),
                                   "path=" + relay_->driver_path() + ",mac=" + mac +
                                       ",queues=" + std::to_string(pairs) +
                                       ",queue_size=" + std::to_string(virtio_ring_entries(spec_)),
                                   log);
-  if (!fault.empty()) return error_result(std::move(fault));
+  if (!fault.empty()) return std::unexpected(std::move(fault));
   return {};
 }
 
@@ -159,7 +159,7 @@ std::string nic::start(pools frames, const rss_key& key, eal_log& log) {
   if (spec_.interrupts && spec_.bond != bond_mode::none)
     fall_back_to_polling("DPDK's bonding driver has none");
   std::string fault = choose_mtu(*frames.front());
-  if (fault.empty()) fault = choose_speed().error;
+  if (fault.empty()) fault = choose_speed().error_or("");
   if (fault.empty()) fault = configure(queues, key, log);
   if (fault.empty()) fault = set_mtu(log);
   if (!fault.empty()) return fault;
@@ -170,16 +170,16 @@ std::string nic::start(pools frames, const rss_key& key, eal_log& log) {
   if (error == 0) error = rte_eth_macaddr_get(device_, &address);
   if (error != 0) return failure(spec_, "could not be started", error, log);
   std::memcpy(facts_.mac.octets.data(), address.addr_bytes, facts_.mac.octets.size());
-  if (const result<> enough = check_free_frames(frames); !enough) return enough.error;
+  if (const result<> enough = check_free_frames(frames); !enough) return enough.error();
   if (members_.front().quirks.hides_ring_size) measure_receive_ring(*frames.front());
   facts_.limits = limits_of(members_, granted_, spec_, send_ring_, frames.front()->mempool());
   for (const auto& pool : frames) pool->flush_cache();
   fault = is_xdp ? take_over_xdp(earlier) : direct_traffic(queues, key);
   if (!fault.empty()) return fault;
-  if (const result<> set = apply_link_options(queues, log); !set) return set.error;
+  if (const result<> set = apply_link_options(queues, log); !set) return set.error();
   if (xdp_ == nullptr) wait_for_link();
   check_speed();
-  return make_queues(queues, log).error;
+  return make_queues(queues, log).error_or("");
 }
 
 /// No driver reports how many queues can have interrupts. ixgbe does not start with more than 15.
@@ -237,7 +237,7 @@ result<> nic::open_interrupts(eal_log& log) {
   for (std::size_t index = 0; index < queues_.size(); ++index) {
     const int error = queues_[index].use_interrupt(interrupt_mask_);
     if (error != 0 && index == 0)
-      return error_result(failure(spec_, "has no receive interrupts", error, log));
+      return std::unexpected(failure(spec_, "has no receive interrupts", error, log));
     // DPDK reports success for queues that share a vector, but wakes only the first one's worker.
     const int vector = rte_eth_dev_rx_intr_ctl_q_get_fd(device_, static_cast<std::uint16_t>(index));
     if (error != 0 || (vector >= 0 && !vectors.insert(vector).second)) {
@@ -279,8 +279,8 @@ std::string nic::configure(std::uint16_t queues, const rss_key& key, eal_log& lo
     if (!isolated)
       facts_.add_notice(shown(spec_) + " takes all traffic from the kernel's interface " +
                         spec_.kernel_interface + ", because flow isolation failed: " +
-                        isolated.error + "; the option exclusive confirms that");
-    isolation_ = std::move(isolated.value);
+                        isolated.error() + "; the option exclusive confirms that");
+    isolation_ = std::move(isolated).value_or(nullptr);
   }
   int error = rte_eth_dev_info_get(device_, &info_);
   if (error == 0) {
@@ -371,10 +371,10 @@ result<> nic::check_free_frames(pools frames) const {
     const std::size_t share = pool->size() - frames_in_rings(spec_, facts_.capabilities.mtu);
     const std::size_t needed = facts_.sent_frames_kept + share / 2;
     if (spec_.is_hardware() && pool->available() < needed)
-      return error_result(shown(spec_) + " leaves " + std::to_string(pool->available()) + " of " +
-                          std::to_string(pool->size()) + " frames free, and a worker needs " +
-                          std::to_string(needed) +
-                          ": try without lro, jumbo frames and driver arguments");
+      return std::unexpected(shown(spec_) + " leaves " + std::to_string(pool->available()) +
+                             " of " + std::to_string(pool->size()) +
+                             " frames free, and a worker needs " + std::to_string(needed) +
+                             ": try without lro, jumbo frames and driver arguments");
   }
   return {};
 }

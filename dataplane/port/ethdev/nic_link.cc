@@ -48,8 +48,8 @@ result<> nic::choose_speed() {
   granted_.link_speeds = speed_flag(spec_.speed_mbps);
   for (const ethdev& each : members_)
     if ((each.info.speed_capa & granted_.link_speeds) == 0)
-      return error_result(shown(spec_) + " refuses speed=" + std::to_string(spec_.speed_mbps) +
-                          ": " + each.name + " offers " + offered_speeds(each));
+      return std::unexpected(shown(spec_) + " refuses speed=" + std::to_string(spec_.speed_mbps) +
+                             ": " + each.name + " offers " + offered_speeds(each));
   if (!spec_.autonegotiates) granted_.link_speeds |= RTE_ETH_LINK_SPEED_FIXED;
   return {};
 }
@@ -57,8 +57,8 @@ result<> nic::choose_speed() {
 result<> nic::apply_link_options(std::uint16_t queues, eal_log& log) {
   const auto refusal = [&](const char* option, int error, const std::string& remedy = {}) {
     const std::string logged = log.take_errors_as_text();
-    return error_result(shown(spec_) + " refuses the option " + option + ": " +
-                        (logged.empty() ? rte_strerror(-error) : logged) + remedy);
+    return std::unexpected(shown(spec_) + " refuses the option " + option + ": " +
+                           (logged.empty() ? rte_strerror(-error) : logged) + remedy);
   };
   log.clear();
   for (const ethdev& each : members_) {

@@ -65,8 +65,9 @@ result<> nic::remove_members(std::uint32_t failed) {
     if ((failed >> i & 1) == 0 || std::exchange(members_[i].has_failed, true)) continue;
     if (std::ranges::none_of(members_, &link_state::is_up, &ethdev::link) ||
         !remove_from_bond(device_, members_[i]))
-      return error_result(members_[i].name +
-                          " was removed or reset, and no other member of the bond can take over");
+      return std::unexpected(
+          members_[i].name +
+          " was removed or reset, and no other member of the bond can take over");
   }
   return {};
 }
@@ -79,7 +80,7 @@ std::vector<nic_statistic> nic::statistics() const {
 }
 
 std::string nic::map_for_dma(mutable_bytes memory) {
-  if (relay_ != nullptr) return relay_->share(memory).error;
+  if (relay_ != nullptr) return relay_->share(memory).error_or("");
   if (spec_.peer_offloads) return {};  // its driver copies on our thread
   std::vector<rte_device*> devices;
   devices.reserve(members_.size());

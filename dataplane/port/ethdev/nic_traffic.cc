@@ -76,16 +76,16 @@ std::string nic::direct_traffic(std::uint16_t queues, const rss_key& key) {
 std::string nic::take_over_xdp(const xdp_descriptors& earlier) {
   auto taken = xdp_device::take_over(spec_, ours_, own_xdp_descriptors(earlier),
                                      frame_bytes(spec_, facts_.capabilities.mtu), facts_);
-  if (!taken) return taken.error;
-  xdp_ = std::move(taken.value);
+  if (!taken) return taken.error();
+  xdp_ = std::move(*taken);
   return copy_arp_from(spec_.name);
 }
 
 std::string nic::copy_arp_from(const std::string& interface) {
   const auto found = facts_of_interface(interface);
   auto copies = arp_copies::open(found ? found->index : 0, ours_);
-  if (!copies) return shown(spec_) + ": " + copies.error;
-  arp_ = std::move(copies.value);
+  if (!copies) return shown(spec_) + ": " + copies.error();
+  arp_ = std::move(*copies);
   return {};
 }
 

@@ -46,8 +46,8 @@ result<std::unique_ptr<host_interface>> host_interface::open(const std::string& 
                       interface.set_mac(mac) && interface.set_mtu(mtu) &&
                       (!is_new || interface.set_address(ours.address)) && interface.bring_up() &&
                       (!is_new || add_kernel_routes(interface, ours));
-  if (is_set) return {std::move(made)};
-  return error_result("cannot make the host's interface " + name + ": " + std::strerror(errno));
+  if (is_set) return made;
+  return std::unexpected("cannot make the host's interface " + name + ": " + std::strerror(errno));
 }
 
 std::string host_interface::limit_mtu(std::uint32_t mtu_max) {

@@ -64,13 +64,13 @@ void discard_queued_packets(const owned_descriptor& queue) {
 
 result<std::unique_ptr<driver>> tap_device::attach(const nic_spec& spec,
                                                    std::span<arena* const> memories) {
-  if (tap_queues(spec.name) > 0) return error_result(served_by_another(spec.name));
+  if (tap_queues(spec.name) > 0) return std::unexpected(served_by_another(spec.name));
   std::unique_ptr<tap_device> made(new tap_device(spec, memories));
   if (std::string fault = made->open_descriptor(); !fault.empty())
-    return error_result(std::move(fault));
+    return std::unexpected(std::move(fault));
   // Two processes that start at the same moment both see two queues here, and both step back.
-  if (tap_queues(spec.name) > 1) return error_result(served_by_another(spec.name));
-  return {std::move(made)};
+  if (tap_queues(spec.name) > 1) return std::unexpected(served_by_another(spec.name));
+  return made;
 }
 
 tap_device::~tap_device() = default;

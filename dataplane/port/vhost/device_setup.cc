@@ -44,11 +44,11 @@ result<std::uint64_t> negotiate(channel& peer, unsigned queue_pairs) {
     if (agreed != 0 && (features & queues_feature) != 0) pairs = peer.ask(request::get_queue_num);
   }
   peer.send(request::set_owner, std::span<const std::uint64_t>());
-  if (!peer) return error_result("the peer does not answer as a vhost-user back end");
+  if (!peer) return std::unexpected("the peer does not answer as a vhost-user back end");
   if (pairs < queue_pairs)
-    return error_result("the peer allows at most queues=" + std::to_string(pairs));
+    return std::unexpected("the peer allows at most queues=" + std::to_string(pairs));
   if ((features & merged_buffers_feature) == 0) features &= ~lro_features;
-  return {features};
+  return features;
 }
 
 void device_setup::serve(message asked, channel& driver, std::uint64_t features) {
@@ -82,13 +82,13 @@ void device_setup::serve(message asked, channel& driver, std::uint64_t features)
 result<> device_setup::share(mutable_bytes memory) {
   // One region is left for DPDK's memory to grow.
   if (driver_memory_.size() + arenas_.size() + 1 >= regions_max)
-    return error_result("vhost-user has too few memory regions for all queues");
+    return std::unexpected("vhost-user has too few memory regions for all queues");
   owned_descriptor file(memfd_create("wirebird-arena", MFD_CLOEXEC | MFD_ALLOW_SEALING));
   if (!file || ftruncate(file.get(), static_cast<off_t>(memory.size())) != 0 ||
       fcntl(file.get(), F_ADD_SEALS, F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_SEAL) != 0 ||
       mmap(memory.data(), memory.size(), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_FIXED, file.get(),
            0) == MAP_FAILED)
-    return error_result(std::string("the memory cannot be shared: ") + std::strerror(errno));
+    return std::unexpected(std::string("the memory cannot be shared: ") + std::strerror(errno));
   madvise(memory.data(), memory.size(), MADV_DONTFORK);
   const auto address = reinterpret_cast<std::uintptr_t>(memory.data());
   arenas_.push_back({{address, memory.size(), address, 0}, std::move(file)});
@@ -115,11 +115,11 @@ void device_setup::send_memory(channel& peer) const {
 
 result<> device_setup::replay(channel& peer, std::uint64_t features) const {
   if ((features_ & ~features) != 0)
-    return error_result(
+    return std::unexpected(
         "the peer lacks features that its predecessor had, such as TSO: enable them, or restart "
         "the server");
   if (!std::ranges::all_of(rings_, [](const ring& each) { return bool(each.kick); }))
-    return error_result("the virtio driver has not set up its rings");
+    return std::unexpected("the virtio driver has not set up its rings");
   for (std::uint64_t i = 0; i < rings_.size(); ++i)
     peer.send(request::set_vring_call, i, std::array{rings_[i].call.get()});
   peer.send(request::set_features, features_ | (features & protocol_feature));
@@ -135,7 +135,7 @@ result<> device_setup::replay(channel& peer, std::uint64_t features) const {
   for (std::uint64_t i = 0; (features & protocol_feature) != 0 && i < rings_.size(); ++i)
     peer.send(request::set_vring_enable, i | std::uint64_t{1} << 32);
   peer.ask(request::get_features);  // the reply confirms all of the above
-  if (!peer) return error_result("the peer has closed the connection during its set-up");
+  if (!peer) return std::unexpected("the peer has closed the connection during its set-up");
   for (const ring& each : rings_) eventfd_write(each.kick.get(), 1);
   return {};
 }

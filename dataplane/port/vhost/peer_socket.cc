@@ -32,17 +32,17 @@ result<std::unique_ptr<peer_socket>> peer_socket::open(const std::string& path, 
   new_socket->claim_ = unix_socket(::bind, std::string(1, '\0') + "wirebird-vhost-" +
                                                std::to_string(std::hash<std::string>()(path)));
   if (!new_socket->claim_)
-    return error_result(errno == EADDRINUSE ? "it is in use by another server"
-                                            : std::strerror(errno));
+    return std::unexpected(errno == EADDRINUSE ? "it is in use by another server"
+                                               : std::strerror(errno));
   struct stat found {};
   const bool exists = stat(path.c_str(), &found) == 0;
-  if (exists && !S_ISSOCK(found.st_mode)) return error_result("that file is not a socket");
-  if (!listens) return {std::move(new_socket)};
+  if (exists && !S_ISSOCK(found.st_mode)) return std::unexpected("that file is not a socket");
+  if (!listens) return new_socket;
   if (exists && !unix_socket(::connect, path) && errno == ECONNREFUSED) unlink(path.c_str());
   new_socket->listener_ = unix_socket(::bind, path);
   if (!new_socket->listener_ || listen(new_socket->listener_.get(), 1) != 0)
-    return error_result(std::string("it cannot be created: ") + std::strerror(errno));
-  return {std::move(new_socket)};
+    return std::unexpected(std::string("it cannot be created: ") + std::strerror(errno));
+  return new_socket;
 }
 
 peer_socket::~peer_socket() {
@@ -53,9 +53,9 @@ result<owned_descriptor> peer_socket::next_connection() const {
   owned_descriptor descriptor =
       listener_ ? owned_descriptor(accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC))
                 : unix_socket(::connect, path_);
-  if (descriptor) return {std::move(descriptor)};
-  if (listener_ && errno == EAGAIN) return error_result("no peer has connected");
-  return error_result(std::string("cannot connect to the peer: ") + std::strerror(errno));
+  if (descriptor) return descriptor;
+  if (listener_ && errno == EAGAIN) return std::unexpected("no peer has connected");
+  return std::unexpected(std::string("cannot connect to the peer: ") + std::strerror(errno));
 }
 
 }  // namespace wirebird::port::vhost

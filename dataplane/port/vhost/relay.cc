@@ -39,16 +39,16 @@ relay::relay(unsigned queue_pairs)
 result<std::unique_ptr<relay>> relay::open(const std::string& path, bool listens,
                                            unsigned queue_pairs) {
   std::unique_ptr<relay> new_relay(new relay(queue_pairs));
-  if (!new_relay->wake_ || !new_relay->give_up_) return error_result(std::strerror(errno));
+  if (!new_relay->wake_ || !new_relay->give_up_) return std::unexpected(std::strerror(errno));
   auto opened = peer_socket::open(path, listens);
-  if (!opened) return error_result(opened.error);
-  new_relay->peer_socket_ = std::move(opened.value);
+  if (!opened) return std::unexpected(opened.error());
+  new_relay->peer_socket_ = std::move(*opened);
   result<> done = new_relay->wait_for_first_peer();
   if (done) done = new_relay->listen_for_driver();
-  if (!done) return error_result(done.error);
+  if (!done) return std::unexpected(done.error());
   const signals_blocked blocked_signals;
   new_relay->thread_ = std::thread([self = new_relay.get()] { self->run(); });
-  return {std::move(new_relay)};
+  return new_relay;
 }
 
 relay::~relay() {
@@ -67,7 +67,7 @@ result<> relay::wait_for_first_peer() {
       set_timer(give_up_, 0);
       return {};
     }
-    if (peer_ || has_input(give_up_.get())) return error_result(features.error);
+    if (peer_ || has_input(give_up_.get())) return std::unexpected(features.error());
   }
 }
 
@@ -77,12 +77,12 @@ result<> relay::listen_for_driver() {
     if (mkdtemp(name.data()) == nullptr) continue;
     folder_ = name;
     auto opened = peer_socket::open(driver_path(), true);
-    if (!opened) return error_result(driver_path() + ": " + opened.error);
-    driver_socket_ = std::move(opened.value);
+    if (!opened) return std::unexpected(driver_path() + ": " + opened.error());
+    driver_socket_ = std::move(*opened);
     return {};
   }
-  return error_result(std::string("cannot create a directory in /dev/shm or /tmp: ") +
-                      std::strerror(errno));
+  return std::unexpected(std::string("cannot create a directory in /dev/shm or /tmp: ") +
+                         std::strerror(errno));
 }
 
 void relay::remove_driver_socket() {
@@ -106,7 +106,7 @@ const std::uint16_t* relay::sent_index(unsigned queue) {
 void relay::attach() {
   const std::lock_guard held(lock_);
   serve_driver();
-  set_up_peer({features_});
+  set_up_peer(features_);
   is_attached_ = true;
   eventfd_write(wake_.get(), 1);
 }
@@ -167,7 +167,7 @@ void relay::check_peer() {
 
 result<std::uint64_t> relay::meet_peer() {
   auto connected = peer_socket_->next_connection();
-  if (!connected) return error_result(connected.error);
+  if (!connected) return std::unexpected(connected.error());
   peer_ = channel(std::move(*connected), give_up_.get());
   return negotiate(peer_, queue_pairs_);
 }
@@ -175,10 +175,11 @@ result<std::uint64_t> relay::meet_peer() {
 /// An unsuitable back end keeps its connection, so that it is not tried again until it restarts.
 void relay::set_up_peer(const result<std::uint64_t>& features) {
   const result<> done =
-      features ? setup_.replay(peer_, *features) : result<>{false, features.error};
-  is_up_ = done.succeeded;
-  if (std::exchange(last_error_, done.error) != done.error && !done)
-    rte_log(RTE_LOG_WARNING, RTE_LOGTYPE_USER1, "%s\n", done.error.c_str());
+      features ? setup_.replay(peer_, *features) : std::unexpected(features.error());
+  is_up_ = done.has_value();
+  const std::string error = done.error_or("");
+  if (std::exchange(last_error_, error) != error && !done)
+    rte_log(RTE_LOG_WARNING, RTE_LOGTYPE_USER1, "%s\n", error.c_str());
 }
 
 }  // namespace wirebird::port::vhost

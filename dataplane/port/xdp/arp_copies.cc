@@ -102,8 +102,8 @@ result<std::unique_ptr<arp_copies>> arp_copies::open(unsigned interface, const o
   if (error == 0 && bind(descriptor, reinterpret_cast<const sockaddr*>(&from), sizeof from) != 0)
     error = errno;
   if (error != 0)
-    return error_result(std::string("cannot read its ARP packets: ") + std::strerror(error));
-  return {std::move(made)};
+    return std::unexpected(std::string("cannot read its ARP packets: ") + std::strerror(error));
+  return made;
 }
 
 arp_copies::~arp_copies() {

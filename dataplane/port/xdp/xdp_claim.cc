@@ -82,16 +82,16 @@ std::string obstacle(const nic_spec& spec, const interface_facts& facts, unsigne
 result<std::unique_ptr<xdp_claim>> xdp_claim::take(const nic_spec& spec, unsigned queues) {
   const auto facts = facts_of_interface(spec.name);
   if (!facts)
-    return error_result("there is no interface " + spec.name + " in this network namespace");
+    return std::unexpected("there is no interface " + spec.name + " in this network namespace");
   if (std::string why = why_no_sockets(); !why.empty())
-    return error_result("interface " + spec.name + ": " + why);
+    return std::unexpected("interface " + spec.name + ": " + why);
   const int descriptor = hold_name(facts->index);
   if (descriptor < 0)
-    return error_result("interface " + spec.name + " is in use by another process");
+    return std::unexpected("interface " + spec.name + " is in use by another process");
   std::unique_ptr<xdp_claim> claim(new xdp_claim(descriptor, spec, queues));
   if (std::string why = obstacle(spec, *facts, queues); !why.empty())
-    return error_result(std::move(why));
-  return {std::move(claim)};
+    return std::unexpected(std::move(why));
+  return claim;
 }
 
 void xdp_claim::count_unread_queues(nic_health& health) const {

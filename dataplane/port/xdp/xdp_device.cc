@@ -39,9 +39,9 @@ result<std::unique_ptr<xdp_device>> xdp_device::take_over(const nic_spec& spec,
                                                           std::uint32_t frame_bytes,
                                                           device_facts& properties) {
   auto link = xdp_link::take_over(spec.name, ours, opened.maps.empty() ? -1 : opened.maps.back());
-  if (!link) return error_result(std::move(link.error));
+  if (!link) return std::unexpected(std::move(link.error()));
   std::unique_ptr<xdp_device> device(new xdp_device);
-  device->link_ = std::move(link.value);
+  device->link_ = std::move(*link);
   device->sockets_ = opened.sockets;
   const bool zero_copy = !device->sockets_.empty() && is_zero_copy(device->sockets_.front());
   properties.path =
@@ -61,7 +61,7 @@ result<std::unique_ptr<xdp_device>> xdp_device::take_over(const nic_spec& spec,
                           "; packets longer than " + std::to_string(fits) +
                           " bytes do not fit a frame and are lost: ip link set " + spec.name +
                           " mtu " + std::to_string(properties.capabilities.mtu));
-  return {std::move(device)};
+  return device;
 }
 
 std::string xdp_device::mtu_remedy(const nic_spec& spec) {

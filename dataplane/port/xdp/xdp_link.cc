@@ -40,25 +40,25 @@ int detach(unsigned interface_index, std::uint32_t flags) {
 result<std::unique_ptr<xdp_link>> xdp_link::take_over(const std::string& interface,
                                                       const own_traffic& wanted, int sockets) {
   const auto failure = [&](const std::string& what) {
-    return error_result("interface " + interface + ": " + what);
+    return std::unexpected("interface " + interface + ": " + what);
   };
   const auto facts = facts_of_interface(interface);
   if (!facts || facts->xdp_program == 0) return failure("the driver's XDP program is gone");
   if (sockets < 0) return failure("cannot find the driver's map of sockets: is /proc mounted?");
   auto program = xdp_program::load(sockets, wanted);
-  if (!program) return failure(program.error);
+  if (!program) return failure(program.error());
 
   const bool native = facts->xdp_mode == XDP_ATTACHED_DRV;
   const std::uint32_t flags = native ? XDP_FLAGS_DRV_MODE : XDP_FLAGS_SKB_MODE;
   int error = detach(facts->index, flags);
   int link = -1;
   if (error == 0) {
-    link = link_program(program.value->descriptor(), facts->index, flags);
+    link = link_program((*program)->descriptor(), facts->index, flags);
     if (link < 0) error = errno;
   }
   if (link < 0)
     return failure(std::string("cannot tie our XDP program to it: ") + std::strerror(error));
-  return {std::unique_ptr<xdp_link>(new xdp_link(std::move(program.value), link, native))};
+  return std::unique_ptr<xdp_link>(new xdp_link(std::move(*program), link, native));
 }
 
 }  // namespace wirebird::port

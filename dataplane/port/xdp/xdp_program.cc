@@ -263,10 +263,10 @@ result<std::unique_ptr<xdp_program>> xdp_program::load(int sockets, const own_tr
     made->program_.reset(load_text(text_for(sockets, made->ports_map_.get(), wanted).finish()));
     if (!made->program_) error = errno;
   }
-  if (error == 0) return {std::move(made)};
+  if (error == 0) return made;
   const std::string remedy = error == EACCES || error == EPERM ? verifier_remedy() : "";
-  return error_result(std::string("the kernel refuses our XDP program: ") + std::strerror(error) +
-                      (remedy.empty() ? "" : "; " + remedy));
+  return std::unexpected(std::string("the kernel refuses our XDP program: ") +
+                         std::strerror(error) + (remedy.empty() ? "" : "; " + remedy));
 }
 
 xdp_program::~xdp_program() {

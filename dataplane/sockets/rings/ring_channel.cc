@@ -30,18 +30,18 @@ result<std::unique_ptr<ring_channel>> ring_channel::open(std::string_view reques
                                                          connection& owner, transport_state& shared,
                                                          int socket) {
   namespace shm = protocol::shm;
-  if (shared.ring_memory == nullptr) return error_result("Shared Memory Is Disabled");
-  if (request != shm::request_line) return error_result("Unsupported Shared Memory Version");
-  if (!shared.ring_memory->take()) return error_result("Shared Memory Budget Exceeded");
+  if (shared.ring_memory == nullptr) return std::unexpected("Shared Memory Is Disabled");
+  if (request != shm::request_line) return std::unexpected("Unsupported Shared Memory Version");
+  if (!shared.ring_memory->take()) return std::unexpected("Shared Memory Budget Exceeded");
   auto mapping = std::make_unique<ring_channel>(owner, shared, socket);
   const owned_descriptor memory(shm::create_memory(shared.ring_memory->ring_bytes()));
   if (!memory || mapping->memory_.map(memory.get()) != 0 || !owner.output().empty() ||
       !send_descriptors(socket, shm::grant_line, std::array{memory.get()}))
-    return error_result("No Memory Or File Descriptor For Shared Memory");
+    return std::unexpected("No Memory Or File Descriptor For Shared Memory");
   mapping->in_ = shm::consumer(mapping->memory_.to_server());
   mapping->out_ = shm::producer(mapping->memory_.to_client());
   mapping->keep_polling(shared.tasks.now());
-  return {std::move(mapping)};
+  return mapping;
 }
 
 ring_channel::~ring_channel() {

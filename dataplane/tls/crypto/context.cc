@@ -102,7 +102,8 @@ result<std::shared_ptr<const context>> context::make(settings rules, const crede
   std::string error = made->set_protocol();
   if (error.empty()) error = made->set_identities(files);
   if (error.empty()) error = made->set_authorities(files);
-  return {error.empty() ? made : nullptr, error};
+  if (!error.empty()) return std::unexpected(error);
+  return made;
 }
 
 std::string context::set_protocol() {
