@@ -3,13 +3,25 @@ library_version = '1.0.0'
 exports = meson.current_source_dir() / 'exports.map'
 # What a program must link beside the static library.
 static_needs = ['ssl', 'crypto', 'sodium', 'stdc++', 'm', 'pthread']
+
+private_json_lib = static_library('private_json', 'boost_json.cc', cpp_args: march_args,
+  gnu_symbol_visibility: 'hidden', build_by_default: false)
+# The script explains which part of libstdc++ is private, and which is the application's.
+private_runtime = []
+if is_for_users
+  private_runtime += static_library('call_terminate', 'call_terminate.cc', cpp_args: march_args,
+    build_by_default: false)
+  private_runtime += custom_target('private_runtime', output: 'libprivate_runtime.a',
+    command: [find_program('private_runtime'), '@OUTPUT@', cpp.cmd_array()])
+endif
+
 libraries = {
   'wirebird': {
     'about': 'NATS client for shared memory, Unix sockets, TCP and TLS',
     'sources': files('client.cc', 'headers.cc', 'options.cc'),
     'archives': [client_lib, certificates_lib, secret_file_lib, signing_lib, auth_lib,
-      protocol_lib, base_lib],
-    'needs': [openssl_dep, sodium_dep, boost_json_dep],
+      protocol_lib, base_lib, private_json_lib] + private_runtime,
+    'needs': [openssl_dep, sodium_dep],
     'requires': [],
     'private': '-l' + ' -l'.join(static_needs),
   },
@@ -19,7 +31,8 @@ if have_port
     'wirebird-nic': {
       'about': 'TCP/IP stack on AF_XDP and DPDK for libwirebird',
       'sources': files('nic.cc'),
-      'archives': [own_stack_lib, port_lib, tcp_lib, net_lib, stream_lib, base_lib, netlink_lib],
+      'archives': [own_stack_lib, port_lib, tcp_lib, net_lib, stream_lib, base_lib,
+        netlink_lib] + private_runtime,
       'needs': [dpdk_dep.partial_dependency(link_args: true, links: true), bond_dep, mnl_dep],
       'requires': ['wirebird'],
       'private': '',
@@ -37,7 +50,9 @@ foreach name, library : libraries
   client_libraries += shared_library(name, library['sources'], version: library_version,
     include_directories: client_include, cpp_args: march_args, override_options: in_groups,
     # A name lookup can outlive its client, so dlclose() must leave the code in place.
-    link_args: ['-Wl,--version-script=' + exports, '-Wl,--gc-sections,-z,nodelete', archive_paths],
+    link_args: ['-Wl,--version-script=' + exports, '-Wl,--gc-sections,-z,nodelete',
+      # The shared libstdc++ provides only what remains undefined after the whole group.
+      '-Wl,--start-group,@0@,--end-group,--library=stdc++'.format(','.join(archive_paths))],
     link_depends: [library['archives'], exports], dependencies: library['needs'], install: true)
   configure_file(input: 'library.pc.in', output: name + '.pc',
     configuration: {'name': name, 'about': library['about'], 'version': meson.project_version(),
@@ -52,11 +67,9 @@ libwirebird_dep = declare_dependency(link_with: client_libraries,
 # An application could not link a static library that needs the runtime of a sanitizer.
 static_client_libraries = []
 if get_option('b_sanitize') == 'none'
-  private_json_lib = static_library('private_json', 'boost_json.cc', cpp_args: march_args,
-    gnu_symbol_visibility: 'hidden', build_by_default: false)
   static_client_libraries += custom_target('static_library', output: 'libwirebird.a',
     input: [client_libraries[0].extract_all_objects(recursive: false),
-      libraries['wirebird']['archives'], private_json_lib],
+      libraries['wirebird']['archives']],
     command: [find_program('make_archive'), '@OUTPUT@', cpp.cmd_array(), '--', '@INPUT@'],
     install: true, install_dir: get_option('libdir'))
 endif
