@@ -63,7 +63,9 @@ if benchmark_dep.found()
     ['broker_fanout', 'micro/bench_broker_fanout.cc', broker_dep],
     ['tcp_stack', 'micro/bench_tcp_stack.cc', tcp_dep],
   ]
-  bench_args = off_path_args + cpp.get_supported_arguments('-fno-sanitize=vptr')
+  # BENCHMARK() expands __COUNTER__, which clang reports as an extension.
+  bench_args = off_path_args \
+    + cpp.get_supported_arguments('-fno-sanitize=vptr', '-Wno-c2y-extensions')
   foreach each : micro
     measured = executable('bench_' + each[0], each[1],
       include_directories: root_include, implicit_include_directories: false, cpp_args: bench_args,

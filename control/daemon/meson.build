@@ -23,6 +23,9 @@ counter_help = custom_target('counter_help', output: 'counter_help.cc',
     '../../dataplane/steering/counters.hh', '../../dataplane/tcp/counters.hh',
     '../../dataplane/tls/counters.hh', '../../dataplane/worker/counters.hh'),
   command: [find_program('monitor/counter_help.py'), '@OUTPUT@', '@INPUT@'])
+# Beast's serializer uses std::aligned_storage, which C++23 deprecates. clang reports that although
+# it is in a system header. GCC still reports any deprecated name in our own code.
+beast_args = cpp.get_id() == 'clang' ? ['-Wno-deprecated-declarations'] : []
 # Everything that serves HTTP, including the child process with the catalogue and the gateway.
 monitor_lib = static_library('monitor',
   'monitor/accounts.cc', 'monitor/admission.cc', 'monitor/connz.cc',
@@ -46,8 +49,8 @@ monitor_lib = static_library('monitor',
   'services/settings.cc',
   'monitor/streams/sample.cc', 'monitor/streams/stream_metrics.cc', 'monitor/streams/streamz.cc',
   'monitor/guess_limit.cc', 'monitor/logins.cc', 'monitor/netz.cc',
-  include_directories: root_include, link_with: password_hash_lib, cpp_args: control_args,
-  dependencies: daemon_deps, override_options: control_groups)
+  include_directories: root_include, link_with: password_hash_lib,
+  cpp_args: control_args + beast_args, dependencies: daemon_deps, override_options: control_groups)
 control_lib = static_library('control',
   'orders/operator_orders.cc', 'orders/order_request.cc', 'orders/order_sender.cc',
   'system/account_events.cc', 'system/active_servers.cc', 'system/client_events.cc',
