@@ -107,7 +107,7 @@ void descriptor_watch::set(int descriptor, unsigned events) {
   if (descriptor < 0) return;
   registration_ = std::make_shared<registration>(*loop_.context_, on_ready_);
   boost::system::error_code ignored;  // a descriptor that epoll refuses counts as always ready
-  registration_->descriptor.assign(descriptor, ignored);
+  static_cast<void>(registration_->descriptor.assign(descriptor, ignored));
   if ((events & readable) != 0) registration_->wait(asio::posix::descriptor_base::wait_read);
   if ((events & writable) != 0) registration_->wait(asio::posix::descriptor_base::wait_write);
 }

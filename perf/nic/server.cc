@@ -53,7 +53,7 @@ server::server(const settings& chosen, instant start)
   tcp::options tcp;
   tcp.receive_buffer_bytes *= 2;
   tcp.receive_ring_frames = port_capabilities{}.receive_ring;
-  for (std::uint16_t number = 0; number < chosen.workers; ++number) {
+  for (std::uint16_t number = 0; number < static_cast<std::uint16_t>(chosen.workers); ++number) {
     core& one = cores_[number];
     worker::worker& self = one.self.emplace(
         worker::worker_options{.arena_bytes = worker::arena_bytes / (is_crowd ? 8 : 1),

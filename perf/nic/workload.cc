@@ -75,6 +75,7 @@ void workload::subscribe() {
   if (settings_.ticks != 0) return repeat_ticks();
 
   std::vector<std::string> bodies;
+  bodies.reserve(variants);
   for (std::size_t variant = 0; variant < variants; ++variant) bodies.push_back(body(variant));
   published_bytes_ = ("PUB " + subject_of(0) + " ").size() + bodies[0].size();
   for (std::size_t i = 0; i < clients_.size(); ++i) {

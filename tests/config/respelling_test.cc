@@ -257,7 +257,7 @@ std::string with_known_secrets(std::string file) {
 
 TEST(respelling, of_every_option_in_reverse_order_and_with_all_defaults_is_accepted) {
   for (const sample& one : all_samples()) {
-    const std::string file = with_known_secrets(one.file);
+    std::string file = with_known_secrets(one.file);
     const sources from{[&file](const std::string&) { return file; }, nullptr};
     value tree{read_configuration("f", from).content};
     reverse_entries(tree);

@@ -119,6 +119,10 @@ class LintTest(unittest.TestCase):
         self.assert_reported(code, output)
         self.assertIn('file not found', output)
 
+    def test_application_outside_the_build_finds_the_public_headers(self) -> None:
+        files = {'client/include/wirebird.h': '', 'b/application.cc': '#include <wirebird.h>\n'}
+        self.assertEqual(self.lint('clang-tidy', files), (0, 'clang-tidy: 1 files, clean\n'))
+
     def test_mypy_leaves_out_tests(self):
         self.assertEqual(self.lint('mypy', {'tests/a.py': UNTYPED}), (0, 'mypy: 0 files, clean\n'))
 

@@ -1,6 +1,6 @@
 // A plugin for clang-tidy that restricts all checks to the declarations of this project.
 //
-// clang-tidy discards its findings in library headers, but looking for them takes most of its time.
+// By itself, clang-tidy matches nothing in library headers, but still spends some time on them.
 // tools/lint compiles this file and enables the check `project-scope`.
 
 #include <vector>

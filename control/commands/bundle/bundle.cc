@@ -78,6 +78,7 @@ std::string tail_of_file(const std::string& path) {
 
 /// `command`: for the shell; no part of it comes from outside this program.
 std::string output_of(const std::string& command) {
+  // NOLINTNEXTLINE(bugprone-command-processor)
   const std::unique_ptr<std::FILE, int (*)(std::FILE*)> output(popen(command.c_str(), "re"),
                                                                &pclose);
   if (!output) throw failure(std::string("cannot start a shell: ") + std::strerror(errno));

@@ -27,7 +27,7 @@ class staple {
  private:
   std::atomic<bool> is_pending_{true};
   std::atomic<bool> was_ever_good_{false};
-  mutable std::mutex mutex_;  ///< guards latest_
+  mutable std::mutex mutex_;                ///< guards latest_
   result<response> latest_{std::unexpect};  ///< an error without a text until the first update
 };
 

@@ -157,6 +157,7 @@ std::string percentile_file_of(const histogram& spans) {
   const double max_us = microseconds_of(spans.max_ns());
   // As in HdrHistogram, each half of the distance to 100 % has five steps.
   double share = 0;
+  // NOLINTNEXTLINE(bugprone-float-loop-counter): the steps are unequal, and need not be exact
   for (int step = 0; share < 1; share += std::ldexp(0.1, -(step++ / 5))) {
     const std::int64_t value = spans.percentile_ns(100 * share);
     const unsigned long long below = count - spans.count_above(value);

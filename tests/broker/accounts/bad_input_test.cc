@@ -130,6 +130,7 @@ std::vector<tenancy::member> fill_heap(tenancy& cluster) {
   cluster.rules.heap_bytes_max = heap_bytes() + tenant_heap_bytes;
   cluster.reload();
   std::vector<tenancy::member> all;
+  all.reserve(16);
   for (std::size_t i = 0; i < 16; ++i) all.push_back(cluster.connect("A", i % 2));
   std::size_t count = 0;
   for (tenancy::member& each : all) {

@@ -23,6 +23,7 @@ class memory_of_accounts : public testing::Test {
   }
   std::vector<tenancy::member> connect_many(const std::string& account, std::size_t count) {
     std::vector<tenancy::member> all;
+    all.reserve(count);
     for (std::size_t i = 0; i < count; ++i) all.push_back(cluster.connect(account));
     return all;
   }

@@ -203,6 +203,7 @@ std::uint16_t pass_over_busy_member(std::span<rte_mbuf*> packets) {
   if (!std::ranges::is_partitioned(packets, has_room) && !has_reported.exchange(true))
     say("a packet was overtaken");
   return static_cast<std::uint16_t>(
+      // NOLINTNEXTLINE(bugprone-nondeterministic-pointer-iteration-order): compares no addresses
       std::stable_partition(packets.begin(), packets.end(), has_room) - packets.begin());
 }
 
