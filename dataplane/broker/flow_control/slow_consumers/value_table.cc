@@ -28,7 +28,8 @@ void copy_value(table_value& to, const value_view& from) {
   sizes.header_size = to.header_size = static_cast<std::uint32_t>(from.headers.size());
   sizes.total_size = to.size = from.size;
   sizes.has_headers = !from.headers.empty();
-  std::array<char, 64> line;
+  // Two numbers need 24 bytes, but GCC warns unless the copy of a text of over 64 bytes would fit.
+  std::array<char, 160> line;
   to.line_size = static_cast<std::uint8_t>(protocol::put_sizes(line.data(), sizes) - line.data());
   const std::size_t bytes = to.line_size + from.headers.size() + from.payload.size();
   if (bytes > to.text.capacity()) std::string().swap(to.text);  // or the capacity would double
