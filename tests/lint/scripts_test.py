@@ -10,7 +10,8 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 COPIED = ('.ci/run', 'tools/test', 'tools/summary', 'tools/lib/steps.sh', 'tools/lib/schedule',
-          'tools/lib/test_programs', 'tools/lib/measure', 'tools/lib/timings', 'meson_options.txt')
+          'tools/lib/test_programs', 'tools/lib/measure', 'tools/lib/timings',
+          'tools/lib/toolchain.sh', 'meson_options.txt')
 PROJECT = '''project('small')
 made = custom_target('made', output: 'made',
   command: get_option('fuzzers') ? ['false'] : ['touch', '@OUTPUT@'])

@@ -62,7 +62,7 @@ def compiled(source, library):
              'static': '$(pkg-config --static --libs wirebird | '
                        'sed s/-lwirebird/-l:libwirebird.a/)'}[library]
     compiler = 'cc -std=c99' if source.endswith('.c') else 'c++ -std=c++17'
-    program = f'/root/{pathlib.PurePath(source).stem}_{library}'
+    program = f'/tmp/{pathlib.PurePath(source).stem}_{library}'
     output(*inside('sh', '-c', f'{compiler} -Wall -Werror {source} -o {program} {flags}'))
     return program
 
@@ -72,10 +72,10 @@ def test_a_program_without_its_runtime_does_not_start():
     source = server.folder() / 'main.cc'
     source.write_text('#include <atomic>\nlong long value = 1;\n'
                       'int main() { std::atomic_ref(value).wait(0); }\n')
-    output('c++', '-std=c++23', source, '-o', root() / 'root/without_runtime')
-    assert 'GLIBCXX' in attempt(*inside('/root/without_runtime')).stdout
-    output('c++', '-std=c++23', '-static-libstdc++', source, '-o', root() / 'root/with_runtime')
-    output(*inside('/root/with_runtime'))
+    output('c++', '-std=c++23', source, '-o', root() / 'tmp/without_runtime')
+    assert 'GLIBCXX' in attempt(*inside('/tmp/without_runtime')).stdout
+    output('c++', '-std=c++23', '-static-libstdc++', source, '-o', root() / 'tmp/with_runtime')
+    output(*inside('/tmp/with_runtime'))
 
 
 def test_all_four_programs_do_their_work():
@@ -111,17 +111,17 @@ def test_programs_of_debians_compiler_use_the_libraries():
                                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
                 server.wait_for('the reply', lambda: attempt(
                     *inside(request, address, 'echo', 'hello')).stdout == 'tea\n')
-    (root() / 'root/nic.c').write_text(
+    (root() / 'tmp/nic.c').write_text(
         '#include <wirebird.h>\nint main(void) {\n'
         '  return wirebird_use_nic(wirebird_new(), "", "", 0) != WIREBIRD_INVALID;\n}\n')
-    output(*inside(compiled('/root/nic.c', 'nic')))
+    output(*inside(compiled('/tmp/nic.c', 'nic')))
 
 
 def test_the_library_catches_the_exceptions_of_the_application():
-    shutil.copy(ROOT / 'tests/packaging/failing_allocations.cc', root() / 'root')
+    shutil.copy(ROOT / 'tests/packaging/failing_allocations.cc', root() / 'tmp')
     with serving() as (address, _):
         for library in 'shared', 'static':
-            printed = output(*inside(compiled('/root/failing_allocations.cc', library), address))
+            printed = output(*inside(compiled('/tmp/failing_allocations.cc', library), address))
             assert re.fullmatch(r'[1-9]\d* thrown, 0 uncaught\n', printed), printed
 
 
