@@ -22,7 +22,7 @@ from tests.packaging.shipped import ROOT, attempt, output
 EXAMPLES = '/usr/share/doc/libwirebird-dev/examples'
 # The functions and variables through which libstdc++ reaches the state of a process.
 RUNTIME_STATE = re.compile(r'__cxa_(throw|rethrow|\w+_catch|\w+_exception|get_globals\w*)$'
-                           r'|__gxx_personality|_ZNSt6locale(C|D|7classic)')
+                           r'|__gxx_personality|_ZNSt6locale(C[12]Ev|7classic)')
 BINDING = re.compile(r"binding file (\S+) \[0\] to (\S+) \[0\]: normal symbol `(\w+)'")
 
 
