@@ -6,7 +6,8 @@ client_lib = static_library('client',
   'reply_inbox.cc', 'route_barrier.cc', 'server_pool.cc', 'server_url.cc', 'session.cc',
   'session_failover.cc', 'settings.cc', 'waiting.cc', 'port_probe.cc',
   'protocol_check.cc',
-  include_directories: client_include, cpp_args: march_args, gnu_symbol_visibility: 'hidden',
+  include_directories: client_include, cpp_args: march_args + flatten_args,
+  gnu_symbol_visibility: 'hidden',
   dependencies: [signing_dep, openssl_dep], link_with: [certificates_lib, secret_file_lib],
   # As one unit, the path of a message is inlined.
   override_options: get_option('group_size') == 1 ? [] : ['unity=on', 'unity_size=100'])
