@@ -52,7 +52,7 @@ foreach name, library : libraries
     # A name lookup can outlive its client, so dlclose() must leave the code in place.
     link_args: ['-Wl,--version-script=' + exports, '-Wl,--gc-sections,-z,nodelete',
       # The shared libstdc++ provides only what remains undefined after the whole group.
-      '-Wl,--start-group,@0@,--end-group,--library=stdc++'.format(','.join(archive_paths))],
+      '-Wl,--start-group,@0@,--end-group,-lstdc++'.format(','.join(archive_paths))],
     link_depends: [library['archives'], exports], dependencies: library['needs'], install: true)
   configure_file(input: 'library.pc.in', output: name + '.pc',
     configuration: {'name': name, 'about': library['about'], 'version': meson.project_version(),
