@@ -164,6 +164,7 @@ TEST_ROOMS: dict[str, tuple[Names, Names]] = {
     'worker': (('worker', 'tests/broker', 'tests/sim') + ROOMS['worker'][0],
                ('posix',) + ROOMS['worker'][1]),
     'engine': (('engine',), ('nats',)),
+    'packaging': ((), ('libwirebird',)),
     'support': (('protocol',), ('posix', 'nats')),
     'faults': (('perf', 'base', 'tcp', 'tests/sim'), ('posix', 'boost.crc')),
     'bypass': (('base', 'port', 'net', 'stream', 'tcp', 'perf', 'tests/sim'), ('posix',)),
