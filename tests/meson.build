@@ -6,6 +6,9 @@ test_args = off_path_args + (get_option('optimization') in ['2', '3', 's'] ? ['-
 if cpp.get_id() == 'clang'
   test_args += '-Wno-shadow'
 endif
+# GCC suspects each reference from a helper that gets a temporary. ASan finds the dangling ones.
+reference_args = cpp.get_id() == 'gcc' ? ['-Wno-dangling-reference'] : []
+test_args += reference_args
 # Smaller groups than a room's, so that a change of one test compiles soon. A release build is
 # mostly compiled whole, and GCC needs only half as much time again for three times the files.
 in_small_groups = get_option('group_size') == 1 ? [] : ['unity=on', 'unity_size=4']

@@ -8,7 +8,7 @@ endforeach
 
 simulator_deps = [worker_dep, steering_dep, login_dep, sodium_dep, gtest_without_main_dep]
 # Unlike other tests, the simulator computes all the time, so it is optimised in every build.
-simulator_args = march_args + (get_option('optimization') == '3' ? ['-O2'] : [])
+simulator_args = march_args + reference_args + (get_option('optimization') == '3' ? ['-O2'] : [])
 simulator_libs = []
 # Only the first two parts include the headers of a worker.
 foreach name, sources : {
