@@ -43,7 +43,9 @@ def add_server(root, binary):
         real, = folder.glob(f'librte_{name}.so.*.*')
         drivers.append('/lib/x86_64-linux-gnu/' + real.stem)
         (inside / real.name).symlink_to(drivers[-1])
-    needed = re.findall(r'/lib[^ :\n]*', output_of('ldd', binary, *drivers).decode())
+    # The dynamic linker may otherwise prefer the C++ runtime in another compiler's directory.
+    listed = output_of('env', 'LD_LIBRARY_PATH=/lib/x86_64-linux-gnu', 'ldd', binary, *drivers)
+    needed = re.findall(r'/lib[^ :\n]*', listed.decode())
     for library in {*needed, *drivers}:
         copy = root / library.lstrip('/')
         copy.parent.mkdir(parents=True, exist_ok=True)
