@@ -120,7 +120,7 @@ inline constexpr std::uint64_t light_sender_bytes_per_ms = 16;
 
 static_assert(2 * route_window_bytes_min <= route_window_bytes_max, "the first window fits");
 
-// Backlogs (broker/flow_control/back_pressure/back_pressure.hh, wait_rule.hh, light_publishers.hh).
+// Backlogs (broker/connection/back_pressure/back_pressure.hh, wait_rule.hh, light_publishers.hh).
 /// A client lags when its output takes this part of the memory that is free for output. With many
 /// clients that lag each gets less, and 40 that begin at the same time still leave some.
 inline constexpr std::size_t lag_fraction_of_free = 8;
@@ -179,7 +179,7 @@ static_assert(pace_report_interval < pace_period, "a report is renewed before it
 static_assert(stopped_fraction_of_deadline > 1, "publishers continue before a subscriber closes");
 
 // Subscribers that stall their publishers
-// (broker/flow_control/back_pressure/publisher_wait_meter.hh, open_requests.hh).
+// (broker/connection/back_pressure/publisher_wait_meter.hh, open_requests.hh).
 /// A stall consists of many short waits, which a timer samples at least this often.
 inline constexpr duration stall_sample_interval = 100ms;
 /// A stall has ended when no publisher has had to wait for this long.

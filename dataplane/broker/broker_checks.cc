@@ -2,7 +2,7 @@
 
 #include "dataplane/base/check.hh"
 #include "dataplane/broker/broker_parts.hh"
-#include "dataplane/broker/flow_control/slow_consumers/client_backlog.hh"
+#include "dataplane/broker/connection/slow_consumers/client_backlog.hh"
 
 #include <algorithm>
 #include <map>

@@ -4,12 +4,12 @@
 #include "dataplane/broker/arrivals/lane_reader.hh"
 #include "dataplane/broker/bridge/account_bridge.hh"
 #include "dataplane/broker/bridge/own_messages.hh"
-#include "dataplane/broker/bridge/routed_responses.hh"
-#include "dataplane/broker/bridge/tracer.hh"
 #include "dataplane/broker/fanout/fanout.hh"
 #include "dataplane/broker/insight/traffic_insight.hh"
 #include "dataplane/broker/lanes/worker_links.hh"
+#include "dataplane/broker/responses/routed_responses.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
+#include "dataplane/broker/tracing/tracer.hh"
 
 namespace wirebird::broker {
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/base/random.hh"
-#include "dataplane/broker/events.hh"
+#include "dataplane/broker/types/events.hh"
 #include "dataplane/crossing/mesh.hh"
 #include "dataplane/lame_duck/queue_handover.hh"
 

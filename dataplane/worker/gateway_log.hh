@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/base/address.hh"
-#include "dataplane/broker/events.hh"
+#include "dataplane/broker/types/events.hh"
 #include "dataplane/net/gateway_watch.hh"
 
 #include <string>

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/flow_control/output/flushed_ages.hh"
+#include "dataplane/broker/connection/output/flushed_ages.hh"
 #include "protocol/plane/histogram.hh"
 
 #include <algorithm>

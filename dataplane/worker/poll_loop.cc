@@ -1,6 +1,6 @@
 #include "dataplane/worker/poll_loop.hh"
 
-#include "dataplane/broker/link_census.hh"
+#include "dataplane/broker/types/link_census.hh"
 #include "dataplane/worker/limits.hh"
 
 #include <algorithm>

@@ -1,6 +1,6 @@
 #include "dataplane/worker/route_channel.hh"
 
-#include "dataplane/broker/leaf_rules.hh"
+#include "dataplane/broker/types/leaf_rules.hh"
 #include "dataplane/proxy/tunnel_stage.hh"
 #include "dataplane/tls/tls_stage.hh"
 #include "dataplane/websocket/dial_stage.hh"

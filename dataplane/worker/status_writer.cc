@@ -1,6 +1,6 @@
 #include "dataplane/worker/status_writer.hh"
 
-#include "dataplane/broker/link_census.hh"
+#include "dataplane/broker/types/link_census.hh"
 #include "dataplane/stream/tls_facts.hh"
 #include "dataplane/worker/all_counters.hh"
 #include "dataplane/worker/worker.hh"

@@ -2,7 +2,7 @@
 
 #include "dataplane/base/spsc_ring.hh"
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/summaries.hh"
+#include "dataplane/broker/types/summaries.hh"
 #include "dataplane/worker/client_command.hh"
 #include "dataplane/worker/closed_ring.hh"
 #include "dataplane/worker/lookup_writer.hh"

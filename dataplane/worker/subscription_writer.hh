@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/broker/summaries.hh"
+#include "dataplane/broker/types/summaries.hh"
 
 #include <cstddef>
 #include <cstdint>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/broker/events.hh"
+#include "dataplane/broker/types/events.hh"
 #include "dataplane/tls/surroundings.hh"
 #include "dataplane/worker/listeners.hh"
 

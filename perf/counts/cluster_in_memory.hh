@@ -2,7 +2,7 @@
 // workers in turn.
 #pragma once
 
-#include "dataplane/broker/auth_client.hh"
+#include "dataplane/broker/types/auth_client.hh"
 #include "dataplane/crossing/mesh.hh"
 #include "perf/counts/broker_in_memory.hh"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/broker/auth_client.hh"
+#include "dataplane/broker/types/auth_client.hh"
 #include "tests/broker/world.hh"
 
 #include <algorithm>

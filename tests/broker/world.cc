@@ -1,6 +1,6 @@
 #include "tests/broker/world.hh"
 
-#include "dataplane/broker/flow_control/connection/publisher.hh"
+#include "dataplane/broker/connection/publisher.hh"
 
 #include <algorithm>
 #include <array>

@@ -114,7 +114,7 @@ class RoomsTest(unittest.TestCase):
         ports = rooms.BROKER_PORTS
         for module, own in ports.items():
             user = f'dataplane/{module}/a.cc'
-            for allowed in own + ('dataplane/broker/summaries.hh',):
+            for allowed in own + ('dataplane/broker/types/summaries.hh',):
                 self.assertEqual(self.judge({user: f'#include "{allowed}"\n', allowed: ''}), [])
             for refused in set(sum(ports.values(), ())) - set(own) | {
                     'dataplane/broker/broker.hh', 'dataplane/broker/fanout/fanout.hh'}:
@@ -136,12 +136,12 @@ class RoomsTest(unittest.TestCase):
     def test_a_layer_must_not_know_a_higher_one(self):
         files = {'dataplane/broker/client/client_session.hh': '',
                  'dataplane/broker/message_stages.hh': '',
-                 'dataplane/broker/flow_control/connection/publisher.hh': ''}
+                 'dataplane/broker/connection/publisher.hh': ''}
         self.assertEqual(self.judge(files | {
             'dataplane/broker/fanout/fanout.cc':
-                '#include "dataplane/broker/flow_control/connection/publisher.hh"\n'}), [])
+                '#include "dataplane/broker/connection/publisher.hh"\n'}), [])
         for path, target in (('delivery/client_delivery.cc', 'client/client_session.hh'),
-                             ('flow_control/output/subscriber.cc', 'message_stages.hh'),
+                             ('connection/subscriber.cc', 'message_stages.hh'),
                              ('fanout/fanout.cc', 'message_stages.hh')):
             self.assert_one(
                 files | {f'dataplane/broker/{path}': f'#include "dataplane/broker/{target}"\n'},

@@ -24,9 +24,9 @@ ARRIVALS = 'broker/arrivals/arrived_messages.cc'
 # The file below dataplane/, the function, its new first statement, and the rules that may find it.
 Faults = dict[str, tuple[str, str, str, str]]
 FAULTS: Faults = {
-    'discarded_input': ('broker/flow_control/connection/input_drain.cc',
+    'discarded_input': ('broker/connection/input/input_drain.cc',
                         'publisher::on_peer_gone', 'return false;', 'no loss|queue groups'),
-    'early_pong': ('broker/flow_control/connection/barrier.cc', 'barrier::passes',
+    'early_pong': ('broker/connection/input/barrier.cc', 'barrier::passes',
                    'if (wanted == barrier_wait::pong) return true;', 'no responders'),
     'lost_record': (ARRIVALS, 'arrived_messages::deliver',
                     'static int calls; if (++calls % 300 == 0) return true;',
@@ -42,9 +42,9 @@ FAULTS: Faults = {
     'stale_gateway_interest': ('broker/route/gateway_session.cc',
                                'gateway_session::append_interest_line',
                                'if (told.members == 0) return;', 'no stale interest|queue groups'),
-    'no_light_publishers': ('broker/flow_control/back_pressure/light_publishers.cc',
+    'no_light_publishers': ('broker/connection/back_pressure/light_publishers.cc',
                             'light_publishers::admits', 'return false;', 'light publishers'),
-    'lost_release': ('broker/flow_control/back_pressure/waiting_publishers.cc',
+    'lost_release': ('broker/connection/back_pressure/waiting_publishers.cc',
                      'waiting_publishers::on_caught_up', 'return;', 'no standstill'),
     'ignored_fence': ('broker/route/data_flow.cc', 'data_flow::on_fence_line',
                       'return op.word == protocol::flow_word::after;', 'no loss|publisher order'),

@@ -1,8 +1,8 @@
 // The relations between the constants of flow control and those of the layers above base/.
 #include "dataplane/base/flow_limits.hh"
 
-#include "dataplane/broker/flow_control/back_pressure/back_pressure.hh"
-#include "dataplane/broker/flow_control/back_pressure/wait_ids.hh"
+#include "dataplane/broker/connection/back_pressure/back_pressure.hh"
+#include "dataplane/broker/connection/back_pressure/wait_ids.hh"
 #include "dataplane/net/limits.hh"
 #include "dataplane/sockets/limits.hh"
 #include "dataplane/stream/scheduler.hh"

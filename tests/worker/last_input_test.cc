@@ -1,6 +1,6 @@
 // Input that has arrived is processed, whatever the connection waits for and however it ends. Whole
 // workers in virtual time; tests/ends adds filters, links and the shutdown of the real server.
-#include "dataplane/broker/flow_control/connection/publisher.hh"
+#include "dataplane/broker/connection/publisher.hh"
 #include "tests/broker/auth_stub.hh"
 #include "tests/worker/simulated_machine.hh"
 #include "tests/worker/simulated_workers.hh"

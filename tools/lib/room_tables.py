@@ -92,7 +92,7 @@ FILES = (
     (r'protocol/credentials/.*', ('boost.json', 'crypto', 'posix')),
     (r'control/os/curl_library\.hh', ('curl',)),
     # lists that a value table walks from both ends
-    (r'dataplane/broker/flow_control/slow_consumers/value_reader\.hh', ('boost.intrusive',)),
+    (r'dataplane/broker/connection/slow_consumers/value_reader\.hh', ('boost.intrusive',)),
     # these headers are slow to compile, so the server includes each in one file
     (r'control/os/event_loop\.cc', ('boost.asio',)),
     (r'control/server/engine/token_server\.cc', ('boost.beast',)),
@@ -126,9 +126,10 @@ FILES = (
 )
 # The plain types that the broker's commands, events and statistics consist of.
 BROKER_VOCABULARY = tuple(f'dataplane/broker/{name}.hh' for name in (
-    'auth_client', 'client_roster', 'close_reason', 'counters', 'events', 'leaf_login_times',
-    'leaf_rules', 'limits', 'link_census', 'link_class', 'options', 'route_events', 'summaries',
-    'api/message_taps', 'flow_control/output/flushed_ages', 'insight/client_ranking',
+    'counters', 'limits', 'options', 'types/auth_client', 'types/client_roster',
+    'types/close_reason', 'types/events', 'types/leaf_login_times', 'types/leaf_rules',
+    'types/link_census', 'types/link_class', 'types/route_events', 'types/summaries',
+    'api/message_taps', 'connection/output/flushed_ages', 'insight/client_ranking',
     'insight/loss_watch', 'insight/message_trace', 'insight/subject_sketch', 'login/quoted',
     'memory/memory_shares', 'subjects/account'))
 # Modules of which other modules may include only these headers. Tests and benchmarks are exempt.
@@ -182,14 +183,14 @@ FAKE_NIC = 'tests/nics/'  # stands in for DPDK's drivers and their peers
 # Layers within a room, lowest first: a file may include its own layer and those in front of it.
 LAYERS = {
     'dataplane/broker/': (
-        r'(options|limits|counters|events|close_reason|link_class|summaries|client_roster|'
-        r'link_census|auth_client|leaf_rules|leaf_login_times|route_events)\.\w+',
+        r'(options|limits|counters)\.\w+|types/.*',
         r'api/.*', r'subjects/.*', r'tenants/.*', r'insight/.*', r'memory/.*', r'replies/.*',
         # One layer with its subfolders, because a subscriber and its policies call each other.
-        r'flow_control/.*',
+        r'connection/.*',
         r'lanes/.*', r'message/.*', r'delivery/.*', r'choice/.*', r'fanout/.*', r'bridge/.*',
-        r'arrivals/.*', r'message_stages\.\w+', r'login/.*', r'client/.*', r'link_pacing/.*',
-        r'link/.*', r'route/.*', r'leaf/.*', r'hosts/.*', r'broker(_\w+)?\.\w+'),
+        r'tracing/.*', r'responses/.*', r'arrivals/.*', r'message_stages\.\w+', r'login/.*',
+        r'client/.*', r'link_pacing/.*', r'link/.*', r'route/.*', r'leaf/.*', r'hosts/.*',
+        r'broker(_\w+)?\.\w+'),
     # One layer for each folder, so the folders of control cannot form a cycle.
     'control/server/': (
         r'process/.*', r'placement/.*', r'log/.*', r'network/.*', r'workers/.*', r'capture/.*',

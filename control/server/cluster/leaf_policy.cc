@@ -5,7 +5,7 @@
 #include "control/jwt/keys.hh"
 #include "control/server/cluster/client_urls.hh"
 #include "control/server/network/identity.hh"
-#include "dataplane/broker/leaf_rules.hh"
+#include "dataplane/broker/types/leaf_rules.hh"
 
 #include <algorithm>
 #include <string>

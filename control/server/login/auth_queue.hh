@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/base/spsc_ring.hh"
-#include "dataplane/broker/auth_client.hh"
+#include "dataplane/broker/types/auth_client.hh"
 #include "dataplane/worker/limits.hh"
 
 #include <atomic>

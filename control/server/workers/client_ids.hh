@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/broker/events.hh"
+#include "dataplane/broker/types/events.hh"
 
 #include <atomic>
 #include <cstdint>

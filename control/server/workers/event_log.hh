@@ -6,7 +6,7 @@
 #include "dataplane/base/bytes.hh"
 #include "dataplane/base/counter.hh"
 #include "dataplane/base/owned_descriptor.hh"
-#include "dataplane/broker/events.hh"
+#include "dataplane/broker/types/events.hh"
 #include "dataplane/crossing/byte_ring.hh"
 #include "dataplane/worker/limits.hh"
 

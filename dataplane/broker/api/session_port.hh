@@ -3,7 +3,7 @@
 #include "dataplane/base/buffer.hh"
 #include "dataplane/broker/api/local_client.hh"
 #include "dataplane/broker/api/worker_services.hh"
-#include "dataplane/broker/close_reason.hh"
+#include "dataplane/broker/types/close_reason.hh"
 #include "dataplane/stream/tls_facts.hh"
 #include "protocol/connect_options.hh"
 

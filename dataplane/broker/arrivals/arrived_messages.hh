@@ -1,9 +1,9 @@
 #pragma once
 
 #include "dataplane/broker/bridge/account_bridge.hh"
-#include "dataplane/broker/bridge/tracer.hh"
 #include "dataplane/broker/fanout/fanout.hh"
 #include "dataplane/broker/lanes/lane_batch.hh"
+#include "dataplane/broker/tracing/tracer.hh"
 
 #include <cstdint>
 #include <string_view>

@@ -3,7 +3,7 @@
 #include "dataplane/base/ring_queue.hh"
 #include "dataplane/broker/arrivals/arrived_messages.hh"
 #include "dataplane/broker/arrivals/lane_merge.hh"
-#include "dataplane/broker/flow_control/connection/publisher.hh"
+#include "dataplane/broker/connection/publisher.hh"
 #include "dataplane/broker/lanes/route_table.hh"
 #include "dataplane/broker/lanes/worker_links.hh"
 #include "dataplane/broker/subjects/interest_mirror.hh"

@@ -9,7 +9,7 @@
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/message/mapped_subject.hh"
 #include "dataplane/broker/message/message_builder.hh"
-#include "dataplane/broker/summaries.hh"
+#include "dataplane/broker/types/summaries.hh"
 #include "protocol/route/ack_reply.hh"
 #include "protocol/route/gateway.hh"
 

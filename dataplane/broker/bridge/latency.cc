@@ -2,7 +2,7 @@
 
 #include "dataplane/broker/bridge/own_messages.hh"
 #include "dataplane/broker/bridge/reply_mappings.hh"
-#include "dataplane/broker/bridge/trace_sampling.hh"
+#include "dataplane/broker/insight/trace_sampling.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "protocol/json_reader.hh"

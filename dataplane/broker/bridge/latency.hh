@@ -5,8 +5,8 @@
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/message/publication.hh"
 #include "dataplane/broker/options.hh"
-#include "dataplane/broker/summaries.hh"
 #include "dataplane/broker/tenants/local_accounts.hh"
+#include "dataplane/broker/types/summaries.hh"
 
 #include <cstdint>
 #include <deque>

@@ -1,7 +1,7 @@
 #include "dataplane/broker/bridge/pull_inboxes.hh"
 
 #include "dataplane/broker/bridge/reply_mappings.hh"
-#include "dataplane/broker/flow_control/output/subscriber.hh"
+#include "dataplane/broker/connection/subscriber.hh"
 #include "dataplane/broker/memory/heap_rules.hh"
 #include "dataplane/broker/subjects/link_peer.hh"
 

@@ -1,7 +1,7 @@
 #include "dataplane/broker/choice/member_ranking.hh"
 
 #include "dataplane/base/random.hh"
-#include "dataplane/broker/flow_control/output/subscriber.hh"
+#include "dataplane/broker/connection/subscriber.hh"
 #include "dataplane/broker/lanes/route_table.hh"
 #include "dataplane/broker/subjects/shadow.hh"
 #include "dataplane/broker/subjects/subject_hash.hh"

@@ -2,10 +2,10 @@
 
 #include "dataplane/base/random.hh"
 #include "dataplane/broker/bridge/own_messages.hh"
-#include "dataplane/broker/events.hh"
 #include "dataplane/broker/options.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "dataplane/broker/tenants/local_accounts.hh"
+#include "dataplane/broker/types/events.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/server_info.hh"
 

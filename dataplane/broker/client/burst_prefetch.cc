@@ -14,13 +14,6 @@ namespace wirebird::broker {
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Winvalid-offsetof"
 
-void subscriber::prefetch_state() const noexcept {
-  constexpr std::size_t hot_bytes = offsetof(subscriber, own_marks_);
-  static_assert(hot_bytes <= 7 * prefetch_stride, "put rarely used members last");
-  prefetch_bytes<hot_bytes>(this);
-  asm volatile("");  // GCC would drop direct calls of a function that only prefetches
-}
-
 void client_session::prefetch_state() const noexcept {
   // Whole messages bypass the last member of the parser, which holds the parsed operation.
   constexpr std::size_t hot_bytes = offsetof(client_session, input_) + sizeof(partial_input) +

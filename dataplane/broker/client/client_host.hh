@@ -3,7 +3,7 @@
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/broker/client/client_login.hh"
 #include "dataplane/broker/client/surplus_clients.hh"
-#include "dataplane/broker/summaries.hh"
+#include "dataplane/broker/types/summaries.hh"
 #include "protocol/limits.hh"
 #include "protocol/server_info.hh"
 

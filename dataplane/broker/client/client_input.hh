@@ -2,7 +2,7 @@
 
 #include "dataplane/base/buffer.hh"
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/flow_control/connection/gathering_parser.hh"
+#include "dataplane/broker/connection/input/gathering_parser.hh"
 #include "protocol/limits.hh"
 #include "protocol/parser.hh"
 

@@ -1,6 +1,6 @@
 #include "dataplane/broker/client/client_trace.hh"
 
-#include "dataplane/broker/flow_control/output/subscriber.hh"
+#include "dataplane/broker/connection/subscriber.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/login/quoted.hh"
 #include "dataplane/broker/message/publication.hh"

@@ -1,7 +1,7 @@
 #include "dataplane/broker/client/deny_rules.hh"
 
 #include "dataplane/auth/rule_index.hh"
-#include "dataplane/broker/flow_control/output/subscriber.hh"
+#include "dataplane/broker/connection/subscriber.hh"
 #include "dataplane/broker/subjects/shadow.hh"
 #include "protocol/mapping/subject_transform.hh"
 #include "protocol/subject_sets.hh"

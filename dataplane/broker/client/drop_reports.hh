@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/base/timer_wheel.hh"
-#include "dataplane/broker/summaries.hh"
+#include "dataplane/broker/types/summaries.hh"
 
 namespace wirebird::broker {
 

@@ -2,7 +2,7 @@
 
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/client/deny_rules.hh"
-#include "dataplane/broker/flow_control/output/subscriber.hh"
+#include "dataplane/broker/connection/subscriber.hh"
 #include "dataplane/broker/memory/heap_rules.hh"
 #include "dataplane/broker/options.hh"
 #include "dataplane/broker/subjects/shadow.hh"

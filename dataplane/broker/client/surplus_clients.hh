@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/base/timer_wheel.hh"
-#include "dataplane/broker/client_roster.hh"
+#include "dataplane/broker/types/client_roster.hh"
 
 #include <cstdint>
 #include <vector>

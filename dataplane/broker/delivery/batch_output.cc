@@ -1,7 +1,5 @@
 #include "dataplane/broker/delivery/batch_output.hh"
 
-#include "dataplane/broker/flow_control/output/traffic_counts.hh"
-
 namespace wirebird::broker {
 namespace {
 
@@ -33,17 +31,6 @@ bool is_same_publisher(const publisher_ref& one, const publisher_ref& other) noe
   batch.received = received;
   batch.now = now;
   batch.is_bulk = is_bulk;
-}
-
-// Defined here, so that end() can inline it.
-void subscriber::commit_outlet() {
-  const open_batch& batch = flow_.batch;
-  output_->commit(static_cast<std::uint32_t>(outlet_.at - outlet_.begin));
-  const std::size_t messages = outlet_.tally >> 32U;
-  const std::size_t bytes = outlet_.tally & UINT32_MAX;
-  outlet_ = {};
-  count_output(flow_.counts, *batch.from.account, terms_.link, messages, bytes, terms_.is_control);
-  on_delivered(messages, bytes, batch.is_bulk, batch.received, batch.now);
 }
 
 [[gnu::noinline]] void batch_output::end_requests() {

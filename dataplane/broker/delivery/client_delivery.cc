@@ -1,8 +1,8 @@
 #include "dataplane/broker/delivery/client_delivery.hh"
 
 #include "dataplane/auth/permission.hh"
-#include "dataplane/broker/flow_control/output/output_trace.hh"
-#include "dataplane/broker/flow_control/slow_consumers/client_backlog.hh"
+#include "dataplane/broker/connection/output/output_trace.hh"
+#include "dataplane/broker/connection/slow_consumers/client_backlog.hh"
 #include "dataplane/broker/insight/message_trace.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/message/copy_rules.hh"

@@ -1,8 +1,8 @@
 // The deliveries of values to the tables of clients with an `interval`.
+#include "dataplane/broker/connection/output/output_trace.hh"
+#include "dataplane/broker/connection/slow_consumers/client_backlog.hh"
+#include "dataplane/broker/connection/slow_consumers/interval_client.hh"
 #include "dataplane/broker/delivery/client_delivery.hh"
-#include "dataplane/broker/flow_control/output/output_trace.hh"
-#include "dataplane/broker/flow_control/slow_consumers/client_backlog.hh"
-#include "dataplane/broker/flow_control/slow_consumers/interval_client.hh"
 #include "dataplane/broker/insight/message_trace.hh"
 #include "dataplane/broker/message/copy_rules.hh"
 #include "dataplane/broker/message/message_builder.hh"

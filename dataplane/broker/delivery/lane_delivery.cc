@@ -1,6 +1,6 @@
 #include "dataplane/broker/delivery/lane_delivery.hh"
 
-#include "dataplane/broker/flow_control/connection/publisher.hh"
+#include "dataplane/broker/connection/publisher.hh"
 #include "dataplane/broker/insight/message_trace.hh"
 #include "protocol/put_text.hh"
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/base/check.hh"
-#include "dataplane/broker/flow_control/output/outlet.hh"
+#include "dataplane/broker/connection/output/outlet.hh"
 #include "dataplane/broker/lanes/lane_batch.hh"
 #include "dataplane/broker/lanes/worker_links.hh"
 #include "dataplane/broker/message/destinations.hh"

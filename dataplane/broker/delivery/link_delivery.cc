@@ -1,11 +1,11 @@
 #include "dataplane/broker/delivery/link_delivery.hh"
 
 #include "dataplane/broker/api/engine_port.hh"
+#include "dataplane/broker/connection/back_pressure/back_pressure.hh"
+#include "dataplane/broker/connection/output/engine_window.hh"
+#include "dataplane/broker/connection/publisher.hh"
 #include "dataplane/broker/delivery/link_text.hh"
 #include "dataplane/broker/delivery/system_account_calls.hh"
-#include "dataplane/broker/flow_control/back_pressure/back_pressure.hh"
-#include "dataplane/broker/flow_control/connection/publisher.hh"
-#include "dataplane/broker/flow_control/output/engine_window.hh"
 #include "dataplane/broker/message/copy_rules.hh"
 #include "dataplane/broker/message/oversized_reply.hh"
 #include "dataplane/broker/message/refusal_marks.hh"
@@ -33,7 +33,7 @@ bool is_refused(std::span<const destination> list) noexcept {
   return std::ranges::any_of(list, &destination::is_refused);
 }
 
-/// These may pass the backlog of the storage engine (flow_control/output/engine_window.hh).
+/// These may pass the backlog of the storage engine (connection/output/engine_window.hh).
 bool is_ack_for_engine(const link_output& link, std::string_view subject) noexcept {
   return link.window != nullptr && subject.starts_with("$JS.ACK.");
 }

@@ -1,7 +1,7 @@
 // The deliveries to links that change the headers or the payload of a message.
 #include "dataplane/broker/api/engine_port.hh"
+#include "dataplane/broker/connection/publisher.hh"
 #include "dataplane/broker/delivery/link_delivery.hh"
-#include "dataplane/broker/flow_control/connection/publisher.hh"
 #include "dataplane/broker/insight/message_trace.hh"
 #include "dataplane/broker/message/special_headers.hh"
 #include "dataplane/broker/tenants/remote_accounts.hh"

@@ -1,6 +1,6 @@
 #include "dataplane/broker/delivery/message_writer.hh"
 
-#include "dataplane/broker/flow_control/back_pressure/back_pressure.hh"
+#include "dataplane/broker/connection/back_pressure/back_pressure.hh"
 #include "protocol/put_text.hh"
 
 #include <algorithm>

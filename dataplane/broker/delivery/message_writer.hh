@@ -1,8 +1,8 @@
 #pragma once
 
 #include "dataplane/broker/api/message_taps.hh"
-#include "dataplane/broker/flow_control/connection/publisher.hh"
-#include "dataplane/broker/flow_control/output/traffic_counts.hh"
+#include "dataplane/broker/connection/output/traffic_counts.hh"
+#include "dataplane/broker/connection/publisher.hh"
 #include "dataplane/broker/message/publication.hh"
 #include "dataplane/broker/replies/routed_replies.hh"
 

@@ -2,9 +2,9 @@
 
 #include "dataplane/base/check.hh"
 #include "dataplane/broker/api/session_port.hh"
-#include "dataplane/broker/flow_control/output/output_trace.hh"
-#include "dataplane/broker/flow_control/slow_consumers/client_backlog.hh"
-#include "dataplane/broker/flow_control/slow_consumers/interval_client.hh"
+#include "dataplane/broker/connection/output/output_trace.hh"
+#include "dataplane/broker/connection/slow_consumers/client_backlog.hh"
+#include "dataplane/broker/connection/slow_consumers/interval_client.hh"
 #include "dataplane/broker/message/message_builder.hh"
 #include "dataplane/broker/message/special_headers.hh"
 #include "protocol/mqtt/records.hh"

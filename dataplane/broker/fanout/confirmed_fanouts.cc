@@ -1,6 +1,6 @@
 #include "dataplane/broker/fanout/confirmed_fanouts.hh"
 
-#include "dataplane/broker/flow_control/output/subscriber.hh"
+#include "dataplane/broker/connection/subscriber.hh"
 #include "dataplane/broker/subjects/account.hh"
 #include "protocol/subject.hh"
 

@@ -2,9 +2,9 @@
 
 #include "dataplane/broker/api/engine_port.hh"
 #include "dataplane/broker/bridge/own_messages.hh"
-#include "dataplane/broker/bridge/tracer.hh"
-#include "dataplane/broker/flow_control/connection/publisher.hh"
+#include "dataplane/broker/connection/publisher.hh"
 #include "dataplane/broker/lanes/worker_links.hh"
+#include "dataplane/broker/tracing/tracer.hh"
 
 #include <functional>
 #include <utility>

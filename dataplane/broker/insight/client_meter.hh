@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/insight/loss_watch.hh"
-#include "dataplane/broker/summaries.hh"
+#include "dataplane/broker/types/summaries.hh"
 #include "protocol/plane/memory_layout.hh"
 
 #include <algorithm>

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/events.hh"
 #include "dataplane/broker/subjects/account.hh"
+#include "dataplane/broker/types/events.hh"
 
 #include <atomic>
 #include <cstddef>

@@ -2,8 +2,8 @@
 
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/flow_control/connection/barrier.hh"
-#include "dataplane/broker/flow_control/other_workers.hh"
+#include "dataplane/broker/connection/input/barrier.hh"
+#include "dataplane/broker/connection/other_workers.hh"
 #include "dataplane/broker/lanes/worker_link.hh"
 
 #include <algorithm>

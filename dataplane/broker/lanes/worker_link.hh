@@ -2,7 +2,7 @@
 
 #include "dataplane/base/ring_queue.hh"
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/flow_control/back_pressure/report_filter.hh"
+#include "dataplane/broker/connection/back_pressure/report_filter.hh"
 #include "dataplane/broker/lanes/detached_records.hh"
 #include "dataplane/broker/memory/stored_message.hh"
 #include "dataplane/crossing/mesh.hh"

@@ -1,11 +1,11 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
+#include "dataplane/broker/connection/back_pressure/wait_rule.hh"
+#include "dataplane/broker/connection/back_pressure/waiting_publishers.hh"
+#include "dataplane/broker/connection/connection_index.hh"
+#include "dataplane/broker/connection/other_workers.hh"
 #include "dataplane/broker/counters.hh"
-#include "dataplane/broker/flow_control/back_pressure/wait_rule.hh"
-#include "dataplane/broker/flow_control/back_pressure/waiting_publishers.hh"
-#include "dataplane/broker/flow_control/connection/connection_index.hh"
-#include "dataplane/broker/flow_control/other_workers.hh"
 #include "dataplane/broker/lanes/worker_barriers.hh"
 #include "dataplane/broker/lanes/worker_link.hh"
 #include "dataplane/broker/memory/heap_rules.hh"

@@ -1,8 +1,8 @@
 // Publishers of one worker that wait for subscribers of another.
 
 #include "dataplane/base/flow_limits.hh"
-#include "dataplane/broker/flow_control/back_pressure/wait_rule.hh"
-#include "dataplane/broker/flow_control/connection/publisher.hh"
+#include "dataplane/broker/connection/back_pressure/wait_rule.hh"
+#include "dataplane/broker/connection/publisher.hh"
 #include "dataplane/broker/lanes/worker_links.hh"
 
 namespace wirebird::broker {

@@ -2,7 +2,7 @@
 
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/leaf/leaf_session.hh"
-#include "dataplane/broker/route_events.hh"
+#include "dataplane/broker/types/route_events.hh"
 
 #include <cstdint>
 #include <memory>

@@ -1,7 +1,7 @@
 #include "dataplane/broker/leaf/leaf_permissions.hh"
 
 #include "dataplane/auth/permission.hh"
-#include "dataplane/broker/link_class.hh"
+#include "dataplane/broker/types/link_class.hh"
 #include "protocol/mqtt/envelopes.hh"
 #include "protocol/subject.hh"
 

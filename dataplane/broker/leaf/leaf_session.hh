@@ -4,10 +4,10 @@
 #include "dataplane/broker/client/advisory.hh"
 #include "dataplane/broker/leaf/leaf_permissions.hh"
 #include "dataplane/broker/leaf/loop_detector.hh"
-#include "dataplane/broker/leaf_rules.hh"
 #include "dataplane/broker/link/edge_flow.hh"
 #include "dataplane/broker/link/link_session.hh"
 #include "dataplane/broker/login/logins.hh"
+#include "dataplane/broker/types/leaf_rules.hh"
 
 #include <cstddef>
 #include <cstdint>

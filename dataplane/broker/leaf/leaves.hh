@@ -3,9 +3,9 @@
 #include "dataplane/auth/user_mapping.hh"
 #include "dataplane/broker/arrivals/lane_reader.hh"
 #include "dataplane/broker/leaf/first_info_reader.hh"
-#include "dataplane/broker/leaf_rules.hh"
 #include "dataplane/broker/link/link_host.hh"
 #include "dataplane/broker/tenants/remote_accounts.hh"
+#include "dataplane/broker/types/leaf_rules.hh"
 #include "protocol/limits.hh"
 #include "protocol/server_info.hh"
 

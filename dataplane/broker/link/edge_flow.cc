@@ -1,7 +1,7 @@
 #include "dataplane/broker/link/edge_flow.hh"
 
 #include "dataplane/base/check.hh"
-#include "dataplane/broker/flow_control/back_pressure/wait_ids.hh"
+#include "dataplane/broker/connection/back_pressure/wait_ids.hh"
 #include "dataplane/broker/link/link_session.hh"
 
 namespace wirebird::broker {

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/broker/flow_control/back_pressure/paced_link.hh"
+#include "dataplane/broker/connection/back_pressure/paced_link.hh"
 #include "dataplane/broker/link_pacing/inbound_pacing.hh"
 #include "dataplane/broker/link_pacing/leaf_mask.hh"
 #include "dataplane/broker/link_pacing/outbound_pacing.hh"

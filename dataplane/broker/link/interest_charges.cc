@@ -1,6 +1,6 @@
 #include "dataplane/broker/link/interest_charges.hh"
 
-#include "dataplane/broker/flow_control/output/output_context.hh"
+#include "dataplane/broker/connection/output/output_context.hh"
 
 #include <algorithm>
 

@@ -1,7 +1,7 @@
 #include "dataplane/broker/link/interest_refusals.hh"
 
 #include "dataplane/base/check.hh"
-#include "dataplane/broker/flow_control/output/output_context.hh"
+#include "dataplane/broker/connection/output/output_context.hh"
 
 #include <algorithm>
 #include <string>

@@ -1,8 +1,8 @@
 #pragma once
 
-#include "dataplane/broker/events.hh"
-#include "dataplane/broker/link_census.hh"
 #include "dataplane/broker/tenants/account_state.hh"
+#include "dataplane/broker/types/events.hh"
+#include "dataplane/broker/types/link_census.hh"
 
 #include <cstddef>
 #include <string_view>

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "dataplane/broker/link_class.hh"
 #include "dataplane/broker/subjects/subject_table.hh"
+#include "dataplane/broker/types/link_class.hh"
 
 #include <array>
 #include <cstdint>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/broker/route_events.hh"
+#include "dataplane/broker/types/route_events.hh"
 #include "dataplane/stream/dialer.hh"
 
 namespace wirebird::broker {

@@ -3,8 +3,8 @@
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/link/announcer.hh"
-#include "dataplane/broker/link_census.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
+#include "dataplane/broker/types/link_census.hh"
 #include "dataplane/crossing/ending_links.hh"
 #include "protocol/limits.hh"
 

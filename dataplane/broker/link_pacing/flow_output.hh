@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/broker/flow_control/output/subscriber.hh"
+#include "dataplane/broker/connection/subscriber.hh"
 #include "protocol/route/flow.hh"
 
 namespace wirebird::broker {

@@ -1,7 +1,7 @@
 #pragma once
 
-#include "dataplane/broker/flow_control/back_pressure/report_filter.hh"
-#include "dataplane/broker/flow_control/back_pressure/waiting_publishers.hh"
+#include "dataplane/broker/connection/back_pressure/report_filter.hh"
+#include "dataplane/broker/connection/back_pressure/waiting_publishers.hh"
 
 #include <cstdint>
 #include <map>

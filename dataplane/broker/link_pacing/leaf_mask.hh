@@ -1,8 +1,8 @@
 #pragma once
 
 #include "dataplane/base/siphash.hh"
-#include "dataplane/broker/flow_control/back_pressure/backlog_pace.hh"
-#include "dataplane/broker/flow_control/connection/publisher_names.hh"
+#include "dataplane/broker/connection/back_pressure/backlog_pace.hh"
+#include "dataplane/broker/connection/input/publisher_names.hh"
 
 #include <array>
 #include <bit>

@@ -1,9 +1,9 @@
 #include "dataplane/broker/link_pacing/outbound_pacing.hh"
 
 #include "dataplane/base/flow_limits.hh"
-#include "dataplane/broker/flow_control/back_pressure/back_pressure.hh"
-#include "dataplane/broker/flow_control/back_pressure/wait_ids.hh"
-#include "dataplane/broker/flow_control/connection/publisher.hh"
+#include "dataplane/broker/connection/back_pressure/back_pressure.hh"
+#include "dataplane/broker/connection/back_pressure/wait_ids.hh"
+#include "dataplane/broker/connection/publisher.hh"
 #include "dataplane/broker/link_pacing/flow_output.hh"
 #include "dataplane/broker/link_pacing/leaf_mask.hh"
 

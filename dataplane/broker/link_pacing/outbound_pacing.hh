@@ -1,9 +1,9 @@
 #pragma once
 
-#include "dataplane/broker/flow_control/back_pressure/backlog_pace.hh"
-#include "dataplane/broker/flow_control/back_pressure/light_publishers.hh"
-#include "dataplane/broker/flow_control/back_pressure/wait_rule.hh"
-#include "dataplane/broker/flow_control/output/publisher_ref.hh"
+#include "dataplane/broker/connection/back_pressure/backlog_pace.hh"
+#include "dataplane/broker/connection/back_pressure/light_publishers.hh"
+#include "dataplane/broker/connection/back_pressure/wait_rule.hh"
+#include "dataplane/broker/connection/output/publisher_ref.hh"
 #include "dataplane/broker/link_pacing/send_window.hh"
 #include "dataplane/crossing/recent_requests.hh"
 #include "protocol/route/flow.hh"

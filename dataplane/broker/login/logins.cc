@@ -1,6 +1,6 @@
 #include "dataplane/broker/login/logins.hh"
 
-#include "dataplane/broker/flow_control/connection/publisher.hh"
+#include "dataplane/broker/connection/publisher.hh"
 #include "dataplane/broker/limits.hh"
 
 #include <array>

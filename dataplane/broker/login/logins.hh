@@ -4,9 +4,9 @@
 #include "dataplane/base/siphash.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/base/timer_wheel.hh"
-#include "dataplane/broker/auth_client.hh"
-#include "dataplane/broker/flow_control/connection/connection_index.hh"
+#include "dataplane/broker/connection/connection_index.hh"
 #include "dataplane/broker/login/pending_login.hh"
+#include "dataplane/broker/types/auth_client.hh"
 #include "dataplane/stream/scheduler.hh"
 
 #include <cstddef>

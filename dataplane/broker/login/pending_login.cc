@@ -1,6 +1,6 @@
 #include "dataplane/broker/login/pending_login.hh"
 
-#include "dataplane/broker/flow_control/connection/publisher.hh"
+#include "dataplane/broker/connection/publisher.hh"
 #include "dataplane/broker/login/logins.hh"
 #include "dataplane/broker/login/token_watch.hh"
 

@@ -2,7 +2,7 @@
 
 #include "dataplane/auth/callout_subject.hh"
 #include "dataplane/base/check.hh"
-#include "dataplane/broker/flow_control/connection/publisher.hh"
+#include "dataplane/broker/connection/publisher.hh"
 
 #include <algorithm>
 #include <chrono>

@@ -4,8 +4,8 @@
 #include "dataplane/auth/login.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/base/timer_wheel.hh"
-#include "dataplane/broker/close_reason.hh"
 #include "dataplane/broker/counters.hh"
+#include "dataplane/broker/types/close_reason.hh"
 #include "protocol/limits.hh"
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/broker/close_reason.hh"
+#include "dataplane/broker/types/close_reason.hh"
 #include "dataplane/stream/websocket_link.hh"
 #include "protocol/connect_options.hh"
 

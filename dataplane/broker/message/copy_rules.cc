@@ -2,7 +2,7 @@
 
 #include "dataplane/accounts/imported_subjects.hh"
 #include "dataplane/auth/permission.hh"
-#include "dataplane/broker/flow_control/output/subscriber.hh"
+#include "dataplane/broker/connection/subscriber.hh"
 #include "dataplane/broker/message/mapped_subject.hh"
 #include "dataplane/broker/message/message_builder.hh"
 #include "protocol/mqtt/records.hh"

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/events.hh"
 #include "dataplane/broker/tenants/local_accounts.hh"
+#include "dataplane/broker/types/events.hh"
 #include "dataplane/crossing/recent_requests.hh"
 
 #include <cstdint>

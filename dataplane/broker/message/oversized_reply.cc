@@ -1,6 +1,6 @@
 #include "dataplane/broker/message/oversized_reply.hh"
 
-#include "dataplane/broker/flow_control/output/subscriber.hh"
+#include "dataplane/broker/connection/subscriber.hh"
 
 #include <algorithm>
 #include <string>

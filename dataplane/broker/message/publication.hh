@@ -1,11 +1,11 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/flow_control/output/publisher_ref.hh"
-#include "dataplane/broker/link_class.hh"
+#include "dataplane/broker/connection/output/publisher_ref.hh"
 #include "dataplane/broker/memory/stored_message.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
 #include "dataplane/broker/tenants/account_state.hh"
+#include "dataplane/broker/types/link_class.hh"
 #include "protocol/batch_item.hh"
 
 #include <cstdint>

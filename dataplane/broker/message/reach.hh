@@ -1,8 +1,8 @@
 #pragma once
 
-#include "dataplane/broker/link_class.hh"
 #include "dataplane/broker/message/publication.hh"
 #include "dataplane/broker/subjects/link_peer.hh"
+#include "dataplane/broker/types/link_class.hh"
 
 #include <cstdint>
 #include <string_view>

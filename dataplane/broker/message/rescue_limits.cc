@@ -1,6 +1,6 @@
 #include "dataplane/broker/message/rescue_limits.hh"
 
-#include "dataplane/broker/flow_control/output/subscriber.hh"
+#include "dataplane/broker/connection/subscriber.hh"
 #include "dataplane/broker/message/link_output.hh"
 #include "dataplane/broker/message/mapped_subject.hh"
 #include "dataplane/broker/message/reach.hh"

@@ -1,11 +1,11 @@
 #pragma once
 
 #include "dataplane/base/timer_wheel.hh"
-#include "dataplane/broker/close_reason.hh"
-#include "dataplane/broker/flow_control/back_pressure/paced_link.hh"
+#include "dataplane/broker/connection/back_pressure/paced_link.hh"
 #include "dataplane/broker/link_pacing/inbound_pacing.hh"
 #include "dataplane/broker/link_pacing/outbound_pacing.hh"
-#include "dataplane/broker/route_events.hh"
+#include "dataplane/broker/types/close_reason.hh"
+#include "dataplane/broker/types/route_events.hh"
 #include "dataplane/crossing/records.hh"
 
 #include <cstdint>

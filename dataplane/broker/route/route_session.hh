@@ -3,7 +3,7 @@
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/link/link_session.hh"
 #include "dataplane/broker/route/connection_flow.hh"
-#include "dataplane/broker/route_events.hh"
+#include "dataplane/broker/types/route_events.hh"
 #include "protocol/protocol_error.hh"
 #include "protocol/route/info.hh"
 

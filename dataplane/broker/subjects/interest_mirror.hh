@@ -1,9 +1,9 @@
 #pragma once
 
-#include "dataplane/broker/link_class.hh"
 #include "dataplane/broker/subjects/link_interest.hh"
 #include "dataplane/broker/subjects/shared_interest.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
+#include "dataplane/broker/types/link_class.hh"
 #include "dataplane/crossing/records.hh"
 #include "dataplane/stream/scheduler.hh"
 

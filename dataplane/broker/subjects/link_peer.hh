@@ -2,8 +2,8 @@
 
 #include "dataplane/accounts/account.hh"
 #include "dataplane/base/check.hh"
-#include "dataplane/broker/link_class.hh"
 #include "dataplane/broker/subjects/subscription.hh"
+#include "dataplane/broker/types/link_class.hh"
 
 #include <cstdint>
 #include <cstring>

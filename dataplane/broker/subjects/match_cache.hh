@@ -2,7 +2,7 @@
 
 #include "dataplane/broker/subjects/match_result.hh"
 #include "dataplane/broker/subjects/subject_hash.hh"
-#include "dataplane/broker/summaries.hh"
+#include "dataplane/broker/types/summaries.hh"
 #include "protocol/short_text.hh"
 
 #include <array>

@@ -1,7 +1,7 @@
 #include "dataplane/broker/subjects/shared_interest.hh"
 
 #include "dataplane/base/check.hh"
-#include "dataplane/broker/link_class.hh"
+#include "dataplane/broker/types/link_class.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>

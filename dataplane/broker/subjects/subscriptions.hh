@@ -3,7 +3,6 @@
 #include "dataplane/auth/rules.hh"
 #include "dataplane/base/ring_queue.hh"
 #include "dataplane/broker/counters.hh"
-#include "dataplane/broker/link_class.hh"
 #include "dataplane/broker/subjects/account.hh"
 #include "dataplane/broker/subjects/denied_subjects.hh"
 #include "dataplane/broker/subjects/match_cache.hh"
@@ -13,6 +12,7 @@
 #include "dataplane/broker/subjects/subject_hash.hh"
 #include "dataplane/broker/subjects/subject_table.hh"
 #include "dataplane/broker/subjects/subscription.hh"
+#include "dataplane/broker/types/link_class.hh"
 
 #include <array>
 #include <cstdint>

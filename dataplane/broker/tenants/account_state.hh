@@ -2,7 +2,7 @@
 
 #include "dataplane/accounts/account_table.hh"
 #include "dataplane/broker/subjects/account.hh"
-#include "dataplane/broker/summaries.hh"
+#include "dataplane/broker/types/summaries.hh"
 #include "protocol/limits.hh"
 
 #include <cstddef>

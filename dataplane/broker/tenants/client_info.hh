@@ -1,7 +1,7 @@
 #pragma once
 
 #include "dataplane/base/time.hh"
-#include "dataplane/broker/summaries.hh"
+#include "dataplane/broker/types/summaries.hh"
 
 #include <span>
 #include <string>

@@ -1,5 +1,5 @@
 // Rate limits of users and accounts, in virtual time.
-#include "dataplane/broker/flow_control/connection/rate_allowance.hh"
+#include "dataplane/broker/connection/input/rate_allowance.hh"
 #include "tests/broker/accounts/tenancy.hh"
 
 #include <memory>

@@ -1,6 +1,6 @@
 // An account that takes all the memory it can get leaves enough for the others.
 #include "dataplane/base/heap.hh"
-#include "dataplane/broker/link_census.hh"
+#include "dataplane/broker/types/link_census.hh"
 #include "tests/broker/accounts/tenancy.hh"
 
 #include <algorithm>

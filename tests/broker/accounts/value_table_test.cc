@@ -1,5 +1,5 @@
 // Readers with an `interval` that share a table of last values.
-#include "dataplane/broker/flow_control/slow_consumers/value_table.hh"
+#include "dataplane/broker/connection/slow_consumers/value_table.hh"
 
 #include "dataplane/base/heap.hh"
 #include "tests/broker/accounts/reader_policy.hh"

@@ -1,5 +1,5 @@
 // From the greeting to the verdict: which operations are served meanwhile, and the timeouts.
-#include "dataplane/broker/flow_control/connection/publisher.hh"
+#include "dataplane/broker/connection/publisher.hh"
 #include "tests/broker/auth_stub.hh"
 
 #include <set>

@@ -1,5 +1,5 @@
 // Peers that break the route protocol, stay silent, or meet a limit.
-#include "dataplane/broker/route_events.hh"
+#include "dataplane/broker/types/route_events.hh"
 #include "tests/broker/route/route_peers.hh"
 
 #include <memory>

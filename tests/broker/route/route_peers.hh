@@ -1,6 +1,6 @@
 #pragma once
 
-#include "dataplane/broker/route_events.hh"
+#include "dataplane/broker/types/route_events.hh"
 #include "tests/broker/world.hh"
 
 #include <cstdint>

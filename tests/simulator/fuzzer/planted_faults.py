@@ -24,7 +24,7 @@ FAULTS: Faults = {
                         'if (original.group != nullptr) return;',
                         'heap-use-after-free|violates "gauges"|outlives its table'),
     # A PONG behind the backlog of a slow-consumer policy is lost.
-    'lost_pong': ('broker/flow_control/slow_consumers/client_backlog.cc',
+    'lost_pong': ('broker/connection/slow_consumers/client_backlog.cc',
                   'client_backlog::hold_reply', 'if (!held_.empty()) return true;',
                   'violates "progress"'),
     # An imported message does not count towards a maximum of two.

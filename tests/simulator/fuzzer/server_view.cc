@@ -1,6 +1,6 @@
 #include "tests/simulator/fuzzer/server_view.hh"
 
-#include "dataplane/broker/link_census.hh"
+#include "dataplane/broker/types/link_census.hh"
 #include "protocol/subject.hh"
 #include "tests/simulator/clients/mqtt_client.hh"
 #include "tests/simulator/nodes/host.hh"

@@ -1,7 +1,7 @@
 #include "tests/simulator/fuzzer/setup.hh"
 
-#include "dataplane/broker/leaf_rules.hh"
 #include "dataplane/broker/options.hh"
+#include "dataplane/broker/types/leaf_rules.hh"
 #include "tests/simulator/clients/client.hh"
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 
 #include "control/server/network/aead.hh"
 #include "control/server/network/sha256.hh"
-#include "dataplane/broker/leaf_rules.hh"
+#include "dataplane/broker/types/leaf_rules.hh"
 #include "dataplane/mqtt/mqtt.hh"
 #include "protocol/route/gateway.hh"
 

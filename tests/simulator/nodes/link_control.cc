@@ -1,6 +1,6 @@
 #include "tests/simulator/nodes/link_control.hh"
 
-#include "dataplane/broker/leaf_rules.hh"
+#include "dataplane/broker/types/leaf_rules.hh"
 #include "protocol/route/info.hh"
 #include "tests/simulator/nodes/host.hh"
 

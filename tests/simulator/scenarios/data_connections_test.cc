@@ -1,6 +1,6 @@
 // Routes with a connection for each direction, and data connections that several workers share.
 #include "dataplane/broker/options.hh"
-#include "dataplane/broker/route_events.hh"
+#include "dataplane/broker/types/route_events.hh"
 #include "tests/simulator/simulation.hh"
 #include "tests/support/seeds.hh"
 

@@ -1,6 +1,6 @@
 #include "tests/simulator/scenarios/random_run.hh"
 
-#include "dataplane/broker/route_events.hh"
+#include "dataplane/broker/types/route_events.hh"
 
 namespace wirebird::simulator {
 

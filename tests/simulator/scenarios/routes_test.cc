@@ -1,7 +1,7 @@
 // Single situations between the nodes of a cluster.
 #include "dataplane/auth/rules.hh"
 #include "dataplane/broker/options.hh"
-#include "dataplane/broker/route_events.hh"
+#include "dataplane/broker/types/route_events.hh"
 #include "tests/simulator/simulation.hh"
 
 #include <gtest/gtest.h>

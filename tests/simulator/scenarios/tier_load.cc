@@ -1,6 +1,6 @@
 #include "tests/simulator/scenarios/tier_load.hh"
 
-#include "dataplane/broker/link_census.hh"
+#include "dataplane/broker/types/link_census.hh"
 #include "perf/load/mixed/traffic.hh"
 #include "protocol/route/info.hh"
 #include "tests/simulator/clients/counting_client.hh"
