@@ -50,6 +50,8 @@ class json_fields_writer {
   }
   /// A member that we understand and never send.
   void read_only(std::string_view, const auto&) {}
+  /// A member that we send if it is set, and never read.
+  void write_only(std::string_view key, bool value) { add_if_set(key, value); }
 
   [[nodiscard]] std::string finish() && { return std::move(out_).finish(); }
 
@@ -88,6 +90,7 @@ class json_fields_reader {
   }
   void add_if_set(std::string_view key, auto& value) { add(key, value); }
   void read_only(std::string_view key, auto& value) { add(key, value); }
+  void write_only(std::string_view, bool) {}
 
   /// returns: as read_json_object().
   [[nodiscard]] bool read(std::string_view json) const {

@@ -122,8 +122,8 @@ void broker::poll(instant now) {
   state_->gateways.poll(now);
   if (state_->interest.table().has_sticky_groups() && state_->routes.claim_affinity_warning())
     state_->events.on_notice(
-        "Sticky queue groups have no affinity while a nats-server or an older Wirebird is in the "
-        "cluster, because it picks members at random");
+        "Sticky queue groups have no affinity while a nats-server is in the cluster, because it "
+        "picks members at random");
 }
 
 void broker::commit() {

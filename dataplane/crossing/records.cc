@@ -31,7 +31,7 @@ struct link_interest_head {
   std::uint64_t link;
   bool takes_text;
   bool is_shared;
-  bool takes_second_copies;
+  bool is_wirebird;
 };
 
 struct mirrored_head {
@@ -171,7 +171,7 @@ void write(mutable_bytes into, const link_interest& what) noexcept {
   out.head(link_interest_head{record_kind::link_interest, what.of, what.is_import, what.route,
                               what.rank, what.members, bytes_of(what.origin),
                               bytes_of(what.subject), bytes_of(what.queue), what.peer, what.link,
-                              what.takes_text, what.is_shared, what.takes_second_copies});
+                              what.takes_text, what.is_shared, what.is_wirebird});
   out.text(what.origin);
   out.text(what.subject);
   out.text(what.queue);
@@ -251,19 +251,11 @@ link_interest read_link_interest(byte_view record) noexcept {
   const auto head = in.head<link_interest_head>();
   const std::string_view origin = in.text(head.origin_bytes);
   const std::string_view subject = in.text(head.subject_bytes);
-  return {head.peer,
-          head.link,
-          head.of,
-          head.is_import,
-          head.rank,
-          head.members,
-          origin,
-          subject,
-          in.text(head.queue_bytes),
-          head.route,
-          head.takes_text,
-          head.is_shared,
-          head.takes_second_copies};
+  return {head.peer,       head.link,       head.of,
+          head.is_import,  head.rank,       head.members,
+          origin,          subject,         in.text(head.queue_bytes),
+          head.route,      head.takes_text, head.is_shared,
+          head.is_wirebird};
 }
 
 leaf_joined read_leaf_joined(byte_view record) noexcept {

@@ -65,10 +65,10 @@ struct link_interest {
   std::string_view origin;
   std::string_view subject;
   std::string_view queue;
-  std::uint16_t route = 0;           ///< number of the route, if the holder is behind one
-  bool takes_text = false;           ///< other workers may write its messages in their final form
-  bool is_shared = false;            ///< the holder may appear in the interest directory
-  bool takes_second_copies = false;  ///< see protocol::group_offer
+  std::uint16_t route = 0;   ///< number of the route, if the holder is behind one
+  bool takes_text = false;   ///< other workers may write its messages in their final form
+  bool is_shared = false;    ///< the holder may appear in the interest directory
+  bool is_wirebird = false;  ///< see protocol/route/wirebird_peer.hh
 };
 
 struct leaf_joined {
@@ -86,7 +86,6 @@ struct route_state {
   bool is_leaving = false;      ///< one of the two servers shuts down
   bool is_rejected = false;     ///< closed for a cause, so its data connections discard their input
   bool is_lame_duck = false;    ///< the peer is in lame duck mode
-  bool ranks_members = false;   ///< the peer supports sticky queue groups
   std::uint32_t server = 0;     ///< the same number for the peer on all servers
   std::uint64_t link = 0;       ///< connection id
 };

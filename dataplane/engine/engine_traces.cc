@@ -30,7 +30,7 @@ engine_traces::~engine_traces() {
     static_cast<void>(message_trace(*each.record, {}).finish());
 }
 
-/// Earlier releases rename the header `traceparent` of a message that they trace and store.
+/// Engines before 2.12.12 rename the header `traceparent` of a message that they trace and store.
 void engine_traces::follow_engine(bool supports_tracing, std::string_view version) noexcept {
   is_supported_ = is_supported_ || supports_tracing;
   if (version.empty()) return;

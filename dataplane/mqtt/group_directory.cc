@@ -42,7 +42,7 @@ std::uint64_t read_receipt_hash(field_reader& fields) noexcept {
 }  // namespace
 
 copy_receipt copy_receipt::of(copy_event kind, const internal_message& message) noexcept {
-  // Older servers see each copy of a Sparkplug B death with a timestamp of its own.
+  // A Sparkplug B death gets a new timestamp on its way, so only its subject identifies it.
   const bool is_death = sparkplug_kind_of(message.subject) == sparkplug_kind::death;
   const std::uint64_t key = siphash({}, as_bytes(message.subject));
   return {kind, key, siphash({key, 0}, as_bytes(is_death ? message.subject : message.payload))};
@@ -95,8 +95,8 @@ bool group_directory::on_live(const std::string& hash, mqtt_session& member, sto
   for (const std::string_view each : matching) {
     const std::string_view key = each.substr(0, group_key_size);
     if (queue_behind_key(each) != queue || hash.starts_with(key)) continue;
-    // A group has no subgroup if all its members are on older servers. Of the groups that have the
-    // message, only the one with the lowest key relays it.
+    // A group has no subgroup if all its members are behind a nats-server. Of the groups that have
+    // the message, only the one with the lowest key relays it.
     if (!live.is_for_subgroup ||
         !store_.account.has_queue(message.subject, subgroup_name(queue, key)))
       unserved.push_back(key);

@@ -12,7 +12,7 @@ constexpr duration pass_on_interval = 10ms;
 constexpr std::size_t window_growth = 4;
 constexpr duration acknowledgement_period = 500ms;
 /// The tag of a passed message is the receiver's listener, this character, and the start of
-/// `ack_wait` in Unix milliseconds. Release 0.3.0 writes and reads only the listener.
+/// `ack_wait` in Unix milliseconds.
 constexpr char time_separator = '-';
 
 /// Below this subject, all members announce their address and their load as `members`, and those

@@ -25,8 +25,8 @@ bool is_required(worker_services& worker, const import_target& target) {
   return target.services == 1 && has_mappings(worker.account(target.account));
 }
 
-/// An older server would deliver both copies. It listens to claims, but not to unstored messages.
-bool has_older_server(const account_port& account) {
+/// A nats-server would deliver both copies. It listens to claims, but not to unstored messages.
+bool has_nats_server(const account_port& account) {
   const std::size_t servers = account.interested_peers("$MQTT.JSA.any.SP.any.any");
   return servers > 0 && servers > account.interested_peers("$MQTT.JSA.unstored.GL.all.any");
 }
@@ -149,7 +149,7 @@ void message_copies::choose_targets(std::vector<import_target> found) {
       header_bytes + tags.size() + message_.properties.size() + message_.payload.size(),
       std::min<std::int64_t>(worker.limits.max_payload, worker.hub_max_payload()));
   const auto is_older = [&](const auto& one) {
-    return has_older_server(worker.account(one.account));
+    return has_nats_server(worker.account(one.account));
   };
   // The tags travel in a header, and add at most half of what the properties may take there.
   if (!may_share_id || !fits || tags.size() > property_lines_bytes_max / 2 ||

@@ -56,7 +56,7 @@ void session_opener::on_record(const stream_message& stored) {
                            "stored session does not match client ID");
   const auto take = [this, old, sequence = stored.sequence] { claim(sequence, old); };
   if (!old) return take();
-  // nats-server and older releases close their client when they see the claim.
+  // nats-server closes its client when it sees the claim.
   if (old->owner.empty()) return is_flapping() ? refuse_as_flapping() : take();
   if (store_.has_restarted_since(*old) || old->owner == unreachable_owner_) return take();
   // Another server may be lost, and its devices should not wait long for it.

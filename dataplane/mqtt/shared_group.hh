@@ -6,8 +6,7 @@ namespace wirebird::mqtt {
 
 /// The stored state of a shared subscription with QoS 1: a consumer that delivers to a queue group,
 /// and a marker in `$MQTT_sess` for each member with QoS 1. The last such member that leaves
-/// deletes the consumer. No session record names it, so nats-server and older releases leave it
-/// alone.
+/// deletes the consumer. No session record names it, so nats-server leaves it alone.
 class shared_group {
  public:
   static constexpr std::string_view queue = "members";

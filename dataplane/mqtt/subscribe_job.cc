@@ -28,7 +28,7 @@ void subscribe_job::start(const std::vector<filter_packet>& packets) {
     requests_.emplace_back(each.id, each.filters.size());
     std::ranges::copy(each.filters, std::back_inserter(filters_));
   }
-  // nats-server and older releases create consumers for `$share` as an ordinary level.
+  // nats-server creates consumers for `$share` as an ordinary level, and so stores may have them.
   for (auto each = record_.consumers.lower_bound("$share.");
        each != record_.consumers.end() && is_shared(each->first);)
     session_.consumers.drop(std::string((each++)->first));

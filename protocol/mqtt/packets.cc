@@ -56,7 +56,7 @@ void append_fixed_header(std::string& out, packet_type type, unsigned flags, std
   append_variable_number(out, size);
 }
 
-/// Older versions accept such a filter, as nats-server does.
+/// Before MQTT 5, the server accepts such a filter, as nats-server does.
 bool has_wildcard_within_level(std::string_view filter) noexcept {
   for (std::size_t i = 0; i < filter.size(); ++i)
     if ((filter[i] == '+' || filter[i] == '#') &&

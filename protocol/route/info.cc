@@ -9,7 +9,7 @@ namespace wirebird::protocol {
 route_layout layout_of(const flow_offer& own, const flow_offer& peer) noexcept {
   const unsigned connections =
       std::min({std::max(own.workers, peer.workers), own.connections_max, peer.connections_max});
-  if (connections > 1) return {connections, own.shares_connections && peer.shares_connections};
+  if (connections > 1) return {.connections = connections};
   if (own.separates_directions && peer.separates_directions)
     return {.connections = 2, .separates_directions = true};
   return {};

@@ -32,8 +32,6 @@ struct flow_offer {
   unsigned worker = 0;           ///< the sender's worker that serves it
   unsigned workers = 0;
   unsigned connections_max = 0;       ///< for one peer, with the route
-  bool counts_passes = false;         ///< the sender counts how often a queue message is passed on
-  bool shares_connections = false;    ///< a data connection may carry the messages of any worker
   bool separates_directions = false;  ///< it offers a connection for each direction
 
   [[nodiscard]] bool empty() const noexcept { return connection == 0; }
@@ -43,8 +41,9 @@ struct flow_offer {
     of.add("worker", self.worker);
     of.add("workers", self.workers);
     of.add("connections_max", self.connections_max);
-    of.add_if_set("counts_passes", self.counts_passes);
-    of.add_if_set("shares_connections", self.shares_connections);
+    // Release 0.8.0 needs these two keys, which hold for every peer with an offer.
+    of.write_only("counts_passes", true);
+    of.write_only("shares_connections", true);
     of.add_if_set("separates_directions", self.separates_directions);
   }
 };
@@ -56,8 +55,12 @@ inline constexpr unsigned separating_workers_min = 8;
 /// The connections of a route, which both ends derive from their offers.
 struct route_layout {
   unsigned connections = 1;           ///< with the route
-  bool shares_connections = false;    ///< the workers without a connection are spread over all
   bool separates_directions = false;  ///< the data connection carries all messages of the dialler
+
+  /// Whether the workers without a connection are spread over all connections.
+  [[nodiscard]] bool shares_connections() const noexcept {
+    return connections > 1 && !separates_directions;
+  }
 };
 [[nodiscard]] route_layout layout_of(const flow_offer& own, const flow_offer& peer) noexcept;
 

@@ -41,11 +41,10 @@ struct leaf_info {
   std::vector<std::string> leafnode_urls;
   std::vector<std::string> ws_connect_urls;
   bool connect_info = false;
-  std::string remote_account;     ///< the sender's
-  subject_rules import_rules;     ///< what the leaf node may subscribe to
-  subject_rules export_rules;     ///< what it may publish to
-  bool back_pressure = false;     ///< the sender offers that its publishers wait (FLOW.md)
-  bool checks_envelopes = false;  ///< the sender applies permissions as mqtt/envelopes.hh says
+  std::string remote_account;  ///< the sender's
+  subject_rules import_rules;  ///< what the leaf node may subscribe to
+  subject_rules export_rules;  ///< what it may publish to
+  bool back_pressure = false;  ///< the sender offers that its publishers wait (FLOW.md)
 
   static void fields(auto& self, auto& of) {
     name_server(self, of);
@@ -64,7 +63,7 @@ struct leaf_info {
     of.add_if_set("import", self.import_rules);
     of.add_if_set("export", self.export_rules);
     of.add_if_set("wirebird_back_pressure", self.back_pressure);
-    of.add_if_set("wirebird_checks_envelopes", self.checks_envelopes);
+    of.write_only("wirebird_checks_envelopes", self.connect_info);  // 0.8.0 reads it
   }
 };
 
@@ -88,10 +87,9 @@ struct leaf_connect {
   std::vector<std::string> deny_pub;  ///< subjects that it does not want
   bool isolate = false;               ///< it wants no interest of other leaf nodes
   std::string compress_mode;
-  std::string remote_account;     ///< the sender's
-  int protocol = 0;               ///< see tracing_route_proto
-  bool back_pressure = false;     ///< the sender offers that its publishers wait (FLOW.md)
-  bool checks_envelopes = false;  ///< the sender applies permissions as mqtt/envelopes.hh says
+  std::string remote_account;  ///< the sender's
+  int protocol = 0;            ///< see tracing_route_proto
+  bool back_pressure = false;  ///< the sender offers that its publishers wait (FLOW.md)
 
   // Only read: each shows that the connection is for another port.
   std::string lang;
@@ -119,7 +117,7 @@ struct leaf_connect {
     of.add_if_set("remote_account", self.remote_account);
     of.add_if_set("protocol", self.protocol);
     of.add_if_set("wirebird_back_pressure", self.back_pressure);
-    of.add_if_set("wirebird_checks_envelopes", self.checks_envelopes);
+    of.write_only("wirebird_checks_envelopes", true);  // 0.8.0 reads it
     of.read_only("lang", self.lang);
     of.read_only("gateway", self.gateway);
   }

@@ -49,15 +49,15 @@ def test_a_permitted_member_gets_every_one_of_equal_messages():
 
 
 def test_only_a_peer_that_forgets_passes_gets_marks():
-    """Release 09e2da61 speaks FLOW, and returns each message with two names of the group."""
-    for workers, offer in (1, ''), (3, ''), (1, ',"counts_passes":true'):
+    """nats-server offers no FLOW, and does not say how often it has passed a message on."""
+    for workers, offer in (1, ''), (3, ''), (1, ',"wirebird_flow":{"connection":1}'):
         port = free_port()
         server = Server(workers=workers,
                         config=f'{USERS}\ncluster {{ name: c, listen: "127.0.0.1:{port}" }}')
         members(server, 1)
         peer = Connection(port).greeted()
         peer.lines_after('CONNECT {"name":"P","cluster":"c","echo":true}\r\n'
-                         f'INFO {{"server_id":"P","wirebird_flow":{{"connection":1{offer}}}}}\r\n'
+                         f'INFO {{"server_id":"P"{offer}}}\r\n'
                          'RS+ $G jobs.* q 1\r\n')
         peer.send('RMSG $G jobs.secret | q q 1\r\nx\r\n')
         line = peer.line('RMSG $G')

@@ -162,7 +162,7 @@ void lane_reader::on_link_interest(unsigned worker, const crossing::link_interes
                       .is_import = change.is_import,
                       .takes_text = change.takes_text,
                       .is_shared = change.is_shared,
-                      .takes_second_copies = change.takes_second_copies,
+                      .is_wirebird = change.is_wirebird,
                       .rank = change.rank,
                       .route = change.route,
                       .origin_name = std::string(change.origin)},

@@ -202,7 +202,7 @@ subscription* receiver_choice::nearest_member(const publication& message,
   const link_peer& peer = peer_of(entry);
   const bool reads_passes = peer.of == link_class::routed_leaf
                                 ? with_.routes.state_of(peer.route).has_flow
-                                : peer.takes_second_copies;
+                                : peer.is_wirebird;
   return !(reads_passes && passes_max_of(entry.group->text()) > 0) && plan.has_plain(peer);
 }
 

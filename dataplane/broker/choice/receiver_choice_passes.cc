@@ -32,10 +32,10 @@ bool has_own_members(const match_result& plan, std::size_t group_index) noexcept
 }
 
 /// Whether the message may have been passed on more often than its line says. nats-server forgets
-/// the passes of a message, and an early release of Wirebird reports one at most.
+/// the passes of a message.
 bool has_unknown_passes(const publisher_ref& from, std::uint8_t passes) noexcept {
   return passes <= 1 && from.link != nullptr && from.link->of() == link_class::route &&
-         from.here != nullptr && !from.here->terms().counts_passes;
+         from.here != nullptr && !from.here->terms().is_wirebird;
 }
 
 /// Each server gives a traced message new sizes, but the trace counts the hops itself.
@@ -77,7 +77,7 @@ bool may_detour(const publication& message, const link_peer& peer) {
       source.of() == link_class::route &&
       (source.origin_name().empty() || (!is_marked && message.from.trace == nullptr));
   if (peer.of == link_class::hub && may_leave_cluster && peer.origin != source.origin) return true;
-  if (!peer.takes_second_copies || !may_circle(message)) return false;
+  if (!peer.is_wirebird || !may_circle(message)) return false;
   if (peer.of == link_class::gateway) {
     // The step adds a mark, so a message takes it once. A trace counts hops in place of marks.
     const message_trace* const trace = message.from.trace;

@@ -132,7 +132,7 @@ const subscription* receiver_choice::next_in_server(const publication& message,
 bool receiver_choice::can_pass_by_rank(const group_members& group) const noexcept {
   return !group.clients().all.empty() &&
          std::ranges::all_of(group.cluster(), [this](const subscription* one) {
-           return with_.routes.state_of(one->number).ranks_members;
+           return with_.routes.state_of(one->number).has_flow;
          });
 }
 

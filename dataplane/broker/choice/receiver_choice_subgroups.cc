@@ -1,6 +1,6 @@
 // The choice in a queue group that several shared subscriptions of MQTT use. A message goes either
 // to one member of each subgroup (protocol/mqtt/subgroups.hh), or to one outsider. That is a member
-// without a subgroup: a NATS client, or any client of an older server.
+// without a subgroup: a NATS client, or any client of a nats-server.
 #include "dataplane/broker/choice/receiver_choice.hh"
 
 namespace wirebird::broker {
@@ -90,7 +90,7 @@ bool receiver_choice::reaches_subgroups(const selection& at, const publication& 
   // A worker or a server that knows the subgroups names their queue group only for an outsider.
   const bool is_for_outsider =
       scope == member_scope::worker ||
-      (at.has_named_groups && from.here != nullptr && from.here->terms().knows_subgroups);
+      (at.has_named_groups && from.here != nullptr && from.here->terms().is_wirebird);
   // An outsider has to get what all subgroups refuse, but other workers do not report a refusal.
   const bool needs_outsider = may_all_refuse(message, plan, subgroups);
   subscription* outsider = is_for_outsider || needs_outsider

@@ -48,9 +48,8 @@ struct delivery_terms {
   bool is_websocket = false;         ///< it came through the WebSocket listener
   bool is_mqtt = false;              ///< it gets PUBLISH packets, and no text of the NATS protocol
   link_class link = link_class::none;
-  bool is_local = false;         ///< it came through the Unix socket
-  bool counts_passes = false;    ///< a link whose peer keeps destination::passes
-  bool knows_subgroups = false;  ///< another server; see protocol/mqtt/subgroups.hh
+  bool is_local = false;     ///< it came through the Unix socket
+  bool is_wirebird = false;  ///< the peer of a link; see protocol/route/wirebird_peer.hh
 };
 
 /// returns: the reason of a connection that its transport ended.

@@ -177,7 +177,7 @@ bool link_delivery::is_verbatim(const link_output& link,
 [[gnu::noinline]] bool link_delivery::write_in_parts(const link_peer& peer, target at,
                                                      std::span<const destination> list,
                                                      const publication& message) {
-  const std::size_t line_max = at.link.has_extended_groups
+  const std::size_t line_max = at.connection.terms().is_wirebird
                                    ? protocol::long_line_bytes
                                    : protocol::route_limits.max_control_line;
   const std::size_t fixed = line_reserve_bytes + origin_on(at.link, message).size() +
@@ -188,8 +188,7 @@ bool link_delivery::is_verbatim(const link_output& link,
   // A later line repeats its first name, as for a pass, so that plain subscriptions do not get it.
   // nats-server ignores that, and would serve them again.
   const bool may_continue =
-      at.connection.terms().counts_passes ||
-      (peer.of == link_class::route && at.connection.pacing() != nullptr) ||
+      at.connection.terms().is_wirebird ||
       std::ranges::none_of(list, [](const destination& one) { return one.group.empty(); });
   const std::uint8_t passes = std::ranges::min(list, {}, &destination::passes).passes;
   bool is_taken = false;

@@ -9,7 +9,7 @@ void route_table::apply(const crossing::route_state& changed) noexcept {
   if (changed.is_forgotten) return numbers_.release(route);
   if (changed.peer != states_[route].peer) {
     peers_[route] = changed.peer;
-    if (!changed.ranks_members) random_peers_ += changed.peer == 0 ? -1 : 1;
+    if (!changed.has_flow) random_peers_ += changed.peer == 0 ? -1 : 1;
     if (changed.has_flow) paced_routes_ = changed.peer == 0 ? paced_routes_ - 1 : paced_routes_ + 1;
     std::erase_if(switches_, [route](const pending_switch& each) { return each.route == route; });
     if (data_workers_.erase(route) > 0) update_data_workers();

@@ -148,7 +148,7 @@ class route_table {
   worker_links& lanes_;
   crossing::route_numbers own_numbers_;
   crossing::route_numbers& numbers_;
-  int random_peers_ = 0;  ///< open routes without route_state::ranks_members
+  int random_peers_ = 0;  ///< open routes without route_state::has_flow
   std::array<std::uint64_t, routes_max> peers_{};
   std::array<bool, routes_max> silences_{};
   std::array<crossing::route_state, routes_max> states_{};

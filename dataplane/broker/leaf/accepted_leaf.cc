@@ -7,7 +7,7 @@
 #include "dataplane/broker/tenants/client_info.hh"
 #include "dataplane/stream/websocket_link.hh"
 #include "protocol/request_info.hh"
-#include "protocol/route/group_offer.hh"
+#include "protocol/route/wirebird_peer.hh"
 
 #include <algorithm>
 #include <utility>
@@ -130,7 +130,7 @@ void accepted_leaf::on_connect(std::string_view json, instant now) {
     return refuse("Protocol Violation: malformed CONNECT", now);
   }
   set_peer_name(said_->name);
-  read_group_offer(json);
+  terms_.is_wirebird = protocol::is_wirebird_greeting(json);
   if (const std::string objection = objection_to(*said_); !objection.empty())
     return refuse(objection, now);
   if (!rules().login.required) {
@@ -156,7 +156,6 @@ void accepted_leaf::admit(account_state& account, instant now) {
   protocol::leaf_info info = own_info();
   info.connect_info = true;
   info.back_pressure = flow_.rules.leaf_back_pressure;
-  info.checks_envelopes = true;
   info.remote_account = account.name;
   if (const auth::permissions* const may =
           user_ != nullptr && user_->may ? &*user_->may : nullptr) {
@@ -172,7 +171,7 @@ void accepted_leaf::admit(account_state& account, instant now) {
     }
   }
   permissions_.deny_outgoing(said->deny_pub);
-  write(protocol::with_group_offer(line_of(info)));
+  write(protocol::with_wirebird_keys(line_of(info)));
   join(account,
        {.name = said->name,
         .cluster = said->cluster,
@@ -181,7 +180,6 @@ void accepted_leaf::admit(account_state& account, instant now) {
         .has_headers = said->headers,
         .traces = said->protocol >= protocol::tracing_route_proto,
         .is_isolated = rules().isolates || said->isolate,
-        .checks_envelopes = said->checks_envelopes,
         .offers = {info.back_pressure, said->back_pressure}},
        now);
   flow_.events.on_link_news(identity(),

@@ -2,7 +2,7 @@
 
 #include "dataplane/broker/leaf/leaves.hh"
 #include "dataplane/broker/login/quoted.hh"
-#include "protocol/route/group_offer.hh"
+#include "protocol/route/wirebird_peer.hh"
 
 #include <array>
 #include <utility>
@@ -73,7 +73,7 @@ void dialled_leaf::on_info(std::string_view json, instant now) {
   if (is_registered()) return report_urls(info, now);
   if (!info.connect_info) return;
   server_.ids.leaf_logins().on_attempt(key_, now - login_sent_);
-  read_group_offer(json);
+  terms_.is_wirebird = protocol::is_wirebird_greeting(json);
   finish_handshake(info, now);
 }
 
@@ -114,9 +114,8 @@ void dialled_leaf::on_first_info(std::string_view json, instant now) {
   said.compress_mode = compression_name(compression_.mode());
   said.remote_account = remote_rules_.account;
   said.protocol = protocol::tracing_route_proto;
-  said.checks_envelopes = true;
   said.back_pressure = offers_back_pressure_ = flow_.rules.leaf_back_pressure;
-  write("CONNECT " + protocol::with_group_offer(protocol::to_json(said)) + "\r\n");
+  write("CONNECT " + protocol::with_wirebird_keys(protocol::to_json(said)) + "\r\n");
   first_ = std::move(info);
   if (!first_->info_on_connect) return finish_handshake({}, now);
   login_sent_ = now;
@@ -155,7 +154,6 @@ void dialled_leaf::finish_handshake(const protocol::leaf_info& confirmation, ins
         .has_headers = first->headers,
         .traces = first->proto >= protocol::tracing_route_proto,
         .is_isolated = remote_rules_.is_isolated,
-        .checks_envelopes = confirmation.checks_envelopes,
         .offers = {offers_back_pressure_, confirmation.back_pressure}},
        now);
   report_urls(confirmation.connect_info ? confirmation : *first, now);

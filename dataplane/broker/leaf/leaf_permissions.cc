@@ -142,7 +142,7 @@ bool leaf_permissions::permits_content(std::string_view subject, bool is_outgoin
   if (is_outgoing)
     return (user_ == nullptr || permits_all(user_->subscribe, subject, {})) &&
            permits_all(outgoing_, subject, {}) && permits_all(learnt_.publish, subject, {});
-  // A hub that is a nats-server or an older release has applied its rules only to the envelope.
+  // A hub that is a nats-server has applied its rules only to the envelope.
   return auth::may_deliver(incoming_, subject, {}) && permits_all(learnt_.subscribe, subject, {}) &&
          (user_ == nullptr || auth::may_publish(*user_, subject));
 }

@@ -120,7 +120,7 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
   report_extension(account, peer);
   input_.set_limits(protocol::route_limits);
   // A nats-server that has dialled enforces a limit that it does not announce.
-  if (terms_.link == link_class::leaf && !peer.checks_envelopes)
+  if (terms_.link == link_class::leaf && !terms_.is_wirebird)
     output_form_.max_payload = flow_.limits.max_payload;
   std::string origin = origin_named(peer.cluster.empty() ? peer.name : peer.cluster);
   if (origin.empty() || origin == no_origin) origin = "leaf" + std::to_string(id());
@@ -129,8 +129,7 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
        .account = &account,
        .is_isolated = peer.is_isolated,
        .takes_text = terms_.replies == nullptr && permissions_.lets_all_ordinary_out(),
-       .takes_standby = peer.takes_standby,
-       .checks_envelopes = peer.checks_envelopes}));
+       .takes_standby = peer.takes_standby}));
   if (peer.offers.is_own || peer.offers.is_peers) {
     edge_ = std::make_unique<edge_flow>(
         *this, peer.offers, std::make_unique<leaf_mask>(server_.secret, id(), traffic_));

@@ -52,7 +52,6 @@ class leaf_session : public link_session, private loop_listener, private link_fi
     bool has_headers = false;
     bool traces = false;
     bool is_isolated = false;
-    bool checks_envelopes = false;
     edge_flow::offers offers;
   };
 

@@ -61,9 +61,9 @@ bool is_wanted_behind(const subject_table& table, unsigned route, std::string_vi
 
 bool link_session::passes_copy_interest(std::string_view subject, std::string_view queue,
                                         direction of_messages) const {
-  if (protocol::mqtt::asks_for_envelopes(subject, queue)) return checks_envelopes_;
+  if (protocol::mqtt::asks_for_envelopes(subject, queue)) return checks_envelopes();
   const std::string deliveries = protocol::mqtt::deliver_subject_of_idle(subject);
-  return deliveries.empty() || (checks_envelopes_ && permits(deliveries, of_messages));
+  return deliveries.empty() || (checks_envelopes() && permits(deliveries, of_messages));
 }
 
 bool link_session::is_addressee(const publication& message, const guarded_copy& copy,
@@ -80,9 +80,9 @@ bool link_session::is_addressee(const publication& message, const guarded_copy& 
 bool link_session::route_takes_copy(const publication& message, const guarded_copy& copy,
                                     std::string_view queue) const {
   if (copy.kind == copy_form::job)
-    return checks_envelopes_ &&
+    return checks_envelopes() &&
            permits(protocol::mqtt::deliver_subject_of_job(copy.reply), direction::out);
-  return (checks_envelopes_ || is_addressee(message, copy, queue)) &&
+  return (checks_envelopes() || is_addressee(message, copy, queue)) &&
          (copy.kind != copy_form::relay || permits(copy.subject, direction::out));
 }
 
@@ -98,7 +98,7 @@ bool link_session::edge_takes_write(const publication& message, const guarded_co
   if (terms_.link == link_class::gateway) return is_addressee(message, copy, {});
   if (copy.is_confined || !terms_.headers) return false;
   if (!leads_to_stream(*message.from.account, copy))
-    return permits(copy.subject, out) && (checks_envelopes_ || is_addressee(message, copy, {}));
+    return permits(copy.subject, out) && (checks_envelopes() || is_addressee(message, copy, {}));
   // The devices of the origin drop the live message, so the delivery has to be able to return.
   return leads_to_origin(copy, in) ? !denies(copy.subject)
                                    : permits(copy.subject, out) && permits(copy.subject, in);
@@ -108,9 +108,9 @@ bool link_session::addressee_takes_copy(const account_state& account, const guar
                                         std::string_view queue) const {
   using enum direction;
   // A relay for plain subscriptions concerns only the publisher's cluster.
-  if (copy.kind == copy_form::relay) return checks_envelopes_ && !queue.empty();
+  if (copy.kind == copy_form::relay) return checks_envelopes() && !queue.empty();
   if (copy.kind == copy_form::job &&
-      !(checks_envelopes_ &&
+      !(checks_envelopes() &&
         wanted_.has(account, protocol::mqtt::deliver_subject_of_job(copy.reply), members_queue)))
     return false;
   if (!copy.is_imported || terms_.link == link_class::gateway) return true;

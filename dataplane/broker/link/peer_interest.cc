@@ -126,7 +126,7 @@ void peer_interest::change_import(account_state& importer, const stream_source& 
         &with_.linked.add({.link = own_->link,
                            .of = own_->of,
                            .is_import = true,
-                           .takes_second_copies = own_->takes_second_copies,
+                           .is_wirebird = own_->is_wirebird,
                            .origin_name = loses_origin ? std::string(no_origin) : own_->origin_name,
                            .output = own_->output,
                            .rule = source.rule,

@@ -87,8 +87,6 @@ struct link_output {
   trace_collector* engine_trace = nullptr;        ///< set on a link of the engine
   engine_window* window = nullptr;                ///< set on an account's link to the engine
   copy_filter* copies = nullptr;                  ///< null on a link of the engine
-  bool has_extended_groups = false;               ///< this and the next: see protocol::group_offer
-  bool takes_second_copies = false;
   std::string traced_name{};  ///< of a route or gateway: the peer's name in its own trace events
 };
 

@@ -63,7 +63,7 @@ void data_dispatch::on_heartbeat(duration interval) {
 }
 
 void data_dispatch::share_evenly() {
-  if (!layout_.shares_connections) return;
+  if (!layout_.shares_connections()) return;
   // Neighbours get different connections, because the workers with links or clients form ranges.
   unsigned on_route = 1;
   for (unsigned worker = 0; worker < lanes_.workers(); ++worker) {

@@ -5,9 +5,9 @@
 #include "dataplane/broker/subjects/reply_targets.hh"
 #include "protocol/route/connect.hh"
 #include "protocol/route/gateway.hh"
-#include "protocol/route/group_offer.hh"
 #include "protocol/route/info.hh"
 #include "protocol/route/reported_name.hh"
+#include "protocol/route/wirebird_peer.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -27,7 +27,7 @@ constexpr std::size_t cluster_name_bytes_max = 256;
 
 bool gateway_session::greet(std::string_view lines, instant now) {
   const options& rules = flow_.rules;
-  const std::string offer = protocol::with_group_offer(std::string(lines));
+  const std::string offer = protocol::with_wirebird_keys(std::string(lines));
   if (is_outbound()) {
     greeting_ = offer;
     // A peer without INFO is as silent as one that answers no PING.
@@ -79,7 +79,7 @@ void gateway_session::on_info(std::string_view json, instant now) {
   if (!has_sent_info_ && info.gateway.size() <= cluster_name_bytes_max) cluster_ = info.gateway;
   if (!has_sent_info_) offers_.is_peers = !is_outbound() && info.back_pressure;
   if (!has_sent_info_) output_form_.traced_name = protocol::reported_name(info);
-  if (!has_sent_info_) read_group_offer(json);
+  if (!has_sent_info_) terms_.is_wirebird = protocol::is_wirebird_greeting(json);
   // Every account is in interest-only mode anyway, and there may be thousands.
   const bool is_about_mode = is_read && info.gateway_cmd > protocol::gateway_info::gossip;
   if (!has_sent_info_ || !is_about_mode) tell_info(json, now);

@@ -92,8 +92,7 @@ void route_session::on_info(std::string_view json, instant now) {
     if (info.lnocu) input_.parser().expect_unsubscribe_origins();
     if (!own_offer_.empty()) peer_offer_ = info.flow;
     if (!peer_offer_.empty()) input_.parser().expect_flow();
-    terms_.counts_passes = peer_offer_.counts_passes;
-    if (!peer_offer_.empty()) read_group_offer(json);
+    terms_.is_wirebird = !peer_offer_.empty();
     output_form_.takes_origins = info.lnoc;
     output_form_.traced_name = protocol::reported_name(info);
     terms_.traces = info.proto >= protocol::tracing_route_proto;

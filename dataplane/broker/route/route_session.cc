@@ -5,7 +5,7 @@
 #include "dataplane/broker/route/route_flow.hh"
 #include "dataplane/broker/route/routes.hh"
 #include "dataplane/broker/subjects/reply_targets.hh"
-#include "protocol/route/group_offer.hh"
+#include "protocol/route/wirebird_peer.hh"
 
 #include <utility>
 
@@ -43,8 +43,6 @@ route_session::route_session(routes& all, const collaborators& shared, links& al
                 .worker = flow_.worker,
                 .workers = workers,
                 .connections_max = flow_.rules.route.connections_max,
-                .counts_passes = true,
-                .shares_connections = true,
                 .separates_directions = flow_.rules.route.separates_directions(workers)};
 }
 
@@ -57,7 +55,7 @@ std::string route_session::own_info_line() const {
     own.append(R"(,"compression":")").append(compression_.offer()).append("\"");
   if (!own_offer_.empty()) {
     own.append(R"(,"wirebird_flow":)").append(to_json(own_offer_));
-    return protocol::with_group_offer(own.append(line, end));
+    return protocol::with_wirebird_keys(own.append(line, end));
   }
   return own.append(line, end);
 }
@@ -125,10 +123,7 @@ route_summary route_session::summary() const noexcept {
 
 void route_session::register_peer(const route_peer& peer, instant now) {
   if (peer.data_of != 0) return register_data_connection(peer, now);
-  // Both abilities exist since release 0.3.0.
-  if (!register_link({.has_flow = !peer_offer_.empty(),
-                      .checks_envelopes = peer_offer_.counts_passes,
-                      .server_id = peer.id}))
+  if (!register_link({.server_id = peer.id}))
     return close_for({}, "Maximum Connections Exceeded", now);
   if (const std::optional<unsigned> number = route_number(); number && !peer_offer_.empty()) {
     output_form_.requests = &with_.routes.requests_on(*number);
@@ -144,9 +139,7 @@ void route_session::register_peer(const route_peer& peer, instant now) {
 
 void route_session::register_data_connection(const route_peer& peer, instant now) {
   const std::optional<unsigned> number = with_.routes.find(peer.data_of);
-  if (!number || peer_offer_.empty() ||
-      !register_link(
-          {.announces = false, .is_data = true, .checks_envelopes = peer_offer_.counts_passes}))
+  if (!number || peer_offer_.empty() || !register_link({.announces = false, .is_data = true}))
     return close_for({}, {}, now);
   is_data_ = true;
   output_form_.requests = &with_.routes.requests_on(*number);

@@ -24,14 +24,14 @@ struct link_peer {
   std::uint64_t link = 0;    ///< connection id
   link_class of = link_class::leaf;
   std::uint8_t worker = 0;
-  bool is_here = true;      ///< its link is on this worker
-  bool is_import = false;   ///< it stands for a stream import
-  bool takes_text = false;  ///< a publisher's worker may write its messages in their final form
-  bool is_shared = false;   ///< its interest is shared where shared_interest::covers() allows it
-  bool takes_second_copies = false;  ///< see protocol::group_offer
-  std::uint32_t rank = 0;            ///< of gateways, the lowest serves a queue group
-  std::uint64_t origin = 0;          ///< see link_interest::origin_of()
-  unsigned route = 0;                ///< for routed_leaf: number of the route
+  bool is_here = true;       ///< its link is on this worker
+  bool is_import = false;    ///< it stands for a stream import
+  bool takes_text = false;   ///< a publisher's worker may write its messages in their final form
+  bool is_shared = false;    ///< its interest is shared where shared_interest::covers() allows it
+  bool is_wirebird = false;  ///< see protocol/route/wirebird_peer.hh
+  std::uint32_t rank = 0;    ///< of gateways, the lowest serves a queue group
+  std::uint64_t origin = 0;  ///< see link_interest::origin_of()
+  unsigned route = 0;        ///< for routed_leaf: number of the route
   std::string origin_name{};
   std::vector<subscription*> entries{};
 

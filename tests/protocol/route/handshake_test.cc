@@ -1,7 +1,9 @@
 #include "protocol/route/connect.hh"
-#include "protocol/route/group_offer.hh"
 #include "protocol/route/info.hh"
+#include "protocol/route/leaf.hh"
+#include "protocol/route/wirebird_peer.hh"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 namespace wirebird::protocol {
@@ -134,15 +136,22 @@ TEST(route_connect, what_is_written_can_be_read) {
   EXPECT_FALSE(read_connect(R"({"echo":1})", read));
 }
 
-TEST(group_offer, a_peer_counts_passes_if_it_says_so_or_is_a_release_that_did_not_say_so) {
-  for (const char* const greeting :
-       {R"({"wirebird_counts_passes":true})", R"({"wirebird":"0.3.0"})",
-        R"({"wirebird_checks_envelopes":true})", R"({"wirebird_subgroups":true})"})
-    EXPECT_TRUE(read_group_offer(greeting).counts_passes) << greeting;
-  for (const char* const greeting : {R"({"version":"2.15.1"})", R"({"wirebird":"0.2.0"})", "{"})
-    EXPECT_FALSE(read_group_offer(greeting).counts_passes) << greeting;
-  EXPECT_NE(with_group_offer(R"({"a":1})").find(R"("wirebird_counts_passes":true)"),
-            std::string::npos);
+TEST(wirebird_peer, is_recognised_by_the_keys_that_this_server_sends) {
+  EXPECT_TRUE(is_wirebird_greeting(with_wirebird_keys(R"({"a":1})")));
+  for (const char* const greeting : {R"({"version":"2.15.1"})", R"({"wirebird":"0.8.0"})", "{"})
+    EXPECT_FALSE(is_wirebird_greeting(greeting)) << greeting;
+}
+
+TEST(wirebird_peer, gets_each_key_that_the_last_release_reads) {
+  using testing::HasSubstr;
+  for (const std::string ability : {"groups", "subgroups", "second_copies", "counts_passes"})
+    EXPECT_THAT(with_wirebird_keys(R"({"a":1})"), HasSubstr("\"wirebird_" + ability + "\":true"));
+  EXPECT_THAT(to_json(flow_offer{}),
+              HasSubstr(R"("counts_passes":true,"shares_connections":true)"));
+  leaf_info confirmation;
+  confirmation.connect_info = true;
+  for (const std::string& greeting : {to_json(confirmation), to_json(leaf_connect{})})
+    EXPECT_THAT(greeting, HasSubstr(R"("wirebird_checks_envelopes":true)"));
 }
 
 }  // namespace
