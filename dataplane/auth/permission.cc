@@ -52,6 +52,12 @@ subscribe_verdict may_subscribe(const permissions& of, std::string_view subject,
   return !rules.deny.has<rule_relation::matches>(denying_kinds, subject, queue);
 }
 
+bool may_read(const permission& rules, std::string_view subject, std::string_view queue) noexcept {
+  // An MQTT topic may have the levels `*` and `>`, which only may_deliver() takes literally.
+  return may_subscribe(rules, subject, queue) != subscribe_verdict::refused &&
+         may_deliver(rules, subject, queue);
+}
+
 bool misplaces_literal_token(const permissions& of, bool is_link) noexcept {
   return of.publish.allow.uses_literal_token() || of.publish.deny.uses_literal_token() ||
          of.subscribe.deny.uses_literal_token() ||

@@ -37,6 +37,9 @@ enum class subscribe_verdict : std::uint8_t {
                                       std::string_view queue) noexcept {
   return may_deliver(of.subscribe, subject, queue);
 }
+/// Whether the rules permit a subscription to this subject, and the delivery of its messages.
+[[nodiscard]] bool may_read(const permission&, std::string_view subject,
+                            std::string_view queue = {}) noexcept;
 
 /// Whether literal_token is in a list that reads it as plain text.
 [[nodiscard]] bool misplaces_literal_token(const permissions&, bool is_link) noexcept;

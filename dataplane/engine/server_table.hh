@@ -18,8 +18,8 @@ namespace wirebird::engine {
 /// JetStream, nats-server reduces its quorum to a majority of the other entries. If a node added
 /// two entries, its engine and its broker, half of the nodes could elect a leader.
 ///
-/// The entry for the engine's own route cannot be avoided. The events of this node, and those of
-/// the brokers of earlier releases, get the name of that entry. The entry claims JetStream, which
+/// The entry for the engine's own route cannot be avoided. The events of this node, and those with
+/// the role protocol::broker_role, get the name of that entry. The entry claims JetStream, which
 /// prevents any reduction, until the first server without storage appears. From then on the entry
 /// represents that server, and both counts are exact. In a new cluster, the entry also fills the
 /// place of an expected server that does not exist (protocol::one_too_many_key).

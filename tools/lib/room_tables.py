@@ -184,13 +184,14 @@ FAKE_NIC = 'tests/nics/'  # stands in for DPDK's drivers and their peers
 LAYERS = {
     'dataplane/broker/': (
         r'(options|limits|counters)\.\w+|types/.*',
+        r'copies/(queue_kind|marks)\.hh',
         r'api/.*', r'subjects/.*', r'tenants/.*', r'insight/.*', r'memory/.*', r'replies/.*',
         # One layer with its subfolders, because a subscriber and its policies call each other.
         r'connection/.*',
-        r'lanes/.*', r'message/.*', r'delivery/.*', r'choice/.*', r'fanout/.*', r'bridge/.*',
-        r'tracing/.*', r'responses/.*', r'arrivals/.*', r'message_stages\.\w+', r'login/.*',
-        r'client/.*', r'link_pacing/.*', r'link/.*', r'route/.*', r'leaf/.*', r'hosts/.*',
-        r'broker(_\w+)?\.\w+'),
+        r'lanes/.*', r'message/.*', r'copies/.*', r'delivery/.*', r'choice/.*', r'fanout/.*',
+        r'bridge/.*', r'tracing/.*', r'responses/.*', r'arrivals/.*', r'message_stages\.\w+',
+        r'login/.*', r'client/.*', r'link_pacing/.*', r'link/.*', r'route/.*', r'leaf/.*',
+        r'hosts/.*', r'broker(_\w+)?\.\w+'),
     # One layer for each folder, so the folders of control cannot form a cycle.
     'control/server/': (
         r'process/.*', r'placement/.*', r'log/.*', r'network/.*', r'workers/.*', r'capture/.*',

@@ -1,11 +1,10 @@
 // The next choice for a queue message whose member has left or has refused it.
 #include "dataplane/broker/choice/member_draws.hh"
 #include "dataplane/broker/choice/receiver_choice.hh"
+#include "dataplane/broker/copies/marks.hh"
 #include "dataplane/broker/insight/message_trace.hh"
-#include "dataplane/broker/message/copy_rules.hh"
 #include "dataplane/broker/message/message_builder.hh"
 #include "dataplane/broker/message/refusal_marks.hh"
-#include "protocol/mqtt/subgroups.hh"
 #include "protocol/request_info.hh"
 
 #include <algorithm>
@@ -58,7 +57,7 @@ bool may_circle(const publication& message) {
 
 /// MQTT has its own answer for a group without members.
 bool is_for_mqtt(const publication& message, std::string_view group) noexcept {
-  return may_be_guarded(message.item.subject) || protocol::mqtt::is_subgroup(group);
+  return involves_copies(message.item.subject, group);
 }
 
 /// A cluster's name does not identify a sender, because several sites or hubs may share it.

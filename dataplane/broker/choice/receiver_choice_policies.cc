@@ -1,6 +1,6 @@
 // The choice in local and sticky queue groups (subjects/group_policy.hh), and after refusals.
 #include "dataplane/broker/choice/receiver_choice.hh"
-#include "protocol/mqtt/guarded_copy.hh"
+#include "dataplane/broker/copies/marks.hh"
 #include "protocol/route/ack_reply.hh"
 #include "protocol/route/gateway.hh"
 
@@ -99,8 +99,8 @@ void receiver_choice::rank(const group_members& members, std::uint32_t slot,
                                                    const publication& message) const noexcept {
   // The rules apply to the subject that such a message carries, and some events are hidden.
   const std::string_view subject = message.item.subject;
-  return message.from.names_subject || protocol::mqtt::may_be_guarded(subject) ||
-         subject.starts_with("$SYS.") || with_.denied.covers(entry, subject);
+  return message.from.names_subject || may_be_guarded(subject) || subject.starts_with("$SYS.") ||
+         with_.denied.covers(entry, subject);
 }
 
 bool receiver_choice::link_must_wait(const publication& message) noexcept {

@@ -1,68 +1,8 @@
-// The choice in a queue group that several shared subscriptions of MQTT use. A message goes either
-// to one member of each subgroup (protocol/mqtt/subgroups.hh), or to one outsider. That is a member
-// without a subgroup: a NATS client, or any client of a nats-server.
+// The choice in a queue group that has several subgroups (copies/subgroups.hh).
 #include "dataplane/broker/choice/receiver_choice.hh"
+#include "dataplane/broker/copies/subgroups.hh"
 
 namespace wirebird::broker {
-namespace {
-
-/// Whether both entries stand for the subscribers of one subject at the same worker or server.
-bool is_same_place(const subscription& one, const subscription& other) noexcept {
-  if (one.kind != other.kind || one.subject != other.subject) return false;
-  return one.kind == subscriber_kind::link ? &peer_of(one) == &peer_of(other)
-                                           : one.number == other.number;
-}
-
-/// returns: how many of the members for which the entry stands are outsiders.
-std::uint32_t outsiders_at(const subscription& entry, const match_result& plan,
-                           const subgroup_range& subgroups) noexcept {
-  if (entry.retired) return 0;
-  if (entry.kind == subscriber_kind::client) return entry.owner->terms().is_mqtt ? 0 : 1;
-  std::uint32_t count = entry.weight;
-  for (std::size_t index = subgroups.begin; index < subgroups.end; ++index) {
-    const group_members members = plan.group(index);
-    for (const auto entries : {members.remote(), plan.link_members(index)})
-      for (const subscription* const one : entries)
-        if (index != subgroups.restricted && !one->retired && is_same_place(entry, *one))
-          count -= std::min(count, one->weight);
-  }
-  return count;
-}
-
-/// returns: null if there is no outsider.
-subscription* draw_outsider(std::span<subscription* const> entries, const match_result& plan,
-                            const subgroup_range& subgroups, random& choices) noexcept {
-  std::uint64_t total = 0;
-  subscription* chosen = nullptr;
-  for (subscription* const one : entries) {
-    const std::uint32_t count = outsiders_at(*one, plan, subgroups);
-    total += count;
-    if (count > 0 && choices.below(total) < count) chosen = one;
-  }
-  return chosen;
-}
-
-/// Whether every member of every subgroup may refuse the message, because its permissions deny the
-/// topic, or because the topic begins with `$` and its filter with a wildcard.
-bool may_all_refuse(const publication& message, const match_result& plan,
-                    const subgroup_range& subgroups) noexcept {
-  const bool is_reserved = message.item.subject.starts_with('$');
-  if (!is_reserved && subgroups.restricted == 0) return false;
-  std::uint64_t members = 0;
-  std::uint64_t denied = 0;
-  for (std::size_t index = subgroups.begin; index < subgroups.end; ++index)
-    for (const auto entries : {plan.group(index).all, plan.link_members(index)})
-      for (const subscription* const one : entries) {
-        if (one->retired) continue;
-        if (index == subgroups.restricted)
-          denied += one->weight;
-        else if (!is_reserved || plain_subject(one->subject->text()).find_first_of("*>") != 0)
-          members += one->weight;
-      }
-  return members <= denied;
-}
-
-}  // namespace
 
 /// A message from a link cannot go everywhere. For example, it passes from no route to another.
 bool receiver_choice::reaches_subgroups(const selection& at, const publication& message,

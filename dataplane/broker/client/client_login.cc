@@ -1,8 +1,9 @@
 #include "dataplane/broker/client/client_login.hh"
 
+#include "dataplane/auth/permission.hh"
 #include "dataplane/broker/client/client_session.hh"
+#include "dataplane/broker/copies/receivers.hh"
 #include "dataplane/broker/login/quoted.hh"
-#include "dataplane/broker/message/copy_rules.hh"
 #include "dataplane/stream/tls_facts.hh"
 #include "dataplane/stream/websocket_link.hh"
 #include "protocol/credentials/nkey.hh"
@@ -143,10 +144,8 @@ auth::subscribe_verdict may_subscribe(const auth::permissions* may, std::string_
     return may->subscribe.allow.empty() ? auth::subscribe_verdict::allowed
                                         : auth::subscribe_verdict::refused;
   const auth::subscribe_verdict verdict = auth::may_subscribe(*may, subject, queue);
-  // An envelope of MQTT may carry a message with any subject.
   const bool may_get_denied = verdict == auth::subscribe_verdict::allowed &&
-                              protocol::mqtt::may_match_envelope(subject) &&
-                              !permits_everything(may->subscribe, queue);
+                              may_match_denied_envelope(may->subscribe, subject, queue);
   return may_get_denied ? auth::subscribe_verdict::filtered : verdict;
 }
 

@@ -32,7 +32,7 @@ bool handle_server_headers(publication& message, message_builder& builder, bool 
   std::string pieces;
   const std::string_view block = headers_of(message, pieces);
   const std::string_view subject = message.item.subject;
-  if (protocol::mqtt::has_imported_header(block)) message.from.needs_checks = true;
+  if (has_imported_header(block)) message.from.needs_checks = true;
   if (!protocol::mentions_request_info(block) && !forwards_mqtt_message(subject, block))
     return true;
   std::string kept;

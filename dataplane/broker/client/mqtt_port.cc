@@ -1,3 +1,4 @@
+#include "dataplane/auth/permission.hh"
 #include "dataplane/base/check.hh"
 #include "dataplane/broker/client/mqtt_host.hh"
 #include "dataplane/broker/client/reserved_replies.hh"
@@ -6,7 +7,6 @@
 #include "dataplane/broker/connection/slow_consumers/client_backlog.hh"
 #include "dataplane/broker/connection/slow_consumers/interval_client.hh"
 #include "dataplane/broker/login/quoted.hh"
-#include "dataplane/broker/message/copy_rules.hh"
 #include "dataplane/stream/websocket_link.hh"
 #include "protocol/put_text.hh"
 
@@ -157,7 +157,7 @@ class mqtt_port final : public session_port {
     const std::string_view queue = by->group == nullptr ? std::string_view() : by->group->text();
     // The message need not match the subscription, so the allow list is checked too.
     const auth::permission& rules = permissions()->subscribe;
-    if (permits_reading(rules, subject, queue)) return true;
+    if (auth::may_read(rules, subject, queue)) return true;
     if (!rules.allow.uses_literal_token()) return false;
     // Such a rule permits only what the filter names. `a/#` also stands for `a`.
     std::string_view filter = plain_subject(by->subject->text());

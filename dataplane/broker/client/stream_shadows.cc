@@ -3,10 +3,10 @@
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/client/deny_rules.hh"
 #include "dataplane/broker/connection/subscriber.hh"
+#include "dataplane/broker/copies/queue_kind.hh"
 #include "dataplane/broker/memory/heap_rules.hh"
 #include "dataplane/broker/options.hh"
 #include "dataplane/broker/subjects/shadow.hh"
-#include "protocol/mqtt/subgroups.hh"
 #include "protocol/subject_sets.hh"
 
 #include <algorithm>
@@ -63,7 +63,7 @@ void stream_shadows::update(subscription& original, std::span<const stream_sourc
     for (const auth::subject_rule& rule : original.owner->terms().may->subscribe.deny)
       if (protocol::overlap(subject, rule.subject))
         keep_or_add(source, protocol::intersection(subject, rule.subject),
-                    protocol::mqtt::subgroup_name(queue, protocol::mqtt::restricted_key));
+                    restricted_queue_of(queue));
   };
   join_subgroup({account_of(original.subject->text()), nullptr});
   for (const stream_source& source : imports) {

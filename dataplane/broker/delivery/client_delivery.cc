@@ -3,15 +3,13 @@
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/connection/output/output_trace.hh"
 #include "dataplane/broker/connection/slow_consumers/client_backlog.hh"
+#include "dataplane/broker/copies/receivers.hh"
 #include "dataplane/broker/insight/message_trace.hh"
 #include "dataplane/broker/limits.hh"
-#include "dataplane/broker/message/copy_rules.hh"
 #include "dataplane/broker/message/hidden_events.hh"
 #include "dataplane/broker/message/oversized_reply.hh"
 #include "dataplane/broker/replies/reply_permits.hh"
 #include "dataplane/broker/subjects/shadow.hh"
-#include "protocol/mqtt/records.hh"
-#include "protocol/mqtt/subgroups.hh"
 #include "protocol/route/ack_reply.hh"
 #include "protocol/route/gateway.hh"
 #include "protocol/writer.hh"
@@ -43,7 +41,7 @@ protocol::batch_item as_shown_to_clients(const publication& message) noexcept {
 /// `subject`: as the client would see it.
 bool is_denied(const subscription& by, const publication& message, std::string_view subject) {
   if (!by.filtered && !message.from.needs_checks) return false;
-  if (may_be_guarded(subject) && !client_may_get_copy(by, message)) return true;
+  if (!may_receive(message, client_receiver{by, subject})) return true;
   if (!by.filtered) return false;
   if (is_hidden_event(*by.owner, subject)) return true;
   const auth::permissions* const rules = by.owner->terms().may;
@@ -128,10 +126,9 @@ inline std::uint32_t client_delivery::append_repeats(subscription& by, const pub
   if (!by.is_shadow)
     return is_traced ? deliver_traced(by, message, role)
                      : deliver_checked(by, message, first, role);
-  const reached_as original_role =
-      by.group != nullptr && protocol::mqtt::is_subgroup(by.group->text())
-          ? reached_as::subgroup_member
-          : reached_as::subscriber;
+  const reached_as original_role = by.group != nullptr && by.group->kind != queue_kind::ordinary
+                                       ? reached_as::subgroup_member
+                                       : reached_as::subscriber;
   const shadow_source source = source_of(by);
   if (source.rule == nullptr) return deliver(*source.original, message, first, original_role);
   return is_traced ? deliver_traced(by, message, original_role)
@@ -143,9 +140,7 @@ std::string_view client_delivery::imported_subject(const subscription& shadow,
   if (message.from.is_imported) return {};
   const std::string_view subject =
       source_of(shadow).rule->to_importer.apply(message.item.subject, with_.subject_buffer);
-  if (may_be_guarded(message.item.subject) &&
-      !stream_import_takes_copy(message, *shadow.owner->terms().account, subject))
-    return {};
+  if (!may_receive(message, importing_account{*shadow.owner->terms().account, subject})) return {};
   if (subject.empty() && message.from.trace == nullptr)
     with_.counts.import_messages_lost.add(message.item.count);
   return subject;

@@ -2,13 +2,12 @@
 #include "dataplane/broker/connection/output/output_trace.hh"
 #include "dataplane/broker/connection/slow_consumers/client_backlog.hh"
 #include "dataplane/broker/connection/slow_consumers/interval_client.hh"
+#include "dataplane/broker/copies/marks.hh"
 #include "dataplane/broker/delivery/client_delivery.hh"
 #include "dataplane/broker/insight/message_trace.hh"
-#include "dataplane/broker/message/copy_rules.hh"
 #include "dataplane/broker/message/message_builder.hh"
 #include "dataplane/broker/message/oversized_reply.hh"
 #include "dataplane/broker/subjects/shadow.hh"
-#include "protocol/mqtt/records.hh"
 
 #include <string>
 
@@ -57,8 +56,7 @@ bool client_delivery::is_value_for(const reader_set& readers, const publication&
   // The permissions of each reader decide about a guarded copy.
   if (message.from.needs_checks && may_be_guarded(subject)) return false;
   const subscription& by = original_of(first);
-  if (std::string buffer; by.is_offered && protocol::mqtt::qos_in(headers_of(message, buffer)) > 0)
-    return false;
+  if (by.is_offered && mqtt_delivery::has_qos(message)) return false;
   return is_value_subject(by.owner->dropping().held().rule(), subject);
 }
 

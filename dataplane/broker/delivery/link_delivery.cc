@@ -6,7 +6,6 @@
 #include "dataplane/broker/connection/publisher.hh"
 #include "dataplane/broker/delivery/link_text.hh"
 #include "dataplane/broker/delivery/system_account_calls.hh"
-#include "dataplane/broker/message/copy_rules.hh"
 #include "dataplane/broker/message/oversized_reply.hh"
 #include "dataplane/broker/message/refusal_marks.hh"
 #include "dataplane/broker/replies/reply_permits.hh"
@@ -46,20 +45,7 @@ bool is_request_for_backlog(const link_output& link, std::string_view subject) n
 bool needs_inspection(const link_output& link, std::string_view subject) noexcept {
   if (link.system != nullptr && subject.starts_with("$SYS.")) return true;
   return is_storage_call_on_route(link, subject) || is_ack_for_engine(link, subject) ||
-         is_request_for_backlog(link, subject) || protocol::mqtt::may_be_envelope(subject);
-}
-
-/// `subject`: the one that the peer would get.
-[[gnu::noinline]] bool peer_takes_copy(const link_peer& peer, const publication& message,
-                                       std::string_view subject, std::string_view queue) {
-  if (peer.is_import && !stream_import_takes_copy(message, *peer.importer, subject)) return false;
-  copy_filter* const filter = peer.output->copies;
-  if (filter == nullptr) return true;
-  if (!peer.is_import) return filter->lets_copy_out(message, queue);
-  publication renamed = message.view();
-  renamed.item.subject = subject;
-  renamed.from.account = peer.importer;
-  return filter->lets_copy_out(renamed, queue);
+         is_request_for_backlog(link, subject) || may_be_envelope(subject);
 }
 
 }  // namespace
@@ -134,24 +120,21 @@ bool link_delivery::is_verbatim(const link_output& link,
   if (subject.empty() && queue.empty()) with_.counts.import_messages_lost.add(message.item.count);
   const link_filter* const filter = peer.output->filter;
   if (subject.empty() || (filter != nullptr && !filter->lets_out(subject, queue))) return {};
-  if (may_be_guarded(message.item.subject) && !peer_takes_copy(peer, message, subject, queue))
-    return {};
-  return subject;
+  const link_verdict verdict = may_receive(message, link_receiver{peer, subject, queue});
+  if (verdict.passes) return subject;
+  post(verdict.answer);
+  return {};
 }
 
-[[gnu::noinline]] void link_delivery::answer_refused_copy(const publication& message) const {
-  std::string buffer;
-  const std::optional<guarded_copy> copy = guarded_copy_of(message, buffer);
-  const std::string_view answer = copy ? protocol::mqtt::answer_to_refused(*copy) : "";
-  if (answer.empty()) return;
+[[gnu::noinline]] void link_delivery::post(const refusal_answer& answer) const {
+  if (answer.text.empty()) return;
   with_.counts.deliveries_refused.add();
-  with_.post(*message.from.account, copy->reply, answer);
+  with_.post(*answer.account, answer.subject, answer.text);
 }
 
 [[gnu::noinline]] void link_delivery::on_unserved(const publication& message,
                                                   std::string_view queue) const {
-  if (queue == protocol::mqtt::members_queue && message.from.names_subject)
-    answer_refused_copy(message);
+  post(answer_to_unserved(message, queue));
 }
 
 [[gnu::noinline]] bool link_delivery::deliver(const link_peer& peer,

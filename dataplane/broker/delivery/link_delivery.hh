@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/broker/copies/receivers.hh"
 #include "dataplane/broker/delivery/message_writer.hh"
 #include "dataplane/broker/message/destinations.hh"
 #include "dataplane/broker/message/link_output.hh"
@@ -46,8 +47,8 @@ class link_delivery {
            (one.passes == 0 || may_rescue_over(*peer, message, linked_.census())) &&
            (!has_rules(*peer) || !subject_at(*peer, message, one.group).empty());
   }
-  /// Tells the sender of a guarded copy (copy_rules.hh) that its addressee will not get it.
-  void answer_refused_copy(const publication&) const;
+  /// Tells the sender of a guarded copy that its addressee will not get it.
+  void post(const refusal_answer&) const;
   /// No member of this queue group has taken the message.
   void on_unserved(const publication&, std::string_view queue) const;
 

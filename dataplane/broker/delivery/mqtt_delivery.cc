@@ -5,8 +5,8 @@
 #include "dataplane/broker/connection/output/output_trace.hh"
 #include "dataplane/broker/connection/slow_consumers/client_backlog.hh"
 #include "dataplane/broker/connection/slow_consumers/interval_client.hh"
+#include "dataplane/broker/copies/marks.hh"
 #include "dataplane/broker/message/message_builder.hh"
-#include "dataplane/broker/message/special_headers.hh"
 #include "protocol/mqtt/records.hh"
 #include "protocol/mqtt/topics.hh"
 #include "protocol/route/gateway.hh"
@@ -30,6 +30,11 @@ std::string with_time_of_death(std::string_view payload, const options& rules, i
 }
 
 }  // namespace
+
+bool mqtt_delivery::has_qos(const publication& message) {
+  std::string pieces;
+  return mqtt::qos_in(headers_of(message, pieces)) > 0;
+}
 
 [[gnu::noinline]] bool mqtt_delivery::offer(subscription& by, const publication& message,
                                             const protocol::batch_item& shown,

@@ -20,6 +20,8 @@ class mqtt_delivery {
   mqtt_delivery(const delivery_collaborators& with, message_writer& writer) noexcept
       : with_(with), writer_(writer) {}
 
+  /// Whether an MQTT client has published the message with QoS 1 or 2.
+  [[nodiscard]] static bool has_qos(const publication&);
   /// The next delivery may be of another item.
   void forget_item() noexcept { is_encoded_ = false; }
   /// returns: whether the subscriber has taken a message. requires: an open subscriber with the

@@ -1,32 +1,14 @@
 #include "dataplane/broker/hosts/lame_duck_host.hh"
 
 #include "dataplane/broker/api/session_port.hh"
+#include "dataplane/broker/copies/subgroups.hh"
 #include "dataplane/broker/link/link_session.hh"
-#include "protocol/mqtt/subgroups.hh"
 #include "protocol/subject_sets.hh"
 
 #include <algorithm>
 #include <map>
 
 namespace wirebird::broker {
-namespace {
-
-/// Repeats changes of standby in the subgroups of a group. `changes`: the new states by connection.
-void update_subgroups(const queue_group& parent, const std::map<std::uint64_t, bool>& changes,
-                      subscriptions& interest, link_interest& linked) {
-  for (const queue_group* const group : parent.subject->groups.items()) {
-    if (group == &parent || protocol::mqtt::parent_queue(group->text()) != parent.text()) continue;
-    for (subscription* const one : group->members.items())
-      if (const auto found = changes.find(one->owner->id()); found != changes.end())
-        interest.set_standby(*one, found->second);
-    for (subscription* const entry : group->remotes.items())
-      if (entry->kind == subscriber_kind::link && peer_of(*entry).is_here)
-        if (const auto found = changes.find(peer_of(*entry).link); found != changes.end())
-          linked.set_standby(*entry, found->second);
-  }
-}
-
-}  // namespace
 
 publisher* lame_duck_host::find_open(std::uint64_t id) const noexcept {
   publisher* const found = with_.by_id.find(id);
@@ -68,7 +50,7 @@ void lame_duck_host::close_after_input(std::uint64_t id, duration limit, instant
 bool lame_duck_host::review_groups(group_reviewer& reviewer, bool includes_all, instant now) {
   constexpr std::uint32_t group_slots_max = 16;
   const auto visit = [&](const queue_group& group) {
-    if (protocol::mqtt::is_subgroup(group.text())) return;
+    if (group.kind != queue_kind::ordinary) return;
     if (!group.text().empty() && (includes_all || !group.members.empty()))
       review(group, reviewer, now);
   };

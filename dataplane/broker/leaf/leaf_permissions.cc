@@ -1,8 +1,8 @@
 #include "dataplane/broker/leaf/leaf_permissions.hh"
 
 #include "dataplane/auth/permission.hh"
+#include "dataplane/broker/copies/marks.hh"
 #include "dataplane/broker/types/link_class.hh"
-#include "protocol/mqtt/envelopes.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>
@@ -134,7 +134,7 @@ bool leaf_permissions::lets_out(std::string_view subject, std::string_view queue
 }
 
 bool leaf_permissions::permits_carried(std::string_view outer, bool is_outgoing) const {
-  const std::string_view subject = protocol::mqtt::carried_subject(outer);
+  const std::string_view subject = carried_subject(outer);
   return subject.size() == outer.size() || permits_content(subject, is_outgoing);
 }
 

@@ -1,10 +1,10 @@
 #include "dataplane/broker/leaf/leaf_session.hh"
 
+#include "dataplane/broker/copies/queue_kind.hh"
 #include "dataplane/broker/leaf/leaves.hh"
 #include "dataplane/broker/login/quoted.hh"
 #include "dataplane/broker/replies/reply_permits.hh"
 #include "dataplane/broker/subjects/account.hh"
-#include "protocol/mqtt/subgroups.hh"
 
 #include <algorithm>
 #include <utility>
@@ -222,7 +222,7 @@ bool leaf_session::report_if_mqtt(std::string_view subject) {
 void leaf_session::on_subscribe(const protocol::route_subscribe_op& op, instant now) {
   if (op.queue.empty() && !loops_.on_subscribe(op.subject, now)) return;
   const leaf_permissions::decision permission =
-      permissions_.takes_interest(op.subject, protocol::mqtt::parent_queue(op.queue));
+      permissions_.takes_interest(op.subject, parent_queue(op.queue));
   if (permission != leaf_permissions::decision::passes && report_if_mqtt(op.subject)) return;
   switch (permission) {
     case leaf_permissions::decision::passes: return link_session::on_subscribe(op, now);
@@ -251,26 +251,22 @@ void leaf_session::publish(publication& message, std::string_view queues, instan
 }
 
 bool leaf_session::lets_out(std::string_view subject, std::string_view queue) const {
-  queue = protocol::mqtt::parent_queue(queue);
+  queue = parent_queue(queue);
   return permissions_.lets_out(subject, queue) &&
          (!permissions_.needs_literal_interest(subject, queue) ||
           interest_of_peer().has(*only_account(), subject, queue));
 }
 
-bool leaf_session::permits(std::string_view subject, direction way) const {
-  return permissions_.permits_content(subject, way == direction::out);
+bool leaf_session::permits(std::string_view subject, link_direction way) const {
+  return permissions_.permits_content(subject, way == link_direction::out);
 }
 
-bool leaf_session::leads_to_origin(const guarded_copy& copy, direction way) const {
-  using protocol::mqtt::origin_tag, protocol::mqtt::site_tag;
-  if (copy.origin.empty()) return false;
+link_facts::site_names leaf_session::sites() const noexcept {
   const server_names& names = server_.names;
-  if (way == direction::in)
-    return copy.origin ==
-           origin_tag(names.is_clustered() ? names.cluster : names.server, only_account()->name);
   const link_peer* const peer = interest_of_peer().own();
-  return copy.origin.starts_with(site_tag(peer_name_)) ||
-         (peer != nullptr && copy.origin.starts_with(site_tag(peer->origin_name)));
+  return {.own = names.is_clustered() ? names.cluster : names.server,
+          .peer_server = peer_name_,
+          .peer_cluster = peer != nullptr ? peer->origin_name : peer_name_};
 }
 
 bool leaf_session::may_trace_to(std::string_view destination) const {
@@ -281,7 +277,7 @@ bool leaf_session::may_trace_to(std::string_view destination) const {
 
 void leaf_session::append_interest_line(std::string& lines, std::string_view /*account*/,
                                         const announcement& announced) const {
-  if (permissions_.may_announce(announced.subject, protocol::mqtt::parent_queue(announced.queue)))
+  if (permissions_.may_announce(announced.subject, parent_queue(announced.queue)))
     append_route_interest(lines, {}, announced);
 }
 

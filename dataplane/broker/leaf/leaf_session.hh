@@ -83,14 +83,14 @@ class leaf_session : public link_session, private loop_listener, private link_fi
   void on_flow(const protocol::flow_op& op, instant now) final { edge_->on_line(op, now); }
   void report_stall(const publisher_stall&, instant now) final;
   [[nodiscard]] bool lets_out(std::string_view subject, std::string_view queue) const final;
-  [[nodiscard]] bool permits(std::string_view subject, direction) const final;
+  [[nodiscard]] bool permits(std::string_view subject, link_direction) const final;
   [[nodiscard]] bool denies(std::string_view subject) const final {
     return permissions_.denies(subject);
   }
   [[nodiscard]] bool denies_input(std::string_view subject) const final {
     return permissions_.denies_input(subject);
   }
-  [[nodiscard]] bool leads_to_origin(const guarded_copy&, direction) const final;
+  [[nodiscard]] site_names sites() const noexcept final;
   [[nodiscard]] bool may_trace_to(std::string_view destination) const final;
   void append_interest_line(std::string& lines, std::string_view account,
                             const announcement&) const final;

@@ -17,7 +17,6 @@ class remote_accounts;
 class subscriber;
 class system_editor;
 class trace_collector;
-struct publication;
 
 /// Whether a client waits for an answer. Reply subjects that begin with `$` belong to servers and
 /// the storage engine, but an MQTT client waits while its message is stored.
@@ -35,16 +34,32 @@ class link_filter {
   ~link_filter() = default;
 };
 
-/// Decides about the guarded copies of MQTT messages (copy_rules.hh) that a link_filter has let
-/// out.
-class copy_filter {
+enum class link_direction : std::uint8_t { in, out };
+
+/// What the rules for the guarded copies of MQTT (copies/link_rules.hh) need to know about a link.
+class link_facts {
  public:
-  /// The message has the account and the subject that it would have on the link. Without a `queue`,
-  /// a refusal may answer the sender.
-  [[nodiscard]] virtual bool lets_copy_out(const publication&, std::string_view queue) = 0;
+  /// A site is a cluster, or a server without one.
+  struct site_names {
+    std::string_view own{};
+    std::string_view peer_server{};
+    std::string_view peer_cluster{};
+  };
+
+  /// Whether the permissions let a message with this subject pass.
+  [[nodiscard]] virtual bool permits(std::string_view /*subject*/, link_direction) const {
+    return true;
+  }
+  /// Whether a leaf connection has a deny rule for this subject, in either direction.
+  [[nodiscard]] virtual bool denies(std::string_view /*subject*/) const { return false; }
+  /// Whether a server behind the link wants exactly this subject. requires: no queue on a route.
+  [[nodiscard]] virtual bool peer_wants(const account_state&, std::string_view subject,
+                                        std::string_view queue) const = 0;
+  /// requires: a leaf connection.
+  [[nodiscard]] virtual site_names sites() const noexcept { return {}; }
 
  protected:
-  ~copy_filter() = default;
+  ~link_facts() = default;
 };
 
 /// What a fan-out needs to write messages to one link. Lives in the link's session.
@@ -86,7 +101,7 @@ struct link_output {
   crossing::recent_requests* requests = nullptr;  ///< set for gateways, and routes with FLOW
   trace_collector* engine_trace = nullptr;        ///< set on a link of the engine
   engine_window* window = nullptr;                ///< set on an account's link to the engine
-  copy_filter* copies = nullptr;                  ///< null on a link of the engine
+  const link_facts* facts = nullptr;              ///< null on a link of the engine
   std::string traced_name{};  ///< of a route or gateway: the peer's name in its own trace events
 };
 

@@ -1,10 +1,9 @@
 #pragma once
 
-#include "dataplane/base/check.hh"
+#include "dataplane/broker/copies/marks.hh"
 #include "dataplane/broker/tenants/account_state.hh"
 #include "protocol/batch_item.hh"
 #include "protocol/byte_vector.hh"
-#include "protocol/mqtt/guarded_copy.hh"
 #include "protocol/request_info.hh"
 #include "protocol/trace_headers.hh"
 
@@ -51,31 +50,10 @@ namespace wirebird::broker {
   return protocol::with_header(block, protocol::trace_destination_header, protocol::trace_disabled);
 }
 
-inline constexpr std::string_view mqtt_headers_front = "NATS/1.0\r\nNmqtt-Pub:";
-
-/// Whether the block begins exactly as that of an MQTT message which its server stores.
-[[nodiscard]] inline bool claims_stored_copy(std::string_view block) noexcept {
-  constexpr std::size_t digit = mqtt_headers_front.size();
-  return block.size() > digit && (block[digit] == '1' || block[digit] == '2') &&
-         block.starts_with(mqtt_headers_front);
-}
-
-/// Puts a space before the value, as NATS libraries do. requires: claims_stored_copy().
-inline void disclaim_stored_copy(std::string& block) {
-  WIREBIRD_ASSERT(block.starts_with(mqtt_headers_front));
-  block.insert(mqtt_headers_front.size(), 1, ' ');
-}
-
-/// Whether this is such a message, and not its stored copy.
-[[nodiscard]] inline bool forwards_mqtt_message(std::string_view subject,
-                                                std::string_view block) noexcept {
-  return claims_stored_copy(block) && !subject.starts_with("$MQTT.");
-}
-
 [[nodiscard, gnu::noinline]] inline bool reads_special_headers(
     const protocol::batch_item& item, const account_state& account) noexcept {
   const std::string_view block = item.headers();
-  return forwards_mqtt_message(item.subject, block) || protocol::mqtt::has_imported_header(block) ||
+  return forwards_mqtt_message(item.subject, block) || has_imported_header(block) ||
          protocol::mentions_request_info(block) ||
          protocol::read_trace_request(block, traces_by_trace_parent(account));
 }

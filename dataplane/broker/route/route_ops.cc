@@ -1,8 +1,8 @@
 // The handshake of a route, and how it spells and limits interest.
 #include "dataplane/auth/permission.hh"
+#include "dataplane/broker/copies/marks.hh"
 #include "dataplane/broker/route/route_session.hh"
 #include "dataplane/broker/route/routes.hh"
-#include "protocol/mqtt/envelopes.hh"
 #include "protocol/route/connect.hh"
 #include "protocol/route/info.hh"
 #include "protocol/route/reported_name.hh"
@@ -42,7 +42,7 @@ bool may_cross(const auth::permission& rules, std::string_view subject) {
   const auto permits = [&rules](std::string_view one) {
     return auth::may_subscribe(rules, one, {}) != auth::subscribe_verdict::refused;
   };
-  const std::string_view carried = protocol::mqtt::carried_subject(subject);
+  const std::string_view carried = carried_subject(subject);
   return permits(subject) && (carried.size() == subject.size() || permits(carried));
 }
 
@@ -125,10 +125,10 @@ bool route_session::accepts_interest(std::string_view subject) const {
   return !is_data_ && may_cross(flow_.rules.route.exports, subject);
 }
 
-bool route_session::permits(std::string_view subject, direction way) const {
+bool route_session::permits(std::string_view subject, link_direction way) const {
   const auto& rules = flow_.rules.route;
   return terms_.link == link_class::gateway ||
-         permits_reading(way == direction::out ? rules.exports : rules.imports, subject);
+         auth::may_read(way == link_direction::out ? rules.exports : rules.imports, subject);
 }
 
 bool route_session::may_trace_to(std::string_view destination) const {

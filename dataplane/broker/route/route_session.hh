@@ -80,7 +80,7 @@ class route_session : public link_session {
   void on_flow(const protocol::flow_op&, instant now) override;
   void on_interest_sent(instant now) override;
   [[nodiscard]] bool accepts_interest(std::string_view subject) const override;
-  [[nodiscard]] bool permits(std::string_view subject, direction) const final;
+  [[nodiscard]] bool permits(std::string_view subject, link_direction) const final;
   [[nodiscard]] bool may_trace_to(std::string_view destination) const override;
   void append_interest_line(std::string& lines, std::string_view account,
                             const announcement&) const override;

@@ -3,7 +3,6 @@
 #include "dataplane/base/random.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/subjects/link_peer.hh"
-#include "protocol/mqtt/subgroups.hh"
 
 #include <algorithm>
 
@@ -116,7 +115,7 @@ void match_result::finish(bool with_cluster) {
   for_each_queue_name(found_groups_, [&](std::string_view name, auto of_one_name) {
     if (name.empty())
       add_links(of_one_name, with_cluster);
-    else if (protocol::mqtt::is_subgroup(name))
+    else if (of_one_name.front()->kind != queue_kind::ordinary)
       has_subgroups = true;
     else
       add_groups(of_one_name, with_cluster);
@@ -131,16 +130,16 @@ void match_result::finish(bool with_cluster) {
   gap.end = targets_.size();
   gap.links_end = gap.standby_end = static_cast<std::uint32_t>(link_members_.size());
   for_each_queue_name(found_groups_, [&](std::string_view name, auto of_one_name) {
-    if (!protocol::mqtt::is_subgroup(name)) return;
-    const bool is_marker = name.ends_with(protocol::mqtt::restricted_key);
+    const queue_kind kind = of_one_name.front()->kind;
+    if (kind == queue_kind::ordinary) return;
     const auto index = static_cast<std::uint32_t>(group_ends_.size());
     add_groups(of_one_name, with_cluster);
     // The subgroups of one group are neighbours, because their names begin alike.
-    group_end& parent = group_ends_[index_of(protocol::mqtt::parent_queue(name))];
+    group_end& parent = group_ends_[index_of(parent_queue(name))];
     subgroup_range& range = parent.subgroups;
     if (range.begin == 0) range.begin = index;
     range.end = static_cast<std::uint32_t>(group_ends_.size());
-    if (is_marker && range.end > index) range.restricted = index;
+    if (kind == queue_kind::restricted && range.end > index) range.restricted = index;
     if (range.has_several()) parent.is_ordinary = false;
   });
 }
@@ -316,7 +315,8 @@ group_members match_result::group_named(std::string_view name) const noexcept {
 
 std::size_t match_result::search_group(std::string_view name) const noexcept {
   const std::span<const group_end> all(group_ends_);
-  const auto sorted = protocol::mqtt::is_subgroup(name) ? all.subspan(groups_) : all.first(groups_);
+  const auto sorted =
+      kind_of_queue(name) == queue_kind::ordinary ? all.first(groups_) : all.subspan(groups_);
   const auto found = std::ranges::lower_bound(sorted, name, {}, &group_end::name);
   if (found == sorted.end() || found->name != name) return groups();
   return static_cast<std::size_t>(&*found - all.data());

@@ -47,7 +47,7 @@ struct group_members {
   }
 };
 
-/// The indexes of the subgroups of one queue group (protocol/mqtt/subgroups.hh).
+/// The indexes of the subgroups of one queue group (copies/subgroups.hh).
 struct subgroup_range {
   std::uint32_t begin = 0;
   std::uint32_t end = 0;

@@ -9,7 +9,7 @@
 /// A subscription that overlaps a stream import has a shadow in the exporter's account. Other
 /// workers, routes and queue groups treat a shadow like any subscription there; only the delivery
 /// follows it back to the importer. Shadows also stand for a member in its subgroup
-/// (protocol/mqtt/subgroups.hh).
+/// (copies/subgroups.hh).
 namespace wirebird::broker {
 
 /// What a shadow has in the place of a sid. Not to be followed once the shadow is retired.

@@ -1,6 +1,6 @@
 #include "dataplane/broker/subjects/subject_table.hh"
 
-#include "protocol/mqtt/subgroups.hh"
+#include "dataplane/broker/copies/marks.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>
@@ -46,8 +46,8 @@ group_policy subject_table::policy_of(const queue_group& group) const noexcept {
   using choice = group_policy::choice;
   // The server's own groups for MQTT spread stored jobs, and some end in the name of a user's
   // group.
-  if (plain_subject(group.subject->text()).starts_with("$MQTT.")) return {};
-  const std::string_view name = protocol::mqtt::parent_queue(group.text());
+  if (may_be_guarded(plain_subject(group.subject->text()))) return {};
+  const std::string_view name = parent_queue(group.text());
   std::string_view suffix = name.substr(std::min(name.rfind('~'), name.size()));
   if (suffix == "~local") return {choice::local};
   if (suffix == "~subject") return {choice::sticky};
@@ -79,6 +79,7 @@ queue_group& subject_table::group_for(subject_entry& entry, std::string_view que
     group = &queue_group::make(queue);
     group->subject = &entry;
     group->hash = hash;
+    group->kind = kind_of_queue(queue);
     if (!queue.empty()) group->policy = policy_of(*group);
     if (group->policy.is_sticky()) ++sticky_groups_;
     groups_.insert(hash, *group);

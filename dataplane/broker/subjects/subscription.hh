@@ -1,5 +1,6 @@
 #pragma once
 
+#include "dataplane/broker/copies/queue_kind.hh"
 #include "dataplane/broker/subjects/group_policy.hh"
 #include "dataplane/broker/subjects/pointer_list.hh"
 #include "dataplane/broker/subjects/route_set.hh"
@@ -46,7 +47,8 @@ struct subject_entry final : with_text<subject_entry> {
 /// The members with one queue name, which is its text, at one subject. The group with an empty name
 /// holds plain link interest.
 struct queue_group final : with_text<queue_group> {
-  std::uint32_t filtered = 0;  ///< of `members`
+  std::uint32_t filtered : 27 = 0;  ///< of `members`
+  queue_kind kind : 2 = queue_kind::ordinary;
   subject_entry* subject = nullptr;
   pointer_list<subscription> members;  ///< of this worker
   pointer_list<subscription> remotes;  ///< one for each route, or other worker, with members

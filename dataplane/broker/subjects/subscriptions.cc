@@ -1,8 +1,8 @@
 #include "dataplane/broker/subjects/subscriptions.hh"
 
 #include "dataplane/auth/permission.hh"
+#include "dataplane/broker/copies/marks.hh"
 #include "dataplane/broker/subjects/reply_targets.hh"
-#include "protocol/mqtt/guarded_copy.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>
@@ -22,13 +22,13 @@ constexpr std::uint64_t unknown_walk = UINT64_MAX;
 /// Whether only servers may publish to this subject, or links have to look at what it carries.
 bool needs_checked_fanout(std::string_view subject) noexcept {
   return subject.starts_with("_GR_.") || subject.starts_with("$GR.") ||
-         subject.starts_with("$NRG.") || protocol::mqtt::may_be_envelope(subject);
+         subject.starts_with("$NRG.") || may_be_envelope(subject);
 }
 
 void add_filtered_beside(subscription& one, std::uint32_t change) noexcept {
   constexpr std::uint32_t field_mask = (1U << 27U) - 1;
   if (one.group != nullptr)
-    one.group->filtered += change;
+    one.group->filtered = (std::uint32_t{one.group->filtered} + change) & field_mask;
   else
     one.subject->filtered = (std::uint32_t{one.subject->filtered} + change) & field_mask;
 }
@@ -351,7 +351,7 @@ void subscriptions::add_shared(const shared_interest::matches& found, match_resu
   const bool has_export_rules = exports_ != nullptr && !exports_->deny.empty();
   const auto passes = [this](auto name) { return auth::may_deliver(*exports_, name, {}); };
   const bool with_cluster =
-      !has_export_rules || (passes(subject) && passes(protocol::mqtt::carried_subject(subject)));
+      !has_export_rules || (passes(subject) && passes(carried_subject(subject)));
   std::size_t uncompared =
       table_.match(table_subject(subject, key.account, key_), key.hash, *result, with_cluster);
   if (shared_ != nullptr) {

@@ -16,6 +16,12 @@ class publisher;
 /// Finds out whether a service that waits for one slow caller keeps other callers waiting. The
 /// answers to those lie in input that the server does not read, so only their requests show them.
 ///
+/// For example, caller A asks a service for a large report and reads it slowly, so the server stops
+/// reading from the service. Caller B then sends a small request, whose answer lies unread behind
+/// the report. When B's request has stayed open for request_wait_max of that pause, flags() reports
+/// a waiting caller. The service then resumes, and its next message shows the flags to A's
+/// connection, whose settings decide whether the service has to wait for A again.
+///
 /// The last request of each of the latest few callers is remembered, until the service publishes to
 /// its reply subject. A sample is enough, because the latest requests are the ones that a pause
 /// holds up. While the service waits, a timer measures for how long they stay open.
