@@ -7,20 +7,14 @@ import random
 import subprocess
 
 from tests.harness import WIREBIRD, Server, expect, folder, main, newest, retry
+from tests.released import breaks
 from tests.topology.previous import __main__ as command
 from tests.topology.previous import capacity, judge, network, story as stories, totals, trial
-from tests.topology.previous.differences import CAPACITIES, DIFFERENCES, LOST_JOBS
+from tests.topology.previous.differences import ORDERED, Capacity, Difference, LostJobs, stale
 from tests.topology.previous.stage import receiver
 
 SENT = 20
 ALL = range(SENT)
-REMOTE = {'hub': 'hub', 'dials': {'n1': 'n0'}, 'account': 'A', 'local': 'A'}
-REMOTES = {'hub': [], 'east': [], 'west': [], 'spoke': [REMOTE],
-           'twice': [REMOTE, REMOTE | {'hub': 'east', 'account': 'B'}]}
-STORY = {'sites': {name: {'cluster': name, 'accounts': 'ABC', 'remotes': remotes}
-                   for name, remotes in REMOTES.items()},
-         'options': {'max_pending': 8_000_000},
-         'lines': [{'kind': 'leaf', 'from': 'spoke', 'to': 'hub', 'rate': 1_000_000}]}
 UP, DOWN = ('leaf', 'spoke', 'hub', 'one'), ('leaf', 'hub', 'spoke', 'one')
 ROUTE = 'route', 'hub', 'hub', ''
 WEST, EAST = ('gateway', 'east', 'west', ''), ('gateway', 'west', 'east', '')
@@ -38,8 +32,8 @@ def record(*receivers, path=(), groups=('q0',), is_bulk=False, seconds=None, clo
     return {'flows': {'f1': flow}, 'seconds': seconds or {}, 'closed': list(closed)}
 
 
-def verdicts(ours, *releases, commit=''):
-    return [verdict for verdict, _, _ in trial.sort_out(STORY, commit, ours, releases)[0]]
+def verdicts(ours, *releases, ordered=()):
+    return [verdict for verdict, _, _ in trial.sort_out({}, ordered, ours, releases)[0]]
 
 
 def test_a_message_for_a_client_that_cannot_get_it_is_a_leak():
@@ -94,7 +88,7 @@ def test_a_call_fails_only_if_it_takes_many_times_as_long():
 def outcome(releases, ours):
     """The last record of each list is repeated."""
     sides = (itertools.chain(each, itertools.repeat(each[-1])) for each in (releases, ours))
-    found = trial.try_story(STORY, '', *(each.__next__ for each in sides))
+    found = trial.try_story({}, [], *(each.__next__ for each in sides))
     return ([each.verdict for each in found.failures], [each.verdict for each in found.unrepeated],
             len(found.releases), len(found.records))
 
@@ -143,48 +137,24 @@ def test_a_leak_in_all_plays_in_three_quarters_in_half_or_in_a_quarter_fails():
         expect(outcome([leaking()], plays), (['leak'], [], 11, 11))
 
 
-def test_each_ordered_difference_permits_its_case_but_not_a_similar_one():
-    refusing, served = member(is_permitted=False), member(ALL)
-    slow, quick = {'a reading': 3}, {'a reading': 0.1}
-    stranger, lone = member(is_reached=False), 'the first publish at the lone n0'
-    into_b = [('leaf', 'east', 'twice', 'two'), ('leaf', 'twice', 'east', 'two')]
-    cases = [  # the release's record, one that is permitted, and some that are not
-        (record(refusing, path=[WEST]), record(refusing, path=[WEST, EAST, UP]),
-         record(refusing, path=[WEST, EAST, WEST]), record(refusing, path=[UP], groups=()),
-         record(served, path=[UP])),
-        (record(refusing, path=[DOWN], is_bulk=True, seconds=quick),
-         record(refusing, path=[DOWN, UP], is_bulk=True, seconds=slow),
-         record(refusing, path=[DOWN], is_bulk=True, seconds=slow),
-         record(refusing, path=[DOWN, UP], is_bulk=True, seconds={'a reading': 60})),
-        (record(seconds={'the call "move"': 0.1, 'the call "watcher"': 0.1}),
-         record(seconds={'the call "move"': 5}), record(seconds={'the call "watcher"': 5})),
-        (record(seconds={lone: 0.01}), record(seconds={lone: 1}), record(seconds={lone: 5})),
-        (record(member(ALL[1:]), member([0], is_reached=False)), record(member(ALL[1:]), stranger),
-         record(member(), stranger)),
-        (record(served, path=[UP, ROUTE, ROUTE, DOWN]), record(member(), path=[UP, ROUTE]),
-         record(member(), path=[])),
-        (record(served, path=[*into_b, WEST]), record(member(), path=into_b),
-         record(member(), path=into_b[:1]), record(member(), path=[DOWN, UP])),
-        (record(served, path=[WEST, EAST, WEST]), record(member(), path=[WEST, EAST]),
-         record(member(), path=[WEST])),
-        (record(served, path=[DOWN, UP], is_bulk=True),
-         record(member([0]), path=[DOWN], is_bulk=True), record(member([0]), is_bulk=True))]
-    cases[-1][1]['flows']['f1']['hops'].append([0, *UP, ['q0']])
+def test_each_ordered_difference_has_an_upgrade_step():
+    steps = breaks.upgrade_steps(breaks.PAGE.read_text())
+    expect([each for each in ORDERED if each.step not in steps], [])
 
-    def watcher(*path):
-        made = record(path=path, groups=())
-        made['flows']['f1']['receivers'] = {'the call "watcher" at n1.A': receiver(ALL)}
-        return made
 
-    cases.append((watcher(), watcher(DOWN), watcher(DOWN, UP), record(path=[DOWN], groups=())))
-    for difference, (release, permitted, *others) in zip(DIFFERENCES, cases, strict=True):
-        unexplained, reasons = trial.sort_out(STORY, difference.release, permitted, [release])
-        assert not unexplained and difference.reason in reasons, (difference.reason, unexplained)
-        assert verdicts(permitted, release, commit='e91fa673'), difference.reason
-        for each in others:
-            assert difference.verdict in verdicts(each, release, commit=difference.release), each
-    returned_at_once = record(served, path=[UP, DOWN])
-    expect(verdicts(record(member(), path=[UP]), returned_at_once, commit='42fc78bd'), ['loss'])
+def test_an_ordered_difference_permits_only_its_own_verdict_and_case():
+    ordered = [Difference('step', 1, 'slow call', lambda case: case.finding.about == 'a')]
+    release = record(seconds={'a': 0.01, 'b': 0.01})
+    for ours, wanted in ((record(seconds={'a': 5}), []), (record(seconds={'b': 5}), ['slow call']),
+                         (record(closed=['a']), ['closed link'])):
+        expect(verdicts(ours, release, ordered=ordered), wanted)
+
+
+def test_an_ordered_difference_is_stale_if_its_story_or_load_does_not_need_it():
+    ordered = [Difference('step', 7, 'loss', bool), Capacity('step', 'interval', 'clients', 50)]
+    expect(stale(ordered, ordered, range(1, 9)), [])
+    expect(stale(ordered, [], range(1, 9)), ordered)
+    expect(stale(ordered, [], range(1, 7)), ordered[1:])
 
 
 def test_only_jobs_with_a_permitted_member_count_as_lost():
@@ -194,36 +164,30 @@ def test_only_jobs_with_a_permitted_member_count_as_lost():
 
 
 def test_a_run_may_lose_one_and_a_half_times_the_jobs_of_the_release_and_twenty_more():
-    def passes(ours, theirs, commit='', stories=500):
+    def passes(ours, theirs, ordered=(), stories=500):
         def records(lost):
             return [record(member(ALL[max(0, lost - SENT * each):])) for each in range(stories)]
-        return totals.compare_lost_jobs(commit, [*zip(records(theirs), records(ours))]).has_passed
+        return totals.compare_lost_jobs(ordered, [*zip(records(theirs), records(ours))]).has_passed
 
     expect([passes(20, 0), passes(21, 0), passes(170, 100), passes(171, 100)], 2 * [True, False])
-    for known in LOST_JOBS:
-        most = int(1.5 * 500 * SENT * known.percent / 100) + 20
-        expect([passes(most - 1, 0, known.release), passes(most + 1, 0, known.release),
-                passes(most - 1, 0, '74c2d7dc')], [True, False, False])
+    known = [LostJobs('step', 2)]  # 200 of the 10,000 jobs
+    expect([passes(320, 0, known), passes(321, 0, known)], [True, False])
 
 
 def test_the_capacity_may_not_fall_below_nine_tenths_of_the_release_or_of_a_known_figure():
-    def passes(count, commit='', policy='disconnect', load='clients'):
-        [result] = totals.compare_capacity(commit, policy, {'admitted': {load: 1000}},
+    def passes(count, ordered=(), policy='disconnect', load='clients'):
+        [result] = totals.compare_capacity(ordered, policy, {'admitted': {load: 1000}},
                                            {'admitted': {load: count}})
         return result.has_passed
 
     expect([passes(2000), passes(900), passes(899)], [True, True, False])
-    for known in CAPACITIES:
-        assert known.policy in (None, *capacity.POLICIES) and known.load in capacity.LOADS, known
-        least, case = 9 * known.percent, (known.policy or 'disconnect', known.load)
-        expect([passes(least, known.release, *case), passes(least - 1, known.release, *case),
-                passes(least, '74c2d7dc', *case), passes(least, known.release)],
-               [True, False, False, False])
-    counted, broken, refusing = {'admitted': {'clients': 1}}, {'error': 'x'}, {'refusal': 'x'}
-    for release, ours, wanted in ((counted, broken, False), (broken, counted, False),
-                                  (refusing, refusing, False), (refusing, counted, True)):
-        expect([each.has_passed for each in totals.compare_capacity('', 'p', release, ours)],
-               [wanted])
+    known = [Capacity('step', 'interval', 'clients', 60)]
+    expect([passes(540, known, 'interval'), passes(539, known, 'interval'), passes(540, known),
+            passes(540, known, 'interval', 'distinct subjects')], [True, False, False, False])
+    counted, broken = {'admitted': {'clients': 1}}, {'error': 'x'}
+    for release, ours in (counted, broken), (broken, counted):
+        expect([each.has_passed for each in totals.compare_capacity([], 'p', release, ours)],
+               [False])
 
 
 def test_the_server_accepts_the_files_of_each_theme():

@@ -13,7 +13,7 @@ import subprocess
 import sys
 import time
 
-from tests.topology.previous import capacity, judge, story as stories, totals, trial
+from tests.topology.previous import capacity, differences, judge, story as stories, totals, trial
 from tests.topology.previous.configuration import configuration
 
 SEEDS, MINUTES, PLAY_SECONDS_MAX = 32, 14.5, 300
@@ -25,8 +25,8 @@ def read_arguments(arguments):
     parser = argparse.ArgumentParser('python3 -m tests.topology.previous', description=__doc__)
     parser.add_argument('release', help='the wirebird of the release')
     parser.add_argument('tree', help='the wirebird to judge')
-    parser.add_argument('--commit', default='', help="the release's commit, which selects the "
-                        'ordered differences (default: none applies)')
+    parser.add_argument('--last-release', dest='ordered', action='store_const', default=[],
+                        const=differences.ORDERED, help='the ordered differences apply')
     parser.add_argument('--from', dest='first', type=int, default=1, help='the first seed')
     parser.add_argument('--seeds', type=int, default=SEEDS,
                         help='the number of stories; with 0, only the capacity is compared')
@@ -105,7 +105,7 @@ class Run:
             records = measure('release'), measure('tree')
         except trial.Undecided as why:
             records = 2 * [{'error': str(why)}]
-        return list(totals.compare_capacity(self.wanted.commit, policy, *records))
+        return list(totals.compare_capacity(self.wanted.ordered, policy, *records))
 
     def try_story(self, story):
         def player(side):
@@ -115,7 +115,7 @@ class Run:
         seed = story['seed']
         write_files(story, self.folder_of(seed))
         try:
-            outcome = trial.try_story(story, self.wanted.commit, player('release'), player('tree'))
+            outcome = trial.try_story(story, self.wanted.ordered, player('release'), player('tree'))
         except trial.Undecided as why:
             undecided = [judge.Finding('undecided', '', '', str(why))]
             outcome = trial.Outcome(undecided, [], collections.Counter(), [], [])
@@ -140,8 +140,8 @@ class Run:
 
 
 def summary(outcomes, results):
-    for reason, count in sum((each.ordered for each in outcomes), collections.Counter()).items():
-        yield f'ordered, {count} times: {reason}'
+    for entry, count in sum((each.ordered for each in outcomes), collections.Counter()).items():
+        yield f'ordered, {count} times: {entry.verdict}, #{entry.step}'
     for each in results:
         yield f'{"ok    " if each.has_passed else "FAILED"} {each.text}'
     passed = [not each.failures for each in outcomes] + [each.has_passed for each in results]
@@ -161,7 +161,10 @@ def main(arguments):
     # Only the first plays count, because repetitions would give suspicious stories more weight.
     if pairs := [(each.releases[0], each.records[0]) for each in outcomes
                  if each.records and 'flows' in each.records[0]]:
-        results.append(totals.compare_lost_jobs(wanted.commit, pairs))
+        results.append(totals.compare_lost_jobs(wanted.ordered, pairs))
+    used = [entry for each in outcomes for entry in each.ordered] + [each.entry for each in results]
+    results += [totals.Result(False, f'stale: this difference no longer occurs: {each}')
+                for each in differences.stale(wanted.ordered, used, seeds)]
     print(*summary(outcomes, results), sep='\n')
     return int(any(each.failures for each in outcomes) or
                not all(each.has_passed for each in results))

@@ -11,7 +11,6 @@ import json
 import pathlib
 import random
 import resource
-import subprocess
 import sys
 import traceback
 
@@ -83,11 +82,8 @@ def measure(binary, config, subjects_of):
 
 
 def record_of(policy, binary, folder):
-    """Returns `admitted` with a count for each load, a `refusal` of the file, or an `error`."""
-    (file := folder / 'server.conf').write_text(config := configuration(policy))
-    checked = subprocess.run([binary, '-t', '-c', file], capture_output=True, text=True)
-    if checked.returncode > 0:
-        return {'refusal': checked.stderr.strip()}
+    """Returns `admitted` with a count for each load, or an `error`."""
+    (folder / 'server.conf').write_text(config := configuration(policy))
     counts = {}
     try:
         for load, subjects_of in LOADS.items():

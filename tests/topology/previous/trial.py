@@ -3,7 +3,7 @@
 import collections
 
 from tests.topology.previous import judge
-from tests.topology.previous.differences import Case, reason_for
+from tests.topology.previous.differences import Case, permitting
 
 # All four plays of this tree must show a finding, and none of the release's six may contradict it.
 # A result that is chance on both sides survives that about once in 1000 times at worst.
@@ -15,7 +15,7 @@ SHOWS = {'leak': judge.has_leak, 'duplicate': judge.has_duplicate}
 ATTEMPTS_OF_RELEASE = 3  # to reach the end of a story
 
 # `unrepeated` has the findings that the release's plays allow but a later one of this tree lacks.
-# `ordered` counts the findings of this tree's first play by the reason that permits them.
+# `ordered` counts the findings of this tree's first play by the entry that permits them.
 Outcome = collections.namedtuple('Outcome', 'failures unrepeated ordered releases records')
 
 
@@ -30,15 +30,15 @@ def complete_record(play_release):
     raise Undecided(f'the release does not reach the end of the story: {record["error"]}')
 
 
-def sort_out(story, commit, record, releases):
-    """Returns the findings that no ordered difference permits, and the reasons of the others."""
-    unexplained, reasons = {}, collections.Counter()
+def sort_out(story, ordered, record, releases):
+    """Returns the findings that no ordered difference permits, and the entries for the others."""
+    unexplained, used = {}, collections.Counter()
     for finding in judge.findings(record, releases):
-        if reason := reason_for(commit, Case(story, finding, record, releases)):
-            reasons[reason] += 1
+        if entry := permitting(ordered, Case(story, finding, record, releases)):
+            used[entry] += 1
         else:
             unexplained[finding[:3]] = finding
-    return unexplained, reasons
+    return unexplained, used
 
 
 def is_serious(finding, releases):
@@ -47,9 +47,9 @@ def is_serious(finding, releases):
     return bool(shows) and not any(shows(each['flows'][finding.flow]) for each in releases)
 
 
-def outcome_of(story, commit, releases, records):
-    judged = [sort_out(story, commit, each, releases) for each in records]
-    plays, ordered = [found for found, _ in judged], judged[0][1]
+def outcome_of(story, ordered, releases, records):
+    judged = [sort_out(story, ordered, each, releases) for each in records]
+    plays, used = [found for found, _ in judged], judged[0][1]
     suspects = {key: each for found in plays for key, each in found.items()
                 if is_serious(each, releases)} | plays[0]
 
@@ -60,7 +60,7 @@ def outcome_of(story, commit, releases, records):
 
     failures = [each for key, each in suspects.items() if is_confirmed(key)]
     unrepeated = [each for each in suspects.values() if each not in failures]
-    return Outcome(failures, unrepeated, ordered, releases, records)
+    return Outcome(failures, unrepeated, used, releases, records)
 
 
 def next_side(outcome):
@@ -73,11 +73,11 @@ def next_side(outcome):
                key=played.get, default=None)
 
 
-def try_story(story, commit, play_release, play_tree):
+def try_story(story, ordered, play_release, play_tree):
     """Each function plays the story once, and returns its record."""
     releases, records = [complete_record(play_release)], [play_tree()]
     while True:
-        outcome = outcome_of(story, commit, releases, records)
+        outcome = outcome_of(story, ordered, releases, records)
         # The machine's load causes no crash, so one is enough.
         if 'has crashed' in (error := records[-1].get('error', '')):
             return outcome._replace(failures=[judge.Finding('crash', '', '', error)])
