@@ -16,10 +16,10 @@ ODD_VALUES = [True, False, 0, -1, -7, 3, 70000, 2 ** 40, 1.5, '', 'word', 'a b',
 ADDRESS = '127.0.0.1:7001'
 
 
-def read_manual():
+def read_manual(manual=MANUAL):
     """Returns the rows by section, and the block of each section that is not nested."""
     rows, blocks = collections.defaultdict(list), {}
-    for line in MANUAL.read_text().splitlines():
+    for line in manual.read_text().splitlines():
         if line.startswith('#'):
             level, section = line.split(' ', 1)
             if level == '##':

@@ -164,8 +164,8 @@ def test_the_cluster_behind_a_gateway_applies_the_suffix():
     collect(sticky, 0)
 
 
-def lose_nothing_beside(other, has_policies=False):
-    ours, theirs = servers = cluster([WIREBIRD, other], USERS, workers=3)
+def test_nothing_is_lost_beside_nats_server():
+    ours, theirs = servers = cluster([WIREBIRD, newest()], USERS, workers=3)
     publishers = [each.client('app') for each in 2 * servers]
     local = join(servers, 'q~local', 'app', 'near')
     settle(publishers, local)
@@ -179,16 +179,9 @@ def lose_nothing_beside(other, has_policies=False):
     publish(publishers[::2], SUBJECTS)
     for members in groups:
         collect(members, 2 * len(SUBJECTS))
-    shares = spread(publishers[1::2], groups[0])
-    if has_policies:
-        assert is_sticky(shares)
-    else:
-        ours.wait_for_line(WARNING)
-    expect(ours.read_log().count(WARNING), int(not has_policies))
-
-
-def test_nothing_is_lost_beside_nats_server():
-    lose_nothing_beside(newest())
+    spread(publishers[1::2], groups[0])
+    ours.wait_for_line(WARNING)
+    expect(ours.read_log().count(WARNING), 1)
 
 
 def test_imports_use_the_subject_of_the_exporter():

@@ -65,6 +65,13 @@ class SummaryTest(unittest.TestCase):
         self.assertEqual((last, code), ('1 passed, 1 failed', 1))
         self.assertIn('corrected t: test_a: was wrong\nFAILED  run: t: test_ab', output)
 
+    def test_an_ordered_break_is_stale_if_its_case_passes(self):
+        for case, wanted in ('test_a', 0), ('test_b', 1), ('test_not_run', 0):
+            lines = f't: {case}  # docs/upgrading.md#step\nt: test_a  # wrong\nt: test_b  # varies'
+            code = self.sum_up([('t', 'FAIL')], stdout='FAILED test_a\nok     test_b\n',
+                               corrections=lines)[1]
+            self.assertEqual(code, wanted, case)
+
     def test_a_failed_case_fails(self):
         self.assertEqual(self.sum_up([('t', 'FAIL')], {'t.xml': CASES.format(extra=FAILED)})[:2],
                          ('1 passed, 1 failed', 1))

@@ -1,4 +1,4 @@
-"""The client library's interface as a release had it. To record that of a new release:
+"""The client library's interface as the last release had it. To record that of a new release:
 
     python3 -m tests.released.library SOURCE BUILD tests/released/COMMIT-library.tar.xz
 

@@ -1,4 +1,4 @@
-/* Uses each function and option of the first released libwirebird. The argument is a URL. */
+/* Uses each function and option of libwirebird. The argument is a URL. */
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-"""In a container, a file gets no lower limit than it got from any release.
+"""In a container, a file gets no lower limit than it got from the last release.
 
 If WIREBIRD_RELEASE names the server of a release, that is started too.
 """

@@ -38,15 +38,6 @@ ALL = """
 | Metric | Type | Labels | Meaning |
 |---|---|---|---|
 """
-DEPRECATED = """
-## Deprecated metrics
-
-These names of earlier releases remain available. Use their successors in new alerts.
-`promtool check metrics` mistakes the word `us` in the `*_by_us_total` names for a unit.
-
-| Metric | Successor |
-|---|---|
-"""
 
 
 def table(rows: dict[str, str]) -> str:
@@ -55,16 +46,12 @@ def table(rows: dict[str, str]) -> str:
 
 def render(texts: list[str]) -> str:
     """`texts` are responses of /metrics."""
-    current, deprecated = {}, {}
+    current = {}
     for text in texts:
         for name, meaning, kind, sample in re.findall(
                 r'^# HELP (wirebird_\S+) (.*)\n# TYPE \S+ (\w+)\n(wirebird_.*)?', text, re.M):
             labels = ', '.join(f'`{key}`' for key in re.findall(r'(\w+)="', sample) if key != 'le')
             meaning = re.sub(r'([|<*])', r'\\\1', meaning)
-            if old := re.fullmatch(r'Deprecated(?: alias of |: (derive it from ))(\w+)\.', meaning):
-                deprecated[name] = f'{old[1] or ""}`{old[2]}`'
-            else:
-                current[name] = f'{kind} | {labels} | {meaning}'
+            current[name] = f'{kind} | {labels} | {meaning}'
     assert FOREMOST.keys() <= current.keys(), FOREMOST.keys() - current.keys()
-    return (HEAD + table(FOREMOST) + ALL + table(dict(sorted(current.items()))) +
-            DEPRECATED + table(dict(sorted(deprecated.items()))))
+    return HEAD + table(FOREMOST) + ALL + table(dict(sorted(current.items())))

@@ -1,62 +1,75 @@
 #!/usr/bin/env python3
-"""Every name that a release offered is still offered.
+"""Every name that the last release shows to its users is still offered, except for ordered breaks.
 
-Each line of names.txt has the release that added a name, and that name: a flag, a command or its
-flag, a file option, a metric, a label value, or a JSON key of an endpoint. Lines are never removed.
-The keys below `drops` in /workerz appear only after a drop; the labels of wirebird_drops_total come
-from the same table and stand for them. The keys of rows that show only recent traffic or events are
-not listed."""
+Each line of names.txt is a flag, a command or its flag, a file option, a metric, a label value, or
+a JSON key of an endpoint. The keys below `drops` in /workerz appear only after a drop; the labels
+of wirebird_drops_total come from the same table and stand for them. The keys of rows that show only
+recent traffic or events are not listed."""
 
 import contextlib
 import os
 import pathlib
-import re
 import sys
 
 from tests import harness as server
-from tests.released import metric_list, surface
-from tests.released.names import releases_by_name
+from tests.released import breaks, metric_list, names, surface
 
 HERE = pathlib.Path(__file__).resolve().parent
 METRIC_LIST = HERE.parents[1] / 'docs/metrics.md'
 
 
 def released(*kinds):
-    names = {name for name in releases_by_name() if name.startswith(kinds)}
-    assert names, f'the list has no names of the kinds {kinds}'
-    return names
+    """Returns the names of these kinds that must remain, and those that a break has removed."""
+    listed = {name for name in names.released() if name.startswith(kinds)}
+    assert listed, f'the list has no names of the kinds {kinds}'
+    gone = {name for each in breaks.ordered() for pattern in each.patterns
+            for name in breaks.matching(pattern, listed)}
+    return listed - gone, gone
 
 
-def samples(text, name):
-    return re.findall(rf'^wirebird_{name}((?:_bucket|_sum|_count)?[{{ ].*)$', text, re.M)
+def expect_offered(offered, kept, gone):
+    assert kept <= offered, f'no entry of breaks.txt removes {sorted(kept - offered)}'
+    assert not gone & offered, f'breaks.txt is stale: {sorted(gone & offered)} are still offered'
+
+
+def test_each_break_has_a_step_and_removes_only_released_names():
+    listed = names.released()
+    server.expect([(each.anchor, pattern) for each in breaks.ordered() for pattern in each.patterns
+                   if not breaks.matching(pattern, listed)], [])
+
+
+def test_a_break_needs_an_item_and_a_step_of_the_newest_section():
+    page = ('## From 2 to 3\n### The `a` metrics\n| `a` | `b` |\n| `c` | |\n'
+            '## From 1 to 2\n### Old\n')
+    server.expect(breaks.parse('# why\nthe-a-metrics: metric {table};\n  test t: test_a\n', page),
+                  [('the-a-metrics', ['metric a', 'metric c'], ['t: test_a'])])
+    for entry in 'absent: flag a', 'old: flag a', 'the-a-metrics:':
+        with contextlib.suppress(ValueError):
+            raise server.Failure(f'accepted as {breaks.parse(entry, page)}')
 
 
 def test_flags_and_commands_remain():
-    missing = released('flag ', 'command ') - surface.command_line_names()
-    assert not missing, sorted(missing)
+    expect_offered(surface.command_line_names(), *released('flag ', 'command '))
 
 
 def test_file_options_remain():
-    paths = sorted(name.split()[1] for name in released('option '))
-    for block in {path[:path.rfind('.') + 1] for path in paths}:
-        assert not surface.knows_option(block + 'misspelt'), f'{block} accepts any field'
-    missing = [path for path in paths if not surface.knows_option(path)]
-    assert not missing, missing
+    kept, gone = released('option ')
+    expect_offered(surface.known_options(kept | gone), kept, gone)
 
 
 def test_metrics_labels_and_json_keys_remain():
+    kept, gone = released('metric ', 'label ', '/')
+    offered = set()
     with contextlib.ExitStack() as cleanup:
         nodes = surface.start_nodes(cleanup)
-        missing = released('metric ', 'label ', '/')
 
         def all_are_seen():
-            for node in nodes:
-                missing.difference_update(node.names())
-            return not missing
+            offered.update(*(node.names() for node in nodes))
+            return kept <= offered
 
         with contextlib.suppress(server.Failure):
             server.wait_for('every name', all_are_seen)
-        assert not missing, sorted(missing)
+    expect_offered(offered, kept, gone)
 
 
 def test_the_manual_lists_every_metric():
@@ -71,32 +84,6 @@ def test_the_manual_lists_every_metric():
         METRIC_LIST.write_text(text)
     difference = set(text.splitlines()) ^ set(METRIC_LIST.read_text().splitlines())
     assert not difference, f'set WIREBIRD_UPDATE=1 to renew {METRIC_LIST}: {sorted(difference)}'
-
-
-def test_deprecated_names_have_the_values_of_their_successors():
-    with contextlib.ExitStack() as cleanup:
-        node = surface.Node(cleanup, '127.0.0.1', 'write_deadline: "100ms"\n', '-a', '127.0.0.1')
-        node.connect_clients()
-        stopped, publisher = (server.connect(node.port) for _ in range(2))
-        stopped.command('SUB flood 1\r\n')
-        for _ in range(32):  # more than the socket buffers hold, and less than max_pending
-            publisher.command('PUB flood 1000000\r\n' + 'x' * 1000000 + '\r\n')
-
-        def slow_consumers():
-            values = samples(node.metrics(), 'broker_slow_write_deadlines_total')
-            return sum(int(value.split()[1]) for value in values)
-
-        assert server.wait_for('the slow consumer', slow_consumers) >= 1
-        text = node.metrics()
-        aliases = re.findall(r'^# HELP wirebird_(\w+) Deprecated alias of wirebird_(\w+)\.$', text,
-                             re.M)
-        assert ('latency_seconds', 'message_latency_seconds') in aliases
-        for alias, successor in aliases:
-            assert samples(text, alias) == samples(text, successor) != [], alias
-        assert float(samples(text, 'uptime_seconds')[0]) > 0
-        assert max(float(each.split()[1]) for each in samples(text, 'match_cache_hit_ratio')) > 0
-        for worker in node.json_of('/workerz')['workers']:
-            assert worker['crossings'] == worker['worker_messages']
 
 
 if __name__ == '__main__':

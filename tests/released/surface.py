@@ -1,7 +1,8 @@
 """Lists the names that users' programs can depend on, as the server under test offers them.
 
-Each name is one line of text, as it follows the release in names.txt."""
+Each name is one line of text, as in names.txt."""
 
+import collections
 import contextlib
 import http.client
 import json
@@ -50,22 +51,33 @@ def command_line_names():
     return names
 
 
-def knows_option(path):
-    """Whether the configuration reader knows a field such as `authorization.users[].user`."""
-    *blocks, field = path.split('.')
-    text = f'{field}: true'
-    for block in reversed(blocks):
-        if block in ('gateway', 'leafnodes', 'mqtt'):  # without a port, the block is ignored
+def known_fields(block, fields):
+    """Returns those fields that the reader knows in a block such as `authorization.users[].`.
+    If it does not refuse a misspelt field behind them, none counts as known."""
+    text = ', '.join(f'{field}: true' for field in [*fields, 'misspelt'])
+    for name in reversed(block.split('.')[:-1]):
+        if name in ('gateway', 'leafnodes', 'mqtt'):  # without a port, the block is ignored
             text += ', port: -1'
-        text = f'{block[:-2]}: [ {{ {text} }} ]' if '[]' in block else f'{block} {{ {text} }}'
-    if path.startswith('accounts.A.jetstream.'):
+        text = f'{name[:-2]}: [ {{ {text} }} ]' if '[]' in name else f'{name} {{ {text} }}'
+    if block.startswith('accounts.A.jetstream.'):
         text += ', jetstream: true'
     with tempfile.NamedTemporaryFile('w', suffix='.conf') as file:
         file.write(text + '\n')
         file.flush()
         # An installed engine may be too old for the field.
-        checked = run_program('-t', '-c', file.name, '--jetstream_engine', 'absent')
-        return not re.search('unknown field', checked.stderr, re.I)
+        errors = run_program('-t', '-c', file.name, '--jetstream_engine', 'absent').stderr
+    unknown = set(re.findall(r'unknown field (?:name )?\[?"(\w+)"', errors, re.I))
+    return set(fields) - unknown if 'misspelt' in unknown else set()
+
+
+def known_options(names):
+    """Returns those of the names, such as `option tls.verify`, that the reader knows."""
+    fields = collections.defaultdict(list)
+    for name in sorted(names):
+        block, field = re.fullmatch(r'option (.*?)([^.]+)', name).groups()
+        fields[block].append(field)
+    return {f'option {block}{field}' for block in fields
+            for field in known_fields(block, fields[block])}
 
 
 def json_keys(value, path):

@@ -2,7 +2,7 @@
 # The parts of tools/soak that compare with other commits or precede a release: fresh, released,
 # previous, digests and perf.
 
-last_release=0070288d
+last_release=15c00397
 
 # Where a fresh system has its clone. ccache makes the paths below the parent directory relative,
 # and those of system headers must stay absolute to match the entries of other clones.
@@ -95,13 +95,14 @@ released() {
 }
 
 previous() {
-  local commit clone programs=(control/wirebird control/wirebird-control)
+  local commit clone ordered=() programs=(control/wirebird control/wirebird-control)
   [[ ${#names[@]} -le 1 ]] || usage
   clone_release
   step 'build of the release' build_clone "$clone" printf '%s\n' "${programs[@]}" &&
     release "${programs[@]}" || exit 1
+  [[ $commit != "$last_release"* ]] || ordered=(--last-release)
   exec python3 -m tests.topology.previous "$clone/build/release/control/wirebird" \
-    build/release/control/wirebird --commit "$commit" --results "$results" \
+    build/release/control/wirebird "${ordered[@]}" --results "$results" \
     ${from:+--from "$from"} ${seeds:+--seeds "$seeds"} ${minutes:+--minutes "$minutes"}
 }
 
