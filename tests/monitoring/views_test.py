@@ -100,7 +100,7 @@ def check_top(entry):
                 for i, column in enumerate((4, 5, 3))}
 
     wait_for_figures('the JSON of top', read_json, wanted | {('n1', 3): RATE * SIZE})
-    # The released figures still include the routes and the engine.
+    # The other figures include the routes and the engine.
     assert all(row['subscriptions'] > 20 and row['in_msgs_rate'] > RATE / 2 for row in rows), rows
     wait_for_figures('the text of top', read_text, wanted)
     assert sum(line.startswith('n1 ') for line in top().splitlines()) == 1

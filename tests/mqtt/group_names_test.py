@@ -190,16 +190,16 @@ def test_across_a_gateway():
 
 
 def test_a_group_without_a_subgroup_gets_one_envelope():
-    """The NATS client subscribes as release 0.3.0 does for a group."""
+    """The NATS client asks for the envelopes of a group, but joins no subgroup."""
     server = Broker(mqtt=OPTIONS)
     groups = [[server.device().subscribe(each)] for each in FILTERS]
-    older = server.client().subscribe('$MQTT.JSA.groups.*.* 12345678g')
-    older.subscribe('$MQTT.JSA.12345678.GL.> members').flush()
+    outsider = server.client().subscribe('$MQTT.JSA.groups.*.* 12345678g')
+    outsider.subscribe('$MQTT.JSA.12345678.GL.> members').flush()
     publish_all(server.client())
     expect_order(groups)
-    wait_for('the envelopes', lambda: len(numbers_of(older)) >= len(TOPICS))
-    expect(sorted(numbers_of(older)), list(range(len(TOPICS))))
-    older.send('SUB t.a $MQTT.group:g>12345678 9\r\n')
+    wait_for('the envelopes', lambda: len(numbers_of(outsider)) >= len(TOPICS))
+    expect(sorted(numbers_of(outsider)), list(range(len(TOPICS))))
+    outsider.send('SUB t.a $MQTT.group:g>12345678 9\r\n')
     server.wait_for_line('Subscription Violation')
 
 

@@ -89,7 +89,7 @@ TEST_F(busy_group, beside_a_hung_member_the_window_is_half_of_the_rest) {
 }
 
 TEST_F(sessions, passes_between_members_do_not_use_up_ack_wait) {
-  /// Returns each job to its sender, with its age or, like release 0.3.0, without.
+  /// Returns each job to its sender, with or without its age.
   struct busy_member final : broker::local_client::listener {
     void on_message(std::uint64_t, const internal_message& job) override {
       const envelope passed = *read_envelope(job.subject);

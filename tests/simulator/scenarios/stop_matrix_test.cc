@@ -1,6 +1,6 @@
 // For each kind of service, load and duration, a stop loses no job that its member finishes within
 // the grace period. It misses at most 1 % more of the jobs than the better of nats-server's
-// schedule and version 0.3.0. WIREBIRD_SOAK runs all cells.
+// schedule and a recorded reference. WIREBIRD_SOAK runs all cells.
 #include "tests/simulator/scenarios/loaded_stop.hh"
 
 #include <algorithm>
@@ -23,9 +23,9 @@ struct matrix_row {
   unsigned members, on_stopping_node;
   answer_style answers;
   duration service_time;
-  /// The jobs in 1,000 that version 0.3.0 missed at each load. They were measured with the default
-  /// seeds, by linking loaded_stop.cc with the libraries of that version.
-  std::array<unsigned, 4> released_in_30_s, released_in_2_min;
+  /// The jobs in 1,000 that a stop may miss at each load. They were recorded with the default
+  /// seeds, by linking loaded_stop.cc with the libraries of commit e91fa673.
+  std::array<unsigned, 4> recorded_in_30_s, recorded_in_2_min;
 };
 
 constexpr matrix_row matrix_rows[] = {
@@ -61,7 +61,7 @@ constexpr matrix_row matrix_rows[] = {
     {2, 1, two, slow, {0, 0, 0, 85}, {0, 0, 0, 85}},
     {2, 1, most, fast, {0, 0, 0, 348}, {0, 0, 0, 348}},
     {2, 1, most, slow, {0, 0, 0, 28}, {0, 0, 0, 28}},
-    // Version 0.3.0 was not measured for these, so they have the strictest reference.
+    // Nothing was recorded for these, so they have the strictest reference.
     {2, 1, none, fast, {}, {}},
     {2, 1, none, slow, {}, {}},
     {2, 1, one_to_four, fast, {}, {}},
@@ -70,7 +70,7 @@ constexpr matrix_row matrix_rows[] = {
 
 struct matrix_cell {
   group_shape shape;
-  unsigned released_per_mille;
+  unsigned recorded_per_mille;
 };
 
 /// If nothing shows that a request is finished, guarantee 9 makes its member idle for a whole grace
@@ -99,9 +99,9 @@ std::vector<matrix_cell> selected_cells() {
                                 .timeout = row.service_time == fast ? 2s : 10s,
                                 .lame_duck_duration = length,
                                 .load_time_min = 30s};
-        const auto& released = length == 30s ? row.released_in_30_s : row.released_in_2_min;
+        const auto& recorded = length == 30s ? row.recorded_in_30_s : row.recorded_in_2_min;
         if (std::getenv("WIREBIRD_SOAK") != nullptr || is_in_short_selection(shape))
-          cells.push_back({shape, released[i]});
+          cells.push_back({shape, recorded[i]});
       }
   return cells;
 }
@@ -129,7 +129,7 @@ double excess_percent(const matrix_cell& cell, unsigned runs) {
   const double excess = missed_percent(ours) - 1;
   if (overloads_partner(shape) || excess <= 0) return 0;  // no reference can be better than 0
   shape.load_time_min = std::max(shape.load_time_min, ours.length / runs + shape.timeout);
-  return excess - std::min(cell.released_per_mille / 10.0,
+  return excess - std::min(cell.recorded_per_mille / 10.0,
                            missed_percent(sum_of_stops(shape, runs, stop_schedule::nats_server)));
 }
 
