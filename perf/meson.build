@@ -7,19 +7,19 @@ test('load_tool', find_program('python3'), suite: 'perf', timeout: 120,
   args: [files('load/smoke_test.py'), wirebird_bench, reference_broker]
     + (have_port ? [wirebird_exe] : []))
 
-# What perf/instructions counts.
+# What perf/run instructions counts.
 message_path = executable('message_path', 'counts/message_path.cc', 'counts/mixed_path.cc',
-  include_directories: root_include, implicit_include_directories: false, cpp_args: off_path_args,
+  include_directories: root_include, cpp_args: off_path_args,
   link_with: mixed_traffic_lib, override_options: in_groups,
   dependencies: [broker_dep, threads_dep], build_by_default: false)
 segment_path = executable('segment_path', 'counts/segment_path.cc',
-  include_directories: root_include, implicit_include_directories: false, cpp_args: off_path_args,
+  include_directories: root_include, cpp_args: off_path_args,
   dependencies: tcp_dep, build_by_default: false)
 executable('scaling_path', 'counts/scaling_path.cc',
-  include_directories: root_include, implicit_include_directories: false, cpp_args: off_path_args,
+  include_directories: root_include, cpp_args: off_path_args,
   link_with: mixed_traffic_lib, dependencies: [broker_dep, threads_dep], build_by_default: false)
 ring_path = executable('ring_path', 'counts/ring_path.cc',
-  include_directories: root_include, implicit_include_directories: false, cpp_args: off_path_args,
+  include_directories: root_include, cpp_args: off_path_args,
   dependencies: [worker_dep, libwirebird_dep, threads_dep], build_by_default: false)
 subdir('nic')
 
@@ -37,21 +37,20 @@ if get_option('buildtype') == 'release' and get_option('march') == 'auto'
   endif
 endif
 
-executable('core_round_trip', 'comparison/core_round_trip.cc',
-  implicit_include_directories: false, cpp_args: off_path_args, dependencies: threads_dep)
+executable('core_round_trip', 'comparison/core_round_trip.cc', cpp_args: off_path_args,
+  dependencies: threads_dep)
 
-mqtt_load = executable('mqtt_load', 'features/mqtt_load.cc', implicit_include_directories: false,
+mqtt_load = executable('mqtt_load', 'features/mqtt_load.cc',
   include_directories: root_include, cpp_args: off_path_args)
 
 jetstream_client_dep = dependency('libnats', required: false)
 if jetstream_client_dep.found()
-  executable('market_load', 'features/market_load.cc', implicit_include_directories: false,
+  executable('market_load', 'features/market_load.cc',
     cpp_args: off_path_args, dependencies: [libwirebird_dep, jetstream_client_dep, threads_dep])
 endif
 
 subdir('client')
 
-# Without implicit include directories: perf/compare would pass for the header <compare>.
 # Micro-benchmarks: `meson test --benchmark` measures; as tests they run tiny (without the million-
 # subscription tables), and fail when what they measure does not do what it should.
 benchmark_dep = dependency('benchmark', required: false)
@@ -68,7 +67,7 @@ if benchmark_dep.found()
     + cpp.get_supported_arguments('-fno-sanitize=vptr', '-Wno-c2y-extensions')
   foreach each : micro
     measured = executable('bench_' + each[0], each[1],
-      include_directories: root_include, implicit_include_directories: false, cpp_args: bench_args,
+      include_directories: root_include, cpp_args: bench_args,
       dependencies: [each[2], benchmark_dep, threads_dep])
     benchmark(each[0], measured, timeout: 300)
     test('bench_' + each[0], measured, suite: 'perf', timeout: 60,

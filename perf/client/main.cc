@@ -1,4 +1,4 @@
-// Measures one path from a publisher to a subscriber for perf/client_library, and prints JSON.
+// Measures one path from a publisher to a subscriber for perf/run client_library, and prints JSON.
 #include "client/include/wirebird.hh"
 #include "perf/client/path.hh"
 #include "perf/load/figures/clock.hh"

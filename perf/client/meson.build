@@ -1,4 +1,4 @@
-# What perf/client_library runs. Debian's iceoryx has no pkg-config file.
+# What perf/run client_library runs. Debian's iceoryx has no pkg-config file.
 zeromq_dep = dependency('libzmq', required: false)
 iceoryx_dep = cpp.find_library('iceoryx_binding_c', required: false)
 if have_port and jetstream_client_dep.found() and zeromq_dep.found() and iceoryx_dep.found()

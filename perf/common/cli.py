@@ -73,9 +73,7 @@ def run(name: str, arguments: list[str]) -> int:
 
 
 def main(command: list[str]) -> int:
-    """A link to the program selects the measurement that has the link's name."""
-    called_as = os.path.basename(command[0])
-    name, *arguments = [called_as, *command[1:]] if called_as in names() else command[1:] or ['-h']
+    name, *arguments = command[1:] or ['-h']
     if name in ('-h', '--help'):
         print(USAGE)
         for each in names():

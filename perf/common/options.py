@@ -58,7 +58,7 @@ class Options(argparse.Namespace):
         """Returns the rows that the command line names. The default is all of them, or those in
         `brief` for a brief run."""
         known = list(names)
-        return matching(known, self.rows + self.only or list(brief if self.brief else ()))
+        return matching(known, self.rows or list(brief if self.brief else ()))
 
     def sample(self, items: Iterable[Item]) -> list[Item]:
         """Returns all items, but only the first and the last for a brief run."""
@@ -105,16 +105,16 @@ class Parser(argparse.ArgumentParser):
         self.brief_values: dict[str, object] = {}
         self.add_argument('--build', type=pathlib.Path, metavar='DIRECTORY',
                           help='a release build, which is used as it is; default build/release')
-        self.add_argument('--brief', '--smoke', action='store_true',
+        self.add_argument('--brief', action='store_true',
                           help='only check that it runs: replaces all sizes, and judges no target')
 
-    def program(self, flag: str, target: str, *aliases: str) -> None:
-        action = self.add_argument(flag, *aliases, type=existing_file, metavar='PATH',
+    def program(self, flag: str, target: str) -> None:
+        action = self.add_argument(flag, type=existing_file, metavar='PATH',
                                    help=f'default: {target} of the build')
         self.targets[action.dest] = target
 
     def servers(self, peer: bool = True, before: bool = True) -> None:
-        self.program('--binary', 'control/wirebird', '--wirebird')
+        self.program('--binary', 'control/wirebird')
         if peer:
             self.add_argument('--nats-server', type=existing_file, metavar='PATH',
                               default=[shutil.which('nats-server'), *harness.NEWER][-1],
@@ -124,7 +124,7 @@ class Parser(argparse.ArgumentParser):
                               help='an earlier wirebird, which takes turns with this one')
 
     def load_tool(self) -> None:
-        self.program('--load', 'perf/load/wirebird-bench', '--bench')
+        self.program('--load', 'perf/load/wirebird-bench')
 
     def number(self, flag: str, default: float | list[int], brief: float | list[int] | None = None,
                about: str = '', allows_zero: bool = False) -> None:
@@ -152,7 +152,6 @@ class Parser(argparse.ArgumentParser):
         listed = '; '.join(names).replace('%', '%%') or 'the rows'
         self.add_argument('rows', nargs='*', metavar='ROW',
                           help=f'names, parts of names or wildcards that select from: {listed}')
-        self.add_argument('--only', nargs='+', default=[], metavar='ROW', help='the same as ROW')
 
     def read(self, arguments: list[str]) -> Options:
         options = Options(self.targets)

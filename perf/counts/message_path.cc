@@ -1,5 +1,5 @@
-// Publishes so many messages of one workload through a broker in memory, for perf/instructions to
-// count: bytes in, bytes out, no transport.
+// Publishes so many messages of one workload through a broker in memory, for perf/run instructions
+// to count: bytes in, bytes out, no transport.
 #include "dataplane/crossing/mesh.hh"
 #include "perf/counts/bench_support.hh"
 #include "perf/counts/broker_in_memory.hh"

@@ -1,4 +1,4 @@
-// The workloads of perf/worker_scaling: subscriptions and small batches on many workers.
+// The workloads of perf/run worker_scaling: subscriptions and small batches on many workers.
 #include "dataplane/base/heap.hh"
 #include "perf/counts/cluster_in_memory.hh"
 #include "perf/load/mixed/ledger.hh"

@@ -1,5 +1,5 @@
-// What perf/instructions counts of TCP: one stack, one connection with timestamps and SACK, and a
-// peer whose segments are made outside of the count.
+// What perf/run instructions counts of TCP: one stack, one connection with timestamps and SACK, and
+// a peer whose segments are made outside of the count.
 //
 //   segment_path             prints the workloads, each behind its number of segments
 //   segment_path WORKLOAD    plays it; with `set-up` behind it, only what comes before

@@ -1,4 +1,4 @@
-// The clients of perf/mqtt: mqtt_load PORT QOS SUBSCRIBERS MESSAGES.
+// The clients of perf/run mqtt: mqtt_load PORT QOS SUBSCRIBERS MESSAGES.
 //
 // It connects to the loopback, prints "ready" and waits for a line. Then one client publishes
 // messages of 128 bytes, and the program prints the seconds until every subscriber has all of them.

@@ -1,6 +1,6 @@
-// Runs workers on a NIC in memory, for perf/nic_instructions. Everything from the driver's burst
-// functions upwards is the server's code and is counted. DMA, segmentation, checksums by the NIC
-// and the clients run between the iterations and are not. Every delivered byte is checked.
+// Runs workers on a NIC in memory, for perf/run nic_instructions. Everything from the driver's
+// burst functions upwards is the server's code and is counted. DMA, segmentation, checksums by the
+// NIC and the clients run between the iterations and are not. Every delivered byte is checked.
 #include "perf/nic/workload.hh"
 
 #include <algorithm>

@@ -1,4 +1,4 @@
-// reference-broker: the featureless broker that perf/compare measures others against.
+// reference-broker: the featureless broker that perf/run compare measures others against.
 #include "perf/reference/broker.hh"
 
 #include <csignal>

@@ -1,4 +1,4 @@
-"""The verdicts of perf/instructions and perf/nic_instructions, on given counts."""
+"""The verdicts of perf/run instructions and perf/run nic_instructions, on given counts."""
 
 import os
 import pathlib

@@ -19,11 +19,9 @@ class CommandLineTest(unittest.TestCase):
             self.assertIn('--build', cli.parser_of(name).format_help())
             self.assertTrue(cli.parser_of(name).read(['--brief']).brief)
 
-    def test_every_link_selects_a_measurement(self):
-        links = {path.name for path in (ROOT / 'perf').iterdir()
-                 if path.is_symlink() and path.is_file()}
-        self.assertLessEqual(links, set(cli.names()))
-        self.assertIn('usage: perf/run routes', processes.run(ROOT / 'perf/routes', '--help'))
+    def test_the_first_argument_selects_a_measurement(self):
+        self.assertIn('usage: perf/run routes',
+                      processes.run(ROOT / 'perf/run', 'routes', '--help'))
 
     def test_a_bad_number_is_refused(self):
         for value in '0', '-1', 'nan', 'inf', 'many':

@@ -1,4 +1,4 @@
-"""The verdicts of perf/compare --before, on given figures."""
+"""The verdicts of perf/run compare --before, on given figures."""
 
 import math
 import unittest

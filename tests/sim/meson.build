@@ -8,6 +8,6 @@ sim_tcp_lib = static_library('sim_tcp', 'segment_rules.cc',
   include_directories: root_include, cpp_args: test_args, dependencies: tcp_dep)
 sim_tcp_dep = declare_dependency(link_with: sim_tcp_lib, dependencies: [sim_dep, tcp_dep])
 
-# The same wire between real interfaces; perf/wan measures servers through it.
+# The same wire between real interfaces; perf/run wan measures servers through it.
 cable = executable('cable', 'cable.cc', include_directories: root_include, cpp_args: test_args,
   dependencies: sim_dep, build_by_default: false)

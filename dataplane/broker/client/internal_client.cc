@@ -96,7 +96,7 @@ class internal_client final : public local_client, private stream::connection {
     if (!std::exchange(is_scheduled_, true)) host_.soon([this] { run(); });
   }
 
-  /// perf/mqtt_instructions counts this function by its name.
+  /// perf/run mqtt_instructions counts this function by its name.
   [[gnu::noinline]] void run() {
     if (!received_.empty() && !is_closed_) read_received();
     is_scheduled_ = false;

@@ -1,4 +1,4 @@
-// Measures the real cost of simulated iterations, for perf/simulated_iterations.
+// Measures the real cost of simulated iterations, for perf/run simulated_iterations.
 //
 // WIREBIRD_ITERATIONS names the output file. Its first line has the model's terms as
 // NAME=PICOSECONDS. Each iteration adds 32-bit numbers: its real nanoseconds and the growth of each

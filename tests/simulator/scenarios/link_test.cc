@@ -1,4 +1,5 @@
-// Quiet clients beside a link or a receive ring that others fill. perf/line_rate has longer runs.
+// Quiet clients beside a link or a receive ring that others fill. perf/run line_rate has longer
+// runs.
 #include "tests/simulator/network/cost_factors.hh"
 #include "tests/simulator/scenarios/distant_load.hh"
 #include "tests/simulator/scenarios/link_load.hh"
@@ -98,7 +99,7 @@ TEST(receive_ring, does_not_limit_a_distant_publisher) {
   expect_within({.publishers = 1, .gigabits = 25, .publisher_delay = 500us}, {250us, 10});
 }
 
-/// The worker reads 1,190 MB/s. perf/distance has more round trips.
+/// The worker reads 1,190 MB/s. perf/run distance has more round trips.
 class distant_publisher : public ::testing::Test {
   void SetUp() override {
     if (!cost_factors(1).are_fitted()) GTEST_SKIP() << "the rates hold for the fitted costs";

@@ -1,4 +1,4 @@
-// Runs one load of distant publishers and prints its figures as JSON, for perf/distance.
+// Runs one load of distant publishers and prints its figures as JSON, for perf/run distance.
 #include "tests/simulator/scenarios/distant_load.hh"
 #include "tests/simulator/scenarios/named_numbers.hh"
 

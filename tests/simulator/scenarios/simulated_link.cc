@@ -1,4 +1,4 @@
-// Runs one load on a simulated wire and prints its figures as JSON, for perf/line_rate.
+// Runs one load on a simulated wire and prints its figures as JSON, for perf/run line_rate.
 #include "tests/simulator/scenarios/link_load.hh"
 #include "tests/simulator/scenarios/named_numbers.hh"
 

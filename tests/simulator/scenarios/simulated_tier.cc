@@ -1,4 +1,4 @@
-// Saturates one simulated cluster and prints its figures as JSON, for perf/tier_scaling.
+// Saturates one simulated cluster and prints its figures as JSON, for perf/run tier_scaling.
 #include "tests/simulator/scenarios/named_numbers.hh"
 #include "tests/simulator/scenarios/tier_load.hh"
 

@@ -1,4 +1,4 @@
-// Saturated workers and routes. perf/tier_scaling has larger tiers.
+// Saturated workers and routes. perf/run tier_scaling has larger tiers.
 #include "tests/simulator/nodes/host.hh"
 #include "tests/simulator/scenarios/tier_load.hh"
 #include "tests/simulator/simulation.hh"
