@@ -15,6 +15,9 @@ Key = TypeVar('Key')
 Subject = TypeVar('Subject')
 Result = TypeVar('Result')
 
+# Time and memory may be this much greater than with the last release as --before.
+BEFORE_RATIO_MAX = 1.1
+
 
 @dataclasses.dataclass(frozen=True)
 class Metric:

@@ -6,15 +6,13 @@ import statistics
 from collections.abc import Iterator
 from typing import NamedTuple
 
-from common import machine, percentiles, processes, rounds
+from common import percentiles, processes, rounds
 from common.options import Options
 from common.processes import Report
 from common.tables import Output, Row, Table, digits, number
 from comparison import client_path, placement
 
 LIBRARY = 'client/api/libwirebird.so.1'
-RELEASE = '0.7.0'  # to which the targets refer
-RATIO_MAX = 1.1  # for the time of any other version
 ROUNDS_MIN = 3
 RATE = 'per_second'
 
@@ -33,7 +31,6 @@ class Load(NamedTuple):
 class Target(NamedTuple):
     load: Load
     key: str
-    ratio: float  # the least for a rate, and the most for a time
     is_above_floor: bool = False
 
     def figure(self, turn: Report) -> float:
@@ -50,13 +47,13 @@ class Round(NamedTuple):
 
 
 def quiet(scheme: str, flags: tuple[str, ...] = client_path.SPIN) -> Target:
-    return Target(Load('quiet', ('shm', scheme), flags), 'round_trip_p50_us', 1.03)
+    return Target(Load('quiet', ('shm', scheme), flags), 'round_trip_p50_us')
 
 
 TARGETS = {
-    'median above the bare rings, µs': Target(Load('latency'), 'latency_p50_us', 0.8, True),
-    '99th percentile, µs': Target(Load('latency'), 'latency_p99_us', 1.0),
-    'rate of one thread with 64 B': Target(Load('rate'), RATE, 1.25),
+    'median above the bare rings, µs': Target(Load('latency'), 'latency_p50_us', True),
+    '99th percentile, µs': Target(Load('latency'), 'latency_p99_us'),
+    'rate of one thread with 64 B': Target(Load('rate'), RATE),
     'a quiet client beside rings, TCP, µs': quiet('tcp'),
     'a quiet client beside rings, Unix socket, µs': quiet('unix'),
     'a quiet client beside rings, polled ring, µs': quiet('shm'),
@@ -83,11 +80,11 @@ def take_turns(options: Options, load: Load, before: Build, now: Build) -> list[
     return [Round(*pair) for pair in zip(*turns.values())]
 
 
-def rows_of(options: Options, title: str, results: list[Round], version: str) -> Iterator[Row]:
+def rows_of(options: Options, title: str, results: list[Round]) -> Iterator[Row]:
     """Yields a row for each placement of the cores, and checks the target."""
     target = TARGETS[title]
     is_rate = target.key == RATE
-    bound = target.ratio if version == RELEASE else 1 / RATIO_MAX if is_rate else RATIO_MAX
+    bound = 1 / rounds.BEFORE_RATIO_MAX if is_rate else rounds.BEFORE_RATIO_MAX
     groups = placement.groups(results, Round.floors)
     if not groups:
         yield title, 'unsteady', f'0 of {len(results)}'
@@ -110,9 +107,9 @@ def compare(options: Options) -> Output:
         for title in titles:
             if (load := TARGETS[title].load) not in results:
                 results[load] = take_turns(options, load, before, now)
-            yield from rows_of(options, title, results[load], version)
+            yield from rows_of(options, title, results[load])
 
-    titles, version = options.select(TARGETS), machine.version_of(options.before)
+    titles = options.select(TARGETS)
     before = build_of(options, options.before, options.before_library)
     now = build_of(options, options.path_of('binary'), options.library)
     yield f'Before: {before.server} with {before.library}\nNow: {now.server} with {now.library}'

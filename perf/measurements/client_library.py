@@ -15,8 +15,7 @@ With --before, two builds take turns on shared memory, each with its own libwire
 client_path. Each placement gets its own row, and is judged if it has three rounds. A round in which
 the cores moved is left out. The quiet clients send 125 messages a second in all, and each of them
 pauses for 112 ms, so that a worker with the default --idle no longer polls its ring. The pair of
-rings beside them carries 20,000 messages a second. The targets refer to release 0.7.0. Against any
-other version, a row may take 1.1 times as long.
+rings beside them carries 20,000 messages a second. A row may take 1.1 times as long as before.
 """
 
 import functools

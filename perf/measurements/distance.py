@@ -1,8 +1,8 @@
 """Simulates distant publishers beside local ones, with shared and whole windows.
 
-Whole windows are those of release 09e2da61. A distant publisher must keep 0.8 of the rate that it
-has with them, or of its fair share if that is less, and a local one 0.7. One real worker runs in
-virtual time (tests/simulator), so the figures repeat exactly and are not those of any hardware.
+Whole windows ignore the size of the receive ring. A distant publisher must keep 0.8 of the rate
+that it has with them, or of its fair share if that is less, and a local one 0.7. One real worker
+runs in virtual time (tests/simulator), so the figures repeat exactly and are those of no hardware.
 Rates are in MB/s for each publisher. The exit code is 1 if a row misses its target.
 """
 

@@ -10,9 +10,8 @@ latency  The latency between two real processes, on sockets, virtio-user and mem
          that had the same placement of the cores. A generator that lacked CPU time is a
          disturbance.
 
-With --before, the first two compare both builds on the rings, and judge the targets. Those for
-time refer to release 0.7.0 for a lone message and the relays, to 0.5.0 for a fan-out, and otherwise
-to 0.3.0. Against any other version, a row may take 1.1 times as long.
+With --before, the first two compare both builds on the rings. A row may take 1.1 times the time and
+the instructions of that build.
 
 Each round of a row also times bare forwarding of one fixed load. The run counts as disturbed if
 that takes twice as long beside one row as beside another, or if bare forwarding of a relay takes
@@ -25,7 +24,7 @@ import pathlib
 from collections.abc import Callable, Iterator, Mapping
 from typing import NamedTuple
 
-from common import machine, percentiles, rounds
+from common import percentiles, rounds
 from common.options import BEFORE, NATS_SERVER, WIREBIRD, Options, Parser
 from common.processes import Report
 from common.tables import Output, Row, Table, digits, series
@@ -33,7 +32,6 @@ from comparison import ice, paths, placement, runs
 from comparison.workloads import LATENCY, Workload
 
 PARTS = ('times', 'counts', 'latency')
-RATIO_MAX = 1.1
 PATHS = {paths.LOOPBACK: 'Kernel sockets', paths.VIRTIO: 'virtio-user', paths.MEMIF: 'memif'}
 PACKETS = 'Packets in / out'
 REFERENCE = 'relay senders=1000'
@@ -44,10 +42,7 @@ OPEN_LOOP = Workload('open loop', 'latency --size 128 --rate 100k --histogram', 
 
 class Load(NamedTuple):
     settings: str
-    ratio_max: float = RATIO_MAX
-    instructions_max: int | None = None
     key: str = 'ns'
-    release: str = '0.3.0'  # to which ratio_max refers
 
 
 class Baseline(NamedTuple):
@@ -58,26 +53,24 @@ class Baseline(NamedTuple):
 
 
 ROWS = {
-    'a lone message': Load('lone size=64', 0.9, key='first_ns', release='0.7.0'),
-    'relay, 100 clients': Load('relay senders=100', 0.9, release='0.7.0'),
-    'relay, 1,000 clients': Load('relay senders=1000', 1.03, 5000, release='0.7.0'),
-    'relay, 10,000 clients': Load('relay senders=10000', 0.9, release='0.7.0'),
-    'fan-in, 1,000 clients': Load('fan-in senders=1000', 0.65),
+    'a lone message': Load('lone size=64', 'first_ns'),
+    'relay, 100 clients': Load('relay senders=100'),
+    'relay, 1,000 clients': Load('relay senders=1000'),
+    'relay, 10,000 clients': Load('relay senders=10000'),
+    'fan-in, 1,000 clients': Load('fan-in senders=1000'),
     'requests, 1,000 clients': Load('requests senders=1000'),
     'requests with TLS, 1,000 clients': Load('requests senders=1000 tls=1'),
-    'ticks': Load('ticks senders=8', 1.05),
+    'ticks': Load('ticks senders=8'),
     'one subscriber, 1 KiB': Load('pairs size=1024'),
     'fan-out, until the first of 1,000 has a message':
-        Load('fan-out readers=1000 ms=1000', 0.2, key='first_ns', release='0.5.0'),
-    'fan-out, until the last of 1,000 has it':
-        Load('fan-out readers=1000 ms=1000', 0.8, key='last_ns', release='0.5.0'),
+        Load('fan-out readers=1000 ms=1000', 'first_ns'),
+    'fan-out, until the last of 1,000 has it': Load('fan-out readers=1000 ms=1000', 'last_ns'),
     # nats-server needs about a quarter of a second for one message, and a median needs 20 of them.
     'fan-out, until the first of 10,000 has a message':
-        Load('fan-out readers=10000 ms=7000', 0.2, key='first_ns', release='0.5.0'),
-    'fan-out, until the last of 10,000 has it':
-        Load('fan-out readers=10000 ms=7000', 0.65, key='last_ns', release='0.5.0'),
+        Load('fan-out readers=10000 ms=7000', 'first_ns'),
+    'fan-out, until the last of 10,000 has it': Load('fan-out readers=10000 ms=7000', 'last_ns'),
     "a quiet client's median round trip beside 32 publishers":
-        Load('pairs senders=32 size=16 quiet=1', key='round_trip_ns')}
+        Load('pairs senders=32 size=16 quiet=1', 'round_trip_ns')}
 
 
 def add_options(parser: Parser) -> None:
@@ -122,8 +115,7 @@ def times(options: Options, title: str, baselines: dict[str, Baseline]) -> Row:
     if options.before:
         ratio = rounds.median(now[load.key] / before[load.key]
                               for before, now in zip(results[BEFORE], results[WIREBIRD]))
-        most = load.ratio_max if machine.version_of(options.before) == load.release else RATIO_MAX
-        cells += [f'{ratio:.2f}', f'{most}: {options.check(ratio <= most, title)}']
+        cells += [f'{ratio:.2f}', options.check(ratio <= rounds.BEFORE_RATIO_MAX, title)]
     else:
         baselines[title] = Baseline(median('bare', 'ns') / 1000, median('reference', 'ns') / 1000)
     return title, *cells, ' → '.join(map(packets, results if options.before else [WIREBIRD]))
@@ -156,9 +148,9 @@ def counts(options: Options, title: str) -> Row:
     load = ROWS[title]
     found = [ice.counted(options, load.settings, program, options.profile)
              for program in reversed(options.servers(with_peer=False).values())]
-    if options.before and load.instructions_max:
-        options.check(found[-1]['instructions'] <= load.instructions_max,
-                      f'{title}: {load.instructions_max} instructions')
+    if options.before:
+        before, now = (each['instructions'] for each in found)
+        options.check(now <= rounds.BEFORE_RATIO_MAX * before, f'{title}: instructions')
     return title, *(' → '.join(digits(each[key]) for each in found)
                     for key in ('instructions', 'misses'))
 

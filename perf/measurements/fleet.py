@@ -2,7 +2,8 @@
 """What a large fleet costs. The exit code is 1 if a target is missed.
 
 growth  Three nodes serve tests/fleet/fleet.py. Ten times the clients may take 12 times the CPU time
-        and memory, and less of both than with nats-server.
+        and memory, and less of both than with nats-server. Both may be 1.1 times those of
+        --before.
 rules   A user with 1,000 rules for each direction takes no more CPU time than with nats-server.
         Every message has a new subject, so no cache helps.
 idle    An idle server and an idle connection take at most 5 % more memory than with --before.
@@ -13,7 +14,7 @@ import json
 from common import processes, servers, usage
 from common.options import Options, Parser
 from common.processes import Failure
-from common.rounds import Figures, Metric, side_by_side
+from common.rounds import BEFORE_RATIO_MAX, Figures, Metric, side_by_side
 from common.tables import Output
 from tests.fleet import fleet
 
@@ -30,8 +31,6 @@ def add_options(parser: Parser) -> None:
 
 
 def growth(options: Options, program: str) -> Figures:
-    if program == options.before:  # An earlier release may lose events.
-        return {}
     figures = {}
     for count in options.clients, 10 * options.clients:
         with processes.scope():
@@ -40,8 +39,9 @@ def growth(options: Options, program: str) -> Figures:
                                     config=lambda: str(fleet.config(count)))
             meter = usage.Meter(*nodes)
             fleet.run(nodes, count)
-            figures[Metric(f'CPU time for {count:,} clients', 's', 1)] = meter.cpu_seconds()
-            figures[Metric(f'peak memory for {count:,} clients', 'MiB', 1)] = (
+            figures[Metric(f'CPU time for {count:,} clients', 's', 1, BEFORE_RATIO_MAX)] = (
+                meter.cpu_seconds())
+            figures[Metric(f'peak memory for {count:,} clients', 'MiB', 1, BEFORE_RATIO_MAX)] = (
                 usage.peak_bytes(*nodes) / usage.MIB)
     time, memory, more_time, more_memory = figures.values()
     return figures | {Metric('growth of CPU time', 'times', limit=GROWTH_MAX): more_time / time,

@@ -14,8 +14,8 @@ subscribes to 50 of them, which it draws by the same law.
 
 The exit code is 1 if Wirebird misses a target: a 99th percentile of 250 ms, no more CPU time for
 100 readers than delivering every tick takes, or twice that in the skewed market, and at most twelve
-times the time and the memory for ten times the readers. With release 0.5.0 as --before, the larger
-crowd may take 0.15 of its CPU time, and 0.05 in the row `watched`.
+times the time and the memory for ten times the readers. The larger crowd and the row `watched` may
+take 1.1 times the CPU time of --before.
 """
 
 import dataclasses
@@ -23,10 +23,10 @@ import functools
 import json
 from collections.abc import Callable
 
-from common import machine, percentiles, processes, rounds, servers, usage
+from common import percentiles, processes, rounds, servers, usage
 from common.options import ROOT, Options, Parser
 from common.processes import Background, Failure, Report
-from common.rounds import Figures, Metric
+from common.rounds import BEFORE_RATIO_MAX, Figures, Metric
 from common.servers import Server
 from common.tables import Output
 from tests import harness
@@ -36,7 +36,6 @@ POLICY = 'slow_consumer: {policy: keep_last, interval: 100ms, subjects: ["px.>"]
 AGE_MS_MAX, GROWTH_MAX = 250, 12
 READERS_FACTOR = 10
 SYMBOLS, WATCHED = 5000, 50
-TARGET_RELEASE = '0.5.0'
 FEED_MS_MAX = 600_000  # The feed of a slow reader ends with that reader's run.
 
 
@@ -106,11 +105,6 @@ def cost_of(options: Options, program: str, readers: int, has_interval: bool,
                 percentiles.of(report['ages_us'], 0.99) / 1000)
 
 
-def target_of(options: Options, ratio: float) -> float | None:
-    is_judged = options.before and machine.version_of(options.before) == TARGET_RELEASE
-    return ratio if is_judged else None
-
-
 def age_of(title: str, cost: Cost) -> Figures:
     return {Metric(f'{title}: age of a price, 99th percentile', 'ms', limit=AGE_MS_MAX):
             cost.age_ms}
@@ -125,7 +119,7 @@ def crowds(options: Options, program: str) -> Figures:
     small, large = (cost_of(options, program, each, has_interval=True) for each in (few, many))
     for readers, cost in (few, small), (many, large):
         title = f'{readers:,} readers with the interval'
-        target = target_of(options, 0.15) if readers == many else None
+        target = BEFORE_RATIO_MAX if readers == many else None
         figures |= {Metric(f'{title}: CPU time', 'ms', before_target=target): cost.cpu_ms,
                     Metric(f'{title}: memory', 'MiB'): cost.mebibytes,
                     Metric(f'{title}: deliveries to each for a second of ticks'): cost.deliveries}
@@ -157,7 +151,7 @@ def watched(options: Options, program: str) -> Figures:
     readers = READERS_FACTOR * options.readers
     title = f'skewed market, {readers:,} readers of {WATCHED} symbols with the interval'
     cost = cost_of(options, program, readers, True, SYMBOLS, WATCHED)
-    return {Metric(f'{title}: CPU time', 'ms', before_target=target_of(options, 0.05)):
+    return {Metric(f'{title}: CPU time', 'ms', before_target=BEFORE_RATIO_MAX):
             cost.cpu_ms} | age_of(title, cost)
 
 

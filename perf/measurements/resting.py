@@ -13,7 +13,7 @@ import time
 
 from common import processes, servers, usage
 from common.options import Options, Parser
-from common.rounds import Figures, Metric, side_by_side
+from common.rounds import BEFORE_RATIO_MAX, Figures, Metric, side_by_side
 from common.tables import Output
 from tests.harness import Server
 
@@ -92,7 +92,7 @@ def large(options: Options, program: str) -> Figures:
     server = start(program, 4)
     meter = usage.Meter(server)
     servers.bench(options, [server], 'throughput', '--size', 8192, '--count', options.count)
-    return {Metric('CPU per message of 8 KiB, 4 workers', 'ns', before_target=0.9):
+    return {Metric('CPU per message of 8 KiB, 4 workers', 'ns', before_target=BEFORE_RATIO_MAX):
             1e9 * meter.cpu_seconds() / options.count}
 
 

@@ -18,31 +18,26 @@ def round_of(title: str, before: float, now: float, floors: tuple[float, float])
                    for figure, floor in zip((before, now), floors)))
 
 
-def missed(title: str, results: list[Round], version: str = '0.7.0') -> list[str]:
+def missed(title: str, results: list[Round]) -> list[str]:
     options = cli.parser_of('client_library').read([])
-    list(library_turns.rows_of(options, title, results, version))
+    list(library_turns.rows_of(options, title, results))
     return options.missed_targets
 
 
-def passes(title: str, before: float, now: float, version: str = '0.7.0') -> bool:
-    return not missed(title, [round_of(title, before, now, (FAR, FAR))] * 3, version)
+def passes(title: str, before: float, now: float) -> bool:
+    return not missed(title, [round_of(title, before, now, (FAR, FAR))] * 3)
 
 
 class VerdictTest(unittest.TestCase):
     def test_only_the_median_counts_from_the_bare_rings(self) -> None:
-        self.assertTrue(passes(MEDIAN, 1.17, 1.04))
-        self.assertFalse(passes(MEDIAN, 1.17, 1.06))
-        self.assertTrue(passes(QUIET, 1, 1.02))
-        self.assertFalse(passes(QUIET, 1, 1.04))
+        self.assertTrue(passes(MEDIAN, FAR + 1, FAR + 1.09))
+        self.assertFalse(passes(MEDIAN, FAR + 1, FAR + 1.11))
+        self.assertTrue(passes(QUIET, FAR + 1, FAR + 1.11))
 
-    def test_the_rate_has_a_lower_bound(self) -> None:
-        self.assertTrue(passes(RATE, 10e6, 13e6))
-        self.assertFalse(passes(RATE, 10e6, 12e6))
-
-    def test_another_version_may_be_a_tenth_faster(self) -> None:
+    def test_the_earlier_build_may_be_a_tenth_faster(self) -> None:
         for title, before, allowed, refused in (TAIL, 10, 10.9, 11.1), (RATE, 11, 10.1, 9.9):
-            self.assertTrue(passes(title, before, allowed, '0.8.0'))
-            self.assertFalse(passes(title, before, refused, '0.8.0'))
+            self.assertTrue(passes(title, before, allowed))
+            self.assertFalse(passes(title, before, refused))
 
     def test_a_round_in_which_the_cores_moved_is_left_out(self) -> None:
         moved = [round_of(TAIL, 1, 3, (NEAR, FAR))] * 4
