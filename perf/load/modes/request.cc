@@ -320,8 +320,7 @@ void run_request(const options& settings, report& out) {
   usage.add_to(out, sum->seconds, 2 * answered);
   judge_closed_loop(sum->generator, out);
   const std::uint64_t unanswered = sum->sequence.lost;
-  // The responders of an earlier release answer the requests of any copy.
-  const std::uint64_t wrong = sum->foreign > 0 ? 0 : sum->garbled;
+  const std::uint64_t wrong = sum->garbled;
   add_connection_faults(settings, *sum, out);
   out.add("unanswered", unanswered);
   out.add("wrong_answers", wrong);
