@@ -1,11 +1,10 @@
 subdir('load')
-subdir('reference')
 
 # Tiny runs that show that the load tool works and that it sees the faults it is there to see.
 test('load_tool', find_program('python3'), suite: 'perf', timeout: 120,
   env: {'PYTHONPATH': meson.project_source_root()},
-  args: [files('load/smoke_test.py'), wirebird_bench, reference_broker]
-    + (have_port ? [wirebird_exe] : []))
+  args: [files('load/smoke_test.py'), wirebird_bench, wirebird_exe] + (have_port ? ['dpdk'] : []),
+  depends: control_exe)
 
 # What perf/run instructions counts.
 message_path = executable('message_path', 'counts/message_path.cc', 'counts/mixed_path.cc',

@@ -39,10 +39,10 @@ def parser_of(name: str) -> Parser:
     return parser
 
 
-def inherit(outer: Options, name: str, arguments: list[str], *more: str) -> Options:
+def inherit(outer: Options, name: str, arguments: list[str]) -> Options:
     """Returns the options of a measurement that another one runs, with the same programs."""
     own = parser_of(name).read(arguments + (['--brief'] if outer.brief else []))
-    for key in 'build', 'binary', 'nats_server', 'core_round_trip', *more:
+    for key in 'build', 'binary', 'nats_server', 'core_round_trip':
         if key in own and getattr(outer, key) is not None:
             setattr(own, key, getattr(outer, key))
     return own

@@ -2,8 +2,6 @@
 """Runs one workload on fresh servers, which take turns."""
 
 import dataclasses
-import enum
-import subprocess
 import sys
 import time
 from collections.abc import Iterable
@@ -20,31 +18,25 @@ from tests import harness
 ROUTES_SETTLE_SECONDS = 0.5
 
 
-class Kind(enum.Enum):
-    WIREBIRD = enum.auto()
-    NATS_SERVER = enum.auto()
-    REFERENCE = enum.auto()
-
-
 @dataclasses.dataclass(frozen=True)
 class Contender:
     name: str
     program: str
-    kind: Kind = Kind.WIREBIRD
     path: str = paths.LOOPBACK
     xdp_options: str | None = None  # None on a veth pair selects the kernel's sockets.
     flags: tuple[str, ...] = ()  # of Wirebird
     go_threads: int | None = None  # of nats-server
 
+    def is_wirebird(self) -> bool:
+        return self.go_threads is None
+
     def can_run(self, workload: Workload) -> bool:
-        return (workload.path in ('', self.path)
-                and (workload.workers == 1 or self.kind is Kind.WIREBIRD)
-                and not (workload.wildcards and self.kind is Kind.REFERENCE))
+        return workload.path in ('', self.path) and (workload.workers == 1 or self.is_wirebird())
 
 
-def peers(name: str, program: str, path: str = paths.LOOPBACK) -> list[Contender]:
+def peers(name: str, program: str) -> list[Contender]:
     """Returns a nats-server with one Go thread, and the same with two."""
-    return [Contender(name + suffix, program, Kind.NATS_SERVER, path, go_threads=threads)
+    return [Contender(name + suffix, program, go_threads=threads)
             for threads, suffix in ((1, ''), (2, ', 2 threads'))]
 
 
@@ -72,17 +64,14 @@ def start(options: Options, contender: Contender, workload: Workload,
           path: paths.Loopback) -> tuple[list[Server], residence.Counters | None]:
     program = contender.program
     flags: list[str] = []
-    if contender.kind is Kind.REFERENCE:
-        return [path.start(program, '--address', path.host, '--port', paths.PORT, listen=False,
-                           stdout=subprocess.DEVNULL)], None
-    if contender.kind is Kind.WIREBIRD:
+    if contender.is_wirebird():
         flags += [*contender.flags, *options.wirebird_flags.split()]
         flags += ['--workers', str(workload.workers)] if workload.workers > 1 else []
     if workload.nodes > 1:
         nodes = servers.cluster(program, workload.nodes, *flags)
         time.sleep(ROUTES_SETTLE_SECONDS)
         return nodes, None
-    if contender.kind is Kind.NATS_SERVER:
+    if not contender.is_wirebird():
         return [path.start(program)], None
     socket = f'{harness.folder()}/control'
     nodes = [path.start(program, *flags, '--control_socket', socket)]

@@ -1,23 +1,12 @@
-"""The tables and plots of a comparison: a row for each workload, a column for each server."""
+"""The tables of a comparison: a row for each workload, a column for each server."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
 from common import rounds
-from common.options import NATS_SERVER
-from common.plots import Curve, Plot, panel
 from common.processes import Report
 from common.tables import Output, Table, number, series
-from comparison import paths, residence, threads
-from comparison.workloads import PAYLOADS, RATES, Results, Workload
-
-# Where only Wirebird's own stack runs, it is compared with nats-server on another path.
-PEER_PATHS = {paths.TAP: paths.VETH_ON, paths.MEMIF: paths.LOOPBACK, paths.VIRTIO: paths.LOOPBACK}
-PLOTS = {  # the title and the axes, the place of each workload, and the figures
-    'payload': (('One publisher to one subscriber', 'payload (bytes)', 'messages per second'),
-                PAYLOADS, {'delivered_per_second': ''}),
-    'latency': (('Open loop, 128 B', 'messages per second', 'latency (µs)'),
-                RATES, {'latency_p50_us': ', median', 'latency_p99_us': ', p99'}),
-}
+from comparison import residence, threads
+from comparison.workloads import Results, Workload
 
 Cell = Callable[[Workload, list[Report]], str]
 
@@ -50,20 +39,6 @@ def busiest_thread_cell(_workload: Workload, reports: list[Report]) -> str:
     return f'{with_spread(reports, threads.KEY)} ({100 * share:.0f} %)' if share > 0 else '–'
 
 
-def ratio_cell(peers: list[tuple[str, list[Report]]]) -> Cell:
-    """`peers` has the reports of every nats-server, each with the name of its workload."""
-    def cell(workload: Workload, reports: list[Report]) -> str:
-        rivals = [runs for name, runs in peers if name == (workload.peer_row or workload.name)]
-        ratios = []
-        for key in workload.keys if rivals else ():
-            known = [value for runs in rivals if (value := median(runs, key)) > 0] or [0]
-            best = max(known) if key.endswith('_per_second') else min(known)
-            ratios.append(rounds.ratio(median(reports, key), best))
-        return series(ratios)
-
-    return cell
-
-
 def table(results: Results, path: str, cell: Cell) -> Table:
     def text(server: str, workload: Workload) -> str:
         reports = results.get((path, server, workload), [])
@@ -78,28 +53,10 @@ def table(results: Results, path: str, cell: Cell) -> Table:
 
 
 def tables(results: Results, path: str) -> Output:
-    peer_path = PEER_PATHS.get(path, path)
-    peers = [(workload.name, reports) for (at, server, workload), reports in results.items()
-             if at == peer_path and server.startswith(NATS_SERVER)]
-    cells: dict[str, Cell] = {'medians and spread': figures_cell}
-    if peers:
-        cells[f'ratio to the best nats-server on {peer_path}'] = ratio_cell(peers)
-    cells['CPU time per delivery in ns, and the use of the CPU'] = cpu_cell
-    cells['the same for the busiest thread, and its share of all threads'] = busiest_thread_cell
+    cells: dict[str, Cell] = {
+        'medians and spread': figures_cell,
+        'CPU time per delivery in ns, and the use of the CPU': cpu_cell,
+        'the same for the busiest thread, and its share of all threads': busiest_thread_cell}
     for title, cell in cells.items():
         yield f'{path}: {title}'
         yield table(results, path, cell)
-
-
-def plots(results: Results, path: str) -> Iterator[Plot]:
-    names = dict.fromkeys(server for at, server, _ in results if at == path)
-    for plot, ((title, x_label, y_label), places, figures) in PLOTS.items():
-        curves = [Curve(name + suffix, sorted(
-                      (places[workload.name], median(reports, key))
-                      for (at, server, workload), reports in results.items()
-                      if (at, server) == (path, name) and workload.name in places), colour, dash)
-                  for colour, name in enumerate(names, 1)
-                  for dash, (key, suffix) in enumerate(figures.items(), 1)]
-        if any(len(curve.points) > 1 for curve in curves):
-            yield Plot(plot, ['set key outside right top', 'set logscale xy',
-                              *panel(f'{title}, {path}', x_label, y_label, curves)])

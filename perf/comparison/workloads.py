@@ -16,11 +16,9 @@ class Workload:
     arguments: str  # of the load tool
     keys: tuple[str, ...] = ('delivered_per_second',)  # the figures that tables show
     group: str = 'uniform'
-    wildcards: bool = False  # which the reference broker lacks
     workers: int = 1  # With more, only Wirebird runs it.
     nodes: int = 1
     path: str = ''  # the only one on which it runs
-    peer_row: str = ''  # the workload of nats-server that it is compared with, if another
     neighbour: bool = False  # whether another process uses a fifth of the server's CPU
 
 
@@ -44,28 +42,24 @@ PAYLOADS_BESIDE_QUIET = {f'quiet client beside {size} KiB': size for size in (8,
 RATES = {f'open loop {rate}k/s': 1000 * rate for rate in (1, 10, 100, 500)}
 
 WORKLOADS = {workload.name: workload for workload in (
-    *(Workload(f'{traffic}, {layout}', f'{arguments} --spread', group='mixed', wildcards=True,
-               workers=workers, nodes=nodes, path='' if workers == nodes == 1 else paths.LOOPBACK,
-               peer_row=f'{traffic}, {"1 worker" if nodes == 1 else "3 nodes"}')
+    *(Workload(f'{traffic}, {layout}', f'{arguments} --spread', group='mixed', workers=workers,
+               nodes=nodes, path='' if workers == nodes == 1 else paths.LOOPBACK)
       for layout, (workers, nodes) in LAYOUTS.items() for traffic, arguments in MIXED.items()),
-    *(Workload(name, f'quiet --size 16 {load}', ROUND_TRIP, group='quiet', wildcards=True)
+    *(Workload(name, f'quiet --size 16 {load}', ROUND_TRIP, group='quiet')
       for name, load in QUIET.items()),
     *(Workload(name, f'throughput --size {size}') for name, size in PAYLOADS.items()),
-    *(Workload(name, f'quiet --size {size}KiB', group='quiet', wildcards=True)
+    *(Workload(name, f'quiet --size {size}KiB', group='quiet')
       for name, size in PAYLOADS_BESIDE_QUIET.items()),
     # The two connections belong to different workers, because workers take them in turn.
     Workload('1→1 128 B, across workers', 'throughput --size 128', workers=2, path=paths.LOOPBACK),
-    Workload('1→1 8 KiB, 4 workers', 'throughput --size 8192', workers=4, path=paths.LOOPBACK,
-             peer_row='1→1 8 KiB'),
+    Workload('1→1 8 KiB, 4 workers', 'throughput --size 8192', workers=4, path=paths.LOOPBACK),
     Workload('1→8 16 B', 'throughput --size 16 --subscribers 8'),
     Workload('1→8 16 B, 10 k SUB+UNSUB/s', 'throughput --size 16 --subscribers 8 --churn 10k'),
     Workload('1→1000 128 B', 'fanout --size 128'),
     Workload('10×(1→10) 128 B',
              'throughput --size 128 --publishers 10 --subscribers 100 --subjects 10'),
-    Workload('50 subjects in turn, 16 B', 'throughput --size 16 --subjects 50 --in-turn',
-             wildcards=True),
-    Workload('1 M subjects in turn, 16 B', 'throughput --size 16 --subjects 1M --in-turn',
-             wildcards=True),
+    Workload('50 subjects in turn, 16 B', 'throughput --size 16 --subjects 50 --in-turn'),
+    Workload('1 M subjects in turn, 16 B', 'throughput --size 16 --subjects 1M --in-turn'),
     Workload('1000 req / 4 resp', 'request --size 128', ('requests_per_second',)),
     # On a fresh connection, the sender's kernel waits for an ACK after ten segments.
     Workload('300 writes, 10 k/s', 'latency --size 16 --rate 10k --count 300', LATENCY),

@@ -1,6 +1,6 @@
 """Shows that the load tool works against real servers, and that it sees what it is there to see.
 
-Usage: smoke_test.py WIREBIRD_BENCH REFERENCE_BROKER [WIREBIRD]     WIREBIRD: one with DPDK
+Usage: smoke_test.py WIREBIRD_BENCH WIREBIRD [dpdk]     dpdk: both programs have DPDK
 
 The faults come from a small server of our own that loses, repeats, swaps or garbles messages.
 """
@@ -18,7 +18,7 @@ import unittest
 
 from tests.harness import Server, cleanup, folder, free_port, retry, wait_for
 
-BENCH, REFERENCE, *WIREBIRD = sys.argv[1:]
+BENCH, WIREBIRD, *HAS_DPDK = sys.argv[1:]
 GREETING = b'INFO {"server_id":"faulty","version":"2.9.10","proto":1,"max_payload":1048576} \r\n'
 
 
@@ -104,9 +104,9 @@ def serving(command, port):
         yield server
 
 
-def reference_broker():
+def wirebird():
     port = free_port()
-    return serving([REFERENCE, '--port', str(port)], port)
+    return serving([WIREBIRD, '-a', '127.0.0.1', '-p', str(port), '--workers', '1'], port)
 
 
 class WorksTest(unittest.TestCase):
@@ -134,8 +134,8 @@ class WorksTest(unittest.TestCase):
                 self.assertEqual(report[key], count)
                 self.assertGreaterEqual(report['server_cpu_percent'], 0)
 
-    def test_every_mode_with_the_reference_broker(self):
-        with reference_broker() as server:
+    def test_every_mode_with_wirebird(self):
+        with wirebird() as server:
             self.run_all_modes(server)
 
     @unittest.skipUnless(shutil.which('nats-server'), 'important: no nats-server')
@@ -155,12 +155,12 @@ class WorksTest(unittest.TestCase):
             self.assertGreaterEqual(report['measured_seconds'], 0.2)
             return report[key]
 
-        with reference_broker() as server:
+        with wirebird() as server:
             retry('deliveries', lambda: rate_of('throughput', 'delivered_per_second') > 1000, 5)
             retry('requests', lambda: rate_of('request', 'requests_per_second') > 100, 5)
 
     def test_the_histogram_has_every_measured_message(self):
-        with reference_broker() as server:
+        with wirebird() as server:
             arguments = 'latency', '--rate', '10k', '--count', '200'
             self.assertNotIn('latency_histogram_ns', bench(server.port, *arguments)[1])
             _, report = bench(server.port, *arguments, '--histogram')
@@ -176,7 +176,7 @@ class WorksTest(unittest.TestCase):
         self.assertGreaterEqual(report['gap_max_us'], report['gap_p50_us'])
 
 
-@unittest.skipUnless(WIREBIRD, 'this build has no DPDK')
+@unittest.skipUnless(HAS_DPDK, 'this build has no DPDK')
 class WorksOverAPortTest(unittest.TestCase):
     def test_messages_and_requests_pass_through_shared_memory(self):
         def port(role):
@@ -188,7 +188,7 @@ class WorksOverAPortTest(unittest.TestCase):
         log = folder() / 'log'
         with log.open('w') as stderr:
             server = subprocess.Popen(
-                [*WIREBIRD, '--nic', port('server'), '--ip', '10.9.0.1/24', '--no-huge',
+                [WIREBIRD, '--nic', port('server'), '--ip', '10.9.0.1/24', '--no-huge',
                  '--workers', '1', '--cores', 'any'], stderr=stderr, env=environment)
         try:
             # The socket of the port exists before the server listens for clients.

@@ -1,8 +1,9 @@
-"""Compares servers, or two builds, on every workload and network path.
+"""Compares Wirebird's network paths, or two builds, on every workload.
 
 Each run has a fresh server on one CPU, the load tool on another, and network namespaces of its own,
-which need root. The servers take turns. The tables show medians, ratios to the best nats-server,
-CPU time for each delivery, and that of the busiest thread, which limits the rate on many cores.
+which need root. The servers take turns. The tables show medians, the CPU time for each delivery, and
+that of the busiest thread, which limits the rate on many cores. `wirebird bench compare` compares
+Wirebird with other servers.
 
 The exit code is 1 if a message was lost, duplicated, reordered or garbled. With --before and three
 or more rounds, it is also 1 if a median has become worse by more than the spread of both builds.
@@ -13,45 +14,37 @@ import math
 import os
 import pathlib
 import re
-import shlex
-import shutil
 import sys
 from collections.abc import Iterator
 
-from common import cli, machine, processes
-from common.options import NATS_SERVER, ROOT, Options, Parser, matching
+from common import machine, processes
+from common.options import Options, Parser, matching
 from common.processes import Failure
-from common.tables import Output, lines_of
+from common.tables import Output
 from comparison import paths, placement, regressions, runs, summary, threads
-from comparison.runs import Contender, Kind
+from comparison.runs import Contender
 from comparison.workloads import GROUPS, WORKLOADS, Results, Workload
-from tests import harness
-
-SAVED = ROOT / 'build/results/perf'
 
 
 def add_options(parser: Parser) -> None:
-    parser.servers()
+    parser.servers(peer=False)
     parser.rounds(5)
     runs.add_options(parser)
-    parser.set_defaults(rounds=None, seconds=None, warm_up=None, nats_server=None)
-    parser.epilog = ('By default, every nats-server of this machine takes part, with one Go thread '
-                     'and with two, in 5 rounds of 2 s after 0.5 s.')
-    parser.program('--reference', 'perf/reference/reference-broker')
+    parser.set_defaults(rounds=None, seconds=None, warm_up=None)
+    parser.epilog = 'The default is 5 rounds of 2 s after 0.5 s.'
     parser.add_argument('--quick', action='store_true',
                         help='default to 2 rounds (3 with --before) of 0.5 s after 0.2 s')
     parser.add_argument('--paths', default=','.join(paths.BY_OPTION),
-                        help='of %(default)s; dataplane is memif, and nic alone runs dpdk_table')
+                        help='of %(default)s; dataplane is memif')
     parser.add_argument('--workloads', default='',
                         help='parts of names, such as "1→1 16,req", of: ' + '; '.join(WORKLOADS))
     parser.add_argument('--groups', nargs='+', choices=GROUPS, default=GROUPS,
                         help='of workloads: ticks, jobs and replies; a quiet client; all others')
     parser.add_argument('--servers', dest='server_names', default='',
-                        help='parts of their names, such as "AF_XDP,nats"')
+                        help='parts of their names, such as "AF_XDP,own stack"')
     parser.add_argument('--busiest-max', type=float, metavar='RATIO',
                         help="the limit for the busiest thread's CPU time, relative to --before")
     parser.add_argument('--xdp-options', default='', help='such as ",busy_budget=64"')
-    parser.add_argument('--save', metavar='NAME', help='keep the report in build/results/perf/')
     parser.add_argument('--json', type=pathlib.Path, help='also write all reports to this file')
 
 
@@ -82,16 +75,8 @@ def contenders_on(options: Options, path: str) -> Iterator[Contender]:
         variants[', AF_XDP'] = options.xdp_options
     for suffix, xdp_options in variants.items():
         if is_wanted('wirebird' + suffix, 'before' + suffix):
-            for name, program in options.servers(with_peer=False).items():
+            for name, program in options.servers().items():
                 yield Contender(name.lower() + suffix, program, path=path, xdp_options=xdp_options)
-    if not has_sockets:
-        return
-    found = [*filter(None, [shutil.which(NATS_SERVER)]), *harness.NEWER]
-    for program in [options.peer()] if options.nats_server else found[-1 if options.brief else 0:]:
-        if is_wanted(name := f'{NATS_SERVER} {machine.version_of(program)}'):
-            yield from runs.peers(name, program, path)
-    if is_wanted('reference broker'):
-        yield Contender('reference broker', options.path_of('reference'), Kind.REFERENCE, path)
 
 
 def run_all(options: Options) -> Iterator[Results]:
@@ -126,17 +111,6 @@ def describe(options: Options, results: Results, jitter_before: str) -> Output:
     yield f'Pauses before: {jitter_before}. After: {jitter(options)}.'
 
 
-def save(name: str, results: Results, text: str) -> None:
-    SAVED.mkdir(parents=True, exist_ok=True)
-    with open(SAVED / f'{name}.md', 'w', encoding='utf-8') as page:
-        print(f'# {name}\n\n`{shlex.join(sys.argv)}`\n\n{text}', file=page)
-        for option, path in paths.BY_OPTION.items():
-            for plot in summary.plots(results, path):
-                file = SAVED / f'{name}-{option}-{plot.name}.svg'
-                file.write_bytes(plot.svg())
-                print(f'\n![{file.stem}]({file.name})', file=page)
-
-
 def as_json(results: Results) -> str:
     return json.dumps([{'path': path, 'server': server, 'workload': workload.name, 'reports': [
         {key: None if isinstance(value, float) and math.isnan(value) else value
@@ -145,10 +119,6 @@ def as_json(results: Results) -> str:
 
 
 def measure(options: Options) -> Output:
-    if options.paths == 'nic':
-        yield from cli.output_of('dpdk_table', cli.inherit(
-            options, 'dpdk_table', ['--parts', 'times'], 'rounds', 'before', 'missed_targets'))
-        return
     complete(options)
     jitter_before, early_end = jitter(options), None
     results: Results = {}
@@ -159,12 +129,9 @@ def measure(options: Options) -> Output:
         early_end = error
     if not results:
         raise early_end or Failure('none of these servers runs these workloads on these paths')
-    text = '\n'.join(lines_of(describe(options, results, jitter_before))).strip()
-    yield text
+    yield from describe(options, results, jitter_before)
     if options.json:
         options.json.write_text(as_json(results))
-    if options.save:
-        save(options.save, results, text)
     if early_end:
         raise early_end
     runs.require_no_faults(results)
