@@ -1,18 +1,16 @@
 """Servers with an MQTT port, and what the tests ask their JetStream."""
 
 import base64
-import contextlib
 import hashlib
 import os
-import signal
 import string
 
 from tests.engine import engines
+from tests.engine.scripted_engine import frozen_engine
 from tests.harness import (WIREBIRD, Server, certificates, expect, folder, free_port,
                            newest, retry, wait_for)
 from tests.harness.mqtt import Device, WebDevice
 from tests.harness.mqtt5 import Device5
-from tests.harness.processes import status_of
 
 ACCOUNTS = '''authorization { timeout: 60 }
 system_account: SYS
@@ -36,6 +34,7 @@ class Broker(Server):
 
     keeper, engine = engines.Node.keeper, engines.Node.engine
     state, wait_for_restart = engines.Node.state, engines.Node.wait_for_restart
+    engine_stopped = frozen_engine
 
     def __init__(self, binary=WIREBIRD, more='', mqtt='', jetstream='', websocket='no_tls: true', *,
                  name='n1', store=None, engine=None, flags=(), **how):
@@ -98,18 +97,6 @@ class Broker(Server):
             return {each.topic: each.body for each in probe.messages if each.retain} == wanted
         wait_for(f'the retained messages {wanted}'[:200], is_known)
         probe.disconnect()
-
-    @contextlib.contextmanager
-    def engine_stopped(self):
-        os.kill(pid := self.engine(), signal.SIGSTOP)
-        try:
-            wait_for('the engine to stop', lambda: all(
-                status_of(task).get('State', 'T')[0] == 'T'
-                for task in os.listdir(f'/proc/{pid}/task')))
-            yield pid
-        finally:
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(pid, signal.SIGCONT)
 
 
 def cluster(binaries, mqtt='', without_storage=()):
