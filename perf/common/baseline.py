@@ -4,10 +4,12 @@
 """
 
 import csv
+import json
 import os
 import pathlib
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping
 
+from common import callgrind
 from common.options import ROOT, Options, Parser
 from common.processes import Failure
 from common.tables import Row, Table
@@ -86,3 +88,15 @@ def judge(options: Options, counts: Iterable[tuple[str, float]], baseline: pathl
             yield name, f'{count:,.1f}', *baseline_cells, *release_cells
 
     return Table(('Row', 'Instructions', 'Baseline', 'Change', 'Last release', 'Change'), rows())
+
+
+def judge_program(options: Options, rows: Mapping[str, str], brief: str, file_name: str) -> Table:
+    """Counts and judges --program with the arguments of each row. The program prints the number of
+    its measured items as JSON."""
+    def count(name: str) -> tuple[str, float]:
+        total, output = callgrind.count(program, *rows[name].split(), profile=options.profile)
+        return name, total / json.loads(output)['items']
+
+    names = options.select(rows, brief=[brief])
+    program = options.path_of('program', rebuild=True)
+    return judge(options, map(count, names), RESULTS / file_name, callgrind.toolchain_of(program))

@@ -4,10 +4,9 @@ Callgrind counts everything from the driver's burst functions to the broker and 
 The exit code is 1 if a row has grown by 3 % over its baseline or over the last release.
 """
 
-import json
 import pathlib
 
-from common import baseline, callgrind
+from common import baseline
 from common.options import Options, Parser
 from common.tables import Output
 
@@ -46,12 +45,5 @@ def add_options(parser: Parser) -> None:
 
 
 def measure(options: Options) -> Output:
-    def count(name: str) -> tuple[str, float]:
-        total, output = callgrind.count(program, *ROWS[name].split(), profile=options.profile)
-        return name, total / json.loads(output)['items']
-
-    names = options.select(ROWS, brief=['a request, alone'])
-    program = options.path_of('program', rebuild=True)
     yield 'Instructions per delivery, unless the row names another unit.'
-    yield baseline.judge(options, map(count, names), baseline.RESULTS / 'nic_instructions.csv',
-                         callgrind.toolchain_of(program))
+    yield baseline.judge_program(options, ROWS, 'a request, alone', 'nic_instructions.csv')

@@ -5,10 +5,9 @@ returns the message (counts/ring_path.cc). The exit code is 1 if a row has grown
 baseline or over the last release.
 """
 
-import json
 import pathlib
 
-from common import baseline, callgrind
+from common import baseline
 from common.options import Options, Parser
 from common.tables import Output
 
@@ -30,12 +29,5 @@ def add_options(parser: Parser) -> None:
 
 
 def measure(options: Options) -> Output:
-    def count(name: str) -> tuple[str, float]:
-        total, output = callgrind.count(program, *ROWS[name].split(), profile=options.profile)
-        return name, total / json.loads(output)['items']
-
-    names = options.select(ROWS, brief=['a lone message'])
-    program = options.path_of('program', rebuild=True)
     yield 'Instructions per message, unless the row names another unit.'
-    yield baseline.judge(options, map(count, names), baseline.RESULTS / 'ring_instructions.csv',
-                         callgrind.toolchain_of(program))
+    yield baseline.judge_program(options, ROWS, 'a lone message', 'ring_instructions.csv')
