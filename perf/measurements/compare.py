@@ -1,9 +1,9 @@
 """Compares Wirebird's network paths, or two builds, on every workload.
 
 Each run has a fresh server on one CPU, the load tool on another, and network namespaces of its own,
-which need root. The servers take turns. The tables show medians, the CPU time for each delivery, and
-that of the busiest thread, which limits the rate on many cores. `wirebird bench compare` compares
-Wirebird with other servers.
+which need root. The servers take turns. The tables show medians, the CPU time for each delivery,
+and that of the busiest thread, which limits the rate on many cores. `wirebird bench compare`
+compares Wirebird with other servers.
 
 The exit code is 1 if a message was lost, duplicated, reordered or garbled. With --before and three
 or more rounds, it is also 1 if a median has become worse by more than the spread of both builds.
