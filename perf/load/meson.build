@@ -17,7 +17,8 @@ load_lib = static_library('load',
   'wire/client_set.cc', 'modes/mixed.cc', 'modes/quiet.cc', 'modes/verify.cc', 'verify/sizes.cc',
   'verify/sweep.cc', 'quantity.cc', 'modes/arrivals.cc',
   include_directories: root_include, cpp_args: off_path_args, link_with: mixed_traffic_lib,
-  dependencies: [program_options_dep, protocol_dep, threads_dep], override_options: as_one_unit)
+  dependencies: [config_dep, program_options_dep, protocol_dep, threads_dep],
+  override_options: as_one_unit)
 jetstream_load_lib = static_library('load_jetstream',
   'jetstream/api.cc', 'jetstream/api_response.cc', 'jetstream/call_loop.cc', 'jetstream/calls.cc',
   'jetstream/client_connection.cc', 'jetstream/consume_load.cc', 'jetstream/kv_load.cc',

@@ -255,7 +255,7 @@ class command_line {
   void add_how_long() {
     open_group("how long");
     add("seconds", "TIME", everywhere & ~verifying,
-        "measured time; default 5 (250ms, 1.5s and 1m are known). In compare: of each run; by "
+        "measured time; default 5 (250ms, 1.5s and 1m30s are known). In compare: of each run; by "
         "default all runs take about three minutes",
         [this](auto text, auto option) {
           result_.duration = parse_duration(text, option);

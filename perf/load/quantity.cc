@@ -1,9 +1,13 @@
 #include "perf/load/quantity.hh"
 
+#include "control/config/duration.hh"
+
+#include <algorithm>
 #include <array>
 #include <charconv>
+#include <chrono>
 #include <cmath>
-#include <span>
+#include <format>
 #include <utility>
 
 namespace wirebird::load {
@@ -20,21 +24,15 @@ constexpr std::array<unit, 8> multiples{{{"", 1},
                                          {"KiB", 1024.0},
                                          {"MiB", 1024.0 * 1024},
                                          {"GiB", 1024.0 * 1024 * 1024}}};
-constexpr std::array<unit, 5> seconds{{{"", 1}, {"us", 1e-6}, {"ms", 1e-3}, {"s", 1}, {"m", 60}}};
 
-// A number and one of `units`, as a multiple of the unit without a name.
-double parse_with_unit(std::string_view text, std::string_view option, std::span<const unit> units,
-                       std::string_view known) {
+// The number at the front of `text`, and what follows it.
+std::pair<double, std::string_view> split_number(std::string_view text, std::string_view option) {
   double number = 0;
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
   if (error != std::errc() || !std::isfinite(number) || number < 0) {
     refuse(option, text, "a number is wanted");
   }
-  const std::string_view suffix = text.substr(static_cast<std::size_t>(end - text.data()));
-  for (const auto& [name, factor] : units) {
-    if (name == suffix) return number * factor;
-  }
-  refuse(option, text, known);
+  return {number, text.substr(static_cast<std::size_t>(end - text.data()))};
 }
 
 }  // namespace
@@ -45,16 +43,21 @@ void refuse(std::string_view option, std::string_view text, std::string_view why
 }
 
 std::uint64_t parse_quantity(std::string_view text, std::string_view option) {
-  const double number =
-      parse_with_unit(text, option, multiples, "known suffixes are k M G KiB MiB GiB");
-  if (number > 9e15) refuse(option, text, "too large");
-  return static_cast<std::uint64_t>(number);
+  const auto [number, suffix] = split_number(text, option);
+  const auto* const found = std::ranges::find(multiples, suffix, &unit::first);
+  if (found == multiples.end()) refuse(option, text, "known suffixes are k M G KiB MiB GiB");
+  if (number * found->second > 9e15) refuse(option, text, "too large");
+  return static_cast<std::uint64_t>(number * found->second);
 }
 
 nanoseconds parse_duration(std::string_view text, std::string_view option) {
-  const double number = parse_with_unit(text, option, seconds, "known units are us ms s m");
-  if (number > 86'400) refuse(option, text, "at most a day");
-  return static_cast<nanoseconds>(number * 1e9);
+  // Go's syntax needs a unit, and has no exponent as in 1e3ms.
+  const auto [number, rest] = split_number(text, option);
+  const auto length =
+      config::parse_duration(std::format("{:.12f}{}", number, rest.empty() ? "s" : rest));
+  if (!length || *length > std::chrono::days(1))
+    refuse(option, text, "seconds or a duration such as 500ms or 1m30s, of at most a day");
+  return length->count();
 }
 
 }  // namespace wirebird::load

@@ -25,7 +25,7 @@ struct too_many_clients : start_error {
 
 // "16", "4k", "2KiB", "1M": decimal suffixes k M G, binary ones KiB MiB GiB. throws: start_error.
 [[nodiscard]] std::uint64_t parse_quantity(std::string_view text, std::string_view option);
-// "250ms", "2s", "1.5s", "1m"; a bare number is seconds. throws: start_error.
+// "250ms", "2s", "1.5s", "1m30s"; a bare number is seconds. throws: start_error.
 [[nodiscard]] nanoseconds parse_duration(std::string_view text, std::string_view option);
 
 // A quantity within limits. throws: start_error that names them.

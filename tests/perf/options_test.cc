@@ -76,9 +76,15 @@ TEST(load_options, quantities_and_durations_know_their_suffixes) {
   EXPECT_EQ(parse_duration("250ms", "x"), 250'000'000);
   EXPECT_EQ(parse_duration("1.5", "x"), 1'500'000'000);
   EXPECT_EQ(parse_duration("2m", "x"), 120 * nanoseconds_per_second);
+  EXPECT_EQ(parse_duration("1m30s", "x"), 90 * nanoseconds_per_second);
+  EXPECT_EQ(parse_duration("24h", "x"), 86'400 * nanoseconds_per_second);
+  EXPECT_EQ(parse_duration("3e2ms", "x"), 300'000'000);
+  EXPECT_EQ(parse_duration(".3", "x"), 300'000'000);
+  EXPECT_EQ(parse_duration("0", "x"), 0);
   EXPECT_THROW(static_cast<void>(parse_quantity("5 apples", "x")), start_error);
   EXPECT_THROW(static_cast<void>(parse_quantity("-5", "x")), start_error);
-  EXPECT_THROW(static_cast<void>(parse_duration("5h", "x")), start_error);
+  for (const char* wrong : {"", "5d", "1m30", "1.5.5s", "-1s", "nan", "inf", "24h1ns", "1e300"})
+    EXPECT_THROW(static_cast<void>(parse_duration(wrong, "x")), start_error) << wrong;
 }
 
 TEST(load_options, help_is_asked_for_in_any_place) {
