@@ -1,13 +1,12 @@
 #include "perf/load/jetstream/client_connection.hh"
 
 #include "perf/load/jetstream/errors.hh"
+#include "perf/load/messages/frame.hh"
 #include "perf/load/wire/client_set.hh"
 #include "protocol/headers.hh"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <utility>
 
@@ -17,15 +16,8 @@ namespace {
 
 /// An INFO with the URLs of a large cluster is the longest line.
 constexpr std::size_t operation_line_bytes_max = 64 * 1024;
-/// The largest max_payload of a server, and space for the headers of a direct get.
-constexpr std::size_t message_bytes_max = 65 * 1024 * 1024;
 /// The wire does not report free space, so a blocked connection tries again after this time.
 constexpr nanoseconds blocked_retry_interval = 200'000;
-
-bool read_size(std::string_view word, std::size_t& size) {
-  const auto [end, error] = std::from_chars(word.begin(), word.end(), size);
-  return error == std::errc() && end == word.end() && size <= message_bytes_max;
-}
 
 }  // namespace
 
@@ -128,30 +120,13 @@ std::size_t client_connection::take_operation(std::string_view input) {
 }
 
 std::size_t client_connection::take_message(std::string_view line, std::string_view input) {
-  // The verb, the subject, the sid, perhaps a reply subject, and one or two sizes.
-  std::array<std::string_view, 7> words;
-  std::size_t count = 0;
-  for (std::size_t at = 0; at < line.size() && count < words.size();) {
-    words[count] = line.substr(at, line.find(' ', at) - at);
-    at += words[count].size() + 1;
-    if (!words[count].empty()) ++count;
+  const auto frame = frame_at(input);
+  if (!frame) throw run_fault(std::string(frame.error()) + ": " + excerpt_of(line));
+  if (frame->size > 0 && on_message) {
+    const protocol::headers block(frame->headers);
+    on_message({frame->subject, frame->reply, block.status(), block.description(), frame->payload});
   }
-  const bool has_headers = line.front() == 'H';
-  const std::size_t count_min = has_headers ? 5 : 4;
-  std::size_t size = 0;
-  std::size_t header_size = 0;
-  if (count < count_min || count > count_min + 1 || !read_size(words[count - 1], size) ||
-      (has_headers && !read_size(words[count - 2], header_size)) || header_size > size)
-    throw run_fault("a malformed message: " + excerpt_of(line));
-  const std::string_view rest = input.substr(line.size() + 2);
-  if (rest.size() < size + 2) return 0;
-  if (rest.substr(size, 2) != "\r\n")
-    throw run_fault("no CR LF behind a payload: " + excerpt_of(line));
-  const protocol::headers block(rest.substr(0, header_size));
-  if (on_message)
-    on_message({words[1], count > count_min ? words[3] : "", block.status(), block.description(),
-                rest.substr(header_size, size - header_size)});
-  return line.size() + 2 + size + 2;
+  return frame->size;
 }
 
 }  // namespace wirebird::load

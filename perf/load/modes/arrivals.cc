@@ -7,7 +7,6 @@
 #include "perf/load/wire/client_set.hh"
 
 #include <algorithm>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -152,18 +151,20 @@ class audience {
 
   void check(std::size_t client, std::string_view& input) {
     while (input.starts_with('M') || input.starts_with('H')) {
-      const std::optional<message_frame> frame = frame_at(input);
-      if (frame && frame->size == 0) return;
       if (client < members_.size() && !members_[client].has_message &&
           input.starts_with(expected_)) {
         members_[client].has_message = true;
         spans_.push_back(members_[client].input_at - sent_at_);
-      } else if (frame && !frame->payload.starts_with(tag_)) {
-        ++result_.foreign;
-      } else {
+        input.remove_prefix(expected_.size());
+        continue;
+      }
+      const auto frame = frame_at(input);
+      if (frame && frame->size == 0) return;
+      if (!frame || frame->payload.starts_with(tag_)) {
         ++result_.garbled;
         return clients_.fail(client, "a wrong or repeated message: " + excerpt_of(input));
       }
+      ++result_.foreign;
       input.remove_prefix(frame->size);
     }
   }

@@ -136,7 +136,7 @@ class mixed_run {
     expect_from_other_threads();
     while (client < subscribers_.size() ? !ledger_.check(subscribers_[client], input)
                                         : input.starts_with('M') || input.starts_with('H')) {
-      const std::optional<message_frame> frame = frame_at(input);
+      const auto frame = frame_at(input);
       if (frame && frame->size == 0) return;
       if (!frame || frame->payload.size() < sizeof(std::uint64_t) ||
           ledger_.knows(stamp::read<std::uint64_t>(frame->payload.data()))) {

@@ -64,7 +64,7 @@ class quiet_client {
   void check(std::size_t end, std::string_view& input) {
     while (input.starts_with('M') || input.starts_with('H')) {
       if (end != receiver || expected_.empty() || !input.starts_with(expected_)) {
-        const std::optional<message_frame> frame = frame_at(input);
+        const auto frame = frame_at(input);
         if (frame && frame->size == 0) return;
         if (!frame || frame->payload.starts_with(tag_))
           return ends_.fail(end, "a wrong message: " + excerpt_of(input));

@@ -7,7 +7,6 @@
 #include <array>
 #include <chrono>
 #include <map>
-#include <optional>
 #include <set>
 #include <string>
 #include <thread>
@@ -161,7 +160,7 @@ class route_probe {
 
   void check(std::size_t client, std::string_view& input) {
     while (input.starts_with('M') || input.starts_with('H')) {
-      const std::optional<message_frame> frame = frame_at(input);
+      const auto frame = frame_at(input);
       if (!frame) return clients_.fail(client, "a wrong message: " + excerpt_of(input));
       if (frame->size == 0) return;
       if (const auto sender = senders_.find(frame->payload); sender != senders_.end())
