@@ -213,7 +213,7 @@ void connection::close(instant now) {
   closed_at_ = now;
   closed_una_ = sending_.numbers().una;
   env_.closed.push_back(*this);
-  timers_.watch_close(now + env_.settings.close_time);
+  timers_.watch_close(now + limits::close_time);
   // Probes may be a minute apart by now; the next one is to tell whether the peer reads.
   sending_.restart_probes();
   if (timers_.armed() == timers::kind::persist) timers_.bring_forward(now + sending_.probe_pause());

@@ -61,7 +61,7 @@ class connection final : public stream::connection,
   void send_owed(instant now);
   [[nodiscard]] state current_state() const noexcept { return state_; }
   [[nodiscard]] bool is_on_short_path() const noexcept { return sending_.is_on_short_path(); }
-  /// After close(), the peer has kept its window closed for options::close_time. The handler has
+  /// After close(), the peer has kept its window closed for limits::close_time. The handler has
   /// been released, and the output waits for the peer as it would in a closed kernel socket.
   [[nodiscard]] bool is_orphan() const noexcept { return is_orphan_ && !is_over(); }
 
@@ -193,7 +193,7 @@ class connection final : public stream::connection,
   // connection_timers.cc
   void on_alarm(instant now);
   void keepalive_timeout(instant now);
-  /// options::close_time has passed since close(), or since the last call. Ends the connection with
+  /// limits::close_time has passed since close(), or since the last call. Ends the connection with
   /// a RST when more than buffer_allowance() is left, limits::closed_time_max after close(), or
   /// when an orphan's memory is needed.
   void close_timeout(instant now);

@@ -95,7 +95,7 @@ bool connection::peer_is_silent(instant now) noexcept {
 // Nothing above limits this any more: the handler's own deadlines ended with close(), and probes
 // that are answered keep a connection alive.
 void connection::close_timeout(instant now) {
-  const bool was_heard = heard_at_ > now - env_.settings.close_time;
+  const bool was_heard = heard_at_ > now - limits::close_time;
   const bool takes_nothing = timers_.armed() == timers::kind::persist &&
                              sending_.numbers().una == closed_una_ && was_heard;
   const bool is_late =
@@ -106,7 +106,7 @@ void connection::close_timeout(instant now) {
   if (is_late || needs_memory || output().size() > buffer_allowance()) return end_unfinished(now);
   if (is_orphan_ && has_user()) become_ready();
   closed_una_ = sending_.numbers().una;
-  timers_.watch_close(now + env_.settings.close_time);
+  timers_.watch_close(now + limits::close_time);
 }
 
 void connection::end_unfinished(instant now) {

@@ -51,6 +51,8 @@ static_assert(window_unscaled_max << window_shift_max < output_in_reach);
 inline constexpr std::uint32_t congestion_window_max = 1U << 30;
 
 // Retransmission.
+inline constexpr duration rto_initial = 1s;             ///< RFC 6298 2.1
+inline constexpr duration rto_max = 60s;                ///< RFC 6298 2.5: at least 60 s
 inline constexpr unsigned duplicate_acks_for_loss = 3;  ///< RFC 5681 3.2
 /// Of a window of a gigabyte in large segments.
 inline constexpr unsigned duplicates_counted_max = 1U << 16;
@@ -72,7 +74,7 @@ inline constexpr duration reordering_window_min = 1ms;
 /// A tail loss probe waits for this long beyond two round trips (RFC 8985 7.2): on a LAN it would
 /// cost a timer for every few segments otherwise.
 inline constexpr duration tail_probe_slack = 5ms;
-inline constexpr unsigned backoff_max = 16;  ///< doublings: any rto_min reaches any rto_max
+inline constexpr unsigned backoff_max = 16;  ///< doublings: any rto_min reaches rto_max
 /// See options::steady_timeouts.
 inline constexpr duration steady_pause_min = 1s;
 /// Nor is it longer than this, or on a very long path than two round trips.
@@ -101,6 +103,7 @@ inline constexpr duration cookie_silence_max = 4s;
 inline constexpr std::size_t spent_cookies_max = 64 * 1024;
 
 // Receiving.
+inline constexpr duration delayed_ack = 40ms;  ///< RFC 1122 4.2.3.2: below 500 ms
 /// A window grows up to this where the path is long: 100 MB/s over 40 ms.
 inline constexpr std::uint32_t receive_window_max = 4 * 1024 * 1024;
 static_assert(receive_window_max <= window_unscaled_max << window_shift);
@@ -152,6 +155,8 @@ inline constexpr unsigned duplicate_acks_per_flush = 32;
 /// Orphans keep their output only while at most this part of the arena is in use. No eviction can
 /// find them, and open connections begin to save memory at one half.
 inline constexpr std::size_t orphan_fraction = 4;
+/// How long after close() a peer may leave output untaken; see connection::close_timeout().
+inline constexpr duration close_time = 2s;
 /// A closed connection keeps its output for at most this long, or for a shorter user timeout.
 inline constexpr duration closed_time_max = 2min;
 

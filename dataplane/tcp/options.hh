@@ -16,9 +16,7 @@ struct options {
   /// A thread of another program fills that ring, as with memif and virtio-user.
   bool has_software_peer = false;
 
-  duration rto_initial = std::chrono::seconds(1);  ///< RFC 6298 2.1
   duration rto_min = std::chrono::milliseconds(200);
-  duration rto_max = std::chrono::seconds(60);  ///< RFC 6298 2.5: at least 60 s
   /// Up to this many timeouts in a row, the pause between them stops doubling at a second or more.
   /// 0: it always doubles (RFC 6298 5.5).
   unsigned steady_timeouts = 0;
@@ -26,14 +24,11 @@ struct options {
   /// 100 s). Windows that stay closed are no silence as long as probes are answered.
   duration user_timeout = std::chrono::seconds(120);
 
-  duration delayed_ack = std::chrono::milliseconds(40);  ///< RFC 1122 4.2.3.2: below 500 ms
   /// So many segments at the start of a connection are acknowledged without delay: a peer that
   /// holds small writes back (Nagle) sends the second one only then.
   unsigned quick_acks = 16;
   /// What a packet costs the worker when the port sends it, after the step that has made it.
   duration send_cost = std::chrono::nanoseconds(400);
-  /// How long after close() a peer may leave output untaken; see connection::close_timeout().
-  duration close_time = std::chrono::seconds(2);
   duration time_wait = std::chrono::seconds(60);  ///< 2 MSL with an MSL of 30 s
   /// How long a peer may keep its half open after we closed both.
   duration fin_wait_2 = std::chrono::seconds(60);

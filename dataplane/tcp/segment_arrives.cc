@@ -48,8 +48,8 @@ void connection::take_next(const segment& arrived, frame& packet, std::uint32_t 
   payload.truncate(arrived.payload_bytes);
   become_ready();
   if (receiving_.take_next(std::move(payload)) != receiver::taken::lone_text) return;
-  timers_.delay_ack(now + env_.settings.delayed_ack);
-  set_alarm(now + env_.settings.delayed_ack);
+  timers_.delay_ack(now + limits::delayed_ack);
+  set_alarm(now + limits::delayed_ack);
 }
 
 void connection::take_expected_text(const segment& arrived, frame&& packet, instant now) {
@@ -315,7 +315,7 @@ void connection::note_peer(const segment& arrived, instant now) noexcept {
     case receiver::taken::text: become_ready(); break;
     case receiver::taken::lone_text:
       become_ready();
-      timers_.delay_ack(now + env_.settings.delayed_ack);
+      timers_.delay_ack(now + limits::delayed_ack);
       break;
     case receiver::taken::refused: end_with_loss(now); return false;
   }

@@ -11,8 +11,7 @@ namespace wirebird::tcp {
 /// Round-trip time and retransmission timeout of one connection (RFC 6298).
 class rtt_estimator {
  public:
-  explicit rtt_estimator(const options& settings) noexcept
-      : rto_(settings.rto_initial), rto_min_(settings.rto_min), rto_max_(settings.rto_max) {}
+  explicit rtt_estimator(const options& settings) noexcept : rto_min_(settings.rto_min) {}
 
   /// A measurement that no retransmission made ambiguous (Karn; RFC 6298 3). Ends the back-off.
   /// The true round trip may be longer by up to `resolution`, so only that sum bounds shortest().
@@ -30,7 +29,7 @@ class rtt_estimator {
     }
     // The least timeout is kept as slack above the round trip, not instead of it: a peer may delay
     // its ACK on a long steady path as well.
-    rto_ = std::min(smoothed_ + std::max(4 * variation_, rto_min_), rto_max_);
+    rto_ = std::min(smoothed_ + std::max(4 * variation_, rto_min_), limits::rto_max);
     backoff_ = 0;
   }
   /// A round trip was at most so long. Such bounds are frequent and inexact, so only a much shorter
@@ -44,12 +43,12 @@ class rtt_estimator {
   void start_slow() noexcept { rto_ = std::max(rto_, limits::rto_after_repeated_syn); }
 
   [[nodiscard]] duration rto() const noexcept {
-    return backoff_ == 0 ? std::min(rto_, rto_max_) : doubled(backoff_);
+    return backoff_ == 0 ? std::min(rto_, limits::rto_max) : doubled(backoff_);
   }
   /// The timeout without back-off, doubled `times`: for probes, which back off on their own.
   [[nodiscard]] duration doubled(unsigned times) const noexcept {
     const duration::rep factor = duration::rep{1} << std::min(times, limits::backoff_max);
-    return rto_ > rto_max_ / factor ? rto_max_ : rto_ * factor;
+    return rto_ > limits::rto_max / factor ? limits::rto_max : rto_ * factor;
   }
   [[nodiscard]] bool has_sample() const noexcept { return smoothed_ != duration::zero(); }
   [[nodiscard]] duration smoothed() const noexcept { return smoothed_; }
@@ -64,9 +63,8 @@ class rtt_estimator {
   duration variation_{};  ///< RTTVAR
   duration shortest_{};   ///< zero before the first sample
   duration latest_{};
-  duration rto_;
+  duration rto_ = limits::rto_initial;
   duration rto_min_;
-  duration rto_max_;
   unsigned backoff_ = 0;
 };
 

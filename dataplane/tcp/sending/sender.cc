@@ -329,7 +329,7 @@ void sender::on_probe_due() noexcept {
 }
 
 duration sender::probe_pause() const noexcept {
-  return std::min(rtt_.doubled(probes_), env_.settings.rto_max);
+  return std::min(rtt_.doubled(probes_), limits::rto_max);
 }
 
 stream::path_facts sender::facts() const noexcept {
