@@ -107,6 +107,8 @@ FILES = (
     (r'perf/load/access\.cc', ('crypto',)),
     # the load tool connects as the other commands do
     (r'perf/load/access\.cc', ('commands',)),
+    # It reads durations as the server does.
+    (r'perf/load/quantity\.cc', ('config',)),
     # A comparison reads its CPU quota as the server does.
     (r'perf/load/comparison/circumstances\.cc', ('server',)),
     # The responses of the JetStream API nest deeper than the reader in protocol/ looks.
