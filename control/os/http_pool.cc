@@ -50,10 +50,7 @@ class http_pool::transfer {
 
   void configure() {
     constexpr long redirects_max = 5;
-#if LIBCURL_VERSION_NUM >= 0x075700
-    // Ending a request must not wait for a name server. An older library refuses the option.
-    curl().easy_setopt(handle_, CURLOPT_QUICK_EXIT, 1L);
-#endif
+    set(CURLOPT_QUICK_EXIT, 1L);  // ending a request must not wait for a name server
     set(CURLOPT_URL, asked_.url.c_str());
     set(CURLOPT_PROXY, "");
     set(CURLOPT_NOSIGNAL, 1L);

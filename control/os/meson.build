@@ -1,6 +1,6 @@
 # The programs load libcurl only when they need it; see curl_library.hh.
 curl_dep = declare_dependency(dependencies: [dependency('dl'),
-  dependency('libcurl', version: '>=7.85').partial_dependency(compile_args: true, includes: true)])
+  dependency('libcurl', version: '>=7.87').partial_dependency(compile_args: true, includes: true)])
 os_deps = [curl_dep, threads_dep]
 os_lib = static_library('os',
   'affinity.cc', 'child_process.cc', 'descriptor.cc', 'task_threads.cc', 'server_process.cc',
