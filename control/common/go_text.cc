@@ -1,6 +1,7 @@
 #include "control/common/go_text.hh"
 
 #include "protocol/json_writer.hh"
+#include "protocol/rfc3339.hh"
 
 #include <array>
 #include <charconv>
@@ -21,13 +22,6 @@ constexpr std::int64_t hour = 60 * minute;
 constexpr std::int64_t day = 24 * hour;
 constexpr std::int64_t year = 365 * day;
 
-std::tm calendar(std::int64_t ns) {
-  const auto seconds = static_cast<std::time_t>(ns / second);
-  std::tm fields{};
-  gmtime_r(&seconds, &fields);
-  return fields;
-}
-
 /// `.123` for the value 123 with 3 digits, `.001` for 1; nothing for 0.
 std::string fraction(std::int64_t value, int digits) {
   if (value == 0) return "";
@@ -42,14 +36,13 @@ std::string fraction(std::int64_t value, int digits) {
 }  // namespace
 
 std::string go_time(std::int64_t ns) {
-  const std::tm fields = calendar(ns);
-  std::array<char, 32> text{};
-  const std::size_t size = std::strftime(text.data(), text.size(), "%Y-%m-%dT%H:%M:%S", &fields);
-  return std::string(text.data(), size) + fraction(ns % second, 9) + "Z";
+  return protocol::rfc3339_time(std::chrono::nanoseconds(ns));
 }
 
 std::string http_date(std::int64_t ns) {
-  const std::tm fields = calendar(ns);
+  const auto seconds = static_cast<std::time_t>(ns / second);
+  std::tm fields{};
+  gmtime_r(&seconds, &fields);
   std::array<char, 64> text{};
   const std::size_t size =
       std::strftime(text.data(), text.size(), "%a, %d %b %Y %H:%M:%S GMT", &fields);
