@@ -1,45 +1,38 @@
 #include "protocol/base64.hh"
 
+#include <algorithm>
 #include <cstddef>
-#include <cstdint>
+
+// libsodium's functions take constant time, and are too slow for the properties of MQTT messages.
+#include <openssl/evp.h>
 
 namespace wirebird::protocol {
 
-namespace {
-
-constexpr std::string_view base64_letters =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-constexpr std::string_view base64_url_letters =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-
-}  // namespace
-
 std::string to_base64(std::string_view bytes) {
-  std::string text;
-  for (std::size_t at = 0; at < bytes.size(); at += 3) {
-    std::uint32_t group = 0;
-    for (std::size_t i = 0; i < 3; ++i)
-      group = group << 8 | (at + i < bytes.size() ? static_cast<unsigned char>(bytes[at + i]) : 0U);
-    for (unsigned i = 0; i < 4; ++i)
-      text += at + i <= bytes.size() ? base64_letters[group >> (18 - 6 * i) & 63] : '=';
-  }
+  std::string text((bytes.size() + 2) / 3 * 4, '\0');
+  EVP_EncodeBlock(reinterpret_cast<unsigned char*>(text.data()),
+                  reinterpret_cast<const unsigned char*>(bytes.data()),
+                  static_cast<int>(bytes.size()));
   return text;
 }
 
-std::string from_base64(std::string_view text, base64_alphabet alphabet) {
-  const auto letters = alphabet == base64_alphabet::url ? base64_url_letters : base64_letters;
-  std::string bytes;
-  std::uint32_t group = 0;
-  unsigned bits = 0;
-  for (const char letter : text) {
-    const std::size_t value = letters.find(letter);
-    if (value == letters.npos) break;
-    group = group << 6 | static_cast<std::uint32_t>(value);
-    bits += 6;
-    if (bits < 8) continue;
-    bits -= 8;
-    bytes += static_cast<char>(group >> bits & 0xff);
+std::optional<std::string> from_base64(std::string_view text, base64_alphabet alphabet) {
+  // OpenSSL reads only whole groups of the standard alphabet, and takes any `=` for an `A`.
+  std::string letters(text.substr(0, text.find_last_not_of('=') + 1));
+  if (letters.size() % 4 == 1 || letters.contains('=')) return std::nullopt;
+  if (alphabet == base64_alphabet::url) {
+    if (letters.contains('+') || letters.contains('/')) return std::nullopt;
+    std::ranges::replace(letters, '-', '+');
+    std::ranges::replace(letters, '_', '/');
   }
+  const std::size_t size = letters.size() * 3 / 4;
+  letters.resize((letters.size() + 3) / 4 * 4, 'A');
+  std::string bytes(letters.size() / 4 * 3, '\0');
+  if (EVP_DecodeBlock(reinterpret_cast<unsigned char*>(bytes.data()),
+                      reinterpret_cast<const unsigned char*>(letters.data()),
+                      static_cast<int>(letters.size())) != std::ssize(bytes))
+    return std::nullopt;
+  bytes.resize(size);
   return bytes;
 }
 

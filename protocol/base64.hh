@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -10,8 +11,9 @@ enum class base64_alphabet { standard, url };
 
 /// In the standard alphabet, with padding.
 [[nodiscard]] std::string to_base64(std::string_view bytes);
-/// returns: the bytes up to the first character that does not belong to the alphabet.
-[[nodiscard]] std::string from_base64(std::string_view text,
-                                      base64_alphabet = base64_alphabet::standard);
+/// Padding is optional. returns: nothing if a character does not belong to the alphabet, or if no
+/// bytes have an encoding of this length.
+[[nodiscard]] std::optional<std::string> from_base64(std::string_view text,
+                                                     base64_alphabet = base64_alphabet::standard);
 
 }  // namespace wirebird::protocol

@@ -2,7 +2,7 @@
 
 #include "dataplane/tls/crypto/certificates.hh"
 #include "dataplane/tls/crypto/chain_rules.hh"
-#include "protocol/credentials/secret_file.hh"
+#include "protocol/credentials/pem.hh"
 
 #include <algorithm>
 #include <cerrno>

@@ -1,7 +1,7 @@
 #include "control/common/http_client.hh"
 
 #include "control/os/http_pool.hh"
-#include "protocol/credentials/secret_file.hh"
+#include "protocol/credentials/pem.hh"
 
 #include <algorithm>
 #include <cctype>

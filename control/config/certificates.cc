@@ -4,7 +4,6 @@
 #include "control/config/rows/leafnodes.hh"
 #include "control/jwt/keys.hh"
 #include "dataplane/tls/crypto/context.hh"
-#include "protocol/pem_labels.hh"
 
 #include <optional>
 #include <utility>
@@ -23,8 +22,7 @@ result<std::shared_ptr<const tls::context>> load_context(const tls_block& block,
   };
   tls::credentials files;
   for (const tls_block::key_pair& each : block.certificates)
-    files.own.push_back({content_of(each.cert_file), auth::secret(protocol::with_correct_key_labels(
-                                                         content_of(each.key_file)))});
+    files.own.push_back({content_of(each.cert_file), auth::secret(content_of(each.key_file))});
   if (!error.empty()) return std::unexpected("error parsing X509 certificate/key pair: " + error);
   if (!block.ca_file.empty()) files.authorities = content_of(block.ca_file);
   if (!error.empty()) return std::unexpected(error);

@@ -168,7 +168,8 @@ std::vector<server_entry> etcd::next_view() {
     const json::value list = member_of(found, "kvs");
     if (!list.is_array()) continue;
     for (const json::value& each : list.get_array()) {
-      server_entry one = server_entry::parse(protocol::from_base64(member_text(each, "value")));
+      server_entry one =
+          server_entry::parse(protocol::from_base64(member_text(each, "value")).value_or(""));
       if (!one.id.empty()) servers.push_back(std::move(one));
     }
   }

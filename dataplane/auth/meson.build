@@ -8,7 +8,6 @@ auth_dep = declare_dependency(link_with: auth_lib, include_directories: root_inc
   dependencies: [base_dep, protocol_dep])
 
 # Checking passwords and signatures needs cryptography, which the other files do not.
-openssl_dep = dependency('openssl', version: '>=3')
 login_lib = static_library('login', 'authenticator.cc', 'password.cc', 'proven_passwords.cc',
   include_directories: root_include, cpp_args: off_path_args,
   dependencies: [auth_dep, openssl_dep, signing_dep], link_with: password_hash_lib,

@@ -265,7 +265,7 @@ void will_transfer::on_will(mqtt_store& store, const internal_message& sealed,
   const std::size_t body_bytes = sealed.payload.size();
   const auto opened =
       rules.decrypt(cipher_inputs_of(rules, key, nonce, sealed.subject, body_bytes),
-                    std::string(sealed.payload) + protocol::from_base64(sealed.reply));
+                    std::string(sealed.payload) + protocol::from_base64(sealed.reply).value_or(""));
   if (!opened || opened->size() <= body_bytes) return;
   const std::string will_json = opened->substr(body_bytes);
   const std::string_view body = std::string_view(*opened).substr(0, body_bytes);

@@ -3,8 +3,8 @@ ipsec_mb_dep = meson.get_compiler('cpp').find_library('IPSec_MB',
   has_headers: 'intel-ipsec-mb.h', required: false)
 # Reads and verifies certificates. The client library links only this part.
 certificates_sources = files('host_name.cc', 'crypto/certificates.cc', 'crypto/chain_rules.cc',
-  'crypto/library.cc', 'crypto/pem.cc')
-certificates_lib = static_library('certificates', certificates_sources,
+  'crypto/library.cc')
+certificates_lib = static_library('certificates', certificates_sources, link_with: secret_file_lib,
   include_directories: root_include, cpp_args: packet_path_args,
   dependencies: openssl_dep, override_options: as_one_unit)
 tls_crypto_sources = files('names.cc', 'crypto/context.cc',

@@ -3,7 +3,7 @@
 #include "control/commands/connect/options.hh"
 #include "perf/load/wire/tls_client.hh"
 #include "perf/load/wire/wire.hh"
-#include "protocol/credentials/secret_file.hh"
+#include "protocol/credentials/pem.hh"
 
 #include <algorithm>
 #include <cstdlib>

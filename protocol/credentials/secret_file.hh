@@ -1,8 +1,7 @@
 #pragma once
 
-// Readers of files with passwords, tokens, keys and certificates. They accept LF, CR LF and CR as
-// line ends, a UTF-8 byte order mark, and blank lines. They throw a std::runtime_error that names
-// the file and the cause, and never quote the content. A file may have up to 1 MiB.
+// Readers of files with passwords, tokens and keys. They throw a std::runtime_error that names the
+// file and the cause, and never quote the content. A file may have up to 1 MiB.
 
 #include <array>
 #include <cstdint>
@@ -11,7 +10,7 @@
 
 namespace wirebird {
 
-/// returns: the lines that are not blank, each with LF at its end.
+/// returns: the text as read_text_file() makes it. An empty file is an error.
 [[nodiscard]] std::string read_text(const std::string& path);
 
 /// returns: the first line that is not blank. Spaces in that line are part of the secret.
@@ -20,10 +19,6 @@ namespace wirebird {
 /// Such spaces are invisible and rarely meant. returns: a sentence on them for a message, or an
 /// empty text if `secret`, from the file `path`, neither begins nor ends with a space or tab.
 [[nodiscard]] std::string note_on_spaces(const std::string& path, std::string_view secret);
-
-/// returns: the text in the form that OpenSSL reads. It must have an unencrypted block whose label
-/// ends with `label`, such as `CERTIFICATE` or `PRIVATE KEY`.
-[[nodiscard]] std::string read_pem(const std::string& path, std::string_view label);
 
 using file_version = std::array<std::int64_t, 4>;
 /// returns: a value that changes when the file is written, replaced or given another mode; zeros if

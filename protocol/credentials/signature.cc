@@ -12,7 +12,6 @@ namespace wirebird::auth {
 
 namespace {
 
-constexpr std::size_t signature_bytes = 64;
 constexpr std::size_t letters = 86;  // 64 bytes in six bits each, rounded up
 constexpr std::size_t padded_letters = 88;
 
@@ -21,16 +20,14 @@ std::optional<std::string> decode(std::string_view text) {
   if (padded) text.remove_suffix(2);
   if (text.size() != letters) return std::nullopt;
   using protocol::base64_alphabet;
-  std::string bytes = from_base64(text, padded ? base64_alphabet::standard : base64_alphabet::url);
-  if (bytes.size() != signature_bytes) return std::nullopt;
-  return bytes;
+  return from_base64(text, padded ? base64_alphabet::standard : base64_alphabet::url);
 }
 
 }  // namespace
 
 bool is_signed(std::string_view text, std::string_view signature, const public_key& by) {
   const auto bytes = decode(signature);
-  if (!bytes) return false;
+  if (!bytes || bytes->size() != crypto_sign_BYTES) return false;
   return crypto_sign_verify_detached(reinterpret_cast<const unsigned char*>(bytes->data()),
                                      reinterpret_cast<const unsigned char*>(text.data()),
                                      text.size(), by.data()) == 0;

@@ -1,6 +1,7 @@
 #include "protocol/credentials/token.hh"
 
 #include "protocol/hex.hh"
+#include "protocol/text_file.hh"
 
 #include <algorithm>
 
@@ -17,9 +18,8 @@ std::string_view without_space(std::string_view text) noexcept {
 }  // namespace
 
 std::string_view token_in(std::string_view text) noexcept {
-  constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
   constexpr std::string_view line_ends = "\r\n";
-  if (text.starts_with(byte_order_mark)) text.remove_prefix(byte_order_mark.size());
+  text = without_byte_order_mark(text);
   const std::size_t line = text.find_first_of(line_ends, text.find("---BEGIN"));
   if (line == std::string_view::npos) return without_space(text);
   text = without_space(text.substr(line));

@@ -13,8 +13,8 @@ namespace wirebird::jwt {
 namespace {
 
 boost::json::value parse_part(std::string_view part, const char* error) {
-  const std::string text = protocol::from_base64(part, protocol::base64_alphabet::url);
-  require(part.size() % 4 != 1 && text.size() == part.size() * 3 / 4, error);
+  const std::string text = protocol::from_base64(part, protocol::base64_alphabet::url).value_or("");
+  require(!part.ends_with('='), error);
   boost::json::parse_options options;
   options.allow_invalid_utf8 = true;
   boost::system::error_code failure;

@@ -123,8 +123,11 @@ api_response read_response(std::string_view header_block, std::string_view json)
       json_member{"message", &message_members}};
   if (!read_json_object(json, wanted)) return {api_error::other, "invalid response of JetStream"};
   response.error = code == 0 && status != 0 ? api_error::other : static_cast<api_error>(code);
-  message.headers = from_base64(message.headers);
-  message.payload = from_base64(message.payload);
+  for (std::string* const part : {&message.headers, &message.payload}) {
+    std::optional<std::string> bytes = from_base64(*part);
+    if (!bytes) return {api_error::other, "invalid response of JetStream"};
+    *part = std::move(*bytes);
+  }
   return response;
 }
 

@@ -141,13 +141,14 @@ message_properties properties_in(std::string_view block) {
       if (name == expiry_header) found.expiry = number_in(value);
       if (name == format_header) format = value;
       if (name == encoded_type_header) type = from_base64(value);
-      if (name == response_header) found.response_subject = from_base64(value);
+      if (name == response_header) found.response_subject = from_base64(value).value_or("");
       if (name == correlation_header) found.correlation_data = from_base64(value);
       if (name == publisher_header) found.publisher = value;
       if (name == retain_line.substr(0, retain_line.find(':'))) found.retains = true;
-      if (name == encoded_user_header)
-        append_user_property(found.encoded, from_base64(value),
-                             from_base64(value.substr(value.find('.') + 1)));
+      if (name != encoded_user_header) continue;
+      const auto user_name = from_base64(value.substr(0, value.find('.')));
+      const auto user_value = from_base64(value.substr(value.find('.') + 1));
+      if (user_name && user_value) append_user_property(found.encoded, *user_name, *user_value);
     } else if (is_printable_text(name) && is_printable_text(value)) {
       if (!type && folded(name) == "content-type")
         type = value;

@@ -144,7 +144,7 @@ std::optional<message> read_retained(const stream_message& stored) {
                             json_member{"msg", &found.payload}, json_member{"source", &found.user},
                             json_member{"origin", &found.origin}};
     if (!read_json_object(stored.payload, wanted)) return std::nullopt;
-    found.payload = from_base64(found.payload);
+    found.payload = from_base64(found.payload).value_or("");
   }
   if (stored.subject.starts_with(retained_stream.prefix))
     found.subject = stored.subject.substr(retained_stream.prefix.size());

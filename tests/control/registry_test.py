@@ -337,10 +337,10 @@ def test_checks_of_other_services_are_not_fetched():
 def test_secret_file_that_cannot_be_used_is_named():
     with scene() as folder:
         flags = ('--consul', f'127.0.0.1:{server.free_port()}', '--consul_token_file')
-        for content, said in ((b'', 'is empty'), ('sesame\r\n'.encode('utf-16'), 'is UTF-16'),
-                              (b'x' * 2_000_000, 'is larger than 1 MiB')):
-            assert f'{folder}/token {said}' in refusal(*flags, saved(folder, 'token', content))
-        assert 'Is a directory' in refusal(*flags, folder)
+        for content, said in ((b'', ' is empty'), ('sesame'.encode('utf-16'), ': has a NUL byte'),
+                              (b'x' * 2_000_000, ': file too large: the limit is 1 MiB')):
+            assert f'{folder}/token{said}' in refusal(*flags, saved(folder, 'token', content))
+        assert 'is a directory' in refusal(*flags, folder)
 
 
 def test_gateway_token_may_be_saved_on_any_system():

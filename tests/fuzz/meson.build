@@ -26,7 +26,7 @@ fuzz_rows_lib = static_library('fuzz_rows', config_rows,
   include_directories: root_include, cpp_args: test_args + fuzz_lib_args + version_args,
   override_options: in_groups)
 fuzz_text_lib = static_library('fuzz_text',
-  protocol_sources, auth_sources, signing_sources, jwt_sources, config_sources,
+  protocol_sources, auth_sources, signing_sources, jwt_sources, config_sources, secret_file_sources,
   files('../../control/daemon/plane/events.cc', '../../control/daemon/plane/latency.cc',
     '../../control/daemon/plane/link.cc', '../../control/daemon/plane/memory_view.cc',
     '../../control/process/packet.cc', '../../control/daemon/plane/snapshot.cc',

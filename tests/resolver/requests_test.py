@@ -252,7 +252,7 @@ def test_bad_files_are_named_and_skipped():
             lab.expect(account.attempt(node).outcome, REFUSED)
             assert file_of(node, account).exists()
         node.logs(f'{empty.public}.jwt is empty')
-        node.logs(f'{wide.public}.jwt is encoded in UTF-16')
+        node.logs(f'{wide.public}.jwt: has a NUL byte, so it may be UTF-16')
         assert 'is older' in error_of(op.administrator(node).result(UPDATE, older))
         assert not unfinished.exists() and (directory / 'notes.jwt').exists()
         op.administrator(node).push(cut.token)

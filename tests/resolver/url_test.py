@@ -143,6 +143,23 @@ def test_https_with_a_client_certificate(binary):
         account.log_in_soon(start(op, binary, source.url, trusting('ca')))
 
 
+def test_the_key_for_the_account_server_may_be_mislabelled_but_not_encrypted():
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*lab.pair('server'))
+    context.load_verify_locations(lab.pair('ca')[0])
+    context.verify_mode = ssl.CERT_REQUIRED
+    (certificate, key), edited = lab.pair('ann'), lab.path_of('edited.key')
+    more = (f'resolver_tls {{cert_file: "{certificate}", key_file: "{edited}", '
+            f'ca_file: "{lab.pair("ca")[0]}"}}')
+    with Operator() as op:
+        account = op.account()
+        source = AccountServer(op, account, context=context)
+        edited.write_bytes(lab.openssl('pkey', '-in', key, '-aes128', '-passout', 'pass:word'))
+        assert 'holds an encrypted key' in failed_start(op, lab.ours(), source.url, more)
+        edited.write_bytes(lab.openssl('pkey', '-in', key).replace(b' PRIVATE', b' RSA PRIVATE'))
+        account.log_in_soon(start(op, lab.ours(), source.url, more))
+
+
 @on_both
 def test_a_reload_changes_the_url_and_tls(binary):
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)

@@ -3,6 +3,7 @@
 
 import itertools
 import pathlib
+import re
 import ssl
 import subprocess
 import sys
@@ -26,6 +27,10 @@ PEM_EDITS = (  # each with whether nats-server reads the result
     (lambda text: text.replace('\n', '\n\n'), True),
     (lambda text: text.replace('\n', ' \r\n'), True),
     (lambda text: 'Bag Attributes: none\n' + unwrapped(text).rstrip(), True),
+    (lambda text: re.sub(r'(?m)^(?=\w)', '  ', text), True),
+    (lambda text: '-----BEGIN CERTIFICATE-----\nMIIB\n' + text, True),
+    (lambda text: text.replace(' PRIVATE KEY', ' RSA PRIVATE KEY'), True),
+    (lambda text: text.replace('-----BEGIN', '\ufeff-----BEGIN'), False),
     (lambda text: '\ufeff' + text.replace('\n', '\r'), False))
 serials = itertools.count(1)
 
@@ -261,6 +266,24 @@ def start_error(text):
     ended = subprocess.run([lab.ours(), '-t', '-c', saved(text)], capture_output=True, text=True)
     expect(ended.returncode, 1)
     return ended.stderr
+
+
+def test_the_label_of_a_key_need_not_fit_its_format():
+    for kind in ['RSA'], ['EC', '-pkeyopt', 'ec_paramgen_curve:P-256']:
+        key = saved(lab.openssl('genpkey', '-algorithm', *kind).decode())
+        certificate = Certificate('/CN=labels', None, LOOPBACK, key=key)
+        for form, label in itertools.product(([], ['-traditional']), ('', 'RSA ', 'EC ')):
+            text = lab.openssl('pkey', '-in', key, *form).decode()
+            certificate.key = saved(re.sub('(RSA |EC )?PRIVATE', label + 'PRIVATE', text))
+            subprocess.run([lab.ours(), '-t', '-c', saved(f'tls {{{certificate.files()}}}')],
+                           check=True, capture_output=True)
+
+
+def test_an_authority_that_is_commented_out_or_indented_is_not_trusted():
+    text = pathlib.Path(lab.pair('ca')[0]).read_text()
+    for prefix in '# ', '  ':
+        unused = saved(re.sub('(?m)^', prefix, text))
+        assert 'root ca' in start_error(f'tls {{{lab.files("server")}, ca_file: "{unused}"}}')
 
 
 def test_a_key_with_a_passphrase_is_named():

@@ -7,6 +7,7 @@
 #include "control/commands/registry_options.hh"
 #include "dataplane/base/owned_descriptor.hh"
 #include "protocol/spelling.hh"
+#include "protocol/text_file.hh"
 
 #include <algorithm>
 #include <cerrno>
@@ -193,12 +194,17 @@ int balance(const std::vector<std::string>& arguments) {
   const std::vector<std::string> words = line_of(options).parse(arguments, 1, 2);
   const std::string program = words.size() == 2 ? words[1] : "";
   std::string text(template_for(program));
-  if (!options.template_file.empty()) text = content_of(options.template_file);
   const int formats = !program.empty() + !options.template_file.empty() + options.as_json;
   if (words[0] != "render" || formats != 1)
     throw failure("say render and one of haproxy, nginx, --template FILE and --json" +
                       protocol::spelling_hint(words[0], "render"),
                   exit_usage);
+  if (!options.template_file.empty()) {
+    const auto own = read_text_file(options.template_file, {.mebibytes_max = 256});
+    if (!own)
+      throw failure("cannot read " + options.template_file + ": " + own.error(), exit_usage);
+    text = *own;
+  }
   if (text.empty() && !options.as_json)
     throw failure("no template for " + program + options.template_file +
                       protocol::spelling_hint(program, "haproxy nginx"),

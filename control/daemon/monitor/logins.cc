@@ -18,7 +18,7 @@ std::pair<std::string, std::string> login_in(std::string_view header) {
   const std::string_view scheme = header.substr(0, header.find(' '));
   header.remove_prefix(std::min(header.find_first_not_of(' ', scheme.size()), header.size()));
   if (boost::beast::iequals(scheme, "Bearer")) return {"", std::string(header)};
-  const std::string text = protocol::from_base64(header);
+  const std::string text = protocol::from_base64(header).value_or("");
   const std::size_t colon = text.find(':');
   if (!boost::beast::iequals(scheme, "Basic") || colon == std::string::npos) return {};
   return {text.substr(0, colon), text.substr(colon + 1)};

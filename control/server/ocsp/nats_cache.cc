@@ -1,10 +1,11 @@
 #include "control/server/ocsp/nats_cache.hh"
 
 #include "control/server/ocsp/messages.hh"
-#include "control/server/ocsp/stored_file.hh"
 #include "protocol/base64.hh"
+#include "protocol/text_file.hh"
 
 #include <ctime>
+#include <filesystem>
 #include <string_view>
 #include <utility>
 
@@ -14,7 +15,7 @@ namespace wirebird::agent::ocsp {
 
 namespace {
 
-constexpr std::size_t nats_cache_bytes_max = std::size_t{256} << 20;
+constexpr std::size_t nats_cache_mebibytes_max = 256;
 
 /// returns: an empty string if the entry has no such string.
 const char* string_member(const boost::json::value& entry, const char* key) {
@@ -32,18 +33,18 @@ double parse_cache_time(const char* text) {
 }  // namespace
 
 result<nats_revocations> read_nats_revocations(const std::string& path) {
-  const result<std::string> file = read_stored_file(path, nats_cache_bytes_max);
-  if (!file) return std::unexpected(file.error());
   nats_revocations found;
-  std::string_view text = *file;
-  if (text.starts_with("\xef\xbb\xbf")) text.remove_prefix(3);  // an editor's byte order mark
+  if (std::error_code unknown; !std::filesystem::exists(path, unknown) && !unknown) return found;
+  const result<std::string> file = read_text_file(path, {nats_cache_mebibytes_max, false});
+  if (!file) return std::unexpected(path + ": " + file.error());
+  const std::string_view text = *file;
   if (text.empty()) return found;
   boost::system::error_code error;
   const boost::json::value entries = boost::json::parse(text, error);
   if (!entries.is_object())
     return std::unexpected(path + " is not a JSON object" + (error ? ": " + error.message() : ""));
   for (const auto& each : entries.get_object()) {
-    const std::string fingerprint = protocol::from_base64(each.key());
+    const std::string fingerprint = protocol::from_base64(each.key()).value_or("");
     const std::string_view name = string_member(each.value(), "resp_status");
     if (fingerprint.size() == 32 && name == "revoked")
       found.cached_at[fingerprint] = parse_cache_time(string_member(each.value(), "cached_at"));

@@ -47,10 +47,11 @@ void response_cache::load() {
   for (std::string line; std::getline(lines, line);) {
     std::string key, name, body;
     std::istringstream(line) >> key >> name >> body;
-    const std::string fingerprint = protocol::from_base64(key);
+    const std::string fingerprint = protocol::from_base64(key).value_or("");
+    const std::optional<std::string> der = protocol::from_base64(body);
     const auto* const says = std::ranges::find(all_statuses, name, status_name);
-    if (fingerprint.size() == 32 && says != all_statuses.end())
-      insert(fingerprint, {{protocol::from_base64(body), *says, 0, std::nullopt}, false});
+    if (fingerprint.size() == 32 && der && says != all_statuses.end())
+      insert(fingerprint, {{*der, *says, 0, std::nullopt}, false});
     else if (!key.empty())
       ++damaged;
   }

@@ -5,6 +5,7 @@
 #include "control/server/process/files.hh"
 #include "dataplane/base/check.hh"
 #include "protocol/credentials/nkey.hh"
+#include "protocol/text_file.hh"
 
 #include <cerrno>
 #include <chrono>
@@ -65,29 +66,18 @@ std::string token_directory::list(const std::function<void(std::string_view)>& v
 }
 
 token_directory::file token_directory::read_file(const std::string& name) const {
-  // O_NONBLOCK: opening a FIFO must not wait.
-  const owned_descriptor opened(
-      openat(descriptor_.get(), name.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK));
-  if (!opened) return {.token = "", .error = failure("open", name)};
-  file stored;
   struct stat status {};
-  if (fstat(opened.get(), &status) != 0 || !S_ISREG(status.st_mode) ||
-      static_cast<std::size_t>(status.st_size) > jwt::token_bytes_max) {
-    stored.error = path_ + "/" + name + " is not a regular file of at most 1 MiB";
-  } else {
-    stored.modified = std::chrono::seconds(status.st_mtim.tv_sec) +
-                      std::chrono::nanoseconds(status.st_mtim.tv_nsec);
-    stored.token.resize(static_cast<std::size_t>(status.st_size));
-    const ssize_t size = ::read(opened.get(), stored.token.data(), stored.token.size());
-    if (size < 0) stored.error = failure("read", name);
-    stored.token.resize(size < 0 ? 0 : static_cast<std::size_t>(size));
-    stored.token = std::string(jwt::token_in(stored.token));
-    if (size >= 0 && stored.token.empty()) stored.error = path_ + "/" + name + " is empty";
-    if (stored.token.starts_with("\xff\xfe") || stored.token.starts_with("\xfe\xff"))
-      stored.error = path_ + "/" + name + " is encoded in UTF-16 or UTF-32: save it as UTF-8";
-  }
-  if (!stored.error.empty()) stored.token.clear();
-  return stored;
+  if (fstatat(descriptor_.get(), name.c_str(), &status, 0) != 0)
+    return {.token = "", .error = failure("open", name)};
+  const std::string path = path_ + "/" + name;
+  if (!S_ISREG(status.st_mode)) return {.token = "", .error = path + " is not a regular file"};
+  const auto text = read_text_file(name, {jwt::token_bytes_max >> 20, false, descriptor_.get()});
+  if (!text) return {.token = "", .error = "open " + path + ": " + text.error()};
+  const std::string_view token = jwt::token_in(*text);
+  return {.token = std::string(token),
+          .modified = std::chrono::seconds(status.st_mtim.tv_sec) +
+                      std::chrono::nanoseconds(status.st_mtim.tv_nsec),
+          .error = token.empty() ? path + " is empty" : ""};
 }
 
 token_directory::file token_directory::read(std::string_view key) const {

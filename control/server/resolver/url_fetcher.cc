@@ -3,7 +3,9 @@
 #include "control/config/file/file_reader.hh"
 #include "control/config/url.hh"
 #include "control/jwt/claims.hh"
-#include "protocol/pem_labels.hh"
+#include "protocol/credentials/pem.hh"
+
+#include <stdexcept>
 
 namespace wirebird::agent {
 
@@ -27,7 +29,11 @@ void url_fetcher::fetch(const config::resolver_options& server, const config::re
                            .certificate = current_content(tls.cert_file),
                            .key = current_content(tls.key_file),
                            .verifies_server = !tls.is_insecure};
-  asked.key.text = protocol::with_correct_key_labels(std::move(asked.key.text));
+  if (has_only_encrypted_key(asked.key.text))
+    asked.prepare_tls = [path = tls.key_file](ssl_ctx_st*) {
+      throw std::runtime_error(path + " holds an encrypted key, which is not supported");
+    };
+  asked.key.text = strict_pem(asked.key.text);
   const auto entry = open_.emplace(open_.end());
   *entry = pool_.send(std::move(asked), [this, entry, url, done](http_pool::response got) {
     open_.erase(entry);

@@ -1,7 +1,7 @@
 #include "dataplane/tls/crypto/certificates.hh"
 
-#include "dataplane/tls/crypto/pem.hh"
 #include "dataplane/tls/host_name.hh"
+#include "protocol/credentials/pem.hh"
 
 #include <algorithm>
 #include <cstddef>
@@ -19,11 +19,6 @@ namespace {
 owned<BIO> reader_of(std::string_view text) {
   return owned<BIO>(
       BIO_new_mem_buf(text.empty() ? "" : text.data(), static_cast<int>(text.size())));
-}
-
-/// Without this, OpenSSL asks the terminal for the password of an encrypted key.
-int no_password(char*, int, int, void*) {
-  return -1;
 }
 
 /// With its whole length: a name with a zero byte in it must not pass for its beginning.
@@ -58,9 +53,9 @@ void add_alternative_names(const X509& certificate, stream::peer_certificate& in
 
 owned<stack_st_X509> read_certificates(std::string_view text) {
   owned<stack_st_X509> all(sk_X509_new_null());
-  for (const pem_block& block : read_pem_blocks(text)) {
-    X509* const next =
-        PEM_read_bio_X509(reader_of(block.text).get(), nullptr, no_password, nullptr);
+  const std::string pem = strict_pem(text);
+  for (const owned<BIO> in = reader_of(pem); in && BIO_eof(in.get()) == 0;) {
+    X509* const next = PEM_read_bio_X509(in.get(), nullptr, nullptr, nullptr);
     if (next != nullptr && sk_X509_push(all.get(), next) <= 0) X509_free(next);
   }
   ERR_clear_error();  // as in Go, damaged blocks and those of other types are passed over
@@ -73,16 +68,12 @@ std::string read_identity(std::string_view chain, std::string_view key, identity
   if (!into.certificate && chain.find("-----BEGIN CERTIFICATE") != std::string_view::npos)
     return "tls: the certificate is damaged, cut short or indented";
   if (!into.certificate) return "tls: failed to find any PEM data in certificate input";
-  const std::vector<pem_block> blocks = read_pem_blocks(key);
-  if (blocks.empty()) return "tls: failed to find any PEM data in key input";
-  for (const pem_block& block : blocks) {
-    if (block.is_encrypted)
-      return "tls: failed to parse private key: it is protected by a passphrase; remove that with "
-             "openssl pkey";
-    into.key.reset(
-        PEM_read_bio_PrivateKey(reader_of(block.text).get(), nullptr, no_password, nullptr));
-    if (into.key) break;
-  }
+  if (!key.contains("-----BEGIN ")) return "tls: failed to find any PEM data in key input";
+  if (has_only_encrypted_key(key))
+    return "tls: failed to parse private key: it is protected by a passphrase; remove that with "
+           "openssl pkey";
+  const std::string pem = strict_pem(key);
+  into.key.reset(PEM_read_bio_PrivateKey(reader_of(pem).get(), nullptr, nullptr, nullptr));
   const bool fits = into.key && X509_check_private_key(into.certificate.get(), into.key.get()) == 1;
   ERR_clear_error();
   if (!into.key) return "tls: failed to parse private key";

@@ -66,6 +66,8 @@ def test_template_of_ones_own():
         file.write_text('{{#nodes}}{{client_host}} {{/nodes}}{{count}}', encoding='ascii')
         text = render('--template', str(file), '--node', '10.0.0.1:1', '--node', '10.0.0.2:1')
         assert text == '10.0.0.1 10.0.0.2 2', text
+        file.write_bytes('nodes\r\n{{count}}'.encode('utf-8-sig'))
+        assert render('--template', str(file), '--node', '10.0.0.1:1') == 'nodes\n1'
 
 
 def test_instances_cannot_write_configuration():

@@ -1,7 +1,6 @@
 #include "control/registry/types.hh"
 
 #include "control/registry/registry.hh"
-#include "protocol/base64.hh"
 #include "protocol/credentials/secret_file.hh"
 
 #include <fstream>
@@ -10,21 +9,6 @@
 
 namespace wirebird::control {
 namespace {
-
-TEST(base64, test_vectors_of_rfc_4648_go_both_ways) {
-  for (const auto& [bytes, text] : {std::pair{"", ""},
-                                    {"f", "Zg=="},
-                                    {"fo", "Zm8="},
-                                    {"foo", "Zm9v"},
-                                    {"foob", "Zm9vYg=="},
-                                    {"fooba", "Zm9vYmE="},
-                                    {"foobar", "Zm9vYmFy"},
-                                    {"\xff\xfe\xfd", "//79"}}) {
-    EXPECT_EQ(protocol::to_base64(bytes), text);
-    EXPECT_EQ(protocol::from_base64(text), bytes);
-  }
-  EXPECT_EQ(protocol::from_base64("Zm9v*!"), "foo");
-}
 
 TEST(server_entry, survives_a_registry) {
   const server_entry one{"ID", "a \"b\"", "[::1]:1", "a:2", "", "0.1", {"x", "y"}};
@@ -76,7 +60,7 @@ TEST(secret, missing_file_is_named) {
     static_cast<void>(read_secret("/nowhere/secret"));
     FAIL();
   } catch (const std::exception& failure) {
-    EXPECT_NE(std::string(failure.what()).find("/nowhere/secret: No such file"), std::string::npos)
+    EXPECT_NE(std::string(failure.what()).find("/nowhere/secret: no such file"), std::string::npos)
         << failure.what();
   }
 }

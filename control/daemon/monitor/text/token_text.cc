@@ -19,10 +19,11 @@ namespace {
 
 /// wirebird has verified the token. returns: null if its claims are not valid UTF-8.
 boost::json::value claims_of_token(std::string_view jwt) {
+  jwt.remove_prefix(jwt.find('.') + 1);
+  const auto claims =
+      protocol::from_base64(jwt.substr(0, jwt.find('.')), protocol::base64_alphabet::url);
   boost::system::error_code ignored;
-  return boost::json::parse(
-      protocol::from_base64(jwt.substr(jwt.find('.') + 1), protocol::base64_alphabet::url),
-      ignored);
+  return boost::json::parse(claims.value_or(""), ignored);
 }
 
 }  // namespace
