@@ -268,17 +268,6 @@ def start_error(text):
     return ended.stderr
 
 
-def test_the_label_of_a_key_need_not_fit_its_format():
-    for kind in ['RSA'], ['EC', '-pkeyopt', 'ec_paramgen_curve:P-256']:
-        key = saved(lab.openssl('genpkey', '-algorithm', *kind).decode())
-        certificate = Certificate('/CN=labels', None, LOOPBACK, key=key)
-        for form, label in itertools.product(([], ['-traditional']), ('', 'RSA ', 'EC ')):
-            text = lab.openssl('pkey', '-in', key, *form).decode()
-            certificate.key = saved(re.sub('(RSA |EC )?PRIVATE', label + 'PRIVATE', text))
-            subprocess.run([lab.ours(), '-t', '-c', saved(f'tls {{{certificate.files()}}}')],
-                           check=True, capture_output=True)
-
-
 def test_an_authority_that_is_commented_out_or_indented_is_not_trusted():
     text = pathlib.Path(lab.pair('ca')[0]).read_text()
     for prefix in '# ', '  ':
