@@ -90,6 +90,8 @@ FILES = (
     # passwords and signatures
     (r'dataplane/auth/(password|proven_passwords)\.cc', ('crypto',)),
     (r'protocol/credentials/.*', ('boost.json', 'crypto', 'posix')),
+    (r'protocol/base64\.cc', ('crypto',)),
+    (r'protocol/text_file\.(cc|hh)', ('posix',)),
     (r'control/os/curl_library\.hh', ('curl',)),
     # lists that a value table walks from both ends
     (r'dataplane/broker/connection/slow_consumers/value_reader\.hh', ('boost.intrusive',)),
@@ -103,6 +105,7 @@ FILES = (
     (r'control/server/service_manager\.cc', ('systemd',)),
     (r'dataplane/sockets/send_ring\.cc', ('uring',)),
     # TLS
+    (r'dataplane/tls/crypto/certificates\.cc', ('protocol',)),
     (r'dataplane/tls/crypto/[\w/]+\.cc', ('crypto', 'posix')),
     (r'perf/load/access\.cc', ('crypto',)),
     # the load tool connects as the other commands do
