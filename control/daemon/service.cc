@@ -134,7 +134,7 @@ server_access service::access() {
   };
   // A reload may add an engine.
   made.engine = [this] { return settings::parse(memory_->settings()).engine; };
-  if (cluster_ && memory_->has_accounts())
+  if (cluster_)
     made.peers = [this] {
       std::vector<std::string> ids;
       const cluster_view links = cluster_->view();
@@ -334,8 +334,6 @@ void service::show(const std::string& series, page_plan plan, http_server::respo
 
 void service::refresh_and_render(const std::string& series, page_plan plan,
                                  http_server::respond respond) {
-  // With an older wirebird, the statistics of accounts are summed from the rows of clients.
-  if (plan.rows.accounts && !memory_->has_accounts()) plan.rows.open = true;
   const rows_wanted wanted = plan.rows;
   const auto take = [this](const rows_wanted& rows) { return take_snapshot(rows); };
   refresher_->refresh(wanted, [this, series, take, plan = std::move(plan),

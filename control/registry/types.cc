@@ -63,12 +63,6 @@ discovery_settings discovery_settings::parse(const std::string& json) {
   for (const std::string& each : made.etcd_urls) made.etcd.push_back(http_endpoint::parse(each));
   for (const std::string& each : made.consul_urls)
     made.consul.push_back(http_endpoint::parse(each));
-  if (own.hosts ==
-      std::vector<std::string>{""}) {  // an older wirebird has its addresses only in these URLs
-    made.own_hosts.clear();
-    for (const std::string& each : cluster.client_urls)
-      made.own_hosts.push_back(host_port::parse(each).host);
-  }
   made.ttl = std::chrono::floor<std::chrono::seconds>(made.lease_time);
   made.server_pid = static_cast<int>(server.pid);
   made.self.route = address_text(cluster.host, cluster.port);

@@ -28,7 +28,7 @@ inline constexpr std::size_t log_line_bytes_max = 1024;
 /// being asked, when events were lost.
 struct follow_routes {
   static constexpr message_type type = message_type::follow_routes;
-  bool knows_kinds = false;  ///< if not, control is of an older release and hears only of routes
+  bool knows_kinds = false;  ///< without it, a server of 0.8.0 reports only routes
   static void fields(auto& self, auto& of) {
     of.may_have(field_tag::knows_kinds, self.knows_kinds);
   }

@@ -132,7 +132,7 @@ struct cluster_settings : cluster_block {
   text_list import_deny = setting(&import_deny, "cluster_import_deny");
   text_list export_allow = setting(&export_allow, "cluster_export_allow");
   text_list export_deny = setting(&export_deny, "cluster_export_deny");
-  /// The server keeps the interest of routes by origin; an older one cannot read LS- with one.
+  /// Always true. Without it, wirebird-control 0.8.0 does not offer leaf origins to routes.
   bool has_leaf_origins = setting(&has_leaf_origins, "cluster_leaf_origins");
   text_list client_urls = setting(&client_urls, "client_urls");  ///< `host:port` of this server
 
@@ -178,7 +178,8 @@ struct leaf_settings : leaf_block {
 /// What the server announces in registries.
 struct discovery_addresses : setting_group {
   using setting_group::setting_group;
-  /// For a listener on every address, the best one first. An older wirebird leaves the default.
+  /// For a listener on every address, the best one first. The default makes the server
+  /// write an empty list too, because wirebird-control 0.8.0 guesses the hosts without this key.
   text_list hosts = setting(&hosts, "discovery_hosts", "");
   std::string client_host = setting(&client_host, "discovery_client_host");
   std::uint64_t client_port = setting(&client_port, "discovery_client_port");

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Control and wirebird of different releases: each real process beside a fake of the other one,
-older (knows version 1 and nothing since) and newer (says and has more than this build knows)."""
+which either knows only the frozen numbers, or says and has more than this build knows."""
 
 import contextlib
 import http.client
@@ -130,20 +130,27 @@ def next_control(door):
         return None
 
 
-def older_memory():
-    """Of a wirebird whose rows end before their texts, and that counts two things."""
-    memory = fake.Memory({fake.SETTINGS: (1024, 1), fake.NAMES: (256, 1), fake.WORKERS: (64, 1),
-                          fake.COUNTERS: (64, 1), fake.CONNECTIONS: (112, 4)})
+def newer_memory():
+    """Of a wirebird with longer records, more settings and counters, and a further section."""
+    memory = fake.Memory(
+        {fake.NO_SUCH_SECTION: (64, 3), fake.SETTINGS: (128 * 1024, 1), fake.NAMES: (4096, 1),
+         fake.WORKERS: (4096, 1), fake.COUNTERS: (4096, 1), fake.CONNECTIONS: (2048, 4), 11: (8, 1),
+         12: (4096, 9), fake.ACCOUNT_DIRECTORY: (256, 1)}, header_bytes=96, entry_bytes=80)
     memory.put_text(fake.SETTINGS, json.dumps(
-        {'server_id': 'OLDER', 'port': 4222, 'pid': os.getpid()}).encode())
-    memory.put_text(fake.NAMES, b'broker.in_msgs\nbroker.out_msgs\n')
-    memory.put(fake.COUNTERS, 0, 0, 7)
-    memory.put_row(0, 5, 11)
-    memory.put(fake.WORKERS, 0, 2, 1)
+        {'later': {'in': [1, {'an': 'object'}]}, 'server_id': 'NEWER', 'port': 4222,
+         'much': ['x' * 100] * 700, 'pid': os.getpid(), 'none': None, 'half': 1.5}).encode())
+    memory.put_text(fake.ACCOUNT_DIRECTORY, b'{"name":"$G","later":1}\n')
+    names = [f'room{i}.counts' for i in range(200)]
+    names[150] = 'broker.in_msgs'
+    memory.put_text(fake.NAMES, '\n'.join(names).encode() + b'\n')
+    memory.put(fake.COUNTERS, 0, 150, 7)
+    memory.put_row(2, 5, 11)
+    memory.put(fake.WORKERS, 0, 2, 3)
+    memory.put(fake.WORKERS, 0, 9, 2)  # clients, plus one
     return memory
 
 
-def check_pages(wirebird, name):
+def check_pages(wirebird):
     """Every page is there, and says what that memory holds."""
     server.wait_for('control to be ready', lambda: any(
         kind == fake.READY for kind, _, _ in wirebird.heard))
@@ -153,38 +160,17 @@ def check_pages(wirebird, name):
         if target not in ('/', '/metrics'):
             assert isinstance(answer.json, dict), target
     varz = wirebird.get('/varz').json
-    assert (varz['server_id'], varz['in_msgs'], varz['connections']) == (name, 7, 1), varz
+    assert (varz['server_id'], varz['in_msgs'], varz['connections']) == ('NEWER', 7, 1), varz
     rows = wirebird.get('/connz').json['connections']
     assert [(one['cid'], one['in_msgs']) for one in rows] == [(5, 11)], rows
 
 
-def test_an_older_wirebird_has_pages():
-    with real_control(older_memory()) as (wirebird, child):
-        check_pages(wirebird, 'OLDER')
-        assert wirebird.get('/subsz').json['num_cache'] == 0
-        child.terminate()
-        told = child.stderr.read()
-        assert not told, told  # nor of fewer processors than threads
-
-
-def test_leaf_origins_are_announced_only_for_a_wirebird_that_reads_them():
-    for more in {}, {'cluster_leaf_origins': True}:
-        memory = older_memory()
-        memory.put_text(fake.SETTINGS, json.dumps(
-            {'server_id': 'OLDER', 'pid': os.getpid(), 'cluster_port': 6222, **more}).encode())
-        with real_control(memory) as (wirebird, _):
-            infos = server.wait_for('the INFO for routes', lambda link=wirebird: [
-                json.loads(field) for _, _, fields in link.heard for field in fields.values()
-                if field.startswith(b'{"server_id":"OLDER"')])
-            assert [name in infos[0] for name in ('lnoc', 'lnocu', 'ln')] == [bool(more)] * 3, infos
-
-
-def test_an_older_wirebird_refuses_what_it_does_not_know():
-    """Orders of today: the operator hears that there is no such thing, and does not wait."""
+def test_a_wirebird_refuses_the_commands_that_it_does_not_know():
+    """The operator hears that there is no such thing, and does not wait."""
     with tempfile.TemporaryDirectory() as folder, socket.socket(socket.AF_UNIX) as operators:
         operators.bind(folder + '/operators')
         operators.listen()
-        with real_control(older_memory(), descriptors=[operators.fileno()]) as (wirebird, _):
+        with real_control(newer_memory(), descriptors=[operators.fileno()]) as (wirebird, _):
             for order in ('/lameduck', '/reload', '/capture?frames=1'):
                 status, body = server.ask(server.UnixConnection(folder + '/operators'), 'POST',
                                           order)
@@ -193,28 +179,14 @@ def test_an_older_wirebird_refuses_what_it_does_not_know():
 
 
 def test_a_newer_wirebird_has_pages():
-    memory = fake.Memory(
-        {fake.NO_SUCH_SECTION: (64, 3), fake.SETTINGS: (128 * 1024, 1), fake.NAMES: (4096, 1),
-         fake.WORKERS: (4096, 1), fake.COUNTERS: (4096, 1), fake.CONNECTIONS: (2048, 4), 11: (8, 1),
-         12: (4096, 9)}, header_bytes=96, entry_bytes=80)
-    memory.put_text(fake.SETTINGS, json.dumps(
-        {'later': {'in': [1, {'an': 'object'}]}, 'server_id': 'NEWER', 'port': 4222,
-         'much': ['x' * 100] * 700, 'pid': os.getpid(), 'none': None, 'half': 1.5}).encode())
-    names = [f'room{i}.counts' for i in range(200)]
-    names[150] = 'broker.in_msgs'
-    memory.put_text(fake.NAMES, '\n'.join(names).encode() + b'\n')
-    memory.put(fake.COUNTERS, 0, 150, 7)
-    memory.put_row(2, 5, 11)
-    memory.put(fake.WORKERS, 0, 2, 3)
-    memory.put(fake.WORKERS, 0, 9, 2)  # clients, plus one
     spare = os.memfd_create('spare')
     more = [(fake.NO_SUCH_FIELD, b'unheard of')]
-    with real_control(memory, more=more, descriptors=[spare]) as (wirebird, child):
+    with real_control(newer_memory(), more=more, descriptors=[spare]) as (wirebird, child):
         os.close(spare)
         wirebird.say(fake.NO_SUCH_TYPE, more, number=9)
         wirebird.say(fake.OPENED, [*more, (fake.NUMBER, 5), (fake.ADDRESS, b'2001:db8::1'),
                                    (fake.PORT, 1 << 40), (fake.TIME, 1)], flags=0x40)
-        check_pages(wirebird, 'NEWER')
+        check_pages(wirebird)
         assert 'wirebird_room199_counts_total{worker="0"} 0' in wirebird.get('/metrics').body
         answers = [(number, fake.number_of(fields[fake.NUMBER]))
                    for kind, number, fields in wirebird.heard if kind == fake.UNSUPPORTED]
@@ -224,14 +196,14 @@ def test_a_newer_wirebird_has_pages():
 
 
 def test_link_of_another_version_ends_control_with_a_reason():
-    with real_control(older_memory(), version=1) as (_, child):
+    with real_control(newer_memory(), version=1) as (_, child):
         assert child.wait(server.PATIENCE) == 1
         told = child.stderr.read().decode()
         assert 'version 1 of the link, not 2' in told, told
 
 
 def test_memory_of_another_version_ends_control_with_a_reason():
-    memory = older_memory()
+    memory = newer_memory()
     memory.bytes[8] = 2
     with real_control(memory) as (_, child):
         assert child.wait(server.PATIENCE) == 1

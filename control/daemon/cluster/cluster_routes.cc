@@ -55,7 +55,7 @@ protocol::route_info cluster::own_info() const {
   own.import_rules = {settings_.import_allow, settings_.import_deny};
   own.export_rules = {settings_.export_allow, settings_.export_deny};
   // Without these, a newer peer withdraws the interest of its clients with that of a leaf node.
-  own.lnoc = own.lnocu = own.ln = settings_.has_leaf_origins;
+  own.lnoc = own.lnocu = own.ln = true;
   own.gateway_url = settings_.gateway_url;
   own.leafnode_urls = settings_.leafnode_urls;
   own.wirebird = settings_.wirebird;
@@ -70,7 +70,7 @@ protocol::route_connect cluster::own_connect() const {
   own.name = settings_.server_id;
   own.cluster = settings_.name;
   own.cluster_dynamic = has_drawn_name_;
-  own.lnoc = own.lnocu = own.ln = settings_.has_leaf_origins;
+  own.lnoc = own.lnocu = own.ln = true;
   return own;
 }
 

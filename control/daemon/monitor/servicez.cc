@@ -29,11 +29,6 @@ struct placed_instance {
 using service_table = std::map<std::tuple<std::string, std::string_view, std::string_view>,
                                std::vector<placed_instance>>;
 
-/// An older wirebird does not name it.
-std::string_view catalogue_account(const snapshot& from) {
-  return from.server.services_account.empty() ? from.server.account : from.server.services_account;
-}
-
 std::string_view node_of(const snapshot& from, const listed_subscription& one) {
   if (!one.is_of_route()) return from.server.server_name;
   const auto found = std::ranges::find(from.cluster.routes, one.cid, &cluster_view::route::id);
@@ -45,11 +40,11 @@ void add_announced(service_table& all, const snapshot& from, const services_repo
   std::map<std::string_view, std::string_view> nodes;
   const std::string stats = stats_subject(report.prefix);
   for (const listed_subscription& each : from.listed())
-    if (each.subject.starts_with(stats) && from.account_of(each) == catalogue_account(from))
+    if (each.subject.starts_with(stats) && from.account_of(each) == from.server.services_account)
       nodes[each.subject] = node_of(from, each);
   for (const service_instance& each : report.instances) {
     const auto node = nodes.find(each.own_subject(report.prefix));
-    all[{each.name, each.http.empty() ? "nats" : "http", catalogue_account(from)}].push_back(
+    all[{each.name, each.http.empty() ? "nats" : "http", from.server.services_account}].push_back(
         {each, node != nodes.end() ? node->second : std::string_view()});
   }
 }
@@ -66,7 +61,7 @@ void add_queue_members(service_table& all, const snapshot& from, const services_
   for (const listed_subscription& each : from.listed()) {
     if (each.queue.empty() || each.subject.starts_with('$')) continue;
     const std::string_view account = from.account_of(each);
-    if (account == catalogue_account(from) && announced.contains(each.subject)) continue;
+    if (account == from.server.services_account && announced.contains(each.subject)) continue;
     const std::string subject(each.subject);
     service_instance made{.id = (each.is_of_route() ? "rid-" : "cid-") + std::to_string(each.cid),
                           .endpoints = {{"", subject}},
@@ -141,7 +136,7 @@ page render_servicez(const snapshot& from, const service_filter& filter, std::ui
   out.begin_object();
   add_page_head(out, from);
   out.add("catalogue", report.is_complete);
-  if (from.services) out.add("account", catalogue_account(from));
+  if (from.services) out.add("account", from.server.services_account);
   out.add("num_services", all.size());
   out.begin_array("services");
   for (auto each = all.begin(); each != all.end() && limit-- > 0; ++each) add_service(out, *each);
@@ -169,7 +164,7 @@ void add_service_metrics(metrics_text& out, const snapshot& from) {
   out.add({}, std::uint64_t{report.is_complete});
   out.begin("catalogue_info", metric_type::gauge,
             "account of the catalogue and the HTTP gateway; the value is always 1");
-  out.add({{"account", catalogue_account(from)}}, std::uint64_t{1});
+  out.add({{"account", from.server.services_account}}, std::uint64_t{1});
   out.begin("catalogue_omitted_answers_total", metric_type::counter,
             "answers of instances that exceeded a limit of the catalogue");
   out.add({}, report.omitted_answers);

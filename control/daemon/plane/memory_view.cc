@@ -128,12 +128,7 @@ std::string memory_view::text(plane::section_id id) const {
   }
 }
 
-bool memory_view::has_accounts() const noexcept {
-  return at(plane::section_id::account_directory).count > 0;
-}
-
 std::shared_ptr<const account_directory> memory_view::directory() const {
-  if (!has_accounts()) return directory_;
   const std::uint64_t version =
       plane::load_word(record(at(plane::section_id::account_directory), 0));
   if (version == directory_version_) return directory_;
@@ -205,12 +200,7 @@ std::vector<plane::connection_row> memory_view::connections(std::size_t worker_i
               worker(worker_index).connection_rows);
 }
 
-bool memory_view::has_lookups() const noexcept {
-  return at(plane::section_id::found_connections).count > 0;
-}
-
 std::vector<plane::connection_row> memory_view::found(std::size_t worker_index) const {
-  if (!has_lookups()) return connections(worker_index);
   return rows(at(plane::section_id::found_connections), worker_index,
               worker(worker_index).found_rows);
 }

@@ -39,8 +39,6 @@ class memory_view {
   [[nodiscard]] std::uint64_t settings_version() const noexcept;
   /// returns: the worker's open connections as of its last refresh.
   [[nodiscard]] std::vector<protocol::plane::connection_row> connections(std::size_t worker) const;
-  /// An older wirebird has no lookups; found() is then the same as connections().
-  [[nodiscard]] bool has_lookups() const noexcept;
   /// returns: the open connections that the worker's last lookups have found.
   [[nodiscard]] std::vector<protocol::plane::connection_row> found(std::size_t worker) const;
   /// returns: the worker's closed connections, oldest first, as many as its ring holds.
@@ -49,8 +47,6 @@ class memory_view {
       const std::function<bool(const protocol::plane::connection_row&)>& is_wanted = {}) const;
   /// returns: the worker's routes as of its last refresh.
   [[nodiscard]] std::vector<protocol::plane::connection_row> routes(std::size_t worker) const;
-  /// An older wirebird has neither directory() nor accounts().
-  [[nodiscard]] bool has_accounts() const noexcept;
   /// returns: the same object until the accounts change, and also while they are being written.
   [[nodiscard]] std::shared_ptr<const account_directory> directory() const;
   /// returns: the lines of the section account_details.
@@ -62,7 +58,7 @@ class memory_view {
   /// returns: the accounts that the worker has used, as of the last refresh that wanted them.
   [[nodiscard]] std::vector<protocol::plane::account_row> accounts(std::size_t worker) const;
   /// returns: a count for each bucket of protocol/plane/histogram.hh. `which`: latency, loop_time
-  /// or listing_time. An older wirebird without it: all zero.
+  /// or listing_time.
   [[nodiscard]] std::vector<std::uint64_t> histogram(protocol::plane::section_id which,
                                                      std::size_t worker) const;
   /// returns: the worker's list of subscriptions as of the last refresh that wanted it, unchecked;

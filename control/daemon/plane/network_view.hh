@@ -18,7 +18,7 @@ struct device_view {
   std::vector<protocol::plane::network_entry> entries{};
 };
 
-/// A copy of the sections of protocol/plane/network_layout.hh. Empty for an older wirebird.
+/// A copy of the sections of protocol/plane/network_layout.hh.
 struct network_view {
   std::vector<device_view> devices;
   std::vector<protocol::plane::lossy_client_row> lossy_clients;  ///< the worst first

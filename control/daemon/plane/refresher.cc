@@ -30,7 +30,7 @@ bool refresher::is_done() const noexcept {
 }
 
 bool refresher::has_looked_up() const noexcept {
-  for (std::size_t i = 0; i < memory_.workers() && memory_.has_lookups(); ++i)
+  for (std::size_t i = 0; i < memory_.workers(); ++i)
     if (memory_.worker(i).lookup_done != number_) return false;
   return true;
 }
@@ -54,12 +54,10 @@ void refresher::start() {
          all.account_keys.size() < message::accounts_max * message::key_bytes;
        waiting_.pop_front()) {
     auto& [wanted, done] = waiting_.front();
-    if (wanted.lookup && memory_.has_lookups()) {
+    if (wanted.lookup) {
       keys_.push_back(*wanted.lookup);
       if (wanted.subscriptions) lookup_bits = protocol::plane::wanted_found_subscriptions;
       wanted.open = wanted.paths = wanted.subscriptions = false;
-    } else if (wanted.lookup) {
-      wanted.all_new = true;
     }
     all |= wanted;
     served_.push_back(std::move(done));

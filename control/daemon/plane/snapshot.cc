@@ -1,6 +1,5 @@
 #include "control/daemon/plane/snapshot.hh"
 
-#include "control/daemon/plane/older_accounts.hh"
 #include "control/daemon/plane/route_rows.hh"
 #include "protocol/json_reader.hh"
 
@@ -51,7 +50,6 @@ void add_to(protocol::plane::traffic_record& sum,
 }
 
 void add_accounts(snapshot& to, const memory_view& memory, bool with_statistics) {
-  if (!memory.has_accounts()) return add_older_accounts(to);
   to.accounts = memory.directory();
   if (!with_statistics) return;
   to.account_totals.resize(to.accounts->all().size());
@@ -191,7 +189,7 @@ snapshot snapshot::take(const memory_view& memory, const rows_wanted& wanted,
                         const std::function<void()>& on_progress,
                         std::span<const protocol::plane::lookup_key> sorted_keys) {
   snapshot made;
-  made.is_lookup = wanted.lookup && memory.has_lookups();
+  made.is_lookup = wanted.lookup.has_value();
   made.now_ns = nanoseconds_now<std::chrono::system_clock>();
   made.monotonic_now_ns = nanoseconds_now<std::chrono::steady_clock>();
   made.server = settings::parse(memory.settings());

@@ -38,11 +38,7 @@ void account_events::connect(std::shared_ptr<broker_client> broker) {
 }
 
 void account_events::on_client(client_report client) {
-  constexpr std::size_t unnumbered_max = 4096;  // an older wirebird has no window
-  if (client.number != 0 || (clients_.size() < unnumbered_max && broker_->has_room()))
-    clients_.push_back(std::move(client));
-  else
-    wanted_ = scope::ever_used;
+  clients_.push_back(std::move(client));
   start_round();
 }
 
@@ -79,7 +75,7 @@ void account_events::publish_clients(const snapshot& from) {
     for (const auto& [subject, body] : events_of(each, from, context_))
       if (fits_in_subject(subject) && body.size() <= protocol::plane::broker_message_bytes_max)
         append_publish(lines, {.subject = subject, .reply = {}, .headers = {}, .body = body});
-    if (each.number != 0) lines += R"(INFO {"client_id":)" + std::to_string(each.number) + "}\r\n";
+    lines += R"(INFO {"client_id":)" + std::to_string(each.number) + "}\r\n";
   }
   round_.clear();
   broker_->write(std::move(lines));

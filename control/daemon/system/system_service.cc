@@ -184,9 +184,6 @@ void system_service::on_event(const broker_client::message& one) {
   const std::string_view rest = one.subject.substr(event_prefix.size());
   const std::string_view id = rest.substr(0, rest.find('.'));
   if (id == server_id_) return;
-  // The broker of an earlier release leaves the engine's events as they are.
-  if (engine_prefix_ == std::string(request_prefix) + std::string(id) + ".")
-    return on_engine_event(one.body);
   if (observer_) observer_(one);
   const auto now = active_servers::clock::now();
   if (!rest.ends_with(statsz_suffix)) {

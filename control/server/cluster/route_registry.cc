@@ -163,8 +163,7 @@ void route_registry::refuse_login(std::uint64_t id, const link& refused) {
   refuse(id, "Authorization Violation", "Authentication Failure");
 }
 
-void route_registry::obey(const plane::follow_routes& order) {
-  knows_kinds_ = order.knows_kinds;
+void route_registry::obey(const plane::follow_routes&) {
   follows_ = repeats_ = true;
 }
 
@@ -243,14 +242,14 @@ void route_registry::tell(std::string packet) {
 }
 
 void route_registry::tell(const link& about, std::string packet) {
-  if (is_shown(about)) tell(std::move(packet));
+  if (about.data_of == 0) tell(std::move(packet));
 }
 
 void route_registry::repeat_state() {
   const auto say = [this](std::string packet) { events_.add_always(std::move(packet)); };
   say(plane::encode(plane::route_state_begin{}));
   for (const auto& [id, each] : routes_) {
-    if (!is_shown(each)) continue;
+    if (each.data_of != 0) continue;
     say(plane::encode(opened_event(id, each)));
     if (!each.is_authorized) continue;
     if (!each.connect.empty()) say(plane::encode(plane::route_connect{id, each.connect}));

@@ -127,11 +127,8 @@ class route_registry {
   void judge(std::uint64_t id, link&, std::string_view connect);
   void admit(std::uint64_t id, link&);
   void tell(std::string packet);
-  /// The same with an event of one link, unless control cannot know that link.
+  /// The same with an event of one link, unless that is a data connection, which control ignores.
   void tell(const link&, std::string packet);
-  [[nodiscard]] bool is_shown(const link& one) const noexcept {
-    return one.data_of == 0 && (knows_kinds_ || one.kind == protocol::link_kind::route);
-  }
   [[nodiscard]] const link_policy& policy_of(const link& one) const noexcept {
     return *policies_[index_of(one.kind)];
   }
@@ -174,8 +171,7 @@ class route_registry {
   std::uint64_t last_data_dial_ = std::uint64_t{1} << 63U;  ///< beyond the numbers of control
   unsigned connections_per_route_ = 1;
   bool separates_directions_ = false;
-  bool follows_ = false;      ///< a control wants to hear of routes
-  bool knows_kinds_ = false;  ///< and of other links
+  bool follows_ = false;      ///< a control wants to hear of links
   bool repeats_ = false;      ///< events are lost: the whole state comes next
   bool is_leaving_ = false;   ///< lame duck
   waiting_messages events_;   ///< for control

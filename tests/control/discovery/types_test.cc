@@ -33,16 +33,6 @@ TEST(discovery_settings, own_addresses_are_those_that_others_reach) {
   EXPECT_EQ(complete_entry(made, "127.0.0.1").route, "127.0.0.1:6222");
 }
 
-TEST(discovery_settings, client_urls_count_only_for_an_older_wirebird) {
-  const auto route_of = [](const std::string& hosts) {
-    const std::string json =
-        R"({"cluster_host":"0.0.0.0","cluster_port":6222,"client_urls":["10.0.0.1:4222"])";
-    return complete_entry(discovery_settings::parse(json + hosts + "}"), "10.9.9.9").route;
-  };
-  EXPECT_EQ(route_of(""), "10.0.0.1:6222") << "the NIC's address, which the kernel may lack";
-  EXPECT_EQ(route_of(R"(,"discovery_hosts":[])"), "10.9.9.9:6222");
-}
-
 TEST(discovery_settings, advertised_route_counts) {
   const auto route_of = [](const std::string& advertised) {
     return discovery_settings::parse(
