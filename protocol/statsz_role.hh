@@ -11,6 +11,7 @@ namespace wirebird::protocol {
 inline constexpr std::string_view broker_name_suffix = "-wirebird";
 
 /// The server tag of every engine, and that of an engine which applies account tokens itself.
+/// A node of 0.8.0 ignores the claim `cluster_traffic` while an engine lacks the second tag.
 inline constexpr std::string_view engine_tag = "wirebird-engine";
 inline constexpr std::string_view token_engine_tag = "wirebird-tokens";
 

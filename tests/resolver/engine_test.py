@@ -232,34 +232,6 @@ def test_a_stock_neighbour_shares_the_owners_traffic_and_gets_no_copy():
         assert not admin.flush().messages
 
 
-def start_as_c6165be(site, op, account):
-    """Starts the program that WIREBIRD_C6165BE names, or else what its peers saw of it: a
-    nats-server with the engine's tag, and with configured accounts that lack the claim."""
-    if program := os.environ.get('WIREBIRD_C6165BE'):
-        return site.start(program)
-    return site.start(newest(), (
-        f'server_tags: [wirebird-engine]\nsystem_account: {op.system.public}\naccounts {{\n'
-        f'{op.system.public} {{}}\n{account.public} {{jetstream: true}}\n}}\n'))
-
-
-def test_a_rolling_upgrade_switches_to_the_owners_traffic_at_its_end():
-    with Operator() as op:
-        account = op.account(limits=storage(1), cluster_traffic='owner')
-        sites = cluster_of(op, 3, preload=[account])
-        for each in sites[1:]:
-            start_as_c6165be(each, op, account)
-        for number, upgraded in enumerate(sites, 1):
-            client = account.log_in(upgraded.start())
-            wait_for_leader([each.node for each in sites])
-            if number == 1:
-                insist(client, 'STREAM.CREATE.S', name='S', num_replicas=3)
-            expect(store_when_heard(client, 'S'), number)
-            for each in sites:
-                each.wait_for_messages(number)
-        for each in sites:
-            expect(each.replica()['cluster']['traffic_account'], account.public)
-
-
 def wait_for_traffic_in(account, sites, streams):
     wait_for(f'all replicas to use the account {account.public}', lambda: [
         one.get('cluster', {}).get('traffic_account') for each in sites

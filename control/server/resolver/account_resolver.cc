@@ -144,17 +144,6 @@ void account_resolver::note_jetstream(const jwt::account_claims& claims) {
   need_at_once(claims.subject);  // its streams run even without a client
 }
 
-void account_resolver::withhold_cluster_traffic(bool withholds) {
-  if (std::exchange(withholds_cluster_traffic_, withholds) == withholds ||
-      std::ranges::none_of(jetstream_,
-                           [](const auto& one) { return one.second.owns_cluster_traffic; }))
-    return;
-  has_jetstream_changed_ = true;
-  report(log_level::info,
-         withholds ? "cluster_traffic is ignored while an older Wirebird runs in the cluster"
-                   : "cluster_traffic applies: no older Wirebird runs in the cluster");
-}
-
 bool account_resolver::is_needed(std::string_view key) const {
   return loaded_.find(key) != nullptr || loaded_.is_imported(key) || logins_.contains(key) ||
          lookups_.contains(key) || wanted_.contains(key);
@@ -371,8 +360,6 @@ resolver_update account_resolver::run() {
     std::erase_if(update_.jetstream.emplace(jetstream_),
                   [this](const auto& one) { return loaded_.find(one.first) == nullptr; });
     update_.jetstream_version = ++jetstream_version_;
-    if (withholds_cluster_traffic_)
-      for (auto& [key, claims] : *update_.jetstream) claims.owns_cluster_traffic = false;
   }
   std::vector<std::string> warnings;
   update_.changes = loaded_.take_changes(clock_.wall_seconds(), warnings);

@@ -100,8 +100,6 @@ class account_resolver {
   [[nodiscard]] std::uint64_t jetstream_version() const noexcept {
     return jetstream_version_ + (has_jetstream_changed_ ? 1 : 0);
   }
-  /// While set, the news leave out the claim `cluster_traffic`. See older_engines.
-  void withhold_cluster_traffic(bool);
   [[nodiscard]] const std::string& system_account() const noexcept { return system_account_; }
 
  private:
@@ -148,7 +146,6 @@ class account_resolver {
   jetstream_accounts jetstream_;
   std::uint64_t jetstream_version_ = 0;
   bool has_jetstream_changed_ = false;
-  bool withholds_cluster_traffic_ = false;
   std::vector<std::string> unresolved_;  ///< needed at once
   std::map<std::string, lookup, std::less<>> lookups_;
   std::map<std::string, login, std::less<>> logins_;

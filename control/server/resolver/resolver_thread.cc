@@ -1,6 +1,5 @@
 #include "control/server/resolver/resolver_thread.hh"
 
-#include "control/config/rows/jetstream.hh"
 #include "control/server/process/files.hh"
 
 #include <cerrno>
@@ -13,9 +12,7 @@ namespace wirebird::agent {
 
 resolver_thread::resolver_thread(const config::options& options)
     : resolver_(options.operators, options.system_account, resolver_clock()),
-      tls_(options.operators.tls) {
-  if (config::has_clustered_engine(options)) cluster_domain_ = options.jetstream.domain;
-}
+      tls_(options.operators.tls) {}
 
 result<> resolver_thread::open(const config::options& options) {
   has_wanted_.reset(eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
@@ -71,7 +68,6 @@ resolver_update resolver_thread::first_round(worker::worker& first,
   if (!resolver_.system_account().empty()) {
     client_.emplace(loop_, first, resolver_.system_account(), [this](const auto& message) {
       claims_->on_message(message);
-      if (older_engines_) older_engines_->on_message(message, event_loop::now());
     });
     claims_.emplace(resolver_, *client_, server);
   }
@@ -123,10 +119,7 @@ void resolver_thread::reload(const config::operator_options& options,
 
 void resolver_thread::on_engine(const engine_progress& progress) {
   loop_.post([this, progress] {
-    if (!claims_) return;
-    claims_->on_engine(progress);
-    if (progress.has_engine && cluster_domain_ && !older_engines_)
-      older_engines_.emplace(*client_, *cluster_domain_);
+    if (claims_) claims_->on_engine(progress);
   });
 }
 
@@ -156,7 +149,6 @@ void resolver_thread::take_wanted() {
 }
 
 void resolver_thread::run_round() {
-  if (older_engines_) resolver_.withhold_cluster_traffic(older_engines_->any(event_loop::now()));
   resolver_update update = resolver_.run();
   std::unique_lock guard(mutex_);
   is_applied_ = update.empty();
@@ -174,7 +166,6 @@ void resolver_thread::flush() {
   claims_->run(event_loop::now());
   client_->flush();
   loop_.wake_at(claims_->next_time());
-  if (older_engines_) loop_.wake_at(older_engines_->next_time());
 }
 
 }  // namespace wirebird::agent

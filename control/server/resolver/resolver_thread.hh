@@ -3,7 +3,6 @@
 #include "control/config/options.hh"
 #include "control/server/resolver/account_resolver.hh"
 #include "control/server/resolver/claims_service.hh"
-#include "control/server/resolver/older_engines.hh"
 #include "control/server/resolver/url_fetcher.hh"
 #include "control/server/workers/internal_client.hh"
 #include "dataplane/accounts/account_table.hh"
@@ -72,8 +71,6 @@ class resolver_thread final : public accounts::account_demand {
   std::optional<url_fetcher> fetcher_;
   std::optional<internal_client> client_;  ///< with a system account, as the next
   std::optional<claims_service> claims_;
-  std::optional<std::string> cluster_domain_;  ///< of JetStream; nothing without a cluster
-  std::optional<older_engines> older_engines_;
   std::function<void(resolver_update)> on_update_;
   /// An eventfd. Workers cannot use event_loop::post(), which takes a lock.
   owned_descriptor has_wanted_;
