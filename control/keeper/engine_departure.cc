@@ -153,7 +153,7 @@ engine_departure::server_state engine_departure::state_of(const engine_access& e
   const auto varz = request_from_engine(engine.port, engine.secret, "$SYS.REQ.SERVER.PING.VARZ",
                                         std::move(filter).finish());
   const auto state = read_reply(varz, "state", [&name](json_ref reply) -> result<server_state> {
-    // Older releases ignore `exact_match`, and also answer to a part of their name.
+    // An older nats-server ignores `exact_match`, and also answers to a part of its name.
     if (text_member(reply.at("server"), "name") != name) return server_state::unknown;
     // A nats-server leaves its Raft groups when its lame duck mode begins.
     const boost::json::value* const own = reply.at("data").as_object().if_contains("wirebird");

@@ -26,7 +26,8 @@ bool is_silent_source(json_ref source) {
   return inactive_ns < 0 || inactive_ns > silence_ns || source.as_object().contains("error");
 }
 
-/// JSZ has limits as unsigned numbers, and always 0 in old releases. throws: for another type.
+/// JSZ has limits as unsigned numbers, and an older nats-server always shows 0.
+/// throws: for another type.
 bool shows_storage_limit(json_ref shown, std::int64_t limit) {
   if (shown.is_uint64()) return limit < 0;
   return shown.as_int64() == limit || shown.as_int64() == 0;

@@ -81,8 +81,8 @@ result<pid_t> read_pid_file(const std::string& path) {
   return std::unexpected("invalid pid: " + path + " is not a file with a process ID");
 }
 
-}  // namespace
-
+/// returns: the Wirebird servers that run under this name, or else those that run the executable
+/// `wirebird` under any name. Storage engines and real nats-servers are never among them.
 std::vector<pid_t> servers_of(const std::string& program) {
   std::vector<pid_t> named = servers_where([&program](const std::filesystem::path& process) {
     return has_process_name(process, program) &&
@@ -96,6 +96,8 @@ std::vector<pid_t> servers_of(const std::string& program) {
     return link_target(process / "ns/pid") == own_namespace && runs_wirebird(process);
   });
 }
+
+}  // namespace
 
 result<pid_t> find_server(const std::string& program, const std::string& target) {
   if (!target.empty()) {

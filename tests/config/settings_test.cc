@@ -34,7 +34,6 @@ TEST(settings, of_another_version_may_lack_keys_and_have_more) {
   EXPECT_EQ(read.prefix, "$SRV");
 }
 
-// An older wirebird-control would take an empty `peer_name` for the name of the server.
 TEST(settings, have_an_empty_text_only_in_place_of_a_default) {
   server_settings server;
   server.system_account = "";

@@ -30,7 +30,7 @@ boost::json::value page_of(control::http_client& server, const std::string& targ
 
 /// Adds the HTTP services of the server's catalogue. returns: whether it keeps one.
 bool add_instances(control::http_client& server, std::vector<server_entry>& to) {
-  // Older servers ignore `kind`. The limit is above what a catalogue can hold.
+  // The limit is above what a catalogue can hold.
   const auto answer =
       server.ask(boost::beast::http::verb::get, "/servicez?kind=http&limit=1000000");
   if (answer.status == 404) return false;

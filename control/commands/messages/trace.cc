@@ -118,33 +118,13 @@ class trace_report {
     const json::value* const server = field_of(event.mapped(), "server");
     std::printf("%s%s\n", indent.c_str(),
                 server != nullptr ? shown_text(*server, "name").c_str() : "?");
-    print_steps(event.mapped(), depth, false);
-  }
-
- private:
-  /// In release 0.2.0, a storage engine is a hop of its own. Its steps join those of its node.
-  void print_steps(const json::value& event, std::size_t depth, bool is_of_engine) {
-    const std::string indent(4 * depth, ' ');
-    for (const json::value& step : list_in(event, "events")) {
-      const std::string next = next_hop(step);
-      if (is_of_engine && text_in(step, "type") == "in" && text_in(step, "error").empty()) continue;
-      if (!is_of_engine && !next.empty() && comes_from_engine(next)) {
-        print_steps(events_.extract(next).mapped(), depth, true);
-        continue;
-      }
+    for (const json::value& step : list_in(event.mapped(), "events")) {
       std::printf("%s  %s\n", indent.c_str(), description_of(step, reporters_).c_str());
-      if (!next.empty()) print(next, depth + 1);
+      if (const std::string next = next_hop(step); !next.empty()) print(next, depth + 1);
     }
   }
 
-  [[nodiscard]] bool comes_from_engine(const std::string& hop) const {
-    const auto event = events_.find(hop);
-    const json::value* const server =
-        event != events_.end() ? field_of(event->second, "server") : nullptr;
-    return server != nullptr &&
-           std::ranges::count(list_in(*server, "tags"), json::value(protocol::engine_tag)) > 0;
-  }
-
+ private:
   static std::string next_hop(const json::value& step) {
     return text_in(step, "error").empty() ? text_in(step, "hop") : "";
   }

@@ -58,7 +58,7 @@ class server_process final : public managed_server {
   explicit server_process(pid_t pid) : pid_(pid), label_("process " + std::to_string(pid)) {}
 
   std::string reload(clock::time_point end) override {
-    if (!open_record(end)) reload_older_release();
+    open_record(end);
     // A signal would cut short the server's wait for its storage engine.
     const state_record before = await(end, "is still starting", [](const state_record& now) {
       return now.phase != server_phase::starting;
@@ -73,8 +73,7 @@ class server_process final : public managed_server {
   }
 
   server_status status(clock::time_point end) override {
-    if (!open_record(end))
-      throw failure(label_ + " is not a Wirebird server of a release that reports its state");
+    open_record(end);
     const state_record before =
         await(end, "does not respond", [](const state_record&) { return true; });
     send(protocol::plane::probe_signal);
@@ -93,15 +92,6 @@ class server_process final : public managed_server {
   void send(int signal) const {
     if (kill(pid_, signal) == 0) return;
     throw failure(label_ + ": " + (errno == ESRCH ? "no such process" : std::strerror(errno)));
-  }
-
-  /// After an upgrade of the package, the server of the previous release may still run.
-  [[noreturn]] void reload_older_release() const {
-    if (std::ranges::count(agent::servers_of(server_program()), pid_) == 0)
-      throw failure(label_ + " is not a Wirebird server");
-    send(SIGHUP);
-    throw failure(label_ +
-                  " was told to reload, but its release does not report the result: see its log");
   }
 
   /// returns: the path of the record's descriptor, or an empty one.
@@ -123,8 +113,8 @@ class server_process final : public managed_server {
                   "; run the command as root");
   }
 
-  /// returns: whether the process has a record.
-  bool open_record(clock::time_point end) {
+  /// throws: failure if the process has no record.
+  void open_record(clock::time_point end) {
     end = std::min(end, clock::now() + record_wait_max);
     while (!memory_) {
       path_ = find_record();
@@ -138,10 +128,9 @@ class server_process final : public managed_server {
       } else if (clock::now() < end) {
         std::this_thread::sleep_for(record_poll_interval);
       } else {
-        return false;
+        throw failure(label_ + " is not a Wirebird server, or does not report its state");
       }
     }
-    return true;
   }
 
   /// returns: the first record that `is_wanted` accepts. `delay`: what a timeout means.

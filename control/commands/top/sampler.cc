@@ -81,7 +81,7 @@ std::optional<json::object> top_sampler::row_of(const source& from) {
     row[gauge] = count_in(varz.counters, gauge);
   for (const char* counter : {"in_msgs", "out_msgs", "in_bytes", "out_bytes"})
     row[std::string(counter) + "_rate"] = rate(id, varz, counter);
-  // Those include links and the storage engine. Older servers do not count their clients apart.
+  // Those include links and the storage engine. An older nats-server lacks the counters below.
   for (const char* counter :
        {"in_client_msgs", "out_client_msgs", "in_client_bytes", "out_client_bytes"})
     if (field_of(varz.counters, counter) != nullptr)

@@ -104,7 +104,7 @@ export function network_details() {
     card('Network', null, devices), tables, losses.element);
   let next_time = 0;
   const update = async node => {
-    // Earlier releases have neither this key nor /netz.
+    // A nats-server has neither this key nor /netz.
     element.hidden = !node?.status?.lossy_clients;
     if (element.hidden || Date.now() < next_time) return;
     const page = await ask(node, 'netz');

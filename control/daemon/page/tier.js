@@ -53,7 +53,7 @@ function recent_latencies(node) {
   return {latency: since(earlier[0]), latest_latency: since(earlier.at(-1))};
 }
 
-// A node with a clustered engine has this suffix on routes, and in earlier releases always.
+// A node with a clustered engine has this suffix on routes.
 const label_of = ({name, cluster}) => node_name(cluster ? name.replace(/-wirebird$/, '') : name);
 
 // A server names a subject for each publisher, even for one that spreads its messages over many.

@@ -25,11 +25,7 @@ function step_of_exit(exit, events) {
   }
   const next = !exit.error && exit.hop && events.find(event => hop_of(event) === exit.hop);
   const others = events.filter(event => event !== next);
-  if (next) {
-    const step = step_of_server(next, others, `node, by ${over}`);
-    // In release 0.2.0, a storage engine is a hop of its own. Its steps belong to its node.
-    return next.server.tags?.includes('wirebird-engine') ? step.children : step;
-  }
+  if (next) return step_of_server(next, others, `node, by ${over}`);
   return {kind: `node, by ${over}`, name: node_name(exit.name || ''), tone: 'warn',
     detail: 'It sent no trace event.', ...failure};
 }
@@ -42,7 +38,7 @@ function step_of_server(event, events, kind) {
     ...of_type('si').map(one => ({kind: 'service import', name: one.to, detail: `in ${one.acc}`})),
     ...of_type('js').map(one => ({kind: 'stream', name: one.stream || 'unknown',
       detail: one.error, tone: one.error ? 'bad' : 'good'})),
-    ...exits(event).flatMap(exit => step_of_exit(exit, events)),
+    ...exits(event).map(exit => step_of_exit(exit, events)),
   ];
   if (error) children = [{kind: 'refused', name: error, tone: 'bad'}];
   if (children.length === 0) children = [no_subscriber];

@@ -72,7 +72,6 @@ struct node {
   std::string kind = "unknown";
   std::string version{};
   std::string reporter{};   ///< id of a server with a link to it; empty for a server
-  std::string engine_id{};  ///< of its storage engine, which answers JSZ in earlier releases
   std::string host{};       ///< of its client port or, if that has all addresses, of a route to it
   std::uint64_t port = 0;   ///< for clients; 0 until its VARZ has arrived
   node_state state = node_state::up;

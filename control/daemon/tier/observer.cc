@@ -155,9 +155,7 @@ void observer::on_node_answer(std::uint64_t number, std::string_view json) {
   if (found == open_.end()) return;
   std::optional<opened_answer> opened = open_answer(json);
   const node* const asked = roster_.find(found->second.node_id);
-  if (!opened || asked == nullptr ||
-      (opened->server_id != asked->id && opened->server_id != asked->engine_id))
-    return;
+  if (!opened || asked == nullptr || opened->server_id != asked->id) return;
   const open_request open = std::move(open_.extract(found).mapped());
   if (!opened->error.empty()) return open.user(refusal(400, opened->error));
   open.user({.body = open.listing ? list_streams(open, json) : std::move(opened->data)});

@@ -54,7 +54,7 @@ traffic_counts::counts counts_in(const json::value& of, const std::string& recei
           number(member(member(of, sent), "bytes"))};
 }
 
-/// Older servers count clients and links together.
+/// An older nats-server counts clients and links together.
 traffic_counts counts_of_statsz(const json::value& statsz, moment now) {
   if (member(statsz, "received_from_clients").is_object())
     return {counts_in(statsz, "received_from_clients", "sent_to_clients"), {}, now};
@@ -108,7 +108,6 @@ void read_varz(node& of, const json::value& varz) {
   of.port = number(has_own_address ? member(own, "listen_port") : member(varz, "port"));
   if (!listening.empty() && listening != "0.0.0.0" && listening != "::")
     of.host = std::move(listening);
-  of.engine_id = text(member(member(member(varz, "wirebird"), "engine"), "server_id"));
   if (!is_wirebird) of.access.allowed.emplace();
   keep(of, "jetstream",
        member(member(varz, "jetstream"), "config").is_object() ||
@@ -253,7 +252,7 @@ void read_report(roster& all, std::string_view kind, std::string_view document, 
   const json::value& server = member(whole, "server").is_object() ? member(whole, "server") : whole;
   const std::string id = text(member(server, "id"));
   if (id.empty()) return;
-  // A storage engine is a part of its node, which earlier releases let it answer beside.
+  // A storage engine is a part of its node, but its SHUTDOWN event can arrive with its own ID.
   for (const json::value& tag : elements(member(server, "tags")))
     if (text(tag) == protocol::engine_tag) return;
   node* const from =

@@ -18,7 +18,7 @@ node_state state_of(const node& one, bool is_linked, moment now) {
   return is_silent ? node_state::silent : node_state::up;
 }
 
-/// A node with a clustered storage engine has a suffix on routes, and in earlier releases always.
+/// A node with a clustered storage engine has a suffix on routes.
 std::string_view configured_name(std::string_view name) {
   if (name.ends_with(protocol::broker_name_suffix))
     name.remove_suffix(protocol::broker_name_suffix.size());

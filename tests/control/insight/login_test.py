@@ -158,7 +158,7 @@ def test_peers_show_the_node_only_to_viewers_who_have_logged_in():
     assert not {'traffic', 'rates', 'status', 'version'} & set(second)
     target = f'/tierz?node={second["id"]}&endpoint=connz'
     expect([get(node, target, ANN).status for node in (opened, first)], [403, 200])
-    # Earlier releases know only this list, and must find no viewer in it.
+    # A reader that knows only this list must find no viewer in it.
     nodez = opened.client('sys').request(f'$SYS.REQ.SERVER.{second["id"]}.NODEZ').body
     expect(json.loads(nodez)['data']['monitor_allow'], ['none'])
     assert HASH not in nodez
