@@ -29,7 +29,7 @@ beast_args = cpp.get_id() == 'clang' ? ['-Wno-deprecated-declarations'] : []
 # Everything that serves HTTP, including the child process with the catalogue and the gateway.
 monitor_lib = static_library('monitor',
   'monitor/accounts.cc', 'monitor/admission.cc', 'monitor/connz.cc',
-  'monitor/deprecated_metrics.cc', 'monitor/engine.cc', 'monitor/eventz.cc', 'monitor/gatewayz.cc',
+  'monitor/engine.cc', 'monitor/eventz.cc', 'monitor/gatewayz.cc',
   'monitor/http/http_connection.cc', 'monitor/http/http_server.cc', 'monitor/http/router.cc',
   'monitor/leafz.cc', 'monitor/metrics.cc', 'monitor/others.cc', 'monitor/root.cc',
   'monitor/routez.cc', 'monitor/servicez.cc', 'monitor/subsz.cc', 'monitor/text/account_metrics.cc',

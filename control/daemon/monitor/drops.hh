@@ -14,8 +14,6 @@ struct drop {
   std::string_view counter;  ///< `room.name`; with `*` at its end, all that begin so
   std::string_view what;     ///< message, client (closed), segment or frame
   std::string_view reason;
-  /// The counted event causes no drop. The released label value stays, with the value 0.
-  bool is_retired = false;
 
   /// returns: nothing if the server has no such counter, as on another transport.
   [[nodiscard]] std::optional<std::uint64_t> count(const snapshot& from, std::size_t worker) const {
@@ -23,7 +21,7 @@ struct drop {
     std::optional<std::uint64_t> sum;
     for (const std::string_view name : from.counter_names)
       if (is_prefix ? name.starts_with(counter.substr(0, counter.size() - 1)) : name == counter)
-        sum = sum.value_or(0) + (is_retired ? 0 : from.counter(name, worker));
+        sum = sum.value_or(0) + from.counter(name, worker);
     return sum;
   }
 };
@@ -58,7 +56,6 @@ inline constexpr drop drops[] = {
     {"tcp.malformed", "segment", "malformed"},
     {"tcp.out_of_window", "segment", "out_of_window"},
     {"tcp.paws_dropped", "segment", "old_timestamp"},
-    {"tcp.timestamps_missing", "segment", "no_timestamp", true},
     {"tcp.reassembly_dropped", "segment", "reassembly_limit"},
     {"tcp.receive_dropped", "segment", "no_memory"},
     {"net.fragments_refused", "frame", "fragment"},

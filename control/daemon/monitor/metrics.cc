@@ -1,6 +1,5 @@
 #include "control/common/go_text.hh"
 #include "control/daemon/monitor/counter_help.hh"
-#include "control/daemon/monitor/deprecated_metrics.hh"
 #include "control/daemon/monitor/drops.hh"
 #include "control/daemon/monitor/engine.hh"
 #include "control/daemon/monitor/gatewayz.hh"
@@ -278,7 +277,6 @@ page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t
   add_stall_metrics(out, from);
   add_drops(out, from);
   add_counters(out, from);
-  add_deprecated_metrics(out, from);
   return {.content_type = "text/plain; version=0.0.4; charset=utf-8",
           .body = std::move(out).take()};
 }

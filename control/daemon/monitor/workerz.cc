@@ -59,12 +59,10 @@ void add_worker(json_text& out, const snapshot& from, std::size_t worker, bool w
   out.add("misses", count("broker.match_cache_misses"));
   out.end_object();
   add_memory(out, from, worker);
-  for (const char* key : {"worker_messages", "crossings"}) {  // the second is a deprecated alias
-    out.begin_object(key);
-    out.add("sent", count("broker.worker_messages_sent"));
-    out.add("received", count("broker.worker_messages_received"));
-    out.end_object();
-  }
+  out.begin_object("worker_messages");
+  out.add("sent", count("broker.worker_messages_sent"));
+  out.add("received", count("broker.worker_messages_received"));
+  out.end_object();
   out.add("tcp_retransmitted", count("tcp.retransmitted"));
   add_drops(out, from, worker);
   out.end_object();

@@ -41,22 +41,6 @@ void metrics_text::begin(std::string_view name, metric_type type, std::string_vi
         static_cast<char>(std::toupper(static_cast<unsigned char>(sentence.front())));
   text_ += "# HELP " + name_ + " " + sentence + ".\n";
   text_ += "# TYPE " + name_ + " " + type_name(type) + "\n";
-  written_.emplace(name, written_metric{type, text_.size()});
-}
-
-void metrics_text::add_alias(std::string_view name, std::string_view original,
-                             std::string_view help) {
-  const auto found = written_.find(original);
-  if (found == written_.end()) return;
-  const std::size_t name_bytes = prefix.size() + original.size();
-  std::size_t at = found->second.samples_at;
-  begin(name, found->second.type, help);
-  // The samples end at the next metric's `# HELP`, at the latest at the one just written.
-  while (text_[at] != '#') {
-    const std::size_t end = text_.find('\n', at) + 1;
-    text_ += name_ + text_.substr(at + name_bytes, end - at - name_bytes);
-    at = end;
-  }
 }
 
 void metrics_text::add(labels with, double value) {

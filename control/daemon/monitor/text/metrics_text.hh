@@ -1,10 +1,7 @@
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <initializer_list>
-#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -26,19 +23,10 @@ class metrics_text {
   void add(labels, double value);
   /// `suffix`: `_bucket`, `_sum` or `_count` of a histogram.
   void add(std::string_view suffix, labels, const std::string& value);
-  /// Repeats the samples of the metric `original` under `name`. Adds nothing if the text has no
-  /// such metric.
-  void add_alias(std::string_view name, std::string_view original, std::string_view help);
 
   [[nodiscard]] std::string take() && { return std::move(text_); }
 
  private:
-  struct written_metric {
-    metric_type type;
-    std::size_t samples_at;  ///< offset in text_
-  };
-
-  std::map<std::string, written_metric, std::less<>> written_;
   std::string name_;
   std::string text_;
 };
