@@ -234,13 +234,6 @@ def test_any_method_and_head():
          (ours.status, ours.body, ours.headers['content-length']))
 
 
-def test_callback_makes_jsonp():
-    theirs, ours = PAIR.get('/ipqueuesz?callback=got.it')
-    same('callback', (theirs.kind, theirs.body), (ours.kind, ours.body))
-    ours = PAIR.servers[1].get('/varz?callback=alert(1)//')
-    same('no identifier', 400, ours.status)  # stricter than nats-server
-
-
 def test_unclean_paths_are_redirected():
     for target in ('//varz', '/./varz', '/connz/../varz'):
         theirs, ours = PAIR.get(target)

@@ -82,12 +82,13 @@ TEST(router, redirection_escapes_the_target) {
             ".\n\n");
 }
 
-TEST(router, callback_must_be_an_identifier) {
+TEST(router, callback_is_ignored) {
   router pages("");
-  EXPECT_EQ(answer(pages, "/healthz?callback=a.b$_1").body, R"(a.b$_1({"status":"ok"}))");
-  EXPECT_EQ(answer(pages, "/healthz?callback=a(1)").status, 400);
-  EXPECT_EQ(answer(pages, "/healthz?callback=%3Cscript").status, 400);
-  EXPECT_EQ(answer(pages, "/healthz?callback=" + std::string(129, 'a')).status, 400);
+  for (const std::string callback : {"f", "a(1)", "%3Cscript"}) {
+    const page made = answer(pages, "/healthz?callback=" + callback);
+    EXPECT_EQ(made.body, R"({"status":"ok"})");
+    EXPECT_EQ(made.content_type, "application/json");
+  }
 }
 
 TEST(router, targets_of_any_bytes_are_answered) {

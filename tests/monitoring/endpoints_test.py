@@ -94,12 +94,11 @@ def test_other_sites_read_the_endpoints_of_nats_server_unless_access_is_limited(
     for name in ['', 'connz?sort=x',
                  *'metrics workerz servicez eventz trafficz historyz streamz tierz netz'.split()]:
         assert ORIGIN not in server.get('/' + name).headers, name
-    assert 'cross-origin-resource-policy' not in server.get('/varz?callback=f').headers
+    assert 'cross-origin-resource-policy' not in server.get('/varz').headers
     if server.is_ours:
         assert server.reload('monitor_allow: ["127.0.0.1"]')
-        script = server.wait_for_status('/healthz?callback=f')
-        expect((script.body, script.headers['cross-origin-resource-policy']),
-               ('f({"status":"ok"})', 'same-origin'))
+        expect(server.wait_for_status('/healthz').headers['cross-origin-resource-policy'],
+               'same-origin')
         assert ORIGIN not in server.wait_for_status('/varz').headers
 
 

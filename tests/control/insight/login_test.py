@@ -69,8 +69,9 @@ def test_everything_but_the_health_check_needs_a_login():
 
 def test_other_sites_cannot_use_the_login_of_a_browser():
     server = Server(config=LOGINS)
-    expect(get(server, '/varz?callback=steal', ANN).status, 403)
-    expect(get(server, '/healthz?callback=steal').status, 403)
+    embedded = get(server, '/varz?callback=steal', ANN)
+    assert 'server_id' in json.loads(embedded.text)
+    expect(embedded.getheader('Cross-Origin-Resource-Policy'), 'same-origin')
     expect(get(server, '/varz', ANN).getheader('Access-Control-Allow-Origin'), None)
 
 

@@ -76,7 +76,6 @@ void ask_for_too_much(stage& on) {
   on.judge().expect(status("/connz?offset=" + largest + "&limit=" + largest) == 200,
                     "offset and limit as large as they go");
   on.judge().expect(status("/connz?x=" + std::string(64'000, 'y')) == 200, "a target of 64 KB");
-  on.judge().expect(status("/varz?callback=alert(1)//") == 400, "a script as callback");
   on.judge().expect(status("/" + std::string(200'000, 'y')) == 431, "a target of 200 KB");
 }
 

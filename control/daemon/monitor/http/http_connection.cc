@@ -47,7 +47,7 @@ void set_fields(Response& response, const page& from, bool is_restricted) {
   if (!from.content_type.empty()) response.set(http::field::content_type, from.content_type);
   if (from.no_sniff) response.set("X-Content-Type-Options", "nosniff");
   // A browser at an admitted address must not pass the response on to another site, neither
-  // through CORS nor as a script (JSONP).
+  // through CORS nor as an embedded resource.
   if (is_restricted)
     response.set("Cross-Origin-Resource-Policy", "same-origin");
   else if (from.allows_any_origin)

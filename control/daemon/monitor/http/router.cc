@@ -10,8 +10,6 @@ namespace wirebird::control {
 
 namespace {
 
-constexpr std::size_t callback_size_max = 128;
-
 /// When a request counts in http_req_stats.
 enum class counting { before_parameters, after_parameters, never };
 
@@ -84,27 +82,6 @@ page moved_to(std::string location) {
   return moved;
 }
 
-[[nodiscard]] bool is_identifier(std::string_view text) noexcept {
-  return text.size() <= callback_size_max && std::ranges::all_of(text, [](char letter) {
-           return (letter >= 'a' && letter <= 'z') || (letter >= 'A' && letter <= 'Z') ||
-                  (letter >= '0' && letter <= '9') || letter == '_' || letter == '$' ||
-                  letter == '.';
-         });
-}
-
-/// Wraps the page into a call of the function `callback` (JSONP).
-page_plan as_script(page_plan plan, std::string callback) {
-  return {plan.rows,
-          [inner = std::move(plan.render), callback = std::move(callback)](const snapshot& from) {
-            page made = inner(from);
-            if (made.status != 200 || made.content_type != "application/json") return made;
-            made.content_type = "application/javascript";
-            made.body = callback + "(" + made.body + ")";
-            return made;
-          },
-          plan.is_short, plan.engine};
-}
-
 /// Errors and warnings name streams, accounts and peers.
 void omit_health_details(page_plan& plan) {
   plan.render = [inner = std::move(plan.render)](const snapshot& from) {
@@ -156,9 +133,6 @@ std::variant<page_plan, page, tier_request> router::route(std::string_view targe
                : plain_error(429,
                              "429 Too Many Requests: too many failed logins from this address\n");
   }
-  // A browser adds its stored login to the request for a script, whichever site embeds that script.
-  if (login != login_state::not_required && !asked.text("callback").empty())
-    return plain_error(403, "403 Forbidden: a server with monitor_authorization refuses JSONP\n");
   if (*path == (base.empty() ? "/" : base)) {
     ++requests_["/"];
     return plan_root(asked);
@@ -170,8 +144,6 @@ std::variant<page_plan, page, tier_request> router::route(std::string_view targe
       std::ranges::find(endpoints, path->substr(base.size()), &endpoint::path);
   if (found == std::end(endpoints)) return plain_error(404, "404 page not found\n", true);
 
-  const std::string_view callback = asked.text("callback");
-  if (!is_identifier(callback)) return plain_error(400, "invalid callback: must be an identifier");
   const auto count = [&] { ++requests_[std::string(found->counted_as)]; };
   try {
     if (found->when == counting::before_parameters) count();
@@ -179,7 +151,7 @@ std::variant<page_plan, page, tier_request> router::route(std::string_view targe
     if (found->when == counting::after_parameters) count();
     if (lacks_login) omit_health_details(plan);
     if (!found->is_own) allow_any_origin(plan);
-    return callback.empty() ? plan : as_script(std::move(plan), std::string(callback));
+    return plan;
   } catch (const bad_query& wrong) {
     return plain_error(400, wrong.what());
   }
