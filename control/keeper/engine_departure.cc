@@ -2,6 +2,7 @@
 
 #include "control/keeper/engine_request.hh"
 #include "dataplane/worker/clock.hh"
+#include "protocol/json_access.hh"
 #include "protocol/json_writer.hh"
 
 #include <algorithm>
@@ -24,30 +25,19 @@ constexpr duration first_survey_delay = std::chrono::milliseconds(250);
 /// Two servers that leave could otherwise pass a leadership back and forth until they exit.
 constexpr unsigned step_downs_max = 5;
 
-// These functions throw if the JSON has another form.
-
-bool has_flag(json_ref object, const char* key) {
-  const boost::json::value* const flag = object.as_object().if_contains(key);
-  return flag != nullptr && flag->as_bool();
-}
-
-std::string text_member(json_ref object, const char* key) {
-  const boost::json::value* const text = object.as_object().if_contains(key);
-  return text == nullptr ? "" : text->as_string().c_str();
-}
+// These functions throw if the JSON lacks a part that they need.
 
 /// Only the leader of a group knows this.
 bool is_current_replica(json_ref replica) {
-  return has_flag(replica, "current") && !has_flag(replica, "offline");
+  return flag_at(replica, "/current") && !flag_at(replica, "/offline");
 }
 
-raft_group read_raft_group(raft_group group, const boost::json::value* cluster,
-                           const std::string& own_name) {
-  if (cluster == nullptr) return group;
-  group.is_led_here = text_member(*cluster, "leader") == own_name;
-  for (json_ref replica : json_list(*cluster, "replicas")) {
-    group.other_servers.insert(text_member(replica, "name"));
-    if (is_current_replica(replica)) group.current_followers.insert(text_member(replica, "name"));
+raft_group read_raft_group(raft_group group, json_ref cluster, const std::string& own_name) {
+  if (cluster.is_null()) return group;
+  group.is_led_here = text_at(cluster, "/leader") == own_name;
+  for (json_ref replica : json_list(cluster, "replicas")) {
+    group.other_servers.insert(text_at(replica, "/name"));
+    if (is_current_replica(replica)) group.current_followers.insert(text_at(replica, "/name"));
   }
   group.other_servers.erase(own_name);
   return group;
@@ -55,20 +45,20 @@ raft_group read_raft_group(raft_group group, const boost::json::value* cluster,
 
 /// returns: the group of the metadata, followed by those of the streams and consumers.
 std::vector<raft_group> read_raft_groups(json_ref jsz, const std::string& system_account) {
-  const std::string own_name = text_member(jsz.at("server"), "name");
+  const std::string own_name = text_at(jsz.at("server"), "/name");
   std::vector<raft_group> all{read_raft_group({system_account, "$JS.API.META.LEADER.STEPDOWN"},
-                                              &jsz.at("data").at("meta_cluster"), own_name)};
+                                              jsz.at("data").at("meta_cluster"), own_name)};
   for (json_ref account : json_list(jsz.at("data"), "account_details")) {
     const auto add = [&](json_ref detail, const std::string& subject) {
-      all.push_back(read_raft_group({text_member(account, "id"), subject},
-                                    detail.as_object().if_contains("cluster"), own_name));
+      all.push_back(read_raft_group({text_at(account, "/id"), subject}, json_at(detail, "/cluster"),
+                                    own_name));
     };
     for (json_ref stream : json_list(account, "stream_detail")) {
-      const std::string name = text_member(stream, "name");
+      const std::string name = text_at(stream, "/name");
       add(stream, "$JS.API.STREAM.LEADER.STEPDOWN." + name);
       for (json_ref consumer : json_list(stream, "consumer_detail"))
         add(consumer,
-            "$JS.API.CONSUMER.LEADER.STEPDOWN." + name + "." + text_member(consumer, "name"));
+            "$JS.API.CONSUMER.LEADER.STEPDOWN." + name + "." + text_at(consumer, "/name"));
     }
   }
   return all;
@@ -79,9 +69,9 @@ std::vector<raft_group> read_raft_groups(json_ref jsz, const std::string& system
 bool keeps_quorums(std::span<const raft_group> groups, json_ref leader,
                    const std::function<bool(const std::string&)>& stays) {
   json_ref metadata = leader.at("data").at("meta_cluster");
-  std::set<std::string> running{text_member(metadata, "leader")};
+  std::set<std::string> running{text_at(metadata, "/leader")};
   for (json_ref replica : json_list(metadata, "replicas"))
-    if (is_current_replica(replica)) running.insert(text_member(replica, "name"));
+    if (is_current_replica(replica)) running.insert(text_at(replica, "/name"));
   std::erase_if(running, std::not_fn(stays));
   return running.size() > metadata.at("cluster_size").to_number<std::size_t>() / 2 &&
          std::ranges::all_of(groups, [&running](const raft_group& group) {
@@ -133,7 +123,7 @@ bool engine_departure::survey(const engine_access& engine, const std::string& sy
     if (!step_downs_.empty() || std::ranges::any_of(stored, is_needed)) return false;
     const auto leader = request_from_engine(engine.port, engine.secret, "$SYS.REQ.SERVER.PING.JSZ",
                                             R"({"leader_only":true})");
-    const std::string own_name = text_member(jsz.at("server"), "name");
+    const std::string own_name = text_at(jsz.at("server"), "/name");
     const auto stays = [&](const std::string& name) {
       return name != own_name && state_of(engine, name) == server_state::staying;
     };
@@ -154,10 +144,9 @@ engine_departure::server_state engine_departure::state_of(const engine_access& e
                                         std::move(filter).finish());
   const auto state = read_reply(varz, "state", [&name](json_ref reply) -> result<server_state> {
     // An older nats-server ignores `exact_match`, and also answers to a part of its name.
-    if (text_member(reply.at("server"), "name") != name) return server_state::unknown;
+    if (text_at(reply, "/server/name") != name) return server_state::unknown;
     // A nats-server leaves its Raft groups when its lame duck mode begins.
-    const boost::json::value* const own = reply.at("data").as_object().if_contains("wirebird");
-    const bool is_leaving = own != nullptr && has_flag(*own, "lame_duck");
+    const bool is_leaving = flag_at(reply.at("data"), "/wirebird/lame_duck");
     return is_leaving ? server_state::leaving : server_state::staying;
   });
   return states_[name] = state ? *state : server_state::unknown;

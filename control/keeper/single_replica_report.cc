@@ -3,6 +3,7 @@
 #include "control/keeper/engine_request.hh"
 #include "control/keeper/keeper_messages.hh"
 #include "control/keeper/store_format.hh"
+#include "protocol/json_access.hh"
 
 #include <set>
 #include <string_view>
@@ -20,22 +21,19 @@ struct single_replica_lines {
   std::set<std::string> accounts;  ///< all that the engine lists
 };
 
-std::string text_in(json_ref text) {
-  return std::string(text.as_string());
-}
-
 /// throws: if a value has another form.
 void add_single_replica(single_replica_lines& lines, const std::string& account, json_ref stream) {
   json_ref config = stream.at("config");
-  lines.streams += "stream " + account + " " + text_in(config.at("name"));
-  for (json_ref subject : json_list(config, "subjects")) lines.streams += " " + text_in(subject);
+  lines.streams += "stream " + account + " " + text_at(config, "/name");
+  for (json_ref subject : json_list(config, "subjects")) lines.streams += " " + text_at(subject);
   lines.streams += "\n";
   if (config.as_object().contains("mirror") || config.as_object().contains("sources"))
     lines.has_sources = true;
   if (stream.at("state").at("consumer_count").as_int64() > 0) lines.has_consumers = true;
   for (json_ref consumer : json_list(stream, "consumer_detail"))
-    if (const auto* const inbox = consumer.at("config").as_object().if_contains("deliver_subject"))
-      lines.push_consumers += "push " + account + " " + text_in(*inbox) + "\n";
+    if (const std::string inbox = text_at(consumer.at("config"), "/deliver_subject");
+        !inbox.empty())
+      lines.push_consumers += "push " + account + " " + inbox + "\n";
 }
 
 result<single_replica_lines> list_single_replicas(const engine_access& engine,
@@ -45,7 +43,7 @@ result<single_replica_lines> list_single_replicas(const engine_access& engine,
   const auto read = [](json_ref document) -> result<single_replica_lines> {
     single_replica_lines lines;
     for (json_ref account : json_list(document.at("data"), "account_details")) {
-      const std::string& name = *lines.accounts.insert(text_in(account.at("id"))).first;
+      const std::string& name = *lines.accounts.insert(text_at(account, "/id")).first;
       for (json_ref stream : json_list(account, "stream_detail"))
         if (stream.at("config").at("num_replicas").as_int64() == 1)
           add_single_replica(lines, name, stream);

@@ -1,6 +1,7 @@
 #include "control/registry/consul.hh"
 
 #include "protocol/credentials/secret_file.hh"
+#include "protocol/json_access.hh"
 #include "protocol/percent_encoding.hh"
 
 #include <algorithm>
@@ -29,9 +30,8 @@ std::set<std::string> services_with_tag(const std::string& checks, std::string_v
   const boost::json::value all = boost::json::parse(checks);
   std::set<std::string> names;
   for (const boost::json::value& each : all.as_array()) {
-    const boost::json::array* const tags = each.at("ServiceTags").if_array();
-    const std::string name(each.at("ServiceName").as_string());
-    if (tags != nullptr && std::ranges::count(*tags, boost::json::value(tag)) > 0 &&
+    const std::string name = text_at(each, "/ServiceName");
+    if (std::ranges::count(list_at(each, "/ServiceTags"), boost::json::value(tag)) > 0 &&
         is_service_name(name))
       names.insert(name);
   }
@@ -130,16 +130,12 @@ void consul::add_entries(const std::string& health, std::vector<server_entry>& t
   const boost::json::value found_services = boost::json::parse(health);
   for (const boost::json::value& each : found_services.as_array()) {
     const boost::json::value& service = each.at("Service");
-    const auto& meta = service.at("Meta");
-    const auto* const found = meta.is_object() ? meta.as_object().if_contains(entry_key) : nullptr;
-    if (found == nullptr || !found->is_string()) continue;
-    server_entry one = server_entry::parse(std::string(found->as_string()));
+    server_entry one = server_entry::parse(text_at(service, std::string("/Meta/") + entry_key));
     // A server that has moved to another agent is listed twice for a while.
     if (one.id.empty() || std::ranges::count(to, one.id, &server_entry::id) > 0) continue;
-    if (const auto& tags = service.at("Tags"); tags.is_array())
-      for (const boost::json::value& tag : tags.as_array())
-        if (tag.is_string() && tag.as_string() != instance_tag_)
-          one.tags.emplace_back(tag.as_string());
+    for (const boost::json::value& tag : list_at(service, "/Tags"))
+      if (tag.is_string() && tag.as_string() != instance_tag_)
+        one.tags.emplace_back(tag.as_string());
     to.push_back(std::move(one));
   }
 }

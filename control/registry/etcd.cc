@@ -2,6 +2,7 @@
 
 #include "protocol/base64.hh"
 #include "protocol/credentials/secret_file.hh"
+#include "protocol/json_access.hh"
 
 #include <stdexcept>
 #include <string_view>
@@ -17,20 +18,6 @@ namespace json = boost::json;
 
 namespace {
 
-/// The member as text; empty: there is none. etcd writes 64-bit numbers as text.
-std::string member_text(const json::value& of, std::string_view name) {
-  const json::object* const object = of.if_object();
-  const json::value* const found = object != nullptr ? object->if_contains(name) : nullptr;
-  const json::string* const text = found != nullptr ? found->if_string() : nullptr;
-  return text != nullptr ? std::string(*text) : "";
-}
-
-json::value member_of(const json::value& of, std::string_view name) {
-  const json::object* const object = of.if_object();
-  const json::value* const found = object != nullptr ? object->if_contains(name) : nullptr;
-  return found != nullptr ? *found : json::value();
-}
-
 json::object keys_with_prefix(const std::string& prefix) {
   std::string end = prefix;
   ++end.back();
@@ -39,8 +26,7 @@ json::object keys_with_prefix(const std::string& prefix) {
 
 /// The status, and the message of etcd's JSON error or else the body.
 std::string etcd_error(http_client::answer answer) {
-  boost::system::error_code not_json;
-  if (std::string text = member_text(json::parse(answer.body, not_json), "message"); !text.empty())
+  if (std::string text = text_at(json_or_null(answer.body), "/message"); !text.empty())
     answer.body = std::move(text);
   return answer.summary();
 }
@@ -63,8 +49,7 @@ void etcd::log_in() {
   const json::value asked{{"name", settings_.etcd_user}, {"password", password}};
   const auto answer =
       http_.ask(http_client::verb::post, "/v3/auth/authenticate", json::serialize(asked));
-  const std::string token =
-      answer.status == 200 ? member_text(json::parse(answer.body), "token") : "";
+  const std::string token = answer.status == 200 ? text_at(json::parse(answer.body), "/token") : "";
   // etcd's own client also goes on without a token, so credentials can precede `auth enable`.
   const bool is_open = answer.body.find("authentication is not enabled") != std::string::npos;
   if (token.empty() && !is_open) {
@@ -107,21 +92,21 @@ bool etcd::is_own_key_missing() {
   if (!may_read_) return false;
   const auto answer = post("/v3/kv/range", {{"key", own_key()}, {"count_only", true}});
   may_read_ = answer.status != 403;
-  // etcd omits a count of zero.
-  return answer.status == 200 && member_text(json::parse(answer.body), "count").empty();
+  // etcd writes 64-bit numbers as text, and omits a count of zero.
+  return answer.status == 200 && text_at(json::parse(answer.body), "/count").empty();
 }
 
 void etcd::announce() {
   if (!lease_.empty()) {
     const json::value kept = call("/v3/lease/keepalive", {{"ID", lease_}});
-    if (!member_text(member_of(kept, "result"), "TTL").empty()) {
+    if (!text_at(kept, "/result/TTL").empty()) {
       if (is_own_key_missing()) put();
       return;
     }
   }
   const json::value granted =
       call("/v3/lease/grant", {{"TTL", std::to_string(settings_.ttl.count())}});
-  lease_ = member_text(granted, "ID");
+  lease_ = text_at(granted, "/ID");
   try {
     put();
   } catch (const std::exception&) {
@@ -163,13 +148,10 @@ std::vector<server_entry> etcd::next_view() {
   std::string oldest_revision;
   for (const std::string& prefix : prefixes) {
     const json::value found = call("/v3/kv/range", keys_with_prefix(prefix));
-    if (oldest_revision.empty())
-      oldest_revision = member_text(member_of(found, "header"), "revision");
-    const json::value list = member_of(found, "kvs");
-    if (!list.is_array()) continue;
-    for (const json::value& each : list.get_array()) {
+    if (oldest_revision.empty()) oldest_revision = text_at(found, "/header/revision");
+    for (const json::value& each : list_at(found, "/kvs")) {
       server_entry one =
-          server_entry::parse(protocol::from_base64(member_text(each, "value")).value_or(""));
+          server_entry::parse(protocol::from_base64(text_at(each, "/value")).value_or(""));
       if (!one.id.empty()) servers.push_back(std::move(one));
     }
   }

@@ -1,14 +1,13 @@
 #include "control/registry/instance.hh"
 
 #include "control/registry/cluster_types.hh"
+#include "protocol/json_access.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>
 #include <cstddef>
-#include <span>
 #include <utility>
 
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
 namespace wirebird::control {
@@ -19,33 +18,10 @@ namespace json = boost::json;
 
 constexpr std::size_t word_bytes_max = 128;
 
-/// returns: null for malformed text.
-json::value parsed(std::string_view text) {
-  boost::system::error_code malformed;
-  return json::parse(text, malformed);
-}
-
-// Each of these takes any value, and returns an empty one for what is missing or of another type.
-const json::value& member(const json::value& of, std::string_view name) {
-  static const json::value none;
-  const json::value* const found = of.is_object() ? of.get_object().if_contains(name) : nullptr;
-  return found != nullptr ? *found : none;
-}
-std::string text_of(const json::value& one) {
-  return one.is_string() ? std::string(one.get_string()) : "";
-}
-std::uint64_t number_of(const json::value& one) {
-  boost::system::error_code no_number;
-  return one.to_number<std::uint64_t>(no_number);
-}
-std::span<const json::value> elements_of(const json::value& one) {
-  if (!one.is_array()) return {};
-  return {one.get_array().data(), one.get_array().size()};
-}
 services_report::figures figures_of(const json::value& one) {
   services_report::figures made;
   if (one.is_object())
-    for (const auto& each : one.get_object()) made.emplace(each.key(), number_of(each.value()));
+    for (const auto& each : one.get_object()) made.emplace(each.key(), number_at(each.value()));
   return made;
 }
 
@@ -57,21 +33,21 @@ bool is_http_service(const service_instance& one) {
 }
 
 std::optional<service_instance> instance_of(const json::value& stats) {
-  service_instance made{.name = text_of(member(stats, "name")),
-                        .id = text_of(member(stats, "id")),
-                        .version = text_of(member(stats, "version")).substr(0, word_bytes_max),
-                        .http = text_of(member(member(stats, "metadata"), "http")),
-                        .rtt_us = number_of(member(stats, "rtt_us"))};
+  service_instance made{.name = text_at(stats, "/name"),
+                        .id = text_at(stats, "/id"),
+                        .version = text_at(stats, "/version", word_bytes_max),
+                        .http = text_at(stats, "/metadata/http"),
+                        .rtt_us = number_at(stats, "/rtt_us")};
   if (!is_service_word(made.name) || !is_service_word(made.id)) return std::nullopt;
   const auto count = [&made](const json::value& figures) {
-    made.requests += number_of(member(figures, "num_requests"));
-    made.errors += number_of(member(figures, "num_errors"));
+    made.requests += number_at(figures, "/num_requests");
+    made.errors += number_at(figures, "/num_errors");
   };
   count(stats);  // early clients count for the whole service
-  for (const json::value& each : elements_of(member(stats, "endpoints"))) {
+  for (const json::value& each : list_at(stats, "/endpoints")) {
     count(each);
-    if (std::string subject = text_of(member(each, "subject")); !subject.empty())
-      made.endpoints.push_back({text_of(member(each, "name")), std::move(subject)});
+    if (std::string subject = text_at(each, "/subject"); !subject.empty())
+      made.endpoints.push_back({text_at(each, "/name"), std::move(subject)});
   }
   if (!is_http_service(made)) made.http.clear();
   return made;
@@ -111,7 +87,7 @@ bool is_service_word(std::string_view text) noexcept {
 }
 
 std::optional<service_instance> service_instance::parse(std::string_view answer) {
-  return instance_of(parsed(answer));
+  return instance_of(json_or_null(answer));
 }
 
 std::string service_instance::own_subject(std::string_view prefix) const {
@@ -132,17 +108,17 @@ std::string services_report::to_json() const {
 }
 
 services_report services_report::parse(std::string_view text) {
-  const json::value read = parsed(text);
+  const json::value read = json_or_null(text);
   services_report made;
-  made.is_complete = member(read, "complete") == json::value(true);
-  made.prefix = text_of(member(read, "prefix"));
-  for (const json::value& each : elements_of(member(read, "instances")))
+  made.is_complete = flag_at(read, "/complete");
+  made.prefix = text_at(read, "/prefix");
+  for (const json::value& each : list_at(read, "/instances"))
     if (auto one = instance_of(each)) made.instances.push_back(std::move(*one));
-  made.results = figures_of(member(read, "results"));
-  made.cuts = figures_of(member(read, "cuts"));
-  made.connections = number_of(member(read, "connections"));
-  made.omitted_answers = number_of(member(read, "omitted_answers"));
-  made.held_bytes = number_of(member(read, "held_bytes"));
+  made.results = figures_of(json_at(read, "/results"));
+  made.cuts = figures_of(json_at(read, "/cuts"));
+  made.connections = number_at(read, "/connections");
+  made.omitted_answers = number_at(read, "/omitted_answers");
+  made.held_bytes = number_at(read, "/held_bytes");
   return made;
 }
 

@@ -47,7 +47,7 @@ struct engine_settings : setting_group {
   std::uint64_t restarts = setting(&restarts, "engine_restarts");
   bool is_disk_full = setting(&is_disk_full, "engine_disk_full");
   /// Replaces `server_name` on routes and in the system account, where a clustered engine has that
-  /// name. It must follow `server_name`, because older readers store both in one variable.
+  /// name.
   std::string peer_name = setting(&peer_name, "peer_name");
 
   [[nodiscard]] bool is_on() const noexcept { return !version.empty(); }
@@ -74,8 +74,6 @@ struct server_settings : server_block {
   std::string host = setting(&host, "host");
   std::uint64_t port = setting(&port, "port");
   text_list connect_urls = setting(&connect_urls, "connect_urls");
-  /// For an older control, which knows only one account besides the system account.
-  std::string account = setting(&account, "account", "$G");
   std::string services_account = setting(&services_account, "services_account");  ///< empty: none
   bool auth_required = setting(&auth_required, "auth_required");
   nanoseconds auth_timeout = setting(&auth_timeout, "auth_timeout");
@@ -99,8 +97,8 @@ struct server_settings : server_block {
   std::uint64_t http_port = setting(&http_port, "http_port");
   std::string http_base_path = setting(&http_base_path, "http_base_path");
   text_list monitor_allow = setting(&monitor_allow, "monitor_allow");
-  /// With a login, the networks are in this list, and `monitor_allow` matches no address. An older
-  /// control or peer, which cannot check a login, therefore shows nothing.
+  /// With a login, the networks are in this list, and `monitor_allow` matches no address. A reader
+  /// that does not check the login therefore shows nothing.
   text_list monitor_login_allow = setting(&monitor_login_allow, "monitor_login_allow");
   text_list monitor_logins = setting(&monitor_logins, "monitor_logins");  ///< `USER:HASH`
   std::string monitor_salt = setting(&monitor_salt, "monitor_salt");

@@ -1,7 +1,7 @@
 test('protocol', executable('protocol_test',
   'connect_options_test.cc', 'conversations.cc', 'headers_test.cc', 'parser_lexing_test.cc',
   'parser_line_test.cc', 'parser_payload_test.cc', 'parser_sizes_test.cc', 'parser_split_test.cc',
-  'plane_messages_test.cc', 'base64_test.cc', 'text_file_test.cc',
+  'plane_messages_test.cc', 'base64_test.cc', 'text_file_test.cc', 'json_access_test.cc',
   'batch_scanner_test.cc', 'server_info_test.cc', 'subject_test.cc', 'transcript.cc',
   'writer_test.cc', 'route/handshake_test.cc', 'route/parser_test.cc', 'route/ack_reply_test.cc',
   'route/transcript.cc', 'route/writer_test.cc', 'mapping_test.cc',

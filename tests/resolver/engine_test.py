@@ -2,7 +2,6 @@
 """In operator mode the storage engine applies private copies of the account tokens."""
 
 import json
-import os
 
 from tests.engine.engines import (NOT_ENABLED, add_stream, api, call, insist, store_message,
                                   store_when_heard, wait_for_leader)

@@ -2,7 +2,7 @@
 
 #include "client/failure.hh"
 #include "client/port_probe.hh"
-#include "control/commands/json_fields.hh"
+#include "protocol/json_access.hh"
 #include "protocol/percent_encoding.hh"
 
 #include <algorithm>
@@ -40,18 +40,13 @@ void add_candidate(std::vector<address_candidate>& to, host_port address, bool n
 
 std::vector<host_port> connect_urls_in(const boost::json::value& of) {
   std::vector<host_port> all;
-  for (const boost::json::value& each : list_in(of, "connect_urls"))
+  for (const boost::json::value& each : list_at(of, "/connect_urls"))
     if (each.is_string()) all.push_back(host_port::parse(each.get_string()));
   return all;
 }
 
-std::uint16_t port_in(const boost::json::value& of, std::string_view key) {
-  return static_cast<std::uint16_t>(count_in(of, key));
-}
-
 std::string server_id_in(std::string_view json) {
-  boost::system::error_code invalid;
-  return text_in(boost::json::parse(json, invalid), "server_id");
+  return text_at(json_or_null(json), "/server_id");
 }
 
 /// returns: the first line from the port; nothing if it accepts and stays silent. Throws otherwise.
@@ -120,7 +115,7 @@ host_port choose_address(const node_report& node, const std::vector<address_cand
 
 /// returns: null unless the entry is a Wirebird server that may show the node to us.
 boost::json::value varz_through_entry(const address_search& search, const std::string& id) {
-  if (field_of(search.entry_varz, "wirebird") == nullptr) return nullptr;
+  if (json_at(search.entry_varz, "/wirebird").is_null()) return nullptr;
   try {
     const auto answer = control::http_client({search.entry}, search.tls)
                             .ask(boost::beast::http::verb::get,
@@ -136,10 +131,10 @@ std::vector<address_candidate> client_candidates(const node_report& node,
                                                  const boost::json::value& varz,
                                                  std::uint16_t entry_port) {
   // Only Wirebird says where it listens. `host` and `port` of /varz are what a server advertises.
-  const boost::json::value own = member_in(varz, "wirebird");
-  host_port listener{text_in(own, "listen_host"), port_in(own, "listen_port")};
+  const boost::json::value& own = json_at(varz, "/wirebird");
+  host_port listener{text_at(own, "/listen_host"), number_at<std::uint16_t>(own, "/listen_port")};
   if (listener.port == 0 && !node.announced.empty()) listener.port = node.announced.front().port;
-  if (listener.port == 0) listener.port = port_in(varz, "port");
+  if (listener.port == 0) listener.port = number_at<std::uint16_t>(varz, "/port");
   if (listener.port == 0) listener.port = entry_port;
   std::vector<address_candidate> all;
   // A node that listens on every interface announces them all, in no useful order.
@@ -149,7 +144,7 @@ std::vector<address_candidate> client_candidates(const node_report& node,
   add_candidate(all, listener);
   for (const host_port& each : node.announced) add_candidate(all, each);
   for (const std::string& host :
-       {node.seen_host, text_in(varz, "host"), text_in(varz, "http_host")})
+       {node.seen_host, text_at(varz, "/host"), text_at(varz, "/http_host")})
     for (const std::uint16_t port : {listener.port, entry_port})
       add_candidate(all, {host, port}, true);
   for (const host_port& each : node.unattributed) add_candidate(all, each, true);
@@ -161,23 +156,23 @@ std::vector<address_candidate> client_candidates(const node_report& node,
 std::vector<node_report> reported_nodes(const std::string& entry_host,
                                         const boost::json::value& varz,
                                         const boost::json::value& routez) {
-  std::vector<node_report> all{{.id = text_in(varz, "server_id"),
-                                .name = text_in(varz, "server_name"),
+  std::vector<node_report> all{{.id = text_at(varz, "/server_id"),
+                                .name = text_at(varz, "/server_name"),
                                 .seen_host = entry_host,
                                 .is_entry = true}};
   std::map<host_port, int> announcers;
   bool is_attributed = true;
-  for (const boost::json::value& route : list_in(routez, "routes")) {
-    const boost::json::value* const own = field_of(route, "wirebird");
-    const boost::json::value& more = own != nullptr ? *own : route;  // newer nats-servers
-    const std::string id = text_in(route, "remote_id");
+  for (const boost::json::value& route : list_at(routez, "/routes")) {
+    const boost::json::value& own = json_at(route, "/wirebird");
+    const boost::json::value& more = own.is_null() ? route : own;  // newer nats-servers
+    const std::string id = text_at(route, "/remote_id");
     if (std::ranges::count(all, id, &node_report::id) > 0) continue;  // a pool of routes
     all.push_back({.id = id,
-                   .name = text_in(more, "remote_name"),
-                   .seen_host = text_in(route, "ip"),
+                   .name = text_at(more, "/remote_name"),
+                   .seen_host = text_at(route, "/ip"),
                    .announced = connect_urls_in(more),
-                   .is_leaving = flag_in(more, "is_leaving")});
-    is_attributed = is_attributed && field_of(more, "connect_urls") != nullptr;
+                   .is_leaving = flag_at(more, "/is_leaving")});
+    is_attributed = is_attributed && !json_at(more, "/connect_urls").is_null();
     for (const host_port& each : all.back().announced) ++announcers[each];
   }
   // /varz lists the entry's own addresses, and then each address of its peers once.
@@ -196,19 +191,20 @@ std::vector<node_report> reported_nodes(const std::string& entry_host,
 
 node_addresses address_search::find(const node_report& node) const {
   const boost::json::value varz = node.is_entry ? entry_varz : varz_through_entry(*this, node.id);
-  const std::uint16_t listen_port = port_in(member_in(entry_varz, "wirebird"), "listen_port");
-  const std::vector<address_candidate> clients =
-      client_candidates(node, varz, listen_port != 0 ? listen_port : port_in(entry_varz, "port"));
+  const auto listen_port = number_at<std::uint16_t>(entry_varz, "/wirebird/listen_port");
+  const std::vector<address_candidate> clients = client_candidates(
+      node, varz, listen_port != 0 ? listen_port : number_at<std::uint16_t>(entry_varz, "/port"));
   node_addresses addresses{.client = clients.empty() ? host_port() : clients.front().address};
   if (wants_clients)
     addresses.client =
         choose_address(node, clients, "client", addresses.warnings, contact_client_port);
 
   std::vector<address_candidate> monitors;
-  const std::uint16_t own_port = port_in(varz, entry.is_secure ? "https_port" : "http_port");
+  const auto own_port =
+      number_at<std::uint16_t>(varz, entry.is_secure ? "/https_port" : "/http_port");
   for (const std::string& host : {addresses.client.host, node.seen_host})
     for (const std::uint16_t port : {own_port, entry.port}) add_candidate(monitors, {host, port});
-  add_candidate(monitors, {text_in(varz, "http_host"), own_port}, true);
+  add_candidate(monitors, {text_at(varz, "/http_host"), own_port}, true);
   for (const address_candidate& each : clients)
     add_candidate(monitors, {each.address.host, entry.port}, true);
   const auto try_monitoring = [&](const host_port& at) {

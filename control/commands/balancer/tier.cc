@@ -3,7 +3,7 @@
 #include "control/commands/balancer/settings.hh"
 #include "control/commands/command_line.hh"
 #include "control/commands/connect/options.hh"
-#include "control/commands/json_fields.hh"
+#include "protocol/json_access.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -36,13 +36,13 @@ bool add_instances(control::http_client& server, std::vector<server_entry>& to) 
   if (answer.status == 404) return false;
   if (answer.status != 200) throw failure("/servicez: status " + std::to_string(answer.status));
   const boost::json::value page = boost::json::parse(answer.body);
-  if (!flag_in(page, "catalogue")) return false;
+  if (!flag_at(page, "/catalogue")) return false;
   for (const boost::json::value& service : page.at("services").as_array())
     for (const boost::json::value& each : service.at("instances").as_array())
-      if (const std::string http = text_in(each, "http"); !http.empty())
-        to.push_back({.id = text_in(each, "id"),
-                      .name = text_in(service, "name"),
-                      .version = text_in(each, "version"),
+      if (const std::string http = text_at(each, "/http"); !http.empty())
+        to.push_back({.id = text_at(each, "/id"),
+                      .name = text_at(service, "/name"),
+                      .version = text_at(each, "/version"),
                       .http = http});
   return true;
 }
@@ -86,7 +86,7 @@ std::vector<std::string> monitored_tier::warnings() const {
 std::vector<server_entry> monitored_tier::ask(const control::http_endpoint& where) {
   control::http_client server({where}, tls_);
   const address_search search{where, tls_, page_of(server, "/varz"), wanted_.is_for_balancer};
-  if (count_in(search.entry_varz, "port") == 0)
+  if (number_at(search.entry_varz, "/port") == 0)
     throw failure(where.text() + " is not a NATS server");
   const bool is_unhealthy =
       wanted_.is_for_balancer &&

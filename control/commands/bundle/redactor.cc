@@ -1,6 +1,6 @@
 #include "control/commands/bundle/redactor.hh"
 
-#include "control/commands/json_fields.hh"
+#include "protocol/json_access.hh"
 
 #include <algorithm>
 #include <array>
@@ -170,7 +170,7 @@ std::string redactor::clean_log(std::string_view lines) const {
         line.find(" - <<- ") != line.npos || line.find(" - ->> ") != line.npos)
       continue;
     if (entry.is_object()) {
-      entry.get_object()["msg"] = clean_log_message(text_in(entry, "msg"));
+      entry.get_object()["msg"] = clean_log_message(text_at(entry, "/msg"));
       kept += json::serialize(clean_value(entry));
     } else if (const std::size_t start = start_error_in(line); start != line.npos) {
       kept.append(clean_text(std::string(line.substr(0, start)))).append(redacted);

@@ -2,9 +2,9 @@
 #include "control/commands/commands.hh"
 #include "control/commands/connect/connection.hh"
 #include "control/commands/connect/options.hh"
-#include "control/commands/json_fields.hh"
 #include "control/commands/messages/text.hh"
 #include "protocol/engine_events.hh"
+#include "protocol/json_access.hh"
 #include "protocol/statsz_role.hh"
 #include "protocol/subject.hh"
 
@@ -15,7 +15,6 @@
 #include <map>
 #include <set>
 
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
 namespace wirebird::commands {
@@ -51,21 +50,22 @@ std::string reported_name(const std::string& name, const reporter_names& reporte
 /// "route n2", or "client 7 "name"".
 std::string peer_of(const json::value& step, const reporter_names& reporters) {
   constexpr std::array kinds{"client", "route", "gateway", "system", "leaf node", "JetStream"};
-  const std::uint64_t kind = count_in(step, "kind");
-  const std::string name = shown_text(step, "name");
+  const std::uint64_t kind = number_at(step, "/kind");
+  const std::string name = terminal_text(text_at(step, "/name"));
   if (kind == 0)
-    return "client " + std::to_string(count_in(step, "cid")) +
+    return "client " + std::to_string(number_at(step, "/cid")) +
            (name.empty() ? "" : " \"" + name + '"');
   return (kind < kinds.size() ? kinds.at(kind) : "connection") +
          (name.empty() ? "" : ' ' + reported_name(name, reporters));
 }
 
 std::string description_of(const json::value& step, const reporter_names& reporters) {
-  const auto part = [&step](const char* before, const char* key) {
-    const std::string text = shown_text(step, key);
+  const auto part = [&step](const char* before, const std::string& key) {
+    const std::string text = terminal_text(text_at(step, '/' + key));
     return text.empty() ? text : before + text;
   };
-  const std::string type = shown_text(step, "type"), account = part(" in account ", "acc");
+  const std::string type = terminal_text(text_at(step, "/type")),
+                    account = part(" in account ", "acc");
   std::string text = type;
   if (type == "in")
     text = "received" + part(" ", "subj") + " from " + peer_of(step, reporters) + account;
@@ -73,7 +73,7 @@ std::string description_of(const json::value& step, const reporter_names& report
   if (type == "se") text = "stream export" + part(" to ", "to") + account;
   if (type == "si") text = "service import" + part(" from ", "from") + part(" to ", "to") + account;
   if (type == "js")
-    text = text_in(step, "stream").empty() ? "JetStream" : part("stream ", "stream");
+    text = text_at(step, "/stream").empty() ? "JetStream" : part("stream ", "stream");
   if (type == "eg")
     text = "to " + peer_of(step, reporters) + account + part(", subscription ", "sub") +
            part(", queue group ", "queue");
@@ -87,15 +87,12 @@ class trace_report {
   /// returns: false for an event that is malformed or repeated.
   bool add(const json::value& event) {
     constexpr std::size_t servers_max = 4096;
-    const json::array steps = list_in(event, "events");
-    boost::system::error_code none;
-    const json::value* const named = event.find_pointer("/request/header/Nats-Trace-Hop/0", none);
-    const std::string hop(named != nullptr && named->is_string() ? named->get_string() : "");
+    const json::array& steps = list_at(event, "/events");
+    const std::string hop = text_at(event, "/request/header/Nats-Trace-Hop/0");
     if (steps.empty() || events_.size() == servers_max || !events_.emplace(hop, event).second)
       return false;
     awaited_.erase(hop);
-    if (const json::value* const server = field_of(event, "server"))
-      reporters_.insert(shown_text(*server, "name"));
+    reporters_.insert(terminal_text(text_at(event, "/server/name")));
     for (const json::value& step : steps) count(step, hop.empty());
     return true;
   }
@@ -115,10 +112,9 @@ class trace_report {
       std::printf("%s(no report)\n", indent.c_str());
       return;
     }
-    const json::value* const server = field_of(event.mapped(), "server");
-    std::printf("%s%s\n", indent.c_str(),
-                server != nullptr ? shown_text(*server, "name").c_str() : "?");
-    for (const json::value& step : list_in(event.mapped(), "events")) {
+    const std::string server = terminal_text(text_at(event.mapped(), "/server/name"));
+    std::printf("%s%s\n", indent.c_str(), server.empty() ? "?" : server.c_str());
+    for (const json::value& step : list_at(event.mapped(), "/events")) {
       std::printf("%s  %s\n", indent.c_str(), description_of(step, reporters_).c_str());
       if (const std::string next = next_hop(step); !next.empty()) print(next, depth + 1);
     }
@@ -126,18 +122,18 @@ class trace_report {
 
  private:
   static std::string next_hop(const json::value& step) {
-    return text_in(step, "error").empty() ? text_in(step, "hop") : "";
+    return text_at(step, "/error").empty() ? text_at(step, "/hop") : "";
   }
 
   void count(const json::value& step, bool is_first_server) {
-    const std::string type = text_in(step, "type"), error = shown_text(step, "error");
+    const std::string type = text_at(step, "/type"), error = terminal_text(text_at(step, "/error"));
     const std::string next = next_hop(step);
     if (type == "in" && is_first_server) refusal_ = error;
     if (!next.empty() && !events_.contains(next)) awaited_.insert(next);
     if (type == "js" && error == protocol::engine_trace_missing) has_silent_engine_ = true;
     // A link or engine that cannot be followed has shown interest, so it has a receiver.
     const bool is_link =
-        count_in(step, "kind") != 0 || (type == "js" && text_in(step, "stream").empty());
+        number_at(step, "/kind") != 0 || (type == "js" && text_at(step, "/stream").empty());
     if ((type == "eg" || type == "js") && next.empty() && (error.empty() || is_link))
       has_receiver_ = true;
   }
@@ -156,8 +152,7 @@ trace_report collect_trace(connection& from, const std::string& inbox,
   while (!report.is_complete() && connection::clock::now() < end) {
     const std::optional<message> one = from.next(end);
     if (!one || one->subject != inbox) continue;
-    boost::system::error_code malformed;
-    const json::value event = json::parse(one->body, malformed);
+    const json::value event = json_or_null(one->body);
     if (report.add(event) && as_json) std::printf("%s\n", json::serialize(event).c_str());
   }
   return report;

@@ -1,32 +1,25 @@
 // A server that is reached through its client port or its monitoring port.
-#include "control/commands/json_fields.hh"
 #include "control/commands/server/managed_server.hh"
+#include "protocol/json_access.hh"
 
 #include <algorithm>
 #include <utility>
-
-#include <boost/json/parse.hpp>
 
 namespace wirebird::commands {
 
 namespace {
 
-boost::json::value json_or_null(const std::string& text) {
-  boost::system::error_code invalid;
-  return boost::json::parse(text, invalid);
-}
-
 server_status status_of(const boost::json::value& varz, const boost::json::value& healthz) {
-  if (text_in(varz, "server_id").empty()) throw failure("the response does not describe a server");
-  const boost::json::value own = member_in(varz, "wirebird");
-  server_status status{.name = text_in(varz, "server_name"),
-                       .version = text_in(own.is_object() ? own : varz, "version"),
-                       .state = text_in(healthz, "status") == "ok" ? "ready" : "not_ready",
-                       .has_reload_failed = flag_in(own, "last_reload_failed")};
-  if (flag_in(own, "lame_duck"))
+  if (text_at(varz, "/server_id").empty()) throw failure("the response does not describe a server");
+  const boost::json::value& own = json_at(varz, "/wirebird");
+  server_status status{.name = text_at(varz, "/server_name"),
+                       .version = text_at(own.is_object() ? own : varz, "/version"),
+                       .state = text_at(healthz, "/status") == "ok" ? "ready" : "not_ready",
+                       .has_reload_failed = flag_at(own, "/last_reload_failed")};
+  if (flag_at(own, "/lame_duck"))
     status.state = "lame_duck";
   else
-    status.health_error = text_in(healthz, "error");
+    status.health_error = text_at(healthz, "/error");
   return status;
 }
 
@@ -37,14 +30,16 @@ class server_by_system_account final : public managed_server {
 
   std::string reload(clock::time_point end) override {
     std::string name = connection_.current().info().server_name;
-    const boost::json::value error = member_in(ask("RELOAD", end), "error");
-    if (!error.is_null()) throw reload_failure(name, text_in(error, "description"));
+    const boost::json::value response = ask("RELOAD", end);
+    const boost::json::value& error = json_at(response, "/error");
+    if (!error.is_null()) throw reload_failure(name, text_at(error, "/description"));
     return name;
   }
 
   server_status status(clock::time_point end) override {
-    const boost::json::value varz = member_in(ask("VARZ", end), "data");
-    return status_of(varz, member_in(ask("HEALTHZ", end), "data"));
+    const boost::json::value varz = ask("VARZ", end);
+    const boost::json::value healthz = ask("HEALTHZ", end);
+    return status_of(json_at(varz, "/data"), json_at(healthz, "/data"));
   }
 
  private:
@@ -58,7 +53,7 @@ class server_by_system_account final : public managed_server {
     }
     if (!response) throw failure("the server has not responded in time", exit_timeout);
     boost::json::value whole = json_or_null(response->body);
-    if (field_of(whole, "server") != nullptr) return whole;
+    if (!json_at(whole, "/server").is_null()) return whole;
     throw failure("the server does not serve " + kind +
                       " to this client: log in as a user of the system account",
                   response->means_no_responders() ? exit_no_responders : exit_failure);

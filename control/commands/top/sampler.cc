@@ -1,6 +1,6 @@
 #include "control/commands/top/sampler.hh"
 
-#include "control/commands/json_fields.hh"
+#include "protocol/json_access.hh"
 #include "protocol/percent_encoding.hh"
 
 #include <algorithm>
@@ -28,7 +28,7 @@ json::value document_at(const control::http_endpoint& where, const tls_files& tl
 
 /// The dashboard has the same list (daemon/page/internal.js).
 bool has_internal_subject(const json::value& entry) {
-  const std::string subject = text_in(entry, "subject");
+  const std::string subject = text_at(entry, "/subject");
   for (const char* prefix : {"$SYS.", "$JS.", "$JSC.", "$NRG.", "$MQTT.", "$SRV.", "$LDS.", "$GR.",
                              "$GNR.", "_R_.", "_GR_.", "_INBOX."})
     if (subject.starts_with(prefix)) return true;
@@ -38,9 +38,9 @@ bool has_internal_subject(const json::value& entry) {
 }  // namespace
 
 void top_selection::rank(json::array& entries) const {
-  const std::string key = sort + "_per_sec";
+  const std::string key = '/' + sort + "_per_sec";
   std::stable_sort(entries.begin(), entries.end(), [&key](const auto& one, const auto& other) {
-    return count_in(one, key) > count_in(other, key);
+    return number_at(one, key) > number_at(other, key);
   });
   entries.resize(std::min(entries.size(), static_cast<std::size_t>(limit)));
 }
@@ -57,7 +57,7 @@ json::value top_sampler::fetch(const source& from, const std::string& endpoint,
     found =
         document_at(from.entry.at(control::host_port::parse(from.server.monitor)), tls_, target);
   // On a host with several servers, the same port leads to another one.
-  return text_in(found, "server_id") == from.server.id ? found : json::value();
+  return text_at(found, "/server_id") == from.server.id ? found : json::value();
 }
 
 std::uint64_t top_sampler::rate(const std::string& key, const reading& now,
@@ -65,8 +65,9 @@ std::uint64_t top_sampler::rate(const std::string& key, const reading& now,
   const auto before = last_.find(key);
   if (before == last_.end()) return 0;
   const double seconds = std::chrono::duration<double>(now.at - before->second.at).count();
-  const std::uint64_t was = count_in(before->second.counters, counter);
-  const std::uint64_t is = count_in(now.counters, counter);
+  const std::string path = std::string("/") + counter;
+  const std::uint64_t was = number_at(before->second.counters, path);
+  const std::uint64_t is = number_at(now.counters, path);
   return seconds > 0 && is > was ? static_cast<std::uint64_t>(double(is - was) / seconds) : 0;
 }
 
@@ -75,20 +76,20 @@ std::optional<json::object> top_sampler::row_of(const source& from) {
   const reading varz{fetch(from, "varz", ""), clock::now()};
   if (!varz.counters.is_object()) return std::nullopt;
   current_[id] = varz;
-  const std::string name = text_in(varz.counters, "server_name");
+  const std::string name = text_at(varz.counters, "/server_name");
   json::object row{{"server", name.empty() ? id : name}};
-  for (const char* gauge : {"connections", "subscriptions", "mem", "slow_consumers"})
-    row[gauge] = count_in(varz.counters, gauge);
+  for (const std::string gauge : {"connections", "subscriptions", "mem", "slow_consumers"})
+    row[gauge] = number_at(varz.counters, '/' + gauge);
   for (const char* counter : {"in_msgs", "out_msgs", "in_bytes", "out_bytes"})
     row[std::string(counter) + "_rate"] = rate(id, varz, counter);
   // Those include links and the storage engine. An older nats-server lacks the counters below.
   for (const char* counter :
        {"in_client_msgs", "out_client_msgs", "in_client_bytes", "out_client_bytes"})
-    if (field_of(varz.counters, counter) != nullptr)
+    if (varz.counters.get_object().contains(counter))
       row[std::string(counter) + "_rate"] = rate(id, varz, counter);
-  if (const json::value* const own = field_of(varz.counters, "wirebird");
-      own != nullptr && field_of(*own, "client_subscriptions") != nullptr)
-    row["client_subscriptions"] = count_in(*own, "client_subscriptions");
+  if (const json::value& own = json_at(varz.counters, "/wirebird/client_subscriptions");
+      !own.is_null())
+    row["client_subscriptions"] = number_at(own);
   if (wanted_.limit > 0) add_traffic(from, row);
   return row;
 }
@@ -99,11 +100,11 @@ void top_sampler::add_traffic(const source& from, json::object& row) {
   const int limit = wanted_.hides_internal ? top_selection::limit_max : wanted_.limit;
   const json::value traffic =
       fetch(from, "trafficz", "limit=" + std::to_string(limit) + "&sort=" + wanted_.sort + filter);
-  const auto add = [&](const char* list, bool is_filtered) {
+  const auto add = [&](const std::string& list, bool is_filtered) {
     json::array& kept = row[list].emplace_array();
-    for (json::value& entry : list_in(traffic, list))
+    for (const json::value& entry : list_at(traffic, '/' + list))
       if (std::ssize(kept) < wanted_.limit && !(is_filtered && has_internal_subject(entry)))
-        kept.push_back(std::move(entry));
+        kept.push_back(entry);
   };
   for (const char* list : {"publishers", "subscribers"}) add(list, false);
   for (const char* list : {"subjects", "no_subscriber"}) add(list, wanted_.hides_internal);
@@ -113,18 +114,18 @@ void top_sampler::add_traffic(const source& from, json::object& row) {
 /// nats-server has no statistics of subjects, but the counters of its clients give their rates.
 void top_sampler::add_clients_of_connz(const source& from, const std::string& filter,
                                        json::object& row) {
-  const json::array clients =
-      list_in(fetch(from, "connz", "sort=last&limit=256" + filter), "connections");
+  const json::value connz = fetch(from, "connz", "sort=last&limit=256" + filter);
   const clock::time_point now = clock::now();
-  for (const json::value& client : clients) {
-    const std::string key = from.server.id + ' ' + std::to_string(count_in(client, "cid"));
+  for (const json::value& client : list_at(connz, "/connections")) {
+    const std::string key = from.server.id + ' ' + std::to_string(number_at(client, "/cid"));
     const reading& counters = current_[key] = {client, now};
     const auto add_to = [&](const char* list, const char* messages, const char* bytes) {
       if (rate(key, counters, messages) == 0) return;
       json::object entry{{"msgs_per_sec", rate(key, counters, messages)},
                          {"bytes_per_sec", rate(key, counters, bytes)}};
-      for (const char* name : {"cid", "name", "ip", "port"})
-        if (const json::value* const known = field_of(client, name)) entry[name] = *known;
+      for (const std::string name : {"cid", "name", "ip", "port"})
+        if (const json::value& known = json_at(client, '/' + name); !known.is_null())
+          entry[name] = known;
       row[list].as_array().push_back(std::move(entry));
     };
     add_to("publishers", "in_msgs", "in_bytes");

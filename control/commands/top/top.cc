@@ -2,8 +2,8 @@
 #include "control/commands/balancer/tier.hh"
 #include "control/commands/commands.hh"
 #include "control/commands/connect/options.hh"
-#include "control/commands/json_fields.hh"
 #include "control/commands/top/sampler.hh"
+#include "protocol/json_access.hh"
 
 #include <cstdint>
 #include <cstdio>
@@ -23,9 +23,9 @@ void print_servers(const std::vector<json::object>& rows) {
   for (const json::object& row : rows) {
     const auto number = [&row](const char* name) { return row.at(name).to_number<double>(); };
     std::printf("%-24.24s %8.0f %8.0f %8.0f %6.0f %12.0f %12.0f %9.1f %9.1f\n",
-                shown_text(row, "server").c_str(), number("connections"), number("subscriptions"),
-                number("mem") / (1 << 20), number("slow_consumers"), number("in_msgs_rate"),
-                number("out_msgs_rate"), number("in_bytes_rate") / 1e6,
+                terminal_text(text_at(row.at("server"))).c_str(), number("connections"),
+                number("subscriptions"), number("mem") / (1 << 20), number("slow_consumers"),
+                number("in_msgs_rate"), number("out_msgs_rate"), number("in_bytes_rate") / 1e6,
                 number("out_bytes_rate") / 1e6);
   }
 }
@@ -43,7 +43,7 @@ void print_clients(const std::vector<json::object>& rows) {
         std::printf(" %*s", width, "-");
     };
     // A script finds a server's row in the first table by the first word.
-    std::printf("clients of %-22.22s", shown_text(row, "server").c_str());
+    std::printf("clients of %-22.22s", terminal_text(text_at(row.at("server"))).c_str());
     print("client_subscriptions", 8);
     print("in_client_msgs_rate", 28);
     print("out_client_msgs_rate", 12);
@@ -55,11 +55,12 @@ void print_clients(const std::vector<json::object>& rows) {
 
 /// A subject, or a client with its address and its main subject.
 std::string label_of(const json::value& entry) {
-  const std::string subject = shown_text(entry, "subject"), name = shown_text(entry, "name");
-  if (field_of(entry, "ip") == nullptr) return subject.empty() ? name : subject;
-  const control::host_port address{shown_text(entry, "ip"),
-                                   static_cast<std::uint16_t>(count_in(entry, "port"))};
-  return "cid " + std::to_string(count_in(entry, "cid")) + ' ' + address.text() +
+  const std::string subject = terminal_text(text_at(entry, "/subject")),
+                    name = terminal_text(text_at(entry, "/name"));
+  if (json_at(entry, "/ip").is_null()) return subject.empty() ? name : subject;
+  const control::host_port address{terminal_text(text_at(entry, "/ip")),
+                                   number_at<std::uint16_t>(entry, "/port")};
+  return "cid " + std::to_string(number_at(entry, "/cid")) + ' ' + address.text() +
          (name.empty() ? "" : " \"" + name + '"') + (subject.empty() ? "" : " on " + subject);
 }
 
@@ -67,19 +68,22 @@ std::string label_of(const json::value& entry) {
 void print_busiest(const std::vector<json::object>& rows, const char* list, const char* title,
                    const top_selection& wanted) {
   json::array entries;
-  for (const json::object& row : rows)
-    for (json::value& entry : list_in(row, list))
+  for (const json::object& row : rows) {
+    if (!row.contains(list)) continue;
+    for (json::value entry : list_at(row.at(list)))
       if (entry.is_object()) {
         entry.get_object()["server"] = row.at("server");
         entries.push_back(std::move(entry));
       }
+  }
   wanted.rank(entries);
   if (entries.empty()) return;
   std::printf("\n%12s %9s  %-16s %-12s %s\n", "msg/s", "MB/s", "SERVER", "ACCOUNT", title);
   for (const json::value& entry : entries) {
-    const std::string account = shown_text(entry, "account");
-    std::printf("%12.0f %9.1f  %-16.16s %-12.12s %s\n", double(count_in(entry, "msgs_per_sec")),
-                double(count_in(entry, "bytes_per_sec")) / 1e6, shown_text(entry, "server").c_str(),
+    const std::string account = terminal_text(text_at(entry, "/account"));
+    std::printf("%12.0f %9.1f  %-16.16s %-12.12s %s\n", double(number_at(entry, "/msgs_per_sec")),
+                double(number_at(entry, "/bytes_per_sec")) / 1e6,
+                terminal_text(text_at(entry, "/server")).c_str(),
                 account.empty() ? "-" : account.c_str(), label_of(entry).c_str());
   }
 }

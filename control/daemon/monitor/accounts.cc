@@ -7,6 +7,7 @@
 #include "control/daemon/monitor/text/page_head.hh"
 #include "control/daemon/monitor/text/sublist_text.hh"
 #include "control/daemon/monitor/text/token_text.hh"
+#include "protocol/json_access.hh"
 #include "protocol/plane/messages.hh"
 
 #include <algorithm>
@@ -16,7 +17,6 @@
 #include <utility>
 #include <vector>
 
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
 namespace wirebird::control {
@@ -43,14 +43,10 @@ void add_system_imports(boost::json::array& imports, const std::string& account,
 }
 
 /// Whether all imports are authorized, which only an account from a token may lack.
-bool is_complete(const boost::json::object& rules) {
-  const boost::json::value* const imports = rules.if_contains("imports");
-  return imports == nullptr || !imports->is_array() ||
-         std::ranges::none_of(imports->get_array(), [](const boost::json::value& one) {
-           const auto* const invalid =
-               one.is_object() ? one.get_object().if_contains("invalid") : nullptr;
-           return invalid != nullptr && *invalid == true;
-         });
+bool is_complete(const boost::json::value& rules) {
+  return std::ranges::none_of(list_at(rules, "/imports"), [](const boost::json::value& one) {
+    return flag_at(one, "/invalid");
+  });
 }
 
 void add_account_rules(json_text& out, const account_directory::entry& account,
@@ -88,15 +84,14 @@ void add_detail(json_text& out, const snapshot& from, const std::string& account
                 const engine_query& engine) {
   const account_directory::entry& detail = detail_of(from, account);
   const account_statistics statistics = from.statistics_of(account);
-  boost::system::error_code ignored;
-  boost::json::value parsed = boost::json::parse(detail.json, ignored);
+  boost::json::value parsed = json_or_null(detail.json);
   boost::json::object& rules = parsed.is_object() ? parsed.get_object() : parsed.emplace_object();
   rules.emplace("name_tag", account);
   out.add("account_name", account);
   out.add("update_time", go_time(from.load_ns()));
   if (account == from.server.system_account) out.add("is_system", true);
   out.add("expired", rules.contains("expired"));
-  out.add("complete", is_complete(rules));
+  out.add("complete", is_complete(parsed));
   out.add("jetstream_enabled", is_jetstream_enabled(engine));
   out.add("leafnode_connections", statistics.leaf_nodes);
   out.add("client_connections", statistics.clients);

@@ -1,7 +1,7 @@
 #include "control/daemon/monitor/engine.hh"
 
 #include "control/common/go_text.hh"
-#include "control/daemon/monitor/peer_json.hh"
+#include "protocol/json_access.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -12,7 +12,6 @@
 #include <vector>
 
 #include <boost/json/object.hpp>
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
 namespace wirebird::control {
@@ -31,8 +30,7 @@ boost::json::object take_engine_member(boost::json::value from, std::string_view
 
 /// `part`: `data` or `error`.
 boost::json::object engine_response(const engine_query& asked, std::string_view part = "data") {
-  boost::system::error_code malformed;
-  return take_engine_member(boost::json::parse(asked.response, malformed), part);
+  return take_engine_member(json_or_null(asked.response), part);
 }
 
 void add_engine_members(json_text& out, const boost::json::object& members) {
@@ -68,20 +66,12 @@ std::string engine_json(const boost::json::object& members, std::size_t indent) 
   return std::move(out).take();
 }
 
-/// returns: 0 unless the member is a positive integer.
-std::uint64_t engine_count(const boost::json::object& members, std::string_view key) {
-  const boost::json::value* const member = members.if_contains(key);
-  if (member == nullptr || !member->is_int64()) return 0;
-  return static_cast<std::uint64_t>(std::max<std::int64_t>(member->get_int64(), 0));
-}
-
 /// `jsz`: a whole response.
 bool shows_leader(const boost::json::value& jsz) {
-  using peer_json::member;
-  const boost::json::value& data = member(jsz, "data");
-  const boost::json::value& group = member(data, "meta_cluster");
-  return data.is_object() && !peer_json::is_true(member(data, "disabled")) &&
-         (group.is_null() || member(group, "leader") == member(member(jsz, "server"), "name"));
+  const boost::json::value& data = json_at(jsz, "/data");
+  const boost::json::value& group = json_at(data, "/meta_cluster");
+  return data.is_object() && !flag_at(data, "/disabled") &&
+         (group.is_null() || json_at(group, "/leader") == json_at(jsz, "/server/name"));
 }
 
 std::shared_ptr<engine_query> make_engine_query(std::string name, std::string options,
@@ -93,16 +83,14 @@ std::shared_ptr<engine_query> make_engine_query(std::string name, std::string op
 /// its streams as an error. A restart would not change that.
 void drop_errors_of_closed_accounts(boost::json::array& errors, const account_directory& accounts) {
   const auto account_of = [](const boost::json::value& error) {
-    const boost::json::string* const name = peer_json::member(error, "account").if_string();
-    return name == nullptr ? std::string_view() : std::string_view(*name);
+    return text_at(error, "/account");
   };
-  std::set<std::string_view> named;
+  std::set<std::string> named;
   for (const boost::json::value& each : errors) named.insert(account_of(each));
   std::set<std::string_view> closed;
   for (const account_directory::entry& each : accounts.all())
     if (!each.name.empty() && named.contains(each.name) &&
-        (each.is_removed ||
-         peer_json::is_true(peer_json::member(peer_json::parsed(each.json), "no_jetstream"))))
+        (each.is_removed || flag_at(json_or_null(each.json), "/no_jetstream")))
       closed.insert(each.name);
   const auto is_closed = [&](const auto& error) { return closed.contains(account_of(error)); };
   errors.erase(std::remove_if(errors.begin(), errors.end(), is_closed), errors.end());
@@ -112,7 +100,7 @@ void drop_errors_of_closed_accounts(boost::json::array& errors, const account_di
 boost::json::object brief_health(const boost::json::value& error, unsigned status) {
   return {{"status", status == 503 ? "unavailable" : "error"},
           {"status_code", status},
-          {"error", peer_json::member(error, "error")}};
+          {"error", json_at(error, "/error")}};
 }
 
 }  // namespace
@@ -141,11 +129,11 @@ std::shared_ptr<engine_query> engine_jsz_query(const query& asked) {
 }
 
 bool is_engine_leader(const engine_query& jsz) {
-  return shows_leader(peer_json::parsed(jsz.response));
+  return shows_leader(json_or_null(jsz.response));
 }
 
 page render_engine_jsz(const snapshot& from, const engine_query& asked) {
-  boost::json::value whole = peer_json::parsed(asked.response);
+  boost::json::value whole = json_or_null(asked.response);
   if (asked.is_for_leader && !asked.response.empty() && !shows_leader(whole))
     throw bad_query(std::string(not_leader_error));
   boost::json::object data = take_engine_member(std::move(whole), "data");
@@ -164,8 +152,8 @@ page render_engine_account_jsz(const snapshot& from, const engine_query& jsz,
   if (!from.server.engine.is_on()) throw bad_query("jetstream not enabled");
   if (jsz.response.empty()) throw bad_query(engine_silence(from));
   boost::json::object data = engine_response(jsz);
-  for (const boost::json::value& each : peer_json::elements(data["account_details"]))
-    if (peer_json::member(each, "id") == boost::json::value(account))
+  for (const boost::json::value& each : list_at(data["account_details"]))
+    if (json_at(each, "/id") == boost::json::value(account))
       return {.body = engine_json(each.get_object(), 0)};
   throw bad_query("account " + go_quoted(account) +
                   (from.accounts->has(account) ? " not jetstream enabled" : " not found"));
@@ -216,7 +204,7 @@ void add_engine_statistics(json_text& out, const engine_query& varz) {
 }
 
 std::uint64_t memory_with_engine(const snapshot& from, const engine_query& varz) {
-  return from.memory_bytes + engine_count(engine_response(varz), "mem");
+  return from.memory_bytes + number_at(json_or_null(varz.response), "/data/mem");
 }
 
 void add_engine_state(json_text& out, const snapshot& from) {
@@ -240,31 +228,31 @@ void add_engine_metrics(metrics_text& out, const snapshot& from, const engine_qu
     out.begin(name, type, help);
     out.add({}, value);
   };
-  const boost::json::object jetstream = take_engine_member(engine_response(varz), "jetstream");
+  const boost::json::value response = json_or_null(varz.response);
+  const boost::json::value& jetstream = json_at(response, "/data/jetstream");
+  const bool is_up = jetstream.is_object() && !jetstream.get_object().empty();
   add("engine_up", metric_type::gauge, "1 if the storage engine is ready and answers within 2 s",
-      jetstream.empty() ? 0 : 1);
+      is_up ? 1 : 0);
   add("engine_restarts_total", metric_type::counter, "restarts of the storage engine",
       engine.restarts);
   add("engine_disk_full", metric_type::gauge,
       "1 while publishes to streams are refused because the disk is full",
       engine.is_disk_full ? 1 : 0);
-  if (jetstream.empty()) return;
+  if (!is_up) return;
   add("engine_resident_memory_bytes", metric_type::gauge, "resident memory of the storage engine",
-      engine_count(engine_response(varz), "mem"));
-  const boost::json::object limits = take_engine_member(jetstream, "config");
-  const boost::json::object used = take_engine_member(jetstream, "stats");
+      number_at(response, "/data/mem"));
   out.begin("engine_stored_bytes", metric_type::gauge, "size of the streams on this server");
-  out.add({{"storage", "file"}}, engine_count(used, "storage"));
-  out.add({{"storage", "memory"}}, engine_count(used, "memory"));
+  out.add({{"storage", "file"}}, number_at(jetstream, "/stats/storage"));
+  out.add({{"storage", "memory"}}, number_at(jetstream, "/stats/memory"));
   out.begin("engine_store_limit_bytes", metric_type::gauge,
             "size that the streams may have: max_file_store or max_memory_store");
-  out.add({{"storage", "file"}}, engine_count(limits, "max_storage"));
-  out.add({{"storage", "memory"}}, engine_count(limits, "max_memory"));
-  const boost::json::object api = take_engine_member(used, "api");
+  out.add({{"storage", "file"}}, number_at(jetstream, "/config/max_storage"));
+  out.add({{"storage", "memory"}}, number_at(jetstream, "/config/max_memory"));
   add("engine_api_requests_total", metric_type::counter,
-      "JetStream API requests since the engine started", engine_count(api, "total"));
+      "JetStream API requests since the engine started", number_at(jetstream, "/stats/api/total"));
   add("engine_api_errors_total", metric_type::counter,
-      "JetStream API requests that failed since the engine started", engine_count(api, "errors"));
+      "JetStream API requests that failed since the engine started",
+      number_at(jetstream, "/stats/api/errors"));
 }
 
 std::shared_ptr<engine_query> engine_account_query(const std::string& account) {
@@ -274,9 +262,7 @@ std::shared_ptr<engine_query> engine_account_query(const std::string& account) {
 }
 
 bool is_jetstream_enabled(const engine_query& account) {
-  boost::json::object detail = take_engine_member(engine_response(account), "account_detail");
-  const bool* const is_enabled = detail["jetstream_enabled"].if_bool();
-  return is_enabled != nullptr && *is_enabled;
+  return flag_at(json_or_null(account.response), "/data/account_detail/jetstream_enabled");
 }
 
 std::shared_ptr<engine_query> engine_healthz_query(const query& asked) {

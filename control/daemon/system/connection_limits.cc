@@ -1,5 +1,6 @@
 #include "control/daemon/system/connection_limits.hh"
 
+#include "protocol/json_access.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/plane/messages.hh"
 
@@ -7,8 +8,6 @@
 #include <chrono>
 #include <cstdint>
 #include <utility>
-
-#include <boost/json/parse.hpp>
 
 namespace wirebird::control {
 
@@ -20,17 +19,6 @@ constexpr std::string_view numbers_prefix = "$SYS.SERVER.ACCOUNT.";
 /// With these, an answer stays below broker_client::request_bytes_max.
 constexpr std::size_t accounts_per_question = 80;
 constexpr std::size_t name_bytes_per_question = 2048;
-
-/// returns: null unless `of` is an object with such a member.
-const boost::json::value* member_of(const boost::json::value* of, std::string_view key) {
-  return of != nullptr && of->is_object() ? of->get_object().if_contains(key) : nullptr;
-}
-
-std::string_view text_in(const boost::json::value* of, std::string_view key) {
-  const boost::json::value* const found = member_of(of, key);
-  if (found == nullptr || !found->is_string()) return {};
-  return found->get_string();
-}
 
 }  // namespace
 
@@ -57,28 +45,25 @@ void connection_limits::start() {
 bool connection_limits::on_message(std::string_view subject, std::string_view body) {
   const bool is_event = subject.starts_with(numbers_prefix) && subject.ends_with(".CONNS");
   if (!is_event && subject != inbox_) return false;
-  boost::system::error_code ignored;
-  const boost::json::value said = boost::json::parse(body, ignored);
-  const std::string_view sender = text_in(member_of(&said, "server"), "id");
+  const boost::json::value said = json_or_null(body);
+  const std::string sender = text_at(said, "/server/id");
   if (sender.empty() || sender == server_id_) return true;
   const auto accounts = server_.accounts();
   const auto note = [&](const boost::json::value& account) {
-    const auto id = accounts->id_of(text_in(&account, "acc"));
-    const boost::json::value* const clients = member_of(&account, "conns");
-    if (!id || clients == nullptr || !clients->is_int64()) return;
-    const auto count = std::clamp<std::int64_t>(clients->get_int64(), 0, INT32_MAX);
-    numbers_.set(sender, static_cast<std::uint32_t>(*id), static_cast<std::uint32_t>(count),
+    const auto id = accounts->id_of(text_at(account, "/acc"));
+    if (!id || !json_at(account, "/conns").is_int64()) return;
+    const auto set = [&](remote_clients& counts, std::string_view path) {
+      const auto count =
+          std::clamp<std::int64_t>(number_at<std::int64_t>(account, path), 0, INT32_MAX);
+      counts.set(sender, static_cast<std::uint32_t>(*id), static_cast<std::uint32_t>(count),
                  remote_clients::clock::now());
-    const boost::json::value* const leaves = member_of(&account, "leafnodes");
-    if (!accounts->all()[*id].max_leafnodes || leaves == nullptr || !leaves->is_int64()) return;
-    leaves_.set(
-        sender, static_cast<std::uint32_t>(*id),
-        static_cast<std::uint32_t>(std::clamp<std::int64_t>(leaves->get_int64(), 0, INT32_MAX)),
-        remote_clients::clock::now());
+    };
+    set(numbers_, "/conns");
+    if (accounts->all()[*id].max_leafnodes && json_at(account, "/leafnodes").is_int64())
+      set(leaves_, "/leafnodes");
   };
-  const boost::json::value* const list = member_of(member_of(&said, "data"), "account_statz");
-  if (list != nullptr && list->is_array())
-    std::ranges::for_each(list->get_array(), note);
+  if (const boost::json::array* const list = json_at(said, "/data/account_statz").if_array())
+    std::ranges::for_each(*list, note);
   else
     note(said);
   send_remote_counts();

@@ -1,6 +1,6 @@
 #include "control/daemon/system/engine_reports.hh"
 
-#include "control/daemon/monitor/peer_json.hh"
+#include "protocol/json_access.hh"
 
 #include <utility>
 
@@ -10,12 +10,11 @@ namespace wirebird::control {
 
 engine_reports::event_kind engine_reports::on_event(std::string_view json, std::uint64_t restarts,
                                                     clock::time_point now) {
-  using peer_json::member;
-  const boost::json::value event = peer_json::parsed(json);
-  const boost::json::value& statistics = member(event, "statsz");
+  const boost::json::value event = json_or_null(json);
+  const boost::json::value& statistics = json_at(event, "/statsz");
   // The event about a server's end is the bare description of the server.
-  const boost::json::value& server = statistics.is_object() ? member(event, "server") : event;
-  const std::string id = peer_json::text(member(server, "id"));
+  const boost::json::value& server = statistics.is_object() ? json_at(event, "/server") : event;
+  const std::string id = name_at(server, "/id");
   if (id.empty()) return event_kind::malformed;
   const bool is_first = std::exchange(engine_id_, id) != id;
   server_ = boost::json::serialize(server);

@@ -1,7 +1,7 @@
 #include "control/daemon/system/engine_requests.hh"
 
 #include "control/daemon/monitor/engine.hh"
-#include "control/daemon/monitor/peer_json.hh"
+#include "protocol/json_access.hh"
 #include "protocol/statsz_role.hh"
 
 #include <charconv>
@@ -100,10 +100,10 @@ void engine_requests::finish(std::uint64_t number, std::string_view response) {
 void engine_requests::read_feature_flags(std::string_view response) {
   const protocol::plane::engine_settings engine = engine_();
   if (engine.peer_name.empty() || engine.id == feature_flags_id_) return;
-  const boost::json::value whole = peer_json::parsed(response);
-  const boost::json::value& server = peer_json::member(whole, "server");
-  const boost::json::value& flags = peer_json::member(server, "feature_flags");
-  feature_flags_id_ = peer_json::text(peer_json::member(server, "id"));
+  const boost::json::value whole = json_or_null(response);
+  const boost::json::value& server = json_at(whole, "/server");
+  const boost::json::value& flags = json_at(server, "/feature_flags");
+  feature_flags_id_ = name_at(server, "/id");
   feature_flags_ = flags.is_object() ? boost::json::serialize(flags) : "";
 }
 

@@ -1,11 +1,11 @@
 #include "control/daemon/system/requests.hh"
 
 #include "control/daemon/monitor/engine.hh"
-#include "control/daemon/monitor/peer_json.hh"
 #include "control/daemon/system/client_events.hh"
 #include "control/daemon/system/request_options.hh"
 #include "control/daemon/system/server_text.hh"
 #include "control/daemon/system/subscriber_count.hh"
+#include "protocol/json_access.hh"
 
 #include <algorithm>
 #include <array>
@@ -128,8 +128,8 @@ page_plan plan_engine_runtime(std::string_view name, request_options options,
             if (!options.names(from)) return {};
             if (!from.server.engine.is_on() || from.server.engine.version.starts_with("2.9."))
               return render_refusal(from, unimplemented(engine->name), context);
-            const boost::json::value response = peer_json::parsed(engine->response);
-            const boost::json::value& data = peer_json::member(response, "data");
+            const boost::json::value response = json_or_null(engine->response);
+            const boost::json::value& data = json_at(response, "/data");
             if (!data.is_object())
               return render_refusal(from, {500, engine_silence(from)}, context);
             return {.body = envelope(from, ++context.number, boost::json::serialize(data))};

@@ -3,10 +3,10 @@
 #include "control/common/go_text.hh"
 #include "control/daemon/monitor/engine.hh"
 #include "control/daemon/monitor/gatewayz.hh"
-#include "control/daemon/monitor/peer_json.hh"
 #include "control/daemon/monitor/text/account_text.hh"
 #include "control/daemon/monitor/text/server_fields.hh"
 #include "protocol/engine_events.hh"
+#include "protocol/json_access.hh"
 #include "protocol/server_description.hh"
 #include "protocol/statsz_role.hh"
 
@@ -72,22 +72,20 @@ int expected_engine_flags(std::string_view version) {
 /// stay, because other engines choose features and placements by them.
 std::string merged_server(const snapshot& from, std::uint64_t number,
                           const boost::json::value& engine) {
-  boost::json::value own = peer_json::parsed(server_message(from, number));
+  boost::json::value own = json_or_null(server_message(from, number));
   boost::json::array tags;
-  for (const boost::json::value& each :
-       peer_json::elements(peer_json::member(engine.is_object() ? engine : own, "tags")))
-    if (const std::string tag = peer_json::text(each);
+  for (const boost::json::value& each : list_at(engine.is_object() ? engine : own, "/tags"))
+    if (const std::string tag = text_at(each);
         tag != protocol::engine_tag && tag != protocol::token_engine_tag)
       tags.push_back(each);
   // The brokers of other nodes look for the tags at the beginning.
   boost::json::object merged;
   merged.emplace("tags", std::move(tags));
-  if (const boost::json::value& flags = peer_json::member(engine, "flags"); flags.is_number())
+  if (const boost::json::value& flags = json_at(engine, "/flags"); flags.is_number())
     merged.emplace("flags", flags);
   else
     merged.emplace("flags", expected_engine_flags(from.server.engine.version));
-  if (const boost::json::value& flags = peer_json::member(engine, "feature_flags");
-      flags.is_object())
+  if (const boost::json::value& flags = json_at(engine, "/feature_flags"); flags.is_object())
     merged.emplace("feature_flags", flags);
   for (const boost::json::value* const source : {&std::as_const(own), &engine})
     if (source->is_object())
@@ -186,7 +184,7 @@ std::string node_event(const snapshot& from, std::uint64_t number, std::size_t s
   if (state == reported) varz.response = R"({"data":)" + engine.statistics() + "}";
   json_text out(0);
   out.begin_object();
-  out.add_json("server", merged_server(from, number, peer_json::parsed(engine.server())));
+  out.add_json("server", merged_server(from, number, json_or_null(engine.server())));
   out.add(protocol::role_key, protocol::node_role);
   if (expects_one_too_many(from)) out.add(protocol::one_too_many_key, true);
   add_statsz(out, from, servers, varz);

@@ -71,9 +71,9 @@ struct node {
   std::string cluster{};
   std::string kind = "unknown";
   std::string version{};
-  std::string reporter{};   ///< id of a server with a link to it; empty for a server
-  std::string host{};       ///< of its client port or, if that has all addresses, of a route to it
-  std::uint64_t port = 0;   ///< for clients; 0 until its VARZ has arrived
+  std::string reporter{};  ///< id of a server with a link to it; empty for a server
+  std::string host{};      ///< of its client port or, if that has all addresses, of a route to it
+  std::uint64_t port = 0;  ///< for clients; 0 until its VARZ has arrived
   node_state state = node_state::up;
   std::int64_t since_ns = 0;  ///< when it entered that state
 

@@ -1,7 +1,7 @@
 #include "control/daemon/tier/reports.hh"
 
 #include "control/common/networks.hh"
-#include "control/daemon/monitor/peer_json.hh"
+#include "protocol/json_access.hh"
 #include "protocol/plane/traffic_layout.hh"
 #include "protocol/statsz_role.hh"
 
@@ -21,7 +21,6 @@ namespace wirebird::control::tier {
 namespace {
 
 namespace json = boost::json;
-using namespace peer_json;
 
 /// Longer documents are left out, which bounds the roster's memory.
 constexpr std::size_t member_bytes_max = 128 * 1024;
@@ -47,22 +46,21 @@ std::uint64_t rate(std::uint64_t added, double seconds) {
       std::min(std::round(static_cast<double>(added) / std::max(seconds, 0.1)), rate_max));
 }
 
-traffic_counts::counts counts_in(const json::value& of, const std::string& received = "received",
-                                 const std::string& sent = "sent") {
-  return {number(member(member(of, received), "msgs")),
-          number(member(member(of, received), "bytes")), number(member(member(of, sent), "msgs")),
-          number(member(member(of, sent), "bytes"))};
+traffic_counts::counts counts_in(const json::value& of, const std::string& received = "/received",
+                                 const std::string& sent = "/sent") {
+  return {number_at(of, received + "/msgs"), number_at(of, received + "/bytes"),
+          number_at(of, sent + "/msgs"), number_at(of, sent + "/bytes")};
 }
 
 /// An older nats-server counts clients and links together.
 traffic_counts counts_of_statsz(const json::value& statsz, moment now) {
-  if (member(statsz, "received_from_clients").is_object())
-    return {counts_in(statsz, "received_from_clients", "sent_to_clients"), {}, now};
+  if (json_at(statsz, "/received_from_clients").is_object())
+    return {counts_in(statsz, "/received_from_clients", "/sent_to_clients"), {}, now};
   traffic_counts counts{counts_in(statsz), {}, now};
-  for (const auto& [list, id] : {std::pair("routes", "rid"), std::pair("gateways", "gwid")})
-    for (const json::value& each : elements(member(statsz, list)))
+  for (const auto& [list, id] : {std::pair("/routes", "/rid"), std::pair("/gateways", "/gwid")})
+    for (const json::value& each : list_at(statsz, list))
       if (counts.links.size() < counted_links_max)
-        counts.links[id + std::to_string(number(member(each, id)))] = counts_in(each);
+        counts.links[id + std::to_string(number_at(each, id))] = counts_in(each);
   return counts;
 }
 
@@ -79,51 +77,49 @@ void add_point(node& of, const json::value& statsz, moment now) {
       added -= std::min(added, increase(before->links[id][i], counts[i]));
     rates[history_point::names[i]] = point.values[i] = rate(added, seconds);
   }
-  point.values[history_point::connections] = number(member(statsz, "connections"));
-  point.values[history_point::subscriptions] = number(member(statsz, "subscriptions"));
+  point.values[history_point::connections] = number_at(statsz, "/connections");
+  point.values[history_point::subscriptions] = number_at(statsz, "/subscriptions");
   keep(of, "rates", rates);
   if (of.history.size() == protocol::plane::history_rows) of.history.pop_front();
   of.history.push_back(point);
 }
 
 void read_statsz(node& of, const json::value& statsz, moment now) {
-  for (const char* key : {"start", "connections", "subscriptions", "cpu", "mem", "slow_consumers"})
-    keep(of, key, member(statsz, key));
+  for (const std::string key :
+       {"start", "connections", "subscriptions", "cpu", "mem", "slow_consumers"})
+    keep(of, key, json_at(statsz, '/' + key));
   if (!of.has_insight()) add_point(of, statsz, now);
 }
 
 void read_varz(node& of, const json::value& varz) {
-  const bool is_wirebird = member(varz, "wirebird").is_object();
+  const bool is_wirebird = json_at(varz, "/wirebird").is_object();
   of.kind = is_wirebird ? "wirebird" : "nats-server";
-  of.version = text(member(is_wirebird ? member(varz, "wirebird") : varz, "version"));
-  const bool has_port =
-      number(member(varz, "http_port")) != 0 || number(member(varz, "https_port")) != 0;
-  const std::string host = text(member(varz, "http_host"));
+  of.version = name_at(varz, is_wirebird ? "/wirebird/version" : "/version");
+  const bool has_port = number_at(varz, "/http_port") != 0 || number_at(varz, "/https_port") != 0;
+  const std::string host = name_at(varz, "/http_host");
   of.access.is_known = true;
-  of.access.is_public = has_port && !is_loopback(host.empty() ? text(member(varz, "host")) : host);
+  of.access.is_public = has_port && !is_loopback(host.empty() ? name_at(varz, "/host") : host);
   // `host` and `port` may be those of client_advertise, which all nodes behind a balancer share.
-  const json::value& own = member(varz, "wirebird");
-  const bool has_own_address = member(own, "listen_port").is_number();
-  std::string listening = text(has_own_address ? member(own, "listen_host") : member(varz, "host"));
-  of.port = number(has_own_address ? member(own, "listen_port") : member(varz, "port"));
+  const bool has_own_address = json_at(varz, "/wirebird/listen_port").is_number();
+  std::string listening = name_at(varz, has_own_address ? "/wirebird/listen_host" : "/host");
+  of.port = number_at(varz, has_own_address ? "/wirebird/listen_port" : "/port");
   if (!listening.empty() && listening != "0.0.0.0" && listening != "::")
     of.host = std::move(listening);
   if (!is_wirebird) of.access.allowed.emplace();
   keep(of, "jetstream",
-       member(member(varz, "jetstream"), "config").is_object() ||
-           member(member(varz, "wirebird"), "engine").is_object());
+       json_at(varz, "/jetstream/config").is_object() ||
+           json_at(varz, "/wirebird/engine").is_object());
 }
 
 void read_nodez(node& of, json::value nodez) {
-  if (!member(nodez, "monitor_allow").is_array()) return;
+  if (!json_at(nodez, "/monitor_allow").is_array()) return;
   of.access.allowed.emplace();
-  of.access.needs_login = member(nodez, "monitor_login_allow").is_array();
-  const char* const list = of.access.needs_login ? "monitor_login_allow" : "monitor_allow";
-  for (const json::value& each : elements(member(nodez, list)))
-    of.access.allowed->push_back(text(each));
+  of.access.needs_login = json_at(nodez, "/monitor_login_allow").is_array();
+  const char* const list = of.access.needs_login ? "/monitor_login_allow" : "/monitor_allow";
+  for (const json::value& each : list_at(nodez, list)) of.access.allowed->push_back(name_at(each));
   nodez.get_object().erase("monitor_allow");
   nodez.get_object().erase("monitor_login_allow");
-  of.serves_streamz = member(nodez, "engine").is_object();
+  of.serves_streamz = json_at(nodez, "/engine").is_object();
   keep(of, "status", nodez);
 }
 
@@ -140,29 +136,29 @@ class link_reader {
   }
 
   void read_routez(const json::value& routez) {
-    for (const json::value& each : elements(member(routez, "routes"))) {
-      const std::string id = text(member(each, "remote_id"));
-      all_.on_route_address(id, text(member(each, "ip")));
+    for (const json::value& each : list_at(routez, "/routes")) {
+      const std::string id = name_at(each, "/remote_id");
+      all_.on_route_address(id, name_at(each, "/ip"));
       add(all_.find(id), each);
     }
   }
 
   void read_leafz(const json::value& leafz) {
-    for (const json::value& each : elements(member(leafz, "leafs"))) {
-      std::string name = text(member(each, "name"));
-      if (name.empty()) name = text(member(each, "ip"));
-      const char* const kind = member(each, "is_spoke") == json::value(true) ? "hub" : "leaf";
+    for (const json::value& each : list_at(leafz, "/leafs")) {
+      std::string name = name_at(each, "/name");
+      if (name.empty()) name = name_at(each, "/ip");
+      const char* const kind = flag_at(each, "/is_spoke") ? "hub" : "leaf";
       add(peer({.id = "leaf:" + name, .name = name, .kind = kind}), each);
     }
   }
 
   void read_gatewayz(const json::value& gatewayz) {
-    for (const char* direction : {"outbound_gateways", "inbound_gateways"}) {
-      if (!member(gatewayz, direction).is_object()) continue;
-      for (const auto& each : member(gatewayz, direction).get_object()) {
-        const std::string cluster(each.key().substr(0, name_bytes_max));
+    for (const char* direction : {"/outbound_gateways", "/inbound_gateways"}) {
+      if (!json_at(gatewayz, direction).is_object()) continue;
+      for (const auto& each : json_at(gatewayz, direction).get_object()) {
+        const std::string cluster(each.key().substr(0, json_name_bytes_max));
         if (each.value().is_object()) add_gateway(cluster, each.value());
-        for (const json::value& one : elements(each.value())) add_gateway(cluster, one);
+        for (const json::value& one : list_at(each.value())) add_gateway(cluster, one);
       }
     }
   }
@@ -195,9 +191,9 @@ class link_reader {
   }
 
   void add_gateway(const std::string& cluster, const json::value& gateway) {
-    const json::value& connection = member(gateway, "connection");
+    const json::value& connection = json_at(gateway, "/connection");
     if (!connection.is_object()) return;
-    const node* const server = all_.find(text(member(connection, "name")));
+    const node* const server = all_.find(name_at(connection, "/name"));
     add(server != nullptr
             ? server
             : peer(
@@ -208,15 +204,15 @@ class link_reader {
   void add(const node* to, const json::value& connection) {
     if (to == nullptr || to == &of_) return;
     node_link& link = report_.by_peer[to->id];
-    link.rtt = text(member(connection, "rtt"));
-    link.in_msgs += number(member(connection, "in_msgs"));
-    link.out_msgs += number(member(connection, "out_msgs"));
-    const json::value& own = member(connection, "wirebird");
-    link.flow_connections += elements(member(own, "connections")).size();
-    link.waits += number(member(own, "waits_sent")) + number(member(own, "waits_received"));
-    link.is_silent = link.is_silent || member(own, "is_silent") == true;
+    link.rtt = name_at(connection, "/rtt");
+    link.in_msgs += number_at(connection, "/in_msgs");
+    link.out_msgs += number_at(connection, "/out_msgs");
+    const json::value& own = json_at(connection, "/wirebird");
+    link.flow_connections += list_at(own, "/connections").size();
+    link.waits += number_at(own, "/waits_sent") + number_at(own, "/waits_received");
+    link.is_silent = link.is_silent || flag_at(own, "/is_silent");
     link.pending_bytes +=
-        number(member(connection, "pending_size")) + number(member(connection, "pending_bytes"));
+        number_at(connection, "/pending_size") + number_at(connection, "/pending_bytes");
   }
 
   roster& all_;
@@ -246,27 +242,28 @@ void read_links(roster& all, node& of, std::string_view kind, const json::value&
 }  // namespace
 
 void read_report(roster& all, std::string_view kind, std::string_view document, moment now) {
-  const json::value whole = parsed(document);
+  const json::value whole = json_or_null(document);
   // The events about a server's end are the bare description of the server.
   const bool is_end = kind == "SHUTDOWN" || kind == "LAMEDUCK";
-  const json::value& server = member(whole, "server").is_object() ? member(whole, "server") : whole;
-  const std::string id = text(member(server, "id"));
+  const json::value& server =
+      json_at(whole, "/server").is_object() ? json_at(whole, "/server") : whole;
+  const std::string id = name_at(server, "/id");
   if (id.empty()) return;
   // A storage engine is a part of its node, but its SHUTDOWN event can arrive with its own ID.
-  for (const json::value& tag : elements(member(server, "tags")))
-    if (text(tag) == protocol::engine_tag) return;
+  for (const json::value& tag : list_at(server, "/tags"))
+    if (name_at(tag) == protocol::engine_tag) return;
   node* const from =
-      all.on_server_message(id, text(member(server, "name")), text(member(server, "cluster")), now);
+      all.on_server_message(id, name_at(server, "/name"), name_at(server, "/cluster"), now);
   if (from == nullptr) return;
   if (is_end) from->is_leaving = true;
-  if (member(whole, "statsz").is_object()) read_statsz(*from, member(whole, "statsz"), now);
-  const json::value& data = member(whole, "data");
+  if (json_at(whole, "/statsz").is_object()) read_statsz(*from, json_at(whole, "/statsz"), now);
+  const json::value& data = json_at(whole, "/data");
   // A node that is gone may lose its place in the roster while its links are read.
   if (!data.is_object() || from->is_gone()) return;
   if (kind == "VARZ") read_varz(*from, data);
   if (kind == "NODEZ") read_nodez(*from, data);
   if (kind == "TRAFFICZ") {
-    keep(*from, "rates", member(data, "rates"));
+    keep(*from, "rates", json_at(data, "/rates"));
     keep(*from, "traffic", data);
     from->history.clear();
   }
@@ -274,7 +271,7 @@ void read_report(roster& all, std::string_view kind, std::string_view document, 
 }
 
 std::string without_users(std::string_view traffic) {
-  json::value whole = parsed(traffic);
+  json::value whole = json_or_null(traffic);
   for (const char* key : {"publishers", "subscribers"}) {
     json::value* const list = whole.is_object() ? whole.get_object().if_contains(key) : nullptr;
     if (list == nullptr || !list->is_array()) continue;
@@ -285,11 +282,11 @@ std::string without_users(std::string_view traffic) {
 }
 
 std::optional<opened_answer> open_answer(std::string_view document) {
-  const json::value whole = parsed(document);
-  std::string id = text(member(member(whole, "server"), "id"));
+  const json::value whole = json_or_null(document);
+  std::string id = name_at(whole, "/server/id");
   if (id.empty()) return std::nullopt;
-  return opened_answer{std::move(id), json::serialize(member(whole, "data")),
-                       text(member(member(whole, "error"), "description"))};
+  return opened_answer{std::move(id), json::serialize(json_at(whole, "/data")),
+                       name_at(whole, "/error/description")};
 }
 
 bool is_loopback(std::string_view host) {

@@ -171,10 +171,10 @@ class route_registry {
   std::uint64_t last_data_dial_ = std::uint64_t{1} << 63U;  ///< beyond the numbers of control
   unsigned connections_per_route_ = 1;
   bool separates_directions_ = false;
-  bool follows_ = false;      ///< a control wants to hear of links
-  bool repeats_ = false;      ///< events are lost: the whole state comes next
-  bool is_leaving_ = false;   ///< lame duck
-  waiting_messages events_;   ///< for control
+  bool follows_ = false;     ///< a control wants to hear of links
+  bool repeats_ = false;     ///< events are lost: the whole state comes next
+  bool is_leaving_ = false;  ///< lame duck
+  waiting_messages events_;  ///< for control
 };
 
 }  // namespace wirebird::agent

@@ -224,9 +224,6 @@ std::string settings_text(const config::options& options, const protocol::server
   made.port = identity.port;
   made.listen_host = options.host;
   made.listen_port = options.client_advertise.empty() ? identity.port : options.port;
-  for (const auth::user& each : options.authorization.users)
-    if (!each.account.empty() && each.account != options.system_account)
-      made.account = each.account;
   made.auth_required = identity.auth_required;
   made.auth_timeout = rules.login.timeout;
   made.tls.is_required = identity.tls_required;

@@ -2,6 +2,7 @@
 
 #include "control/server/ocsp/messages.hh"
 #include "protocol/base64.hh"
+#include "protocol/json_access.hh"
 #include "protocol/text_file.hh"
 
 #include <ctime>
@@ -17,16 +18,10 @@ namespace {
 
 constexpr std::size_t nats_cache_mebibytes_max = 256;
 
-/// returns: an empty string if the entry has no such string.
-const char* string_member(const boost::json::value& entry, const char* key) {
-  const auto* const found = entry.is_object() ? entry.get_object().if_contains(key) : nullptr;
-  return found != nullptr && found->is_string() ? found->get_string().c_str() : "";
-}
-
 /// nats-server writes UTC. An unreadable time counts as the present, so the revocation prevails.
-double parse_cache_time(const char* text) {
+double parse_cache_time(const std::string& text) {
   std::tm parts{};
-  if (strptime(text, "%Y-%m-%dT%H:%M:%SZ", &parts) == nullptr) return wall_seconds();
+  if (strptime(text.c_str(), "%Y-%m-%dT%H:%M:%SZ", &parts) == nullptr) return wall_seconds();
   return static_cast<double>(timegm(&parts));
 }
 
@@ -45,9 +40,9 @@ result<nats_revocations> read_nats_revocations(const std::string& path) {
     return std::unexpected(path + " is not a JSON object" + (error ? ": " + error.message() : ""));
   for (const auto& each : entries.get_object()) {
     const std::string fingerprint = protocol::from_base64(each.key()).value_or("");
-    const std::string_view name = string_member(each.value(), "resp_status");
+    const std::string name = text_at(each.value(), "/resp_status");
     if (fingerprint.size() == 32 && name == "revoked")
-      found.cached_at[fingerprint] = parse_cache_time(string_member(each.value(), "cached_at"));
+      found.cached_at[fingerprint] = parse_cache_time(text_at(each.value(), "/cached_at"));
     else if (name != "good" && name != "unknown")
       ++found.damaged_entries;
   }

@@ -66,9 +66,8 @@ void resolver_thread::prefetch(const std::set<std::string>& keys) {
 resolver_update resolver_thread::first_round(worker::worker& first,
                                              const protocol::server_info& server) {
   if (!resolver_.system_account().empty()) {
-    client_.emplace(loop_, first, resolver_.system_account(), [this](const auto& message) {
-      claims_->on_message(message);
-    });
+    client_.emplace(loop_, first, resolver_.system_account(),
+                    [this](const auto& message) { claims_->on_message(message); });
     claims_.emplace(resolver_, *client_, server);
   }
   if (fetcher_ || resolver_.options().has_directory())

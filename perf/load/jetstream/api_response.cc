@@ -2,8 +2,8 @@
 
 #include "perf/load/jetstream/errors.hh"
 #include "perf/load/wire/client_set.hh"
+#include "protocol/json_access.hh"
 
-#include <boost/json/parse.hpp>
 #include <boost/json/value.hpp>
 
 namespace wirebird::load {
@@ -47,37 +47,27 @@ std::string_view cause_of(std::int64_t code, std::string_view description) {
 
 }  // namespace
 
-api_response::api_response(std::string_view body) {
-  boost::system::error_code error;
-  root_ = std::make_shared<const boost::json::value>(boost::json::parse(body, error));
-  if (error || !root_->is_object())
+api_response::api_response(std::string_view body)
+    : root_(std::make_shared<const boost::json::value>(json_or_null(body))) {
+  if (!root_->is_object())
     throw run_fault("a response is not from JetStream: \"" + excerpt_of(body) + "\"");
 }
 
-const boost::json::value* api_response::find(const std::string& path) const {
-  boost::system::error_code missing;
-  return root_->find_pointer(path, missing);
-}
-
 bool api_response::has(const std::string& path) const {
-  return find(path) != nullptr;
+  return !json_at(*root_, path).is_null();
 }
 
 std::int64_t api_response::number(const std::string& path, std::int64_t otherwise) const {
-  const boost::json::value* const found = find(path);
-  return found != nullptr && found->is_int64() ? found->get_int64() : otherwise;
+  return number_at<std::int64_t>(*root_, path, otherwise);
 }
 
 std::string api_response::text(const std::string& path) const {
-  const boost::json::value* const found = find(path);
-  return found != nullptr && found->is_string() ? std::string(found->get_string()) : "";
+  return text_at(*root_, path);
 }
 
 std::vector<std::string> api_response::texts(const std::string& path) const {
   std::vector<std::string> all;
-  const boost::json::value* const found = find(path);
-  if (found == nullptr || !found->is_array()) return all;
-  for (const boost::json::value& each : found->get_array())
+  for (const boost::json::value& each : list_at(*root_, path))
     if (each.is_string()) all.emplace_back(each.get_string());
   return all;
 }

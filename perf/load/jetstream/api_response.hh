@@ -31,8 +31,6 @@ class api_response {
   void throw_if_error(std::string_view action) const;
 
  private:
-  [[nodiscard]] const boost::json::value* find(const std::string& path) const;
-
   std::shared_ptr<const boost::json::value> root_;
 };
 

@@ -1,6 +1,6 @@
 #include "control/daemon/monitor/streams/sample.hh"
 
-#include "control/daemon/monitor/peer_json.hh"
+#include "protocol/json_access.hh"
 #include "protocol/json_writer.hh"
 
 #include <algorithm>
@@ -15,7 +15,6 @@ namespace wirebird::control::streams {
 
 namespace {
 
-using namespace peer_json;
 using boost::json::value;
 using protocol::json_object_writer;
 
@@ -31,35 +30,35 @@ constexpr std::int64_t backlog_ms_min = 10'000;
 constexpr std::size_t listed_max = 8;
 
 std::span<const value> first_elements(const value& list) {
-  return {elements(list).data(), std::min(elements(list).size(), listed_max)};
+  return {list_at(list).data(), std::min(list_at(list).size(), listed_max)};
 }
 
 /// Copies texts, lists of texts and positive numbers.
 void copy_members(json_object_writer& out, const value& from,
-                  std::initializer_list<std::string_view> keys) {
-  for (const std::string_view key : keys) {
-    const value& content = member(from, key);
+                  std::initializer_list<const char*> keys) {
+  for (const std::string key : keys) {
+    const value& content = json_at(from, '/' + key);
     std::vector<std::string> texts;
-    for (const value& each : first_elements(content)) texts.push_back(text(each));
-    if (texts.size() < elements(content).size()) texts.emplace_back("…");
+    for (const value& each : first_elements(content)) texts.push_back(name_at(each));
+    if (texts.size() < list_at(content).size()) texts.emplace_back("…");
     out.add_if_set(key, texts);
-    out.add_unless_empty(key, text(content));
-    out.add_unless_zero(key, number(content));
+    out.add_unless_empty(key, name_at(content));
+    out.add_unless_zero(key, number_at(content));
   }
 }
 
 bool is_reachable(const value& replica) {
-  const std::uint64_t silence_ns = number(member(replica, "active"));  // 0: never heard
-  return !is_true(member(replica, "offline")) && silence_ns < replica_silence_max_ns &&
-         (silence_ns > 0 || is_true(member(replica, "current")));
+  const std::uint64_t silence_ns = number_at(replica, "/active");  // 0: never heard
+  return !flag_at(replica, "/offline") && silence_ns < replica_silence_max_ns &&
+         (silence_ns > 0 || flag_at(replica, "/current"));
 }
 
 /// A leader keeps its role for up to 20 s after it has lost its followers.
 condition condition_of_group(const value& group, const std::string& own_name) {
-  const std::string leader = text(member(group, "leader"));
+  const std::string leader = name_at(group, "/leader");
   if (leader.empty()) return condition::no_quorum;
   if (leader != own_name) return condition::ok;
-  const boost::json::array& followers = elements(member(group, "replicas"));
+  const boost::json::array& followers = list_at(group, "/replicas");
   const auto reachable = std::ranges::count_if(followers, is_reachable);
   if (2 * (reachable + 1) <= std::ssize(followers) + 1) return condition::no_quorum;
   return reachable < std::ssize(followers) ? condition::degraded : condition::ok;
@@ -79,44 +78,44 @@ bool is_behind(const std::vector<point>& history) {
 }
 
 double share_of(const value& used, const value& limit) {
-  return number(limit) == 0
+  return number_at(limit) == 0
              ? 0
-             : static_cast<double>(number(used)) / static_cast<double>(number(limit));
+             : static_cast<double>(number_at(used)) / static_cast<double>(number_at(limit));
 }
 
 /// returns: the limit that would refuse another message of average size, or an empty text.
 std::string_view reached_limit(const value& server, const value& account, const value& stream) {
-  const value& config = member(stream, "config");
-  const value& state = member(stream, "state");
-  const std::uint64_t average = number(member(state, "bytes")) /
-                                std::max<std::uint64_t>(number(member(state, "messages")), 1);
+  const value& config = json_at(stream, "/config");
+  const value& state = json_at(stream, "/state");
+  const std::uint64_t average =
+      number_at(state, "/bytes") / std::max<std::uint64_t>(number_at(state, "/messages"), 1);
   const auto exceeds = [](const value& used, std::uint64_t added, const value& limit) {
-    return number(limit) > 0 && number(used) + added > number(limit);
+    return number_at(limit) > 0 && number_at(used) + added > number_at(limit);
   };
   // With `discard: old`, a stream at its own limit makes room for each new message.
-  const bool refuses = text(member(config, "discard")) == "new";
-  if (exceeds(member(state, "messages"), 1, member(config, "max_msgs")))
+  const bool refuses = name_at(config, "/discard") == "new";
+  if (exceeds(json_at(state, "/messages"), 1, json_at(config, "/max_msgs")))
     return refuses ? "max_msgs" : "";
-  if (exceeds(member(state, "bytes"), average, member(config, "max_bytes")))
+  if (exceeds(json_at(state, "/bytes"), average, json_at(config, "/max_bytes")))
     return refuses ? "max_bytes" : "";
-  const std::string kind = text(member(config, "storage")) == "memory" ? "memory" : "storage";
+  const std::string kind = name_at(config, "/storage") == "memory" ? "memory" : "storage";
   // Of an account, JSZ reports the limit under this name.
-  if (exceeds(member(account, kind), average, member(account, "reserved_" + kind)))
+  if (exceeds(json_at(account, '/' + kind), average, json_at(account, "/reserved_" + kind)))
     return "account";
-  return exceeds(member(server, kind), average, member(member(server, "config"), "max_" + kind))
+  return exceeds(json_at(server, '/' + kind), average, json_at(server, "/config/max_" + kind))
              ? "server"
              : "";
 }
 
 void add_sources(json_object_writer& out, const value& stream) {
-  const value& mirror = member(stream, "mirror");
+  const value& mirror = json_at(stream, "/mirror");
   out.begin_array("sources");
   for (const value& each : mirror.is_object() ? std::span<const value>(&mirror, 1)
-                                              : first_elements(member(stream, "sources"))) {
+                                              : first_elements(json_at(stream, "/sources"))) {
     out.begin_object();
-    out.add("name", text(member(each, "name")));
-    out.add("lag", number(member(each, "lag")));
-    out.add_unless_empty("error", text(member(member(each, "error"), "description")));
+    out.add("name", name_at(each, "/name"));
+    out.add("lag", number_at(each, "/lag"));
+    out.add_unless_empty("error", name_at(each, "/error/description"));
     out.end_object();
   }
   out.end_array();
@@ -125,22 +124,22 @@ void add_sources(json_object_writer& out, const value& stream) {
 /// Only a consumer's leader counts its backlog. A follower can derive it from the sequence numbers
 /// if the consumer has reached the end, or gets every message of a stream without gaps.
 std::optional<std::uint64_t> backlog_on_follower(const value& stream, const value& consumer) {
-  const value& state = member(stream, "state");
-  const std::uint64_t last = number(member(state, "last_seq"));
-  const std::uint64_t messages = number(member(state, "messages"));
-  const std::uint64_t delivered = number(member(member(consumer, "delivered"), "stream_seq"));
+  const value& state = json_at(stream, "/state");
+  const std::uint64_t last = number_at(state, "/last_seq");
+  const std::uint64_t messages = number_at(state, "/messages");
+  const std::uint64_t delivered = number_at(consumer, "/delivered/stream_seq");
   if (delivered >= last || messages == 0) return 0;
-  const value& config = member(consumer, "config");
-  const value& filter = member(config, "filter_subject");
-  const value& of_stream = member(stream, "config");
-  const boost::json::array& subjects = elements(member(of_stream, "subjects"));
+  const value& config = json_at(consumer, "/config");
+  const value& filter = json_at(config, "/filter_subject");
+  const value& of_stream = json_at(stream, "/config");
+  const boost::json::array& subjects = list_at(of_stream, "/subjects");
   const bool has_only_filter = subjects.size() == 1 && subjects.front() == filter &&
-                               elements(member(of_stream, "sources")).empty() &&
-                               member(of_stream, "subject_transform").is_null();
-  const bool gets_all = (filter.is_null() || text(filter) == ">" || has_only_filter) &&
-                        elements(member(config, "filter_subjects")).empty() &&
-                        text(member(config, "deliver_policy")) == "all";
-  if (!gets_all || number(member(state, "first_seq")) + messages != last + 1) return std::nullopt;
+                               list_at(of_stream, "/sources").empty() &&
+                               json_at(of_stream, "/subject_transform").is_null();
+  const bool gets_all = (filter.is_null() || name_at(filter) == ">" || has_only_filter) &&
+                        list_at(config, "/filter_subjects").empty() &&
+                        name_at(config, "/deliver_policy") == "all";
+  if (!gets_all || number_at(state, "/first_seq") + messages != last + 1) return std::nullopt;
   return std::min(messages, last - delivered);
 }
 
@@ -153,18 +152,19 @@ class asset_reader {
 
   void read_stream(const value& server, const value& account, const value& stream) {
     if (is_full()) return;
-    const value& config = member(stream, "config");
-    const value& state = member(stream, "state");
+    const value& config = json_at(stream, "/config");
+    const value& state = json_at(stream, "/state");
     asset parsed;
-    parsed.account = text(member(account, "id"));
-    parsed.stream = text(member(stream, "name"));
-    parsed.created = text(member(stream, "created"));
+    parsed.account = name_at(account, "/id");
+    parsed.stream = name_at(stream, "/name");
+    parsed.created = name_at(stream, "/created");
     json_object_writer out;
-    const std::uint64_t lag = read_group(out, parsed, member(stream, "cluster"));
-    continue_history(parsed, {number(member(state, "messages")), number(member(state, "bytes")),
-                              number(member(state, "last_seq")), lag});
-    parsed.limit_ratio = std::max(share_of(member(state, "messages"), member(config, "max_msgs")),
-                                  share_of(member(state, "bytes"), member(config, "max_bytes")));
+    const std::uint64_t lag = read_group(out, parsed, json_at(stream, "/cluster"));
+    continue_history(parsed, {number_at(state, "/messages"), number_at(state, "/bytes"),
+                              number_at(state, "/last_seq"), lag});
+    parsed.limit_ratio =
+        std::max(share_of(json_at(state, "/messages"), json_at(config, "/max_msgs")),
+                 share_of(json_at(state, "/bytes"), json_at(config, "/max_bytes")));
     const std::string_view limit = reached_limit(server, account, stream);
     if (!limit.empty()) parsed.state = std::min(parsed.state, condition::full);
     out.add_unless_empty("reached_limit", limit);
@@ -176,7 +176,7 @@ class asset_reader {
     add_sources(out, stream);
     parsed.details = std::move(out).finish();
     into_.streams.push_back(std::move(parsed));
-    for (const value& each : elements(member(stream, "consumer_detail")))
+    for (const value& each : list_at(stream, "/consumer_detail"))
       if (!is_full()) read_consumer(into_.streams.back(), stream, each);
   }
 
@@ -191,33 +191,33 @@ class asset_reader {
   }
 
   void read_consumer(const asset& stream, const value& listed_stream, const value& consumer) {
-    const value& config = member(consumer, "config");
+    const value& config = json_at(consumer, "/config");
     asset parsed;
     parsed.account = stream.account;
     parsed.stream = stream.stream;
-    parsed.consumer = text(member(consumer, "name"));
-    parsed.created = text(member(consumer, "created"));
-    parsed.is_durable = member(config, "durable_name").is_string();
+    parsed.consumer = name_at(consumer, "/name");
+    parsed.created = name_at(consumer, "/created");
+    parsed.is_durable = json_at(config, "/durable_name").is_string();
     json_object_writer out;
-    read_group(out, parsed, member(consumer, "cluster"));
+    read_group(out, parsed, json_at(consumer, "/cluster"));
     const std::optional<std::uint64_t> pending = parsed.is_leader
-                                                     ? number(member(consumer, "num_pending"))
+                                                     ? number_at(consumer, "/num_pending")
                                                      : backlog_on_follower(listed_stream, consumer);
     if (!pending) out.add("pending_unknown", true);
-    continue_history(parsed, {pending.value_or(0), number(member(consumer, "num_ack_pending")),
-                              number(member(consumer, "num_redelivered")),
-                              number(member(member(consumer, "delivered"), "consumer_seq"))});
-    if (is_true(member(consumer, "paused")))
+    continue_history(parsed, {pending.value_or(0), number_at(consumer, "/num_ack_pending"),
+                              number_at(consumer, "/num_redelivered"),
+                              number_at(consumer, "/delivered/consumer_seq")});
+    if (flag_at(consumer, "/paused"))
       parsed.state = std::min(parsed.state, condition::paused);
     else if (parsed.is_leader && is_behind(parsed.history))
       parsed.state = std::min(parsed.state, condition::behind);
     out.add("durable", parsed.is_durable);
-    out.add("ack_floor", number(member(member(consumer, "ack_floor"), "stream_seq")));
+    out.add("ack_floor", number_at(consumer, "/ack_floor/stream_seq"));
     copy_members(out, config,
                  {"filter_subject", "filter_subjects", "deliver_subject", "ack_policy", "ack_wait",
                   "max_deliver", "max_ack_pending", "description"});
     copy_members(out, consumer, {"num_waiting"});
-    copy_members(out, member(consumer, "delivered"), {"last_active"});
+    copy_members(out, json_at(consumer, "/delivered"), {"last_active"});
     parsed.details = std::move(out).finish();
     into_.consumers.push_back(std::move(parsed));
   }
@@ -225,19 +225,19 @@ class asset_reader {
   /// returns: the largest lag of a replica.
   std::uint64_t read_group(json_object_writer& out, asset& of, const value& group) const {
     const bool is_alone = !into_.is_clustered || !group.is_object();
-    const std::string leader = is_alone ? into_.server_name : text(member(group, "leader"));
+    const std::string leader = is_alone ? into_.server_name : name_at(group, "/leader");
     of.is_leader = leader == into_.server_name;
     if (!is_alone) of.state = condition_of_group(group, into_.server_name);
     out.add_unless_empty("leader", leader);
     std::uint64_t lag = 0;
     out.begin_array("replicas");
-    for (const value& each : first_elements(member(group, "replicas"))) {
+    for (const value& each : first_elements(json_at(group, "/replicas"))) {
       out.begin_object();
-      out.add("name", text(member(each, "name")));
+      out.add("name", name_at(each, "/name"));
       if (of.is_leader) {
-        lag = std::max(lag, number(member(each, "lag")));
+        lag = std::max(lag, number_at(each, "/lag"));
         out.add("reachable", is_reachable(each));
-        out.add("lag", number(member(each, "lag")));
+        out.add("lag", number_at(each, "/lag"));
         copy_members(out, each, {"active"});
       }
       out.end_object();
@@ -277,23 +277,23 @@ std::string listing_options(bool with_consumers) {
 }
 
 sample read_sample(std::string_view response, const sample& previous, std::int64_t now_ms) {
-  const value whole = parsed(response);
-  const value& data = member(whole, "data");
-  const value& meta = member(data, "meta_cluster");
+  const value whole = json_or_null(response);
+  const value& data = json_at(whole, "/data");
+  const value& meta = json_at(data, "/meta_cluster");
   sample new_sample;
   new_sample.time_ms = now_ms;
-  new_sample.server_name = text(member(member(whole, "server"), "name"));
-  new_sample.domain = text(member(member(whole, "server"), "domain"));
+  new_sample.server_name = name_at(whole, "/server/name");
+  new_sample.domain = name_at(whole, "/server/domain");
   new_sample.is_clustered = meta.is_object();
   new_sample.has_meta_quorum =
       !new_sample.is_clustered ||
       condition_of_group(meta, new_sample.server_name) != condition::no_quorum;
-  new_sample.meta_leader = text(member(meta, "leader"));
-  new_sample.stream_count = number(member(data, "streams"));
-  new_sample.consumer_count = number(member(data, "consumers"));
+  new_sample.meta_leader = name_at(meta, "/leader");
+  new_sample.stream_count = number_at(data, "/streams");
+  new_sample.consumer_count = number_at(data, "/consumers");
   asset_reader reader(new_sample, previous);
-  for (const value& account : elements(member(data, "account_details")))
-    for (const value& stream : elements(member(account, "stream_detail")))
+  for (const value& account : list_at(data, "/account_details"))
+    for (const value& stream : list_at(account, "/stream_detail"))
       reader.read_stream(data, account, stream);
   for (auto* list : {&new_sample.streams, &new_sample.consumers})
     std::sort(list->begin(), list->end(), [](const asset& left, const asset& right) {

@@ -2,6 +2,7 @@
 
 #include "control/common/go_text.hh"
 #include "protocol/base64.hh"
+#include "protocol/json_access.hh"
 #include "protocol/json_reader.hh"
 
 #include <algorithm>
@@ -10,7 +11,6 @@
 #include <limits>
 #include <vector>
 
-#include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
 namespace wirebird::control {
@@ -22,8 +22,7 @@ boost::json::value claims_of_token(std::string_view jwt) {
   jwt.remove_prefix(jwt.find('.') + 1);
   const auto claims =
       protocol::from_base64(jwt.substr(0, jwt.find('.')), protocol::base64_alphabet::url);
-  boost::system::error_code ignored;
-  return boost::json::parse(claims.value_or(""), ignored);
+  return json_or_null(claims.value_or(""));
 }
 
 }  // namespace
@@ -45,13 +44,12 @@ void add_account_claims(json_text& out, std::string_view jwt) {
   const boost::json::value claims = claims_of_token(jwt);
   if (claims.is_null()) return;
   out.add_json("decoded_jwt", boost::json::serialize(claims));
-  boost::system::error_code ignored;
-  const boost::json::value* const revoked = claims.find_pointer("/nats/revocations", ignored);
-  if (revoked == nullptr || !revoked->is_object() || revoked->get_object().empty()) return;
+  const boost::json::object* const revoked = json_at(claims, "/nats/revocations").if_object();
+  if (revoked == nullptr || revoked->empty()) return;
   constexpr std::int64_t second_ns = 1'000'000'000;
   constexpr std::int64_t seconds_max = std::numeric_limits<std::int64_t>::max() / second_ns;
   out.begin_object("revoked_user");
-  for (const auto& each : revoked->get_object())
+  for (const auto& each : *revoked)
     if (const std::int64_t* const until = each.value().if_int64())
       out.add(each.key(), go_time(std::clamp<std::int64_t>(*until, 0, seconds_max) * second_ns));
   out.end_object();
