@@ -66,8 +66,6 @@ def check_with_promtool(metrics):
     promtool = shutil.which('promtool') or PROMTOOL
     if not os.access(promtool, os.X_OK):
         raise server.Skipped('important: no promtool; tools/setup peers fetches it')
-    # promtool reads the word `us` in these released names as microseconds.
-    metrics = re.sub(r'_by_us_total\b', '_by_server_total', metrics)
     seen = subprocess.run([promtool, 'check', 'metrics'], input=metrics, text=True,
                           capture_output=True, timeout=server.PATIENCE, check=False)
     assert seen.returncode == 0 and not seen.stdout + seen.stderr, seen.stdout + seen.stderr

@@ -245,7 +245,7 @@ def test_the_latency_chart_dates_a_spike_from_before_the_dashboard_was_opened():
 
 
 def test_replaced_messages_are_shown_by_nodes_that_count_them():
-    """tests/control/flow_test.py shows the counters of a server. An older node lacks them."""
+    """tests/control/flow_test.py shows the counters of a server. A nats-server lacks them."""
     first, second, _ = start_tier()
     screens = [node.client(name='screen') for node in (first, second)]
     page = visit(first)
