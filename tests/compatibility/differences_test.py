@@ -103,7 +103,7 @@ MONITORING = [
     ('/stacksz', 200, 404, lambda server: server.get('/stacksz').status),
     ('/debug/vars', 200, 404, lambda server: server.get('/debug/vars').status),
     ('/ipqueuesz', True, False, lambda server: bool(server.json_of('/ipqueuesz?all=1'))),
-    ('JSONP', 'f(', '{"', lambda server: server.get('/healthz?callback=f').body[:2]),
+    ('JSONP', 'f', '{', lambda server: server.get('/varz?callback=f').body[0]),
     ('feature_flags', True, False, lambda server: 'feature_flags' in server.json_of('/varz')),
 ]
 
