@@ -4,7 +4,7 @@ A row has words of the page, the result of nats-server, the result of Wirebird, 
 
 from tests.compatibility import probes
 from tests.harness import WIREBIRD, Connection, Server, cleanup, expect, main, newest
-from tests.harness.programs import ROOT
+from tests.harness.programs import ROOT, oldest
 
 PAGE = (ROOT / 'docs/compatibility.md').read_text(encoding='utf-8')
 REFUSED, UNKNOWN = 'Authorization Violation', 'Unknown Protocol Operation'
@@ -103,7 +103,6 @@ MONITORING = [
     ('/stacksz', 200, 404, lambda server: server.get('/stacksz').status),
     ('/debug/vars', 200, 404, lambda server: server.get('/debug/vars').status),
     ('/ipqueuesz', True, False, lambda server: bool(server.json_of('/ipqueuesz?all=1'))),
-    ('JSONP', 'f', '{', lambda server: server.get('/varz?callback=f').body[0]),
     ('feature_flags', True, False, lambda server: 'feature_flags' in server.json_of('/varz')),
 ]
 
@@ -151,6 +150,12 @@ def test_client_protocol():
 
 def test_monitoring():
     compare(MONITORING, run_probe, Server)
+
+
+def test_only_an_older_nats_server_has_jsonp():
+    assert 'JSONP' in PAGE
+    expect([Server(each).get('/varz?callback=f').body[0]
+            for each in (oldest(), newest(), WIREBIRD)], ['f', '{', '{'])
 
 
 if __name__ == '__main__':
