@@ -126,9 +126,6 @@ def test_relative_paths_belong_to_the_callers_directory():
     (project / 'nats.conf').write_text('include "part.conf"\njetstream { store_dir: data }')
     (project / 'part.conf').write_text('server_name: of_project, log_file: log')
     with launch(root, project, '-c', 'nats.conf', '-p', str(free_port())) as run:
-        # With a log file, tools/run announces the port before the storage engine is ready.
-        wait_for('the log line', lambda: (
-            (log := project / 'log').exists() and 'Server is ready' in log.read_text()))
         expect(connect(run).info['server_name'], 'of_project')
     assert (project / 'data/jetstream').exists() and not (root / 'data').exists()
     with launch(root, folder(), '-c', 'nats.conf', '-p', '-1') as run:
@@ -151,6 +148,19 @@ def test_the_listener_of_the_file_counts_unless_a_flag_replaces_it():
             expect((run.host, run.port), (host.replace('0.0.0.0', '127.0.0.1'), port))
             connect(run).close()
         assert f'client connections on {host}:{port}' in run.log, run.log
+
+
+def test_the_port_is_announced_whatever_happens_to_the_log_and_the_ports_file():
+    root, project = clone(), folder()
+    (project / 'ports').mkdir()
+    (project / 'nats.conf').write_text('log_file: log, ports_file_dir: ports')
+    with launch(root, project, '-c', 'nats.conf', '-p', '-1') as run:
+        connect(run).close()
+        assert f':{run.port}"' in next((project / 'ports').iterdir()).read_text()
+        second = launch(root, project, '-p', str(run.port))
+        assert second.wait_for_end() == 1 and 'already in use' in second.read_log()
+    with launch(root, '/', '--run_as', 'nobody', '-p', '-1') as run:
+        connect(run).close()
 
 
 def test_a_store_in_the_clone_is_not_replaced_by_an_empty_one():
