@@ -98,7 +98,6 @@ void connection::on_info() {
     info_ = std::move(latest);
   else if (!has_info_)
     throw failure(cause::protocol, "the server's INFO is invalid");
-  server_.may_be_secret = false;
   is_lame_duck_ = is_lame_duck_ || info_.ldm;
   max_payload_ = protocol_payload_max;
   if (info_.max_payload > 0)

@@ -179,7 +179,6 @@ void dialer::add_addresses(const candidate& name, std::vector<std::string> addre
 }
 
 void dialer::start(candidate next) {
-  if (!next.url.defect.empty()) throw failure(cause::unknown_host, next.url.defect);
   if (next.url.address.empty()) return start_lookup(next);
   // The server that the client has left comes last, also under another name.
   if (is_same_endpoint(next.url, servers_.latest()) && !std::exchange(next.is_postponed, true))

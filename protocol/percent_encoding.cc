@@ -2,6 +2,7 @@
 
 #include "protocol/hex.hh"
 
+#include <algorithm>
 #include <charconv>
 
 namespace wirebird::protocol {
@@ -20,25 +21,23 @@ std::string percent_encoded(std::string_view text, unescaped_bytes kept) {
   return encoded;
 }
 
-std::optional<char> read_percent_escape(std::string_view text) noexcept {
-  if (text.size() < 3 || text.front() != '%') return std::nullopt;
-  const char* const end = text.data() + 3;
-  unsigned byte = 0;
-  if (std::from_chars(text.data() + 1, end, byte, 16).ptr != end) return std::nullopt;
-  return static_cast<char>(byte);
-}
-
 std::string percent_unescaped(std::string_view text) {
   std::string unescaped;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (const auto byte = read_percent_escape(text.substr(i))) {
-      unescaped += *byte;
-      i += 2;
-    } else {
-      unescaped += text[i];
-    }
+  while (!text.empty()) {
+    unsigned char byte = 0;
+    const bool is_escape = text.size() >= 3 && text.front() == '%' &&
+                           std::from_chars(&text[1], &text[2] + 1, byte, 16).ptr == &text[2] + 1;
+    unescaped += is_escape ? static_cast<char>(byte) : text.front();
+    text.remove_prefix(is_escape ? 3 : 1);
   }
   return unescaped;
+}
+
+std::optional<std::string> percent_decoded(std::string_view text) {
+  std::string decoded = percent_unescaped(text);
+  // Each valid escape has made the text two bytes shorter.
+  if (std::ssize(text) - std::ssize(decoded) != 2 * std::ranges::count(text, '%')) return {};
+  return decoded;
 }
 
 }  // namespace wirebird::protocol

@@ -17,10 +17,9 @@ enum class unescaped_bytes : std::uint8_t {
 [[nodiscard]] std::string percent_encoded(std::string_view text,
                                           unescaped_bytes kept = unescaped_bytes::alphanumeric);
 
-/// returns: the byte that the `%XX` at the beginning of the text stands for; nothing if the text
-/// begins otherwise.
-[[nodiscard]] std::optional<char> read_percent_escape(std::string_view text) noexcept;
 /// Replaces each `%XX`, and keeps any other `%`.
 [[nodiscard]] std::string percent_unescaped(std::string_view text);
+/// The same, but returns nothing if there is any other `%`.
+[[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text);
 
 }  // namespace wirebird::protocol

@@ -85,7 +85,7 @@ wirebird_status wirebird_connect(wirebird_client* client, const char* urls) {
   return guarded(client, [&] {
     connect_settings& settings = client->settings;
     settings.servers = server_url::parse_list(urls != nullptr ? urls : "");
-    first_usable(settings.servers);
+    require(!settings.servers.empty(), "the list of URLs is empty");
     require(settings.login.creds_file.empty() || settings.login.nkey_file.empty(),
             "use either the option creds or the option nkey");
     require(settings.tls.key_file.empty() || !settings.tls.cert_file.empty(),

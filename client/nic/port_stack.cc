@@ -80,9 +80,7 @@ port_stack::~port_stack() {
 
 std::unique_ptr<channel> port_stack::connect(const server_url& to) {
   const auto address = parse_ip(to.host);
-  if (!address)
-    throw failure(cause::invalid, (to.may_be_secret ? "the host of an ambiguous URL" : to.host) +
-                                      ": an IP address is wanted with --nic");
+  if (!address) throw failure(cause::invalid, to.host + ": an IP address is wanted with --nic");
   const auto number = static_cast<std::uint16_t>(std::stoi(to.port));
   return std::make_unique<tcp_channel>(shared_from_this(), endpoint{*address, number});
 }

@@ -15,12 +15,12 @@ std::vector<control::http_endpoint> registry_endpoints(const std::string& name,
     throw failure("--" + name + "_key_file needs --" + name + "_cert_file", exit_usage);
   std::vector<control::http_endpoint> made;
   for (const std::string& url : urls) {
-    const std::string each = without_login(url);
-    made.push_back(control::http_endpoint::parse(each));
+    made.push_back(control::http_endpoint::parse(without_login(url)));
+    const std::string each = name + " URL " + std::to_string(made.size());
     if (made.back().port == 0)
       throw failure(each + " is not of the form [http://|https://]HOST:PORT", exit_usage);
     if (!made.back().is_secure && files != tls_files{})
-      throw failure("TLS files for " + name + " need https:// URLs, not " + each, exit_usage);
+      throw failure("TLS files for " + name + " need https:// in " + each, exit_usage);
   }
   return made;
 }
@@ -66,7 +66,8 @@ std::vector<control::host_port> addresses_of(const std::vector<std::string>& tex
     const std::string each = without_login(url);
     made.push_back(control::host_port::parse(each));
     if (made.back().port == 0 || control::http_endpoint::parse(each).is_secure)
-      throw failure(each + " is not of the form [http://]HOST:PORT", exit_usage);
+      throw failure("URL " + std::to_string(made.size()) + " is not of the form [http://]HOST:PORT",
+                    exit_usage);
   }
   return made;
 }

@@ -1,6 +1,6 @@
 #include "control/common/host_port.hh"
 
-#include "protocol/authority.hh"
+#include "protocol/url.hh"
 
 #include <array>
 #include <charconv>
@@ -10,22 +10,16 @@
 namespace wirebird::control {
 
 host_port host_port::parse(std::string_view text) {
-  if (const std::size_t scheme = text.find("://"); scheme != text.npos)
-    text.remove_prefix(scheme + 3);
-  text = text.substr(0, text.find('/'));
-  if (const std::size_t user = text.rfind('@'); user != text.npos) text.remove_prefix(user + 1);
-  const auto [host, digits] = protocol::split_authority(text);
-  host_port endpoint{.host = std::string(host)};
+  const protocol::authority parts = protocol::split_authority(protocol::split_url(text).authority);
+  const std::string_view digits = parts.port.value_or("");
+  host_port endpoint{.host = std::string(parts.host)};
   const auto parsed = std::from_chars(digits.data(), digits.data() + digits.size(), endpoint.port);
   if (parsed.ec != std::errc{} || parsed.ptr != digits.data() + digits.size()) return {};
   return endpoint;
 }
 
-std::string join_host_port(std::string_view host, std::uint16_t port) {
-  const bool has_colons = host.find(':') != host.npos && !host.starts_with('[');
-  std::string text = has_colons ? "[" : "";
-  text.append(host).append(has_colons ? "]:" : ":");
-  return text + std::to_string(port);
+std::string host_port::text() const {
+  return protocol::join_host_port(host, port);
 }
 
 bool host_port::is_address() const {

@@ -7,9 +7,6 @@
 
 namespace wirebird::control {
 
-/// As Go's net.JoinHostPort: a host with colons gets brackets.
-[[nodiscard]] std::string join_host_port(std::string_view host, std::uint16_t port);
-
 /// A host and a port; as text `host:port`, an IPv6 address in brackets.
 struct host_port {
   std::string host;  ///< a name, or an address without brackets
@@ -18,7 +15,7 @@ struct host_port {
   /// `text`: `host:port`, perhaps as a URL with a scheme, user and path, which are ignored.
   /// returns: port 0 for malformed text.
   [[nodiscard]] static host_port parse(std::string_view text);
-  [[nodiscard]] std::string text() const { return join_host_port(host, port); }
+  [[nodiscard]] std::string text() const;
   /// returns: whether `host` is an IPv4 or IPv6 address.
   [[nodiscard]] bool is_address() const;
   /// returns: whether `host` is an address that means every interface: 0.0.0.0 or ::.

@@ -29,23 +29,6 @@ Number number(std::string_view name, std::string_view text, std::string_view kin
 
 }  // namespace
 
-std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_blank) {
-  std::string made;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    if (text[i] == '+' && plus_is_blank) {
-      made += ' ';
-    } else if (text[i] != '%') {
-      made += text[i];
-    } else {
-      const auto byte = protocol::read_percent_escape(text.substr(i));
-      if (!byte) return std::nullopt;
-      made += *byte;
-      i += 2;
-    }
-  }
-  return made;
-}
-
 std::string_view without_host(std::string_view target) {
   for (const std::string_view scheme : {"http://", "https://"}) {
     if (!target.starts_with(scheme)) continue;
@@ -59,12 +42,13 @@ std::string_view without_host(std::string_view target) {
 query::query(std::string_view text) {
   while (!text.empty() && parameters_.size() < parameters_max) {
     const std::size_t end = std::min(text.find('&'), text.size());
-    const std::string_view pair = text.substr(0, end);
+    std::string pair(text.substr(0, end));
     text.remove_prefix(std::min(end + 1, text.size()));
     if (pair.empty() || pair.find(';') != pair.npos) continue;
+    std::ranges::replace(pair, '+', ' ');
     const std::size_t equals = std::min(pair.find('='), pair.size());
-    auto name = percent_decoded(pair.substr(0, equals), true);
-    auto value = percent_decoded(pair.substr(std::min(equals + 1, pair.size())), true);
+    auto name = protocol::percent_decoded(pair.substr(0, equals));
+    auto value = protocol::percent_decoded(pair.substr(std::min(equals + 1, pair.size())));
     if (name && value) parameters_.emplace_back(std::move(*name), std::move(*value));
   }
 }

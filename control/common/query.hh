@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -16,10 +15,6 @@ class bad_query : public std::runtime_error {
  public:
   using std::runtime_error::runtime_error;
 };
-
-/// Decodes %XX, and `+` as a blank if `plus_is_blank`. returns: nothing if a `%` is not followed by
-/// two hexadecimal digits. Any thread.
-[[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text, bool plus_is_blank);
 
 /// Removes scheme and host of a target in absolute form (RFC 9112, section 3.2.2).
 [[nodiscard]] std::string_view without_host(std::string_view target);

@@ -16,7 +16,7 @@ config_rows = files('rows/accounts.cc', 'rows/address.cc',
   'rows/compression.cc', 'rows/leaf_proxy.cc', 'rows/ocsp.cc', 'rows/trusted_proxies.cc',
   'rows/unix_socket.cc', 'rows/monitor_logins.cc', 'rows/meanings.cc', 'rows/allow_networks.cc')
 config_sources = files('command_line.cc', 'cpu_list.cc', 'duration.cc', 'effective.cc',
-  'host_port.cc', 'openness.cc', 'option_list.cc', 'reload.cc', 'resolve.cc', 'url.cc',
+  'openness.cc', 'option_list.cc', 'reload.cc', 'resolve.cc',
   'file/expansion.cc', 'file/file_reader.cc', 'file/scalar_reader.cc', 'file/text_cursor.cc',
   'file/value.cc', 'flags/go_flags.cc', 'flags/usage.cc', 'certificates.cc', 'operators.cc',
   'engine/derivation.cc', 'engine/domains.cc', 'engine/version.cc', 'access_warnings.cc',

@@ -15,7 +15,7 @@
 #include "control/config/rows/tls.hh"
 #include "control/config/rows/unix_socket.hh"
 #include "control/config/rows/websocket.hh"
-#include "control/config/url.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 
@@ -82,10 +82,11 @@ result<> check_registry(const std::string& name, const std::vector<std::string>&
   if (!key_file.empty() && cert_file.empty())
     return std::unexpected("discovery " + name + "_key_file needs " + name + "_cert_file");
   const auto plain = std::ranges::find_if(
-      urls, [](const std::string& each) { return parse_url(each).scheme != "https"; });
+      urls, [](const std::string& each) { return protocol::parse_url(each).scheme != "https"; });
   if (plain == urls.end() || (ca_file.empty() && cert_file.empty())) return {};
   return std::unexpected("discovery has TLS files for " + name +
-                         ", so it needs https:// URLs, not " + *plain);
+                         ", so it needs https:// URLs, and URL " +
+                         std::to_string(plain - urls.begin() + 1) + " is none");
 }
 
 result<> check_discovery(const discovery_options& of) {

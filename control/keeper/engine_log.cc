@@ -1,6 +1,6 @@
 #include "control/keeper/engine_log.hh"
 
-#include "protocol/authority.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <array>
@@ -70,7 +70,7 @@ engine_line read_engine_line(std::string_view line) noexcept {
     parsed.what = meaning::missed_account;
   if (parsed.what == meaning::id) parsed.text.remove_prefix(parsed.text.rfind(' ') + 1);
   if (parsed.what == meaning::client_port)
-    parsed.text = protocol::split_authority(parsed.text).port;
+    parsed.text = protocol::split_authority(parsed.text).port.value_or("");
   if (parsed.what == meaning::other && is_noise(parsed.text, parsed.level))
     parsed.what = meaning::noise;
   return parsed;

@@ -1,6 +1,5 @@
 #include "control/server/check_options.hh"
 
-#include "control/config/host_port.hh"
 #include "control/server/engine/engine_check.hh"
 #include "control/server/network/identity.hh"
 #include "control/server/network/nic_specs.hh"
@@ -9,6 +8,7 @@
 #include "control/server/topology.hh"
 #include "dataplane/net/address_plan.hh"
 #include "dataplane/worker/limits.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <cstdint>
@@ -84,11 +84,12 @@ std::string advertised_fault(const std::string& option, const std::string& wante
 
 std::string syslog_fault(const config::logging& settings) {
   const std::string& url = settings.remote_syslog;
-  if (url.empty() || !settings.file.empty() || url.starts_with("unix://")) return "";
-  const bool has_scheme = url.starts_with("udp://") || url.starts_with("tcp://");
-  if (has_scheme && config::split_host_port(std::string_view(url).substr(url.find("//") + 2)))
+  const protocol::url_parts parts = protocol::split_url(url);
+  if (url.empty() || !settings.file.empty() || parts.scheme == "unix") return "";
+  if ((parts.scheme == "udp" || parts.scheme == "tcp") &&
+      protocol::split_authority(parts.authority).error.empty())
     return "";
-  return "invalid remote syslog address \"" + url + "\": use udp://, tcp:// or unix://";
+  return "invalid remote syslog address: use udp://HOST:PORT, tcp://HOST:PORT or unix://PATH";
 }
 
 std::string shared_port_fault(const config::options& options) {

@@ -1,5 +1,7 @@
 #include "dataplane/upgrade/upgrade.hh"
 
+#include "protocol/url.hh"
+
 #include <algorithm>
 #include <array>
 #include <optional>
@@ -74,7 +76,7 @@ std::string_view header_fault(const request& asked) {
 
 /// RFC 6454 4.
 struct origin {
-  std::string_view scheme;
+  std::string scheme;
   std::string_view host;
   std::string_view port;
 
@@ -83,18 +85,15 @@ struct origin {
   }
 };
 
-origin origin_of(std::string_view scheme, std::string_view authority) {
-  const std::size_t colon = authority.rfind(':');
-  if (colon == authority.npos || authority.ends_with(']'))
-    return {scheme, authority, iequals(scheme, "https") ? "443" : "80"};
-  return {scheme, authority.substr(0, colon), authority.substr(colon + 1)};
+origin origin_of(const std::string& scheme, std::string_view authority) {
+  const protocol::authority parts = protocol::split_authority(authority);
+  return {scheme, parts.host, parts.port.value_or(scheme == "https" ? "443" : "80")};
 }
 
 std::optional<origin> origin_of(std::string_view url) {
-  const std::size_t end = url.find("://");
-  if (end == url.npos) return std::nullopt;
-  const std::string_view rest = url.substr(end + 3);
-  return origin_of(url.substr(0, end), rest.substr(0, rest.find_first_of("/?#")));
+  const protocol::url_parts parts = protocol::split_url(url);
+  if (!parts.scheme || parts.login) return std::nullopt;
+  return origin_of(*parts.scheme, parts.authority);
 }
 
 /// Only browsers send Origin, and only they cannot lie about it (RFC 6455 10.2).
@@ -110,7 +109,7 @@ std::string_view origin_fault(const request& asked, const rules& by) {
     return "origin not allowed: not same origin";
   const auto matches = [&from](std::string_view url) {
     const std::optional<origin> allowed = origin_of(url);
-    return allowed && iequals(allowed->scheme, from->scheme) && allowed->is_at(*from);
+    return allowed && allowed->scheme == from->scheme && allowed->is_at(*from);
   };
   if (by.allowed_origins.empty() || std::ranges::any_of(by.allowed_origins, matches)) return {};
   return "origin not allowed: not in the allowed list";

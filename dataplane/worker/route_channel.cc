@@ -6,6 +6,7 @@
 #include "dataplane/websocket/dial_stage.hh"
 #include "dataplane/worker/limits.hh"
 #include "protocol/plane/messages.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <charconv>
@@ -62,12 +63,10 @@ upgrade::request_terms request_of(const plane::dial_route& order,
 
 /// returns: a dial through a proxy as TLS and WebSocket see it: with the host and port of the hub.
 plane::dial_route behind_proxy(plane::dial_route order) {
-  const std::size_t colon = order.target.rfind(':');
-  const std::string_view digits = order.target.substr(colon + 1);
+  const protocol::authority hub = protocol::split_authority(order.target);
+  const std::string_view digits = hub.port.value_or("");
   std::from_chars(digits.data(), digits.data() + digits.size(), order.port);
-  order.address = order.target.substr(0, colon);
-  if (order.address.starts_with('['))
-    order.address = order.address.substr(1, order.address.size() - 2);
+  order.address = hub.host;
   return order;
 }
 

@@ -6,10 +6,8 @@
 #include "protocol/credentials/pem.hh"
 
 #include <algorithm>
-#include <cstdlib>
 #include <memory>
 #include <string>
-#include <string_view>
 #include <utility>
 
 #include <openssl/ssl.h>
@@ -18,27 +16,8 @@ namespace wirebird::load {
 
 namespace {
 
-/// The URL parser would take the scheme of `shm:/path` for a host, and ask a name server for it.
-void refuse_single_slash(std::string_view urls) {
-  const std::string list = "," + std::string(urls);
-  for (const std::string scheme : {"shm", "unix", "nats", "tls"}) {
-    const std::string start = "," + scheme + ":/";
-    for (std::size_t at = 0; (at = list.find(start, at)) != list.npos;) {
-      at += start.size();
-      if (list.compare(at, 1, "/") == 0) continue;
-      const bool is_local = scheme == "shm" || scheme == "unix";
-      throw start_error("the URL of a server has too few slashes; write " + scheme +
-                        (is_local ? ":///PATH" : "://HOST:PORT"));
-    }
-  }
-}
-
 /// A selected context may name a production server, so only `--context` sends a load there.
 commands::connect_settings resolve(std::vector<std::string> words) {
-  if (const auto flag = std::ranges::find(words, "--server"); words.end() - flag > 1)
-    refuse_single_slash(flag[1]);
-  else if (const char* const urls = std::getenv("NATS_URL"))
-    refuse_single_slash(urls);
   if (std::ranges::count(words, "--context") + std::ranges::count(words, "--no-context") == 0)
     words.emplace_back("--no-context");
   commands::command_line line("bench MODE", "");
@@ -81,7 +60,6 @@ wire::settings_source prepare_access(options& settings) {
   commands::connect_settings resolved = resolve(settings.connect_words);
   bool verifies = !settings.tls || !resolved.tls.ca_file.empty();
   for (commands::server_url& each : resolved.servers) {
-    if (!each.defect.empty()) throw start_error(each.defect);
     if (each.over == client::transport::shared_memory && settings.threads > 1)
       throw start_error("--threads is for sockets, not for shm://");
     settings.servers.push_back(address_of(each));

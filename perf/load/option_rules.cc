@@ -83,7 +83,7 @@ server_address read_server(std::string_view address, std::string_view option) {
   if (address.find('@') != address.npos) refuse(option, "", "credentials are not supported");
   try {
     const auto url = client::server_url::parse(address);
-    if (url.is_local() || url.demands_tls) refuse(option, address, "the only scheme is nats://");
+    if (url.is_local() || url.demands_tls) refuse(option, "", "the only scheme is nats://");
     return {url.host, url.port};
   } catch (const client::failure& why) {
     refuse(option, "", why.what());

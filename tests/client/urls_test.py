@@ -76,43 +76,42 @@ def test_generated_urls_and_lists_mean_what_they_do_in_nats_go():
     assert 200 < connected < 380, connected
 
 
-def test_released_forms_keep_their_meaning():
-    nats = Library(prefix=with_hosts('127.0.0.1 listed'))
+def test_forms_that_go_refuses_or_reads_differently():
+    nats = Library(prefix=with_hosts(''))
     NameServer('broker')
     mock, six = Mock(port=4222), Mock('::1')
     for urls, *login in (
-            ('ann:a,b@broker', 'ann', 'a,b', None), ('ann:12,a:b@broker', 'ann', '12,a:b', None),
-            ('nats://a,b@broker', None, None, 'a,b'), ('ann:a?#% b@broker', 'ann', 'a?#% b', None),
-            ('ann:a@b,c@broker', None, None, 'c'), ('t@broker,t@other', None, None, 't'),
-            ('broker,ann:a@other,third', None, None, None), ('[broker]/', None, None, None),
-            ('broker/a@b', None, None, None), ('nats://broker,t@b:1,c', None, None, None),
-            ('LISTED/a@b:1', None, None, None), ('ann:a@listed,t@b', 'ann', 'a', None),
-            ('a:x,nats://,a b,/a,broker,a:0', None, None, None),
-            ('broker:4222/a@b', None, None, None), ('127.0.0.1/a@b', None, None, None)):
+            ('ann:a?#% b@broker', 'ann', 'a?#% b', None), ('[broker]/', None, None, None),
+            ('ann:@:!$^{ä}@broker', 'ann', '@:!$^{ä}', None), ('t@broker,t@b', None, None, 't'),
+            ('broker,ann:a@other,third', None, None, None),
+            ('\ufeff t@broker\u00a0,\r\nother\r\n', None, None, 't')):
         nats('connect', urls)
         expect(take_logins([mock]), [(mock.url, *login, False)])
     nats('connect', f'::1:{six.port}')
     context = file_with('unused.json', json.dumps({'url': 'nats://a:PORT'}))
-    run('pub', 'a', 'b', '--context', context, '-s', 'a:x', '-s', mock.url)
+    run('pub', 'a', 'b', '--context', context, '-s', mock.url)
 
 
-def test_other_forms_are_refused_with_the_reason():
+def test_other_forms_are_refused_with_the_position_and_the_reason():
     nats = Library(prefix=with_hosts(''))
     for reason, *texts in (
             ('unix://', '/run/nats.sock', 'ws://a', 'ssl://a', '://a'), ('absolute', './a.sock'),
-            ('needs a host', 'nats://', 'nats://u:p@'), ('empty', ' ,\n'),
-            ('65535', 'a:0', 'a:65536', 'a:-1', 'a:1x', 'a:y,b:x'),
+            ('needs a host', 'nats://', 'nats://u:p@'), ('slashes', 'shm:/a.sock', 'nats:/a'),
+            ('65535', 'a:0', 'a:65536', 'a:-1', 'a:1x'), ('@ behind', 'a/b@c', '127.0.0.1:1/@'),
             ('invalid host', 'a b', 'a:1;b:1', 'a\nb', '[::1', 'nats:a:4222', '"a"')):
         for text in texts:
-            assert reason in nats('connect', text, gives='invalid')[0], text
-    assert '65535' in nats('connect', f'a:x,127.0.0.1:{free_port()}', gives='failed')[0]
+            for position, urls in (1, text), (2, f'localhost,,{text},localhost'):
+                error, = nats('connect', urls, gives='invalid')
+                assert error.startswith(f'server URL {position} ') and reason in error, urls
+    assert 'empty' in nats('connect', ' ,\n', gives='invalid')[0]
+    assert 'server URL 3 ' in run('pub', 'a', 'b', '-s', 'a,b', '-s', 'c:x', code=USAGE)
 
 
 def test_no_error_and_no_lookup_has_a_part_of_a_secret():
     nats, questions = Library(prefix=with_hosts('')), NameServer().questions
     logins = [f'{start}{sign}XYZ' for start in ('ann:XYZ', 'ann:9876', 'ann:', 'XYZ')
-              for sign in (*'/,?#@: %[]\n', '://', ',XYZ/', '/XYZ,')]
-    for login in *logins, 'ann:xyz@xyz,xyz', 'ann:xyz,xyz,xyz', 'ann:xyz@xyz/xyz', 'xyz,xyz':
+              for sign in (*'/?#@: %[]\n', '://', '@/', ',XYZ/')]
+    for login in *logins, 'ann:xyz,xyz', 'ann:xyz,xyz,xyz', 'ann:xyz@xyz/xyz', '/xyz':
         for form in ('nats://{}@absent', '{}@absent:1', 'tls://{0}@absent,tls://{0}@absent',
                      'nats://{}@absent,', 'shm://{}@/absent', 'nats:/{}@absent', 'ws://{}@absent'):
             error, = nats('connect', form.format(login), gives='failed invalid')
@@ -127,7 +126,7 @@ def test_no_error_and_no_lookup_has_a_part_of_a_secret():
 def test_one_tls_url_demands_tls_of_every_server():
     down, plain, secure = f'tls://127.0.0.1:{free_port()}', Mock(), Mock(tls=server_context())
     nats = Library(prefix=trusting(), user='ann', password='secret')
-    for urls in f'{down},{plain.url}', f'nats://{plain.url},{down}', f'tls://a:x,{plain.url}':
+    for urls in f'{down},{plain.url}', f'nats://{plain.url},{down}':
         assert 'does not offer TLS' in nats('connect', urls, gives='failed')[0]
         context = file_with('list.json', json.dumps({'url': urls}))
         for words in ('-s', urls), ('--context', context), ('-s', down, '-s', plain.url), ():

@@ -4,6 +4,7 @@
 #include "tests/config/samples.hh"
 
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -60,6 +61,26 @@ TEST(cluster_options, route_url_gives_host_port_and_credentials) {
   EXPECT_EQ(printed.find("p%40"), std::string::npos);
   EXPECT_NE(printed.find("[$ROUTE_1, \"nats://a.example:5\", \"x\"]"), std::string::npos)
       << printed;
+}
+
+TEST(cluster_options, error_names_the_position_of_a_url_and_no_part_of_it) {
+  for (const std::string url : {"nats://u:Qw/Qw@a:1", "nats://u:77/Qw@a:1", "nats://Qw#Qw@a:1",
+                                "nats://u:Qw^@a:1", "nats://u:%Qw@a:1", "u:Qw@a:1", "Qw@a:1"}) {
+    const std::string list = "[\"nats://b:1\",\n\"" + url + "\"]";
+    const std::string flag = "nats://b:1," + url;
+    const std::string second_line = "f:2:2: error parsing ";
+    for (const auto& [read, wanted] : std::vector<std::pair<command, std::string>>{
+             {read_cluster("cluster { routes: " + list + " }", {}), second_line + "route url 2: "},
+             {read_cluster("gateway { name: a, gateways: [{name: b, urls: " + list + "}] }", {}),
+              second_line + "gateway url 2: "},
+             {read_cluster("leafnodes { remotes: [{urls: " + list + "}] }", {}),
+              second_line + "leafnode url 2: "},
+             {read_cluster("", {"--routes", flag.c_str()}), "route url 2: "},
+             {read_cluster("", {"--cluster", url.c_str()}), "cluster url: "}}) {
+      EXPECT_TRUE(read.error.contains(wanted)) << read.error;
+      EXPECT_FALSE(read.error.contains("Qw") || read.error.contains("u:77")) << read.error;
+    }
+  }
 }
 
 TEST(cluster_options, flags_replace_the_listener_with_its_user_and_the_routes) {

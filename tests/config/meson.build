@@ -3,7 +3,7 @@ config_test_environment.set('WIREBIRD_OPTIONS_PAGE',
   meson.project_source_root() / 'docs/options.md')
 test('config', executable('config_test', 'accounts_test.cc', 'cluster_test.cc',
   'command_line_test.cc', 'cpu_list_test.cc',
-  'duration_test.cc', 'effective_test.cc', 'file_reader_test.cc', 'host_port_test.cc',
+  'duration_test.cc', 'effective_test.cc', 'file_reader_test.cc',
   'open_door_test.cc', 'openness_test.cc', 'option_list_test.cc', 'reload_test.cc',
   'resolve_test.cc', 'samples.cc', 'account_links_test.cc', 'access_warnings_test.cc',
   'settings_test.cc', 'respelling_test.cc',

@@ -9,6 +9,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
+#include <regex>
 #include <set>
 #include <sstream>
 #include <string>
@@ -48,6 +49,16 @@ std::vector<std::string> table(const std::string& name) {
   return rows;
 }
 
+/// Where nats-server quotes a URL or a part of it, Wirebird names its position.
+std::string without_url(std::string line) {
+  static const std::regex name(
+      R"re((invalid use of field ".*"|route url \d+)(?=: Duplicate route))re"
+      R"re(|route url (\[.*\]|\d+: (?!Duplicate).*)|^(cluster url|parse ".*?"|address \S+): )re");
+  static const std::regex part(R"re(^(invalid port|invalid URL escape) ".*")re");
+  line = std::regex_replace(line, name, "");
+  return std::regex_replace(line, part, "$1");
+}
+
 /// Lines in an order of their own, since nats-server's is random; without the program's name.
 std::string canonical(std::string text) {
   std::vector<std::string> lines;
@@ -58,7 +69,7 @@ std::string canonical(std::string text) {
     line.resize(std::min(line.size(), line.find("; hint: ")));  // nats-server gives none
     replace_all(line, std::string_view("\0", 1), "\\0");
     replace_all(line, "for '2b$10$abc'", "for '2b'");  // only nats-server prints a password's hash
-    if (!line.empty()) lines.push_back(line);
+    if (!line.empty()) lines.push_back(without_url(line));
   }
   std::ranges::sort(lines);
   std::string sorted;

@@ -6,7 +6,7 @@ test('protocol', executable('protocol_test',
   'writer_test.cc', 'route/handshake_test.cc', 'route/parser_test.cc', 'route/ack_reply_test.cc',
   'route/transcript.cc', 'route/writer_test.cc', 'mapping_test.cc',
   'trace_headers_test.cc', 'percent_encoding_test.cc', 'byte_vector_test.cc', 'mqtt_test.cc',
-  'hex_test.cc', 'authority_test.cc',
+  'hex_test.cc', 'url_test.cc',
   include_directories: root_include, cpp_args: test_args, dependencies: [protocol_dep, gtest_dep],
   override_options: in_test_groups),
   timeout: 120)

@@ -13,15 +13,16 @@ TEST(percent_encoding, keeps_only_the_chosen_bytes) {
 TEST(percent_encoding, every_byte_reads_back) {
   for (int code = 0; code < 256; ++code) {
     const auto byte = static_cast<char>(code);
-    const std::string encoded = percent_encoded({&byte, 1});
-    EXPECT_EQ(read_percent_escape(encoded).value_or(encoded.front()), byte);
+    EXPECT_EQ(percent_decoded(percent_encoded({&byte, 1})), std::string(1, byte));
   }
 }
 
 TEST(percent_encoding, an_escape_has_two_hexadecimal_digits) {
-  EXPECT_EQ(read_percent_escape("%2f0"), '/');
-  for (const char* const text : {"", "%", "%4", "%4g", "%-1", "%+1", "% 1", "%0x", "a41"})
-    EXPECT_EQ(read_percent_escape(text), std::nullopt) << text;
+  EXPECT_EQ(percent_decoded("%2f0+%2541"), "/0+%41");
+  for (const std::string text : {"%", "%4", "%4g", "%-1", "%+1", "% 1", "%0x"}) {
+    EXPECT_EQ(percent_decoded("%41" + text), std::nullopt) << text;
+    EXPECT_EQ(percent_unescaped("%41" + text), "A" + text);
+  }
 }
 
 }  // namespace

@@ -265,7 +265,7 @@ TEST_F(log_to, a_syslog_that_is_not_there_is_a_reason_not_to_start) {
        {std::pair<std::string, std::string>{"unix://" + (folder_ / "none").string(),
                                             "no such file or directory"},
         {"tcp://127.0.0.1:1", "connection refused"},
-        {"nonsense", "invalid remote syslog address \"nonsense\""}}) {
+        {"nonsense", "invalid remote syslog address"}}) {
     settings.remote_syslog = url;
     EXPECT_EQ(log(settings).open(), "error connecting to syslog: " + cause);
   }

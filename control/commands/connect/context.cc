@@ -40,7 +40,8 @@ std::string expanded_path(std::string_view rest) {
   return path.append(rest);
 }
 
-connect_settings context_in(const boost::json::object& fields, const std::string& path) {
+connect_settings context_in(const boost::json::object& fields, const std::string& path,
+                            bool needs_servers) {
   const auto field = [&](const char* key, boost::json::kind kind) -> const boost::json::value* {
     const boost::json::value* const found = fields.if_contains(key);
     if (found == nullptr || found->is_null()) return nullptr;
@@ -56,7 +57,7 @@ connect_settings context_in(const boost::json::object& fields, const std::string
       throw failure(path + ": \"" + key + "\" is not supported; --no-context ignores the context");
   const boost::json::value* const tls_first = field("tls_first", boost::json::kind::bool_);
   return {
-      .servers = server_url::parse_list(text("url")),
+      .servers = server_url::parse_list(needs_servers ? text("url") : ""),
       .login = {text("user"), text("password"), text("token"), expanded_path(text("creds")),
                 expanded_path(text("nkey")), text("user_jwt")},
       .tls = {expanded_path(text("ca")), expanded_path(text("cert")), expanded_path(text("key"))},
@@ -74,7 +75,7 @@ std::string selected_context() {
   return name.erase(name.find_last_not_of(" \t") + 1).erase(0, name.find_first_not_of(" \t"));
 }
 
-connect_settings read_context(const std::string& name) {
+connect_settings read_context(const std::string& name, bool needs_servers) {
   const bool is_path = name.find('/') != name.npos;
   const std::string path = is_path ? name : nats_directory() + "/context/" + name + ".json";
   std::error_code missing;
@@ -84,7 +85,7 @@ connect_settings read_context(const std::string& name) {
   const boost::json::value fields = boost::json::parse(read_text(path), error);
   if (error) throw failure(path + " is not valid JSON: " + error.message());
   if (!fields.is_object()) throw failure(path + " does not hold a JSON object");
-  return context_in(fields.get_object(), path);
+  return context_in(fields.get_object(), path, needs_servers);
 }
 
 }  // namespace wirebird::commands

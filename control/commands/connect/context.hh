@@ -11,7 +11,8 @@ namespace wirebird::commands {
 /// returns: the name that `nats context select` has stored; empty if there is none.
 [[nodiscard]] std::string selected_context();
 
-/// `name`: of a context, or the path of its file if it contains a slash.
-[[nodiscard]] connect_settings read_context(const std::string& name);
+/// `name`: of a context, or the path of its file if it contains a slash. Its URLs are read only if
+/// the caller `needs_servers`, so that a malformed one can be overridden.
+[[nodiscard]] connect_settings read_context(const std::string& name, bool needs_servers);
 
 }  // namespace wirebird::commands

@@ -6,9 +6,6 @@
 #include "protocol/base64.hh"
 #include "protocol/percent_encoding.hh"
 
-#include <algorithm>
-#include <iterator>
-
 namespace wirebird::commands {
 
 namespace {
@@ -99,9 +96,9 @@ bool connect_options::names_server() const {
 
 connect_settings connect_options::settings() const {
   connect_settings connection = given_;
-  for (const std::string& each : urls_)
-    std::ranges::move(server_url::parse_list(each), std::back_inserter(connection.servers));
-  client::share_tls_demand(connection.servers);
+  std::string urls;
+  for (const std::string& each : urls_) urls += each + ',';
+  connection.servers = server_url::parse_list(urls);
   if (connection.servers.empty() && !urls_.empty()) throw failure("--server is empty", exit_usage);
   if (connection.servers.empty())
     connection.servers = server_url::parse_list(environment_text("NATS_URL"));
@@ -113,7 +110,7 @@ connect_settings connect_options::settings() const {
   // The login of a context that is merely selected must not reach a server that it does not name.
   const std::string context =
       ignores_context_ || names_server() ? named_context() : selected_context();
-  if (!context.empty()) connection.complete_from(read_context(context));
+  if (!context.empty()) connection.complete_from(read_context(context, connection.servers.empty()));
   connection.complete_from({.servers = {server_url{.host = "127.0.0.1", .port = "4222"}},
                             .inbox_prefix = "_INBOX",
                             .name = "wirebird-client"});
@@ -122,7 +119,6 @@ connect_settings connect_options::settings() const {
     throw failure("use either --creds or --nkey", exit_usage);
   if (!control::is_service_prefix(connection.inbox_prefix))
     throw wrong_value("--inbox-prefix takes a subject without wildcards", connection.inbox_prefix);
-  client::first_usable(connection.servers);
   return connection;
 }
 
@@ -131,7 +127,7 @@ control::http_endpoint connect_options::monitor_endpoint(const std::string& url,
   const std::string text = without_login(url);
   control::http_endpoint monitor = control::http_endpoint::parse(text);
   if (monitor.port == 0)
-    throw failure(text + " is not of the form [http://|https://]HOST:PORT", exit_usage);
+    throw failure("the monitoring URL is not of the form [http://|https://]HOST:PORT", exit_usage);
   // $NATS_USER and contexts hold logins for another port, which may be the only one with TLS.
   for (const std::string& each : {login_in_url(url), monitor_login_, login_of_flags(given_.login),
                                   environment_text("WIREBIRD_MONITOR_LOGIN"), fallback_login})
@@ -140,7 +136,7 @@ control::http_endpoint connect_options::monitor_endpoint(const std::string& url,
           "Basic " + protocol::to_base64(each.find(':') == each.npos ? ':' + each : each);
   if (given_.tls == tls_files{} || monitor.is_secure) return monitor;
   if (text.find("://") != text.npos)
-    throw failure("TLS options need https://, not " + text, exit_usage);
+    throw failure("TLS options need https:// in the monitoring URL", exit_usage);
   monitor.is_secure = true;
   return monitor;
 }
@@ -149,7 +145,7 @@ tls_files connect_options::monitor_tls() const {
   connect_settings connection{.tls = given_.tls};
   connection.complete_from({.tls = tls_of_environment()});
   if (const std::string context = named_context(); !context.empty())
-    connection.complete_from(read_context(context));
+    connection.complete_from(read_context(context, false));
   check_tls_files(connection.tls);
   connection.tls.prepare_https = client::prepare_https;
   return connection.tls;

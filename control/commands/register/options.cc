@@ -67,11 +67,8 @@ std::vector<control::host_port> own_places(const std::string& tier_host, std::ui
 std::string first_host(const register_options& of) {
   if (!of.registries.etcd.empty()) return of.registries.etcd.front().host;
   if (of.tier.servers.empty()) return of.registries.consul.front().host;
-  const server_url& first = client::first_usable(of.tier.servers);
-  if (first.is_local()) return "127.0.0.1";
-  if (first.may_be_secret && own_address_towards(first.host).empty())
-    throw failure("there is no way to " + first.text());
-  return first.host;
+  const server_url& first = of.tier.servers.front();
+  return first.is_local() ? "127.0.0.1" : first.host;
 }
 
 void add_supervision(command_line& line, register_options& into) {

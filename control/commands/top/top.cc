@@ -131,7 +131,7 @@ int top(const std::vector<std::string>& arguments) {
   const tls_files tls = monitoring.monitor_tls();
   // An address without a port has always been a failure here, not a usage error.
   if (control::host_port::parse(without_login(server)).port == 0)
-    throw failure(without_login(server) + " is not of the form [http://|https://]HOST:PORT");
+    throw failure("the monitoring URL is not of the form [http://|https://]HOST:PORT");
   monitored_tier all({monitoring.monitor_endpoint(server)}, tls);
   top_sampler sampler(tls, wanted);
   const auto sample = [&] {

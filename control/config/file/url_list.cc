@@ -1,7 +1,7 @@
 #include "control/config/file/url_list.hh"
 
 #include "control/config/file/scalar_reader.hh"
-#include "control/config/url.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <string>
@@ -14,7 +14,7 @@ namespace {
 bool is_whole_url(const value& candidate) {
   const auto* const text = candidate.as<std::string>();
   if (text == nullptr) return false;
-  const url parsed = parse_url(*text);
+  const protocol::url parsed = protocol::parse_url(*text);
   return parsed.error.empty() && !parsed.scheme.empty() && !parsed.host.empty();
 }
 

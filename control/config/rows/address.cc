@@ -1,7 +1,7 @@
 #include "control/config/rows/address.hh"
 
-#include "control/config/host_port.hh"
 #include "control/config/rows/types.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 
@@ -15,17 +15,17 @@ std::optional<listen_at> read_address(reading& to, const entry& one) {
     to.error(where, "expected port or host:port, got " + std::string(type_name(one.content)));
     return std::nullopt;
   }
-  const auto said = split_host_port(*text);
-  if (!said || !said->port) {
+  const auto said = protocol::split_authority(*text);
+  if (!said.error.empty() || !said.port) {
     to.error(where, "could not parse address string " + quoted(*text));
     return std::nullopt;
   }
-  const auto port = parse_number<std::int64_t>(*said->port);
+  const auto port = parse_number<std::int64_t>(*said.port);
   if (!port) {
-    to.error(where, "could not parse port " + quoted(*said->port));
+    to.error(where, "could not parse port " + quoted(*said.port));
     return std::nullopt;
   }
-  return listen_at{said->host, *port};
+  return listen_at{std::string(said.host), *port};
 }
 
 void store_optional_port(reading& to, const entry& one, std::int64_t port,
@@ -60,8 +60,8 @@ value optional_port_value(std::optional<std::uint16_t> listens) {
 }
 
 std::string join_address(const std::string& host, std::uint16_t port) {
-  if (port != 0) return join_host_port(host, port);
-  const std::string text = join_host_port(host, 0);
+  if (port != 0) return protocol::join_host_port(host, port);
+  const std::string text = protocol::join_host_port(host, 0);
   return text.substr(0, text.size() - 1) + "-1";
 }
 
@@ -69,10 +69,10 @@ void read_endpoint(reading& to, const entry& one, const std::string& name,
                    std::optional<endpoint>& into) {
   const auto text = to.text(one.content);
   if (!text) return;
-  const auto said = split_host_port(*text);
-  const auto address = said ? parse_ip(said->host.empty() ? "0.0.0.0" : said->host) : std::nullopt;
-  const auto port = said ? parse_number<std::uint16_t>(said->port.value_or("")) : std::nullopt;
-  if (address && port > 0)
+  const auto said = protocol::split_authority(*text);
+  const auto address = parse_ip(said.host.empty() ? "0.0.0.0" : said.host);
+  const auto port = parse_number<std::uint16_t>(said.port.value_or(""));
+  if (said.error.empty() && address && port > 0)
     into = endpoint{*address, *port};
   else
     to.error(one.content.where, name + " " + quoted(*text) + " is not of the form ADDRESS:PORT");

@@ -1,5 +1,4 @@
 // Block `cluster`: routes to other servers.
-#include "control/config/host_port.hh"
 #include "control/config/letters.hh"
 #include "control/config/rows/address.hh"
 #include "control/config/rows/allow_networks.hh"
@@ -10,10 +9,11 @@
 #include "control/config/rows/permissions.hh"
 #include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
-#include "control/config/url.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
 #include <set>
 #include <utility>
 
@@ -30,13 +30,14 @@ void read_cluster_url(reading& to, const entry& one) {
   if (!written || written->empty()) return;
   const bool any_port = written->ends_with(":-1");
   if (any_port) written->replace(written->size() - 2, 2, "0");
-  const url read = parse_url(*written);
-  if (!read.error.empty()) return to.error(read.error);
-  if (std::string fault = address_fault(read.host); !fault.empty()) return to.error(fault);
+  const protocol::url read = protocol::parse_url(*written);
+  const auto parts = protocol::split_authority(read.host);
+  std::string fault = url_fault(read);
+  if (fault.empty()) fault = parts.port ? parts.error : "missing port in address";
+  if (!fault.empty()) return to.error("cluster url: " + fault);
   if (read.has_user && !read.password) return to.error("expected cluster password to be set");
-  const auto parts = split_host_port(read.host);
-  const auto port_number = parse_number<std::int64_t>(parts->port.value_or("")).value_or(0);
-  cluster.host = parts->host;
+  const auto port_number = parse_number<std::int64_t>(parts.port.value_or("")).value_or(0);
+  cluster.host = parts.host;
   cluster.user = read.user;
   cluster.password = auth::secret(read.password.value_or(""));
   store_optional_port(to, one, any_port ? -1 : port_number, cluster.port);
@@ -45,23 +46,27 @@ void read_cluster_url(reading& to, const entry& one) {
 /// A list; as a flag, text with commas.
 void read_routes(reading& to, const entry& one) {
   std::vector<route_url> routes;
+  std::size_t number = 0;
   const auto add = [&](const position& where, const std::string& written) {
-    if (auto made = read_link_url(to, where, written, "route")) routes.push_back(std::move(*made));
+    if (auto made = read_link_url(to, where, written, url_name("route", number)))
+      routes.push_back(std::move(*made));
   };
   if (const auto* list = one.content.as<array>()) {
     std::set<std::string> known;
     for (const value& each : *list) {
+      ++number;
       const auto written = to.text(each);
       if (written && !known.insert(*written).second)
-        to.warning(each.where,
-                   "invalid use of field " + quoted(*written) + ": Duplicate route entry detected");
+        to.warning(each.where, url_name("route", number) + ": Duplicate route entry detected");
       else if (written)
         add(each.where, *written);
     }
   } else if (const auto* flag = one.content.as<std::string>();
              flag != nullptr && one.content.where.file == nullptr) {
-    if (!flag->empty())
-      for (const std::string& each : split(*flag, ',')) add(one.content.where, each);
+    for (const std::string& each : split(*flag, ',')) {
+      ++number;
+      if (!flag->empty()) add(one.content.where, each);
+    }
     to.routes_by_flag = !flag->empty();
   } else {
     to.wrong_type(one.content, {array()});

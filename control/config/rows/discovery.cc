@@ -1,8 +1,7 @@
 // Block `discovery`: how servers of a cluster find each other without a list of routes.
-#include "control/config/host_port.hh"
 #include "control/config/rows/address.hh"
 #include "control/config/rows/types.hh"
-#include "control/config/url.hh"
+#include "protocol/url.hh"
 
 #include <chrono>
 
@@ -12,9 +11,9 @@ namespace {
 
 /// Whether the text is `HOST:PORT` with a port from 1 on.
 bool is_host_and_port(std::string_view written) {
-  const auto parts = split_host_port(written);
-  if (!parts || parts->host.empty() || !parts->port) return false;
-  return parse_number<std::uint16_t>(*parts->port) > 0;
+  const auto parts = protocol::split_authority(written);
+  if (!parts.error.empty() || parts.host.empty() || !parts.port) return false;
+  return parse_number<std::uint16_t>(*parts.port) > 0;
 }
 
 bool is_dns_name(const std::string& written) {
@@ -22,7 +21,7 @@ bool is_dns_name(const std::string& written) {
 }
 
 bool is_http_url(const std::string& written) {
-  const url read = parse_url(written);
+  const protocol::url read = protocol::parse_url(written);
   return read.error.empty() && !read.has_user &&
          (read.scheme == "http" || read.scheme == "https") && is_host_and_port(read.host) &&
          written.ends_with(read.host);
@@ -34,10 +33,10 @@ void read_places(reading& to, const entry& one, std::vector<std::string>& field,
   field = read_texts(to, one);
   if (const auto* const written = one.content.as<std::string>())
     field = written->empty() ? std::vector<std::string>() : split(*written, ',');
-  for (const std::string& each : field)
-    if (!fits(each))
-      to.error(one.content.where,
-               "discovery " + one.key + " " + quoted(each) + " is not of the form " + form);
+  for (std::size_t i = 0; i < field.size(); ++i)
+    if (!fits(field[i]))
+      to.error(one.content.where, "discovery " + one.key + ": entry " + std::to_string(i + 1) +
+                                      " is not of the form " + form);
 }
 
 void read_dns(reading& to, const entry& one) {
@@ -49,8 +48,8 @@ void read_registry_urls(reading& to, const entry& one, std::vector<std::string>&
 
 void read_dns_server(reading& to, const entry& one, std::string& field) {
   read_text(to, one, field);
-  const auto parts = split_host_port(field);
-  if (!field.empty() && (!is_host_and_port(field) || !parse_ip(parts->host)))
+  const auto parts = protocol::split_authority(field);
+  if (!field.empty() && (!is_host_and_port(field) || !parse_ip(parts.host)))
     to.error(one.content.where, "dns_server " + quoted(field) + " is not of the form ADDRESS:PORT");
 }
 

@@ -61,11 +61,13 @@ void check_gateway_tls_change(reload_plan& plan, const options& now, const optio
 }
 
 void read_gateway_urls(reading& to, const entry& one, std::vector<route_url>& into) {
+  std::size_t number = 0;
   for (const value& each : elements_of(one.content)) {
     const auto text = to.text(each);
-    auto url = text ? read_link_url(to, each.where, *text, "gateway") : std::nullopt;
+    const std::string name = url_name("gateway", ++number);
+    auto url = text ? read_link_url(to, each.where, *text, name) : std::nullopt;
     if (!url) continue;
-    if (url->port == 0) to.note("gateway URL " + url->text + " is not dialled: it has no port");
+    if (url->port == 0) to.note(name + " is not dialled: it has no port");
     into.push_back(std::move(*url));
   }
 }

@@ -1,9 +1,8 @@
 // The block `proxy` of a leaf remote.
-#include "control/config/host_port.hh"
 #include "control/config/rows/leafnodes.hh"
 #include "control/config/rows/link_fields.hh"
 #include "control/config/rows/types.hh"
-#include "control/config/url.hh"
+#include "protocol/url.hh"
 
 #include <utility>
 
@@ -20,17 +19,17 @@ namespace {
 std::optional<route_url> read_proxy_url(reading& to, const entry& one) {
   const std::string text = to.text(one.content).value_or("");
   if (text.empty()) return std::nullopt;
-  const url parts = parse_url(text);
-  const auto address = split_host_port(parts.host);
+  const protocol::url parts = protocol::parse_url(text);
+  const auto address = protocol::split_authority(parts.host);
   const bool is_https = parts.scheme == "https";
-  if (!parts.error.empty() || (parts.scheme != "http" && !is_https) || !address ||
-      address->host.empty()) {
+  if (!parts.error.empty() || (parts.scheme != "http" && !is_https) || !address.error.empty() ||
+      address.host.empty()) {
     to.error(one.content.where, "invalid proxy URL: write http://HOST:PORT");
     return std::nullopt;
   }
-  std::optional<route_url> parsed_url = read_link_url(to, one.content.where, text, "proxy");
+  std::optional<route_url> parsed_url = read_link_url(to, one.content.where, text, "proxy url");
   if (!parsed_url) return std::nullopt;
-  if (address->port.value_or("").empty()) parsed_url->port = is_https ? 443 : 80;
+  if (address.port.value_or("").empty()) parsed_url->port = is_https ? 443 : 80;
   if (parsed_url->port == 0) to.error(one.content.where, "proxy URL has an invalid port");
   if (is_https)
     to.note("the proxy " + parsed_url->text + " is dialled without TLS, as by nats-server");

@@ -1,15 +1,14 @@
 // The list `remotes` in the block `leafnodes`.
-#include "control/config/host_port.hh"
 #include "control/config/rows/compression.hh"
 #include "control/config/rows/leafnodes.hh"
 #include "control/config/rows/link_fields.hh"
 #include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
-#include "control/config/url.hh"
 #include "control/jwt/keys.hh"
 #include "dataplane/accounts/account.hh"
 #include "protocol/route/leaf.hh"
 #include "protocol/subject.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <functional>
@@ -24,33 +23,28 @@ namespace {
 constexpr std::size_t leaf_remotes_max = 1024;
 
 std::string path_of_url(std::string_view text) {
-  const std::size_t authority = text.find("//");
+  text = protocol::split_url(text).rest;
   text = text.substr(0, text.find_first_of("?#"));
-  const std::size_t begin = authority == text.npos ? text.npos : text.find('/', authority + 2);
-  if (begin == text.npos) return "";
-  text = text.substr(begin, text.find_last_not_of("/ \t\r\n") + 1 - std::min(begin, text.size()));
-  return text.find_first_not_of("/ \t\r\n") == text.npos ? "" : std::string(text);
+  return std::string(text.substr(0, text.find_last_not_of("/ \t\r\n") + 1));
 }
 
 void read_remote_url(reading& to, const position& where, const std::string& text,
-                     remote_hub& into) {
-  std::optional<route_url> parsed_url = read_link_url(to, where, text, "leafnode");
+                     const std::string& name, remote_hub& into) {
+  std::optional<route_url> parsed_url = read_link_url(to, where, text, name);
   if (!parsed_url) return;
-  const url parts = parse_url(parsed_url->text);
-  if (parts.host.empty())
-    return to.error(where, "leafnode url has no host: write nats://HOST:PORT");
+  const protocol::url parts = protocol::parse_url(parsed_url->text);
+  if (parts.host.empty()) return to.error(where, name + " has no host: write nats://HOST:PORT");
   const bool is_websocket = parts.scheme == "ws" || parts.scheme == "wss";
   if (!into.urls.empty() && is_websocket != into.is_websocket)
     to.error(where,
              "remote leaf node configuration cannot have a mix of websocket and "
              "non-websocket urls");
-  if (const auto address = split_host_port(parts.host);
-      address && address->port.value_or("").empty())
+  if (const auto address = protocol::split_authority(parts.host);
+      address.error.empty() && address.port.value_or("").empty())
     parsed_url->port = protocol::default_leaf_port;
-  if (parsed_url->port == 0)
-    to.error(where, "leafnode url " + parsed_url->text + " has an invalid port");
+  if (parsed_url->port == 0) to.error(where, name + " has an invalid port");
   const std::string path = is_websocket ? path_of_url(text) : "";
-  if (path.find_first_of(" \t") != path.npos) to.error(where, "leafnode url has a blank");
+  if (path.find_first_of(" \t") != path.npos) to.error(where, name + " has a blank");
   into.is_websocket = is_websocket;
   into.has_secure_url = into.has_secure_url || parts.scheme == "tls" || parts.scheme == "wss";
   into.urls.push_back(std::move(*parsed_url));
@@ -58,8 +52,11 @@ void read_remote_url(reading& to, const position& where, const std::string& text
 }
 
 void read_remote_urls(reading& to, const entry& one, remote_hub& into) {
-  for (const value& each : elements_of(one.content))
-    if (const auto text = to.text(each)) read_remote_url(to, each.where, *text, into);
+  std::size_t number = 0;
+  for (const value& each : elements_of(one.content)) {
+    const std::string name = url_name("leafnode", ++number);
+    if (const auto text = to.text(each)) read_remote_url(to, each.where, *text, name, into);
+  }
 }
 
 value remote_urls_value(const remote_hub& of) {

@@ -1,7 +1,9 @@
 #pragma once
 
 #include "control/config/rows/row.hh"
+#include "protocol/url.hh"
 
+#include <cstddef>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -9,9 +11,13 @@
 /// Fields that the blocks for links to other servers have in common.
 namespace wirebird::config {
 
-/// `kind`: what the error calls the URL, such as `route`. returns: nothing after an error.
+/// Messages name a URL by its position in its list, as in `route url 2`, and never quote it.
+[[nodiscard]] std::string url_name(std::string_view kind, std::size_t number);
+/// returns: Go's error, or the refusal of an `@` behind the host; empty if the URL is valid.
+[[nodiscard]] std::string url_fault(const protocol::url&);
+/// `name`: what an error calls the URL. returns: nothing after an error.
 [[nodiscard]] std::optional<route_url> read_link_url(reading&, const position&, std::string written,
-                                                     std::string_view kind);
+                                                     const std::string& name);
 /// A URL with a user is printed as the `variable`, since it may have a password.
 [[nodiscard]] value link_url_value(const route_url&, std::string variable);
 [[nodiscard]] bool is_same_url(const route_url&, const route_url&);

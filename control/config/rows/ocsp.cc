@@ -2,6 +2,7 @@
 #include "control/config/rows/ocsp.hh"
 
 #include "control/config/rows/types.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <array>
@@ -55,7 +56,7 @@ void read_ocsp_urls(reading& to, const entry& one) {
   for (const value& each : elements_of(one.content)) {
     const auto url = to.text(each);
     if (!url || url->empty()) continue;
-    if (!is_named("http:// https://", url->substr(0, url->find("://") + 3)))
+    if (!is_named("http https", protocol::split_url(*url).scheme.value_or("none")))
       to.error(each.where, "the URL of an OCSP responder must begin with http:// or https://");
     to.into.ocsp.urls.push_back(*url);
   }

@@ -5,9 +5,9 @@
 #include "control/config/rows/meanings.hh"
 #include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
-#include "control/config/url.hh"
 #include "control/jwt/claims.hh"
 #include "protocol/credentials/nkey.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <utility>
@@ -73,7 +73,7 @@ std::optional<std::string> resolver_url_in(std::string_view text) {
 void read_resolver_text(reading& to, const value& from, const std::string& text) {
   resolver_options& resolver = to.into.operators.resolver;
   if (const auto address = resolver_url_in(text)) {
-    const url parsed = parse_url(*address);
+    const protocol::url parsed = protocol::parse_url(*address);
     if (!parsed.error.empty() || parsed.host.empty() || !is_named("http https", parsed.scheme))
       to.error(from.where, "error parsing account resolver: the URL needs http:// or https://");
     resolver.kind = resolver_kind::url;
@@ -221,7 +221,7 @@ std::optional<value> resolver_value(const options& of) {
   if (resolver.kind == resolver_kind::none) return std::nullopt;
   if (resolver.kind == resolver_kind::memory) return as_value(std::string("MEMORY"));
   if (resolver.kind == resolver_kind::url)
-    return as_value("URL(" + without_credentials(resolver.url) + ")");
+    return as_value("URL(" + protocol::without_credentials(resolver.url) + ")");
   return resolver_fields.print(resolver);
 }
 

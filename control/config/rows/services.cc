@@ -2,6 +2,7 @@
 #include "control/config/rows/address.hh"
 #include "control/config/rows/types.hh"
 #include "protocol/subject.hh"
+#include "protocol/url.hh"
 
 #include <string>
 #include <string_view>
@@ -23,10 +24,9 @@ void read_proxy_allow(reading& to, const entry& one) {
 
 /// `SCHEME://HOST[:PORT]`, as browsers send it: a path or a wildcard in it would never match.
 bool is_web_origin(std::string_view text) {
-  const std::size_t scheme_size = text.find("://");
-  if (scheme_size == 0 || scheme_size == text.npos) return false;
-  const std::string_view host = text.substr(scheme_size + 3);
-  return !host.empty() && host.find_first_of("/*?#@ ") == host.npos;
+  const protocol::url_parts parts = protocol::split_url(text);
+  return !parts.scheme.value_or("").empty() && !parts.login && parts.rest.empty() &&
+         !parts.authority.empty() && parts.authority.find_first_of("* ") == text.npos;
 }
 
 void read_cors_origins(reading& to, const entry& one, std::vector<std::string>& origins) {
@@ -35,7 +35,7 @@ void read_cors_origins(reading& to, const entry& one, std::vector<std::string>& 
     const auto text = to.text(each);
     if (!text) continue;
     if (*text != "*" && !is_web_origin(*text))
-      to.error(each.where, "cors_origins " + quoted(*text) +
+      to.error(each.where, "cors_origins: entry " + std::to_string(origins.size() + 1) +
                                " is neither * nor of the form SCHEME://HOST[:PORT]");
     origins.push_back(*text);
   }

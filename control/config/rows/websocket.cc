@@ -6,7 +6,7 @@
 #include "control/config/rows/meanings.hh"
 #include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
-#include "control/config/url.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -37,6 +37,11 @@ void judge_ws_tls(reload_plan& plan, const options& now, const options& next) {
   judge_tls_block(plan, "websocket tls", now.websocket.tls, next.websocket.tls);
 }
 
+bool is_origin_url(const std::string& text) {
+  const protocol::url read = protocol::parse_url(text);
+  return !read.scheme.empty() && !read.host.empty();
+}
+
 void read_origins(reading& to, const entry& one) {
   const array* const list = one.content.as<array>();
   to.into.websocket.allowed_origins.clear();
@@ -47,16 +52,18 @@ void read_origins(reading& to, const entry& one) {
       to.error(each.where,
                "error parsing allowed origins: unsupported type " +
                    std::string(list != nullptr ? "in array " : "").append(type_name(each)));
-  std::ranges::sort(to.into.websocket.allowed_origins);
+  std::vector<std::string>& origins = to.into.websocket.allowed_origins;
+  // A malformed list keeps its order, so that check_websocket() can name a position in it.
+  if (std::ranges::all_of(origins, is_origin_url)) std::ranges::sort(origins);
 }
 
 /// The handshake compares the scheme, the host and the port.
 std::set<std::string> canonical_origins(const std::vector<std::string>& origins) {
   std::set<std::string> all;
   for (const std::string& each : origins) {
-    const url parts = parse_url(each);
+    const protocol::url parts = protocol::parse_url(each);
     std::string address = lower_case(parts.host);
-    if (address.find(':') == address.npos || address.ends_with(']'))
+    if (!protocol::split_authority(address).port)
       address += parts.scheme == "https" ? ":443" : ":80";
     all.insert(parts.scheme + "://" + address);
   }
@@ -194,11 +201,10 @@ result<> check_websocket(const options& run) {
   if (!asked.port) return {};
   if (!asked.is_secure() && !asked.no_tls)
     return std::unexpected("websocket requires TLS configuration");
-  for (const std::string& each : asked.allowed_origins)
-    if (const url read = parse_url(each);
-        read.scheme.empty() || read.host.empty() || !read.error.empty())
-      return std::unexpected("unable to parse allowed origin: " + quoted(each) +
-                             " is not SCHEME://HOST[:PORT]");
+  for (std::size_t i = 0; i < asked.allowed_origins.size(); ++i)
+    if (!is_origin_url(asked.allowed_origins[i]))
+      return std::unexpected("unable to parse allowed origin " + std::to_string(i + 1) +
+                             ": write SCHEME://HOST[:PORT]");
   for (const auto& [name, content] : asked.headers)
     if (!is_free_header(name, content))
       return std::unexpected("websocket: invalid header " + quoted(name) + " not allowed");

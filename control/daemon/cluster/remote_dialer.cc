@@ -144,7 +144,7 @@ std::vector<std::string> with_sender_address(std::vector<std::string> urls,
                                              const std::string& sender) {
   for (std::string& each : urls)
     if (const host_port where = host_port::parse(each); where.port != 0 && where.is_unspecified())
-      each = join_host_port(sender, where.port);
+      each = host_port{sender, where.port}.text();
   return urls;
 }
 

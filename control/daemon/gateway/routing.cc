@@ -2,6 +2,7 @@
 
 #include "control/common/query.hh"
 #include "control/daemon/gateway/limits.hh"
+#include "protocol/percent_encoding.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>
@@ -63,7 +64,7 @@ std::optional<std::string> tokens_of(std::string_view path) {
   if (path.ends_with('/')) path.remove_suffix(1);
   std::string tokens;
   while (!path.empty()) {
-    const auto token = percent_decoded(take_until(path, '/', 1).substr(1), false);
+    const auto token = protocol::percent_decoded(take_until(path, '/', 1).substr(1));
     if (!token || ("." + *token + ".").find("..") != std::string::npos) return std::nullopt;
     tokens.append(tokens.empty() ? "" : ".").append(*token);
   }

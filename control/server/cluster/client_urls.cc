@@ -1,9 +1,9 @@
 #include "control/server/cluster/client_urls.hh"
 
-#include "control/config/host_port.hh"
 #include "control/server/network/identity.hh"
 #include "control/server/process/files.hh"
 #include "control/server/process/listen_address.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <cstdint>
@@ -26,7 +26,7 @@ bool is_global(const ip_address& address) {
 
 std::vector<std::string> urls_at(const config::options& options, bool is_any,
                                  const std::string& host, std::uint16_t port) {
-  if (!is_any) return {config::join_host_port(host, port)};
+  if (!is_any) return {protocol::join_host_port(host, port)};
   std::vector<std::string> urls;
   bool uses_kernel_addresses = options.nics.empty();
   for (const config::nic_options& nic : options.nics) {
@@ -34,15 +34,15 @@ std::vector<std::string> urls_at(const config::options& options, bool is_any,
       uses_kernel_addresses = true;
       continue;
     }
-    urls.push_back(config::join_host_port(to_string(nic.interface->address), port));
+    urls.push_back(protocol::join_host_port(to_string(nic.interface->address), port));
     for (const interface_address& one : nic.more_addresses)
       if (is_global(one.address))
-        urls.push_back(config::join_host_port(to_string(one.address), port));
+        urls.push_back(protocol::join_host_port(to_string(one.address), port));
   }
   if (!uses_kernel_addresses) return urls;
   for (const std::string& text : own_addresses())
     if (const auto address = parse_ip(text); address && is_global(*address))
-      urls.push_back(config::join_host_port(text, port));
+      urls.push_back(protocol::join_host_port(text, port));
   return urls;
 }
 
@@ -50,7 +50,7 @@ std::string own_link_url(const config::options& options, const std::string& adve
                          std::string host, std::uint16_t port) {
   static_cast<void>(use_advertised(advertised, host, port));
   const std::vector<std::string> urls = urls_at(options, means_any(host), host, port);
-  return urls.empty() ? config::join_host_port(host, port) : urls.front();
+  return urls.empty() ? protocol::join_host_port(host, port) : urls.front();
 }
 
 }  // namespace
@@ -78,8 +78,8 @@ std::vector<std::string> registered_hosts(const config::options& options,
                                           const protocol::server_info& identity) {
   if (!options.discovery.advertise.empty()) return {options.discovery.advertise};
   const auto host_of = [](const std::string& url) {
-    const auto parts = config::split_host_port(url);
-    return parts ? std::string(parts->host) : url;
+    const auto parts = protocol::split_authority(url);
+    return parts.error.empty() ? std::string(parts.host) : url;
   };
   std::vector<std::string> hosts;
   for (const std::string& each : urls_at(options, means_any(options.host), options.host, 0))

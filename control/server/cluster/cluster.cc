@@ -1,8 +1,8 @@
 #include "control/server/cluster/cluster.hh"
 
-#include "control/config/host_port.hh"
 #include "dataplane/proxy/tunnel_stage.hh"
 #include "dataplane/websocket/dial_stage.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <memory>
@@ -84,7 +84,7 @@ std::string cluster::listen(transport& connections) {
     const auto kind = worker::listener_of(static_cast<protocol::link_kind>(i));
     if (const result<> done = connections.listen(kind); !done) return done.error();
     log_.info(std::string("Listening for ") + kinds[i] + " connections on " +
-              config::join_host_port(hosts_[i], ports_[i]));
+              protocol::join_host_port(hosts_[i], ports_[i]));
   }
   return "";
 }

@@ -1,9 +1,9 @@
 #include "control/server/cluster/gateway_policy.hh"
 
-#include "control/config/host_port.hh"
 #include "control/server/cluster/client_urls.hh"
 #include "control/server/network/sha256.hh"
 #include "protocol/route/gateway.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <span>
@@ -34,7 +34,7 @@ protocol::plane::gateway_settings gateway_settings_of(const config::options& opt
   protocol::assign_part<protocol::plane::gateway_block>(settings, from);
   for (const config::remote_gateway& each : from.remotes)
     for (const config::route_url& one : each.urls)
-      settings.remote_urls.push_back({each.name, config::join_host_port(one.host, one.port)});
+      settings.remote_urls.push_back({each.name, protocol::join_host_port(one.host, one.port)});
   settings.host = from.host;
   settings.port = port;
   settings.url = own_gateway_url(options, port);

@@ -1,11 +1,11 @@
 #include "control/server/cluster/leaf_policy.hh"
 
 #include "control/config/file/file_reader.hh"
-#include "control/config/host_port.hh"
 #include "control/jwt/keys.hh"
 #include "control/server/cluster/client_urls.hh"
 #include "control/server/network/identity.hh"
 #include "dataplane/broker/types/leaf_rules.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <string>
@@ -103,7 +103,7 @@ protocol::plane::leaf_settings leaf_settings_of(const config::options& options,
     };
     add(settings.remote_accounts, each.account);
     for (const config::route_url& one : each.urls)
-      add(settings.remote_urls, config::join_host_port(one.host, one.port));
+      add(settings.remote_urls, protocol::join_host_port(one.host, one.port));
     for (const std::string& one : each.denied_imports) add(settings.denied_imports, one);
     for (const std::string& one : each.denied_exports) add(settings.denied_exports, one);
     if (each.is_ordered) add(settings.remote_flags, protocol::plane::leaf_settings::ordered_flag);
@@ -111,7 +111,7 @@ protocol::plane::leaf_settings leaf_settings_of(const config::options& options,
       add(settings.remote_flags, protocol::plane::leaf_settings::ignores_gossip_flag);
     if (each.proxy)
       add(settings.remote_proxies,
-          config::join_host_port(each.proxy->address.host, each.proxy->address.port));
+          protocol::join_host_port(each.proxy->address.host, each.proxy->address.port));
   }
   return settings;
 }

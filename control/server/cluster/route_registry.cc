@@ -1,9 +1,9 @@
 #include "control/server/cluster/route_registry.hh"
 
-#include "control/config/host_port.hh"
 #include "dataplane/auth/password.hh"
 #include "dataplane/worker/clock.hh"
 #include "protocol/json_reader.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <array>
@@ -212,15 +212,15 @@ void route_registry::obey(const plane::close_route& order) {
 }
 
 void route_registry::note(std::uint64_t id, const link& one, std::string_view text) {
-  log_.info(config::join_host_port(one.address, one.port) + " - " + std::string(words_of(one).id) +
-            ":" + std::to_string(id) + " - " + std::string(text));
+  log_.info(protocol::join_host_port(one.address, one.port) + " - " +
+            std::string(words_of(one).id) + ":" + std::to_string(id) + " - " + std::string(text));
 }
 
 void route_registry::explain(link& one, std::string_view reason) {
   if (std::exchange(one.is_explained, true)) return;
   // The port of a peer that dials differs at every attempt.
-  const std::string peer =
-      one.dial == 0 ? "from " + one.address : "to " + config::join_host_port(one.address, one.port);
+  const std::string peer = one.dial == 0 ? "from " + one.address
+                                         : "to " + protocol::join_host_port(one.address, one.port);
   const std::string text =
       std::string(words_of(one).name) + " " + peer + " failed: " + std::string(reason);
   if (const auto line = failures_.admit(text, worker::read_clock().time_since_epoch()))

@@ -1,9 +1,9 @@
 #include "control/server/control_link/control_link.hh"
 
-#include "control/config/host_port.hh"
 #include "control/server/process/listen_address.hh"
 #include "control/server/process/other_programs.hh"
 #include "dataplane/worker/clock.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <cerrno>
@@ -71,7 +71,7 @@ std::string dashboard_address(const served_port& listener, std::string_view base
   while (base_path.starts_with('/')) base_path.remove_prefix(1);
   while (base_path.ends_with('/')) base_path.remove_suffix(1);
   const std::string host = means_any(listener.host) ? "127.0.0.1" : listener.host;
-  return config::join_host_port(host, listener.port) + "/" + std::string(base_path);
+  return protocol::join_host_port(host, listener.port) + "/" + std::string(base_path);
 }
 
 }  // namespace
@@ -83,7 +83,7 @@ result<> control_link::listen(const config::options& options, transport& connect
   if (auto done = connections.listen(kind); !done) return done;
   port_ = connections.bound(kind).port;
   const std::string scheme = options.monitor.tls ? "https" : "http";
-  log_.info("Starting " + scheme + " monitor on " + config::join_host_port(host_, port_));
+  log_.info("Starting " + scheme + " monitor on " + protocol::join_host_port(host_, port_));
   log_.info("The dashboard is at " + scheme + "://" +
             dashboard_address(connections.bound(kind), options.monitor.base_path));
   return {};

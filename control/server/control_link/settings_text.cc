@@ -1,7 +1,6 @@
 #include "control/server/control_link/settings_text.hh"
 
 #include "control/config/effective.hh"
-#include "control/config/host_port.hh"
 #include "control/config/version.hh"
 #include "control/server/cluster/client_urls.hh"
 #include "control/server/cluster/gateway_policy.hh"
@@ -13,6 +12,7 @@
 #include "protocol/credentials/password_hash.hh"
 #include "protocol/json_writer.hh"
 #include "protocol/plane/settings.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <cstdint>
@@ -99,7 +99,7 @@ plane::cluster_settings cluster_settings_of(const config::cluster_options& from,
   plane::cluster_settings made;
   assign_part<plane::cluster_block>(made, from);
   for (const config::route_url& each : from.routes)
-    made.route_urls.push_back(config::join_host_port(each.host, each.port));
+    made.route_urls.push_back(protocol::join_host_port(each.host, each.port));
   made.is_dynamic = from.name.empty();
   if (made.is_dynamic) made.name = listens.drawn_cluster_name;
   made.host = from.host;

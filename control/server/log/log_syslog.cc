@@ -1,9 +1,9 @@
 #include "control/server/log/log_syslog.hh"
 
-#include "control/config/host_port.hh"
 #include "control/server/process/files.hh"
 #include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/worker/clock.hh"
+#include "protocol/url.hh"
 
 #include <array>
 #include <cerrno>
@@ -55,14 +55,14 @@ connected connect_to_path(const std::string& path) {
   return made >= 0 ? connected{made} : connected{-1, cause_of(errno), errno};
 }
 
-connected connect_to_host(const std::string& where, int kind) {
-  const auto said = config::split_host_port(where);
-  if (!said) return {-1, "not of the form HOST:PORT"};
-  const std::string port = said->port.value_or("514");
+connected connect_to_host(std::string_view where, int kind) {
+  const auto said = protocol::split_authority(where);
+  if (!said.error.empty()) return {-1, "not of the form HOST:PORT"};
+  const std::string host(said.host), port(said.port.value_or("514"));
   addrinfo hints{};
   hints.ai_socktype = kind;
   addrinfo* found = nullptr;
-  const int failed = ::getaddrinfo(said->host.c_str(), port.c_str(), &hints, &found);
+  const int failed = ::getaddrinfo(host.c_str(), port.c_str(), &hints, &found);
   if (failed != 0) return {-1, ::gai_strerror(failed), EHOSTUNREACH};
   connected result{-1, "no address"};
   for (const addrinfo* one = found; one != nullptr && result.socket < 0; one = one->ai_next) {
@@ -74,13 +74,11 @@ connected connect_to_host(const std::string& where, int kind) {
 }
 
 connected connect_to(const std::string& url) {
-  const auto mark = url.find("://");
-  const std::string scheme = mark == std::string::npos ? "" : url.substr(0, mark);
-  const std::string rest = mark == std::string::npos ? "" : url.substr(mark + 3);
-  if (scheme == "udp") return connect_to_host(rest, SOCK_DGRAM);
-  if (scheme == "tcp") return connect_to_host(rest, SOCK_STREAM);
-  if (scheme == "unix") return connect_to_path(rest);
-  return {-1, "invalid remote syslog address \"" + url + "\""};
+  const protocol::url_parts parts = protocol::split_url(url);
+  if (parts.scheme == "udp") return connect_to_host(parts.authority, SOCK_DGRAM);
+  if (parts.scheme == "tcp") return connect_to_host(parts.authority, SOCK_STREAM);
+  if (parts.scheme == "unix") return connect_to_path(std::string(parts.after_scheme));
+  return {-1, "invalid remote syslog address"};
 }
 
 std::string name_of_machine() {

@@ -1,8 +1,8 @@
 #include "control/server/network/identity.hh"
 
-#include "control/config/host_port.hh"
 #include "control/config/version.hh"
 #include "dataplane/base/check.hh"
+#include "protocol/url.hh"
 
 #include <charconv>
 #include <string_view>
@@ -47,10 +47,10 @@ std::string advertise(const config::options& options, std::uint16_t port,
 
 std::string use_advertised(const std::string& wanted, std::string& host, std::uint16_t& port) {
   if (wanted.empty()) return "";
-  const auto said = config::split_host_port(wanted);
-  if (!said) return "address " + wanted + ": too many colons in address";
-  host = said->host;
-  const std::string digits = said->port.value_or("");
+  const auto said = protocol::split_authority(wanted);
+  if (!said.error.empty()) return "address " + wanted + ": " + std::string(said.error);
+  host = said.host;
+  const std::string digits(said.port.value_or(""));
   if (digits.empty() || digits == "-1") return "";
   const char* const end = digits.data() + digits.size();
   std::uint16_t number = 0;

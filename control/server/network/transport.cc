@@ -1,10 +1,10 @@
 #include "control/server/network/transport.hh"
 
-#include "control/config/host_port.hh"
 #include "control/os/dial_ports.hh"
 #include "control/server/network/shared_port.hh"
 #include "control/server/placement/on_node.hh"
 #include "control/server/process/listen_address.hh"
+#include "protocol/url.hh"
 
 #include <algorithm>
 #include <cerrno>
@@ -40,7 +40,7 @@ std::string listen_error(worker::listener_kind kind, const std::string& where,
 }
 
 std::string where_of(const config::options& options) {
-  return config::join_host_port(options.host, options.port);
+  return protocol::join_host_port(options.host, options.port);
 }
 
 /// Duplicates the descriptor for another worker's poller. returns: errno, or 0.
@@ -125,7 +125,7 @@ std::vector<std::string> transport::take_dial_ports(const config::options& optio
 }
 
 result<> transport::bind(worker::listener_kind kind, const std::string& host, std::uint16_t port) {
-  const std::string where = config::join_host_port(host, port);
+  const std::string where = protocol::join_host_port(host, port);
   const auto address = listen_address(host);
   if (!address) return std::unexpected(listen_error(kind, where, "no such host"));
   for (worker::worker* const one : workers_) one->sources.put_in_front(one->listeners, kind);
@@ -137,7 +137,7 @@ result<> transport::bind(worker::listener_kind kind, const std::string& host, st
 }
 
 std::string transport::listens_on(worker::listener_kind kind) const {
-  return config::join_host_port(bound(kind).host, bound(kind).port);
+  return protocol::join_host_port(bound(kind).host, bound(kind).port);
 }
 
 bool transport::is_on_port(const ip_address& address) const {

@@ -1,7 +1,7 @@
 #include "control/server/ocsp/responder_client.hh"
 
-#include "control/config/url.hh"
 #include "protocol/base64.hh"
+#include "protocol/url.hh"
 
 #include <chrono>
 #include <utility>
@@ -92,7 +92,7 @@ void responder_client::on_response(query_entry entry, bool is_get,
   outcome got = outcome_of(one.asked, received);
   if (!got.verified)
     got.verified.error() =
-        config::without_credentials(one.urls.front()) + ": " + got.verified.error();
+        protocol::without_credentials(one.urls.front()) + ": " + got.verified.error();
   if (replaces(got, one.best)) one.best = std::move(got);
   const result<response>& known = one.best.verified;
   if (!known || known->seconds_left(assumed_lifetime) <= 0) {

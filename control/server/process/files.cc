@@ -1,9 +1,9 @@
 #include "control/server/process/files.hh"
 
-#include "control/config/host_port.hh"
 #include "control/server/process/listen_address.hh"
 #include "dataplane/base/address.hh"
 #include "dataplane/base/owned_descriptor.hh"
+#include "protocol/url.hh"
 
 #include <array>
 #include <cerrno>
@@ -73,7 +73,7 @@ std::string urls_of(const char* scheme, const served_port& at) {
   std::string urls;
   for (const std::string& host : is_any ? own_addresses() : std::vector{at.host})
     urls += std::string(urls.empty() ? "" : ",") + "\"" + scheme + "://" +
-            config::join_host_port(host, at.port) + "\"";
+            protocol::join_host_port(host, at.port) + "\"";
   return "[" + urls + "]";
 }
 

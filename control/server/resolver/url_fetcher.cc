@@ -1,9 +1,9 @@
 #include "control/server/resolver/url_fetcher.hh"
 
 #include "control/config/file/file_reader.hh"
-#include "control/config/url.hh"
 #include "control/jwt/claims.hh"
 #include "protocol/credentials/pem.hh"
+#include "protocol/url.hh"
 
 #include <stdexcept>
 
@@ -39,7 +39,7 @@ void url_fetcher::fetch(const config::resolver_options& server, const config::re
     open_.erase(entry);
     const bool is_complete = got.failed == http_pool::failure::none;
     if (is_complete && got.status == 200) return done(std::string(jwt::token_in(got.body)));
-    done(std::unexpected("could not fetch <" + config::without_credentials(url) + ">: " +
+    done(std::unexpected("could not fetch <" + protocol::without_credentials(url) + ">: " +
                          (is_complete ? "status " + std::to_string(got.status) : got.error)));
   });
 }

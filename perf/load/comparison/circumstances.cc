@@ -73,7 +73,6 @@ std::string date_text() {
 }
 
 std::string shown_url(const client::server_url& url) {
-  if (url.may_be_secret) throw start_error("compare cannot use " + url.text());
   return (url.demands_tls ? "tls://" : "") + url.text();
 }
 

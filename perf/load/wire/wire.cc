@@ -39,8 +39,7 @@ std::string start_error_text(const client::failure& why, const server_address& s
 
 }  // namespace
 
-server_address address_of(client::server_url url) {
-  url.may_be_secret = false;  // only the report of a run shows it then
+server_address address_of(const client::server_url& url) {
   return {url.is_local() ? url.text() : url.host, url.port};
 }
 
@@ -96,7 +95,7 @@ int wire::connect(const server_address& server, std::string_view subscriptions,
     is_latest_secure_ = link->is_secure();
     made.channel = link->io().detach(made.unread);
   } catch (const client::failure& why) {
-    throw connect_error(why.kind, url.may_be_secret ? why.what() : start_error_text(why, server));
+    throw connect_error(why.kind, start_error_text(why, server));
   }
   made.is_polled = made.channel->descriptor() < 0;
   const auto number = static_cast<int>(entries_.size());

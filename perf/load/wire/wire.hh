@@ -22,7 +22,7 @@
 
 namespace wirebird::load {
 
-[[nodiscard]] server_address address_of(client::server_url);
+[[nodiscard]] server_address address_of(const client::server_url&);
 
 struct connect_error : start_error {
   connect_error(client::cause why, const std::string& text) : start_error(text), kind(why) {}

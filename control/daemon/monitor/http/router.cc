@@ -1,5 +1,7 @@
 #include "control/daemon/monitor/http/router.hh"
 
+#include "protocol/percent_encoding.hh"
+
 #include <algorithm>
 #include <charconv>
 #include <functional>
@@ -115,7 +117,7 @@ std::variant<page_plan, page, tier_request> router::route(std::string_view targe
   target = without_host(target);
   const std::size_t mark = std::min(target.find('?'), target.size());
   const std::string_view written = target.substr(0, mark);
-  const auto path = percent_decoded(written, false);
+  const auto path = protocol::percent_decoded(written);
   if (!written.starts_with('/') || !path) return plain_error(400, "400 Bad Request");
   const std::string_view parameters = target.substr(std::min(mark + 1, target.size()));
   if (std::string clean = cleaned(written); clean != written) {
