@@ -10,4 +10,4 @@ keeper_lib = static_library('keeper',
   'engine_departure.cc', 'engine_name.cc', 'single_replica_report.cc',
   include_directories: root_include, cpp_args: control_args,
   dependencies: keeper_deps, override_options: control_groups)
-keeper_dep = declare_dependency(link_with: keeper_lib, dependencies: keeper_deps)
+keeper_dep = declare_dependency(link_with: [keeper_lib, client_lib], dependencies: keeper_deps)
