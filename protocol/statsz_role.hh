@@ -20,7 +20,7 @@ inline constexpr std::string_view token_engine_tag = "wirebird-tokens";
 inline constexpr std::string_view role_key = "wirebird_role";
 /// The event describes a broker together with its clustered storage engine.
 inline constexpr std::string_view node_role = "node";
-/// The event describes a broker alone. The engines of earlier releases send events of their own.
+/// The event describes a broker alone, without its clustered storage engine.
 inline constexpr std::string_view broker_role = "broker";
 /// The sender has no clustered engine, and its configured name happens to have the suffix.
 inline constexpr std::string_view server_role = "server";

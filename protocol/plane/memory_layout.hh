@@ -110,7 +110,7 @@ struct worker_record {
   std::uint64_t cache_fan_out;      ///< of all of them: clients, queue groups and other workers
   std::uint64_t cache_fan_out_max;  ///< of one of them
   std::uint64_t route_rows;         ///< rows of routes that are valid since the last refresh
-  std::uint64_t retired;            ///< older releases wrote a number of subscriptions here
+  std::uint64_t retired;            ///< unused; it keeps the offsets of the later fields
   std::uint64_t account_rows;       ///< rows of accounts, as of the last refresh that asked
   std::uint64_t leaf_nodes;         ///< leaf connections, as of the last refresh
   std::uint64_t leaf_subscriptions;   ///< of their peers
@@ -235,7 +235,7 @@ struct connection_row {
   row_text<47> reason;   ///< why it was closed, in words
   path_record path;      ///< written when asked for, of clients that are connected
   tls_record tls;
-  std::uint32_t account_id;  ///< plus one; 0: before the login, or from an older release
+  std::uint32_t account_id;  ///< plus one; 0: before the login
   std::uint8_t takes_info;   ///< 1: it accepts an INFO after the first one
   row_text<250> user_rest;   ///< what did not fit into `user`
   flow_record flow;

@@ -141,7 +141,7 @@ struct connect_client {
 };
 
 /// Control gets the listening socket of the HTTP gateway, if there is one. It is not among those of
-/// hello, where an older control would serve monitoring pages at it.
+/// hello, at which control serves monitoring pages.
 struct pass_gateway {
   static constexpr message_type type = message_type::pass_gateway;
   static void fields(auto&, auto&) {}

@@ -70,7 +70,7 @@ enum class message_type : std::uint16_t {
   ask_to_leave = 43,
   lame_duck_began = 44,
   remote_connections = 45,
-  // 46 was used by an earlier release.
+  // 46 is reserved.
   engine_silent = 50,
   route_confirmed = 55,
   publishers_stalled = 60,
@@ -98,7 +98,7 @@ enum class field_tag : std::uint16_t {
   peer_id = 18,
   peer_name = 19,
   has_headers = 20,
-  // 21 is not to be used again: older releases send it.
+  // 21 is reserved.
   is_registered = 22,
   takes_back = 23,
   own_urls = 24,
