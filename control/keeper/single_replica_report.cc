@@ -31,9 +31,8 @@ void add_single_replica(single_replica_lines& lines, const std::string& account,
     lines.has_sources = true;
   if (stream.at("state").at("consumer_count").as_int64() > 0) lines.has_consumers = true;
   for (json_ref consumer : json_list(stream, "consumer_detail"))
-    if (const std::string inbox = text_at(consumer.at("config"), "/deliver_subject");
-        !inbox.empty())
-      lines.push_consumers += "push " + account + " " + inbox + "\n";
+    if (json_ref inbox = json_at(consumer.at("config"), "/deliver_subject"); inbox.is_string())
+      lines.push_consumers += "push " + account + " " + text_at(inbox) + "\n";
 }
 
 result<single_replica_lines> list_single_replicas(const engine_access& engine,

@@ -2,6 +2,7 @@
 
 #include "client/failure.hh"
 #include "client/port_probe.hh"
+#include "control/commands/command_line.hh"
 #include "protocol/json_access.hh"
 #include "protocol/percent_encoding.hh"
 

@@ -1,4 +1,5 @@
 // wirebird trace
+#include "control/commands/command_line.hh"
 #include "control/commands/commands.hh"
 #include "control/commands/connect/connection.hh"
 #include "control/commands/connect/options.hh"

@@ -1,4 +1,5 @@
 // A server that is reached through its client port or its monitoring port.
+#include "control/commands/command_line.hh"
 #include "control/commands/server/managed_server.hh"
 #include "protocol/json_access.hh"
 

@@ -1,5 +1,6 @@
 // wirebird top
 #include "control/commands/balancer/tier.hh"
+#include "control/commands/command_line.hh"
 #include "control/commands/commands.hh"
 #include "control/commands/connect/options.hh"
 #include "control/commands/top/sampler.hh"
