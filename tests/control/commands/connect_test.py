@@ -191,7 +191,7 @@ def test_users_and_tokens_come_from_options_and_variables():
     pub('-s', url, '--user', 'ann', '--password', 'se,same')
     pub('-s', url, '--user', 'ann', env={'NATS_PASSWORD': 'se,same'})
     pub(env={'NATS_URL': url, 'NATS_USER': 'ann', 'NATS_PASSWORD': 'se,same'})
-    pub('-s', 'nats://ann:se,same@' + url, env={'NATS_USER': 'bob', 'NATS_PASSWORD': 'other'})
+    pub('-s', 'nats://ann:se%2Csame@' + url, env={'NATS_USER': 'bob', 'NATS_PASSWORD': 'other'})
     assert 'Authorization Violation' in pub('-s', url, '--user', 'ann', code=FAILED)
     url = url_of(single('authorization { token: sesame }'))
     pub('-s', url, '--token', 'sesame', env={'NATS_USER': 'ann', 'NATS_PASSWORD': 'other'})
