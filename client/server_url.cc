@@ -83,6 +83,11 @@ server_url parse_server_url(std::string_view text) {
           checked_port(server.port.value_or("")), scheme == "tls"};
 }
 
+bool is_name_without_login(const server_url& url) {
+  return url.user_info.empty() && !url.is_local() && url.host != "localhost" &&
+         !is_ip_address(url.host);
+}
+
 }  // namespace
 
 bool is_ip_address(const std::string& host) {
@@ -101,9 +106,17 @@ server_url server_url::parse(std::string_view text, std::size_t position) {
 
 std::vector<server_url> server_url::parse_list(std::string_view text) {
   std::vector<server_url> all;
-  for (const auto entry : std::views::split(text, ','))
-    if (!trimmed(std::string_view(entry)).empty())
-      all.push_back(parse(std::string_view(entry), all.size() + 1));
+  for (const auto part : std::views::split(text, ',')) {
+    const std::string_view entry = trimmed(std::string_view(part));
+    if (entry.empty()) continue;
+    server_url url = parse(entry, all.size() + 1);
+    // `a,b@c` is also a login with a comma, whose first half no name server and no error may see.
+    if (!all.empty() && !url.user_info.empty() && !protocol::split_url(entry).scheme &&
+        is_name_without_login(all.back()))
+      reject_url("server URL " + std::to_string(all.size() + 1) + " has a login but no scheme",
+                 "begin it with nats://, or write a comma in a login as %2C");
+    all.push_back(std::move(url));
+  }
   if (std::ranges::any_of(all, &server_url::demands_tls))
     for (server_url& each : all) each.demands_tls = true;
   return all;

@@ -83,7 +83,7 @@ def test_forms_that_go_refuses_or_reads_differently():
     for urls, *login in (
             ('ann:a?#% b@broker', 'ann', 'a?#% b', None), ('[broker]/', None, None, None),
             ('ann:@:!$^{ä}@broker', 'ann', '@:!$^{ä}', None), ('t@broker,t@b', None, None, 't'),
-            ('broker,ann:a@other,third', None, None, None),
+            ('broker,nats://ann:a@other,third', None, None, None),
             ('\ufeff t@broker\u00a0,\r\nother\r\n', None, None, 't')):
         nats('connect', urls)
         expect(take_logins([mock]), [(mock.url, *login, False)])
@@ -103,6 +103,7 @@ def test_other_forms_are_refused_with_the_position_and_the_reason():
             for position, urls in (1, text), (2, f'localhost,,{text},localhost'):
                 error, = nats('connect', urls, gives='invalid')
                 assert error.startswith(f'server URL {position} ') and reason in error, urls
+    assert 'URL 2 has a login but no' in nats('connect', 'nats://a,b@c', gives='invalid')[0]
     assert 'empty' in nats('connect', ' ,\n', gives='invalid')[0]
     assert 'server URL 3 ' in run('pub', 'a', 'b', '-s', 'a,b', '-s', 'c:x', code=USAGE)
 
@@ -110,8 +111,8 @@ def test_other_forms_are_refused_with_the_position_and_the_reason():
 def test_no_error_and_no_lookup_has_a_part_of_a_secret():
     nats, questions = Library(prefix=with_hosts('')), NameServer().questions
     logins = [f'{start}{sign}XYZ' for start in ('ann:XYZ', 'ann:9876', 'ann:', 'XYZ')
-              for sign in (*'/?#@: %[]\n', '://', '@/', ',XYZ/')]
-    for login in *logins, 'ann:xyz,xyz', 'ann:xyz,xyz,xyz', 'ann:xyz@xyz/xyz', '/xyz':
+              for sign in (*'/,?#@: %[]\n', '://', '@/', ',XYZ/', '/XYZ,')]
+    for login in *logins, 'xyz,xyz', 'ann:xyz,xyz,xyz', 'ann:xyz@xyz/xyz', '/xyz':
         for form in ('nats://{}@absent', '{}@absent:1', 'tls://{0}@absent,tls://{0}@absent',
                      'nats://{}@absent,', 'shm://{}@/absent', 'nats:/{}@absent', 'ws://{}@absent'):
             error, = nats('connect', form.format(login), gives='failed invalid')
