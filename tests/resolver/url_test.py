@@ -217,6 +217,7 @@ def test_slow_or_wrong_responses_affect_only_their_logins():
             server.wait_for(reason, lambda: account.attempt(node).outcome == REFUSED and
                             reason in node.read_log())
         lab.expect(waiting.finish(), REFUSED)
+        del source.tokens[slow.public]  # end() releases the request, which may outlive its login
         source.end()
         lab.expect(slow.attempt(node).outcome, REFUSED)
         quick.log_in(node)
