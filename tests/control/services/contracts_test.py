@@ -158,7 +158,8 @@ def test_wrong_values_of_options_are_named():
         file.write_text(f'services {{ {option}: "{value}" }}')
         done = subprocess.run([BINARY, '-t', '-c', file], capture_output=True, text=True,
                               check=False)
-        assert done.returncode == 1 and f'{option} "{value}"' in done.stderr, done
+        named = 'cors_origins: entry 1 ' if option == 'cors_origins' else f'{option} "{value}"'
+        assert done.returncode == 1 and named in done.stderr, done
 
 
 if __name__ == '__main__':
