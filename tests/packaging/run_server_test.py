@@ -159,6 +159,10 @@ def test_the_port_is_announced_whatever_happens_to_the_log_and_the_ports_file():
         assert f':{run.port}"' in next((project / 'ports').iterdir()).read_text()
         second = launch(root, project, '-p', str(run.port))
         assert second.wait_for_end() == 1 and 'already in use' in second.read_log()
+    (project / 'nats.conf').write_text('ports_file_dir: missing')
+    for flags in ('-c', 'nats.conf'), ('--ports_file_dir', 'missing'):
+        with launch(root, project, *flags, '-p', '-1') as run:
+            connect(run).close()
     with launch(root, '/', '--run_as', 'nobody', '-p', '-1') as run:
         connect(run).close()
 
