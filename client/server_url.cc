@@ -83,9 +83,11 @@ server_url parse_server_url(std::string_view text) {
           checked_port(server.port.value_or("")), scheme == "tls"};
 }
 
-bool is_name_without_login(const server_url& url) {
-  return url.user_info.empty() && !url.is_local() && url.host != "localhost" &&
-         !is_ip_address(url.host);
+/// Whether the two entries also read as one URL whose login has a comma, as `a,b@c` and `a@b,c@d`
+/// do. The first host would then be a part of a secret, which no name server and no error may see.
+bool may_be_one_url(const server_url& first, const server_url& second, bool second_has_scheme) {
+  return !second_has_scheme && !second.user_info.empty() && second.user_info != first.user_info &&
+         !first.is_local() && first.host != "localhost" && !is_ip_address(first.host);
 }
 
 }  // namespace
@@ -104,15 +106,14 @@ server_url server_url::parse(std::string_view text, std::size_t position) {
   }
 }
 
-std::vector<server_url> server_url::parse_list(std::string_view text) {
-  std::vector<server_url> all;
+std::vector<server_url> server_url::parse_list(std::string_view text, std::vector<server_url> all) {
+  const std::size_t earlier = all.size();
   for (const auto part : std::views::split(text, ',')) {
     const std::string_view entry = trimmed(std::string_view(part));
     if (entry.empty()) continue;
     server_url url = parse(entry, all.size() + 1);
-    // `a,b@c` is also a login with a comma, whose first half no name server and no error may see.
-    if (!all.empty() && !url.user_info.empty() && !protocol::split_url(entry).scheme &&
-        is_name_without_login(all.back()))
+    if (all.size() > earlier &&
+        may_be_one_url(all.back(), url, protocol::split_url(entry).scheme.has_value()))
       reject_url("server URL " + std::to_string(all.size() + 1) + " has a login but no scheme",
                  "begin it with nats://, or write a comma in a login as %2C");
     all.push_back(std::move(url));

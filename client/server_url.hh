@@ -25,8 +25,9 @@ struct server_url {
   /// and the position of the URL in its list, and quotes no part of the text.
   [[nodiscard]] static server_url parse(std::string_view text, std::size_t position = 1);
   /// Reads URLs that are separated by commas. If one demands TLS, all do, because they all get the
-  /// same credentials (NATS ADR-40).
-  [[nodiscard]] static std::vector<server_url> parse_list(std::string_view text);
+  /// same credentials (NATS ADR-40). returns: `all` with these URLs at its end.
+  [[nodiscard]] static std::vector<server_url> parse_list(std::string_view text,
+                                                          std::vector<server_url> all = {});
   /// For messages. It contains no part of the login.
   [[nodiscard]] std::string text() const;
   [[nodiscard]] bool is_local() const noexcept { return over != transport::tcp; }

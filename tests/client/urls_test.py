@@ -89,7 +89,7 @@ def test_forms_that_go_refuses_or_reads_differently():
         expect(take_logins([mock]), [(mock.url, *login, False)])
     nats('connect', f'::1:{six.port}')
     context = file_with('unused.json', json.dumps({'url': 'nats://a:PORT'}))
-    run('pub', 'a', 'b', '--context', context, '-s', mock.url)
+    run('pub', 'a', 'b', '--context', context, '-s', 'absent', '-s', f't@{mock.url}')
 
 
 def test_other_forms_are_refused_with_the_position_and_the_reason():
@@ -112,7 +112,7 @@ def test_no_error_and_no_lookup_has_a_part_of_a_secret():
     nats, questions = Library(prefix=with_hosts('')), NameServer().questions
     logins = [f'{start}{sign}XYZ' for start in ('ann:XYZ', 'ann:9876', 'ann:', 'XYZ')
               for sign in (*'/,?#@: %[]\n', '://', '@/', ',XYZ/', '/XYZ,')]
-    for login in *logins, 'xyz,xyz', 'ann:xyz,xyz,xyz', 'ann:xyz@xyz/xyz', '/xyz':
+    for login in *logins, 'xyz,xyz', 'ann:xyz,xyz,xyz', 'ann:xyz@xyz/xyz', 'ann:xyz@xyz,xyz':
         for form in ('nats://{}@absent', '{}@absent:1', 'tls://{0}@absent,tls://{0}@absent',
                      'nats://{}@absent,', 'shm://{}@/absent', 'nats:/{}@absent', 'ws://{}@absent'):
             error, = nats('connect', form.format(login), gives='failed invalid')

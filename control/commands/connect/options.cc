@@ -6,6 +6,8 @@
 #include "protocol/base64.hh"
 #include "protocol/percent_encoding.hh"
 
+#include <utility>
+
 namespace wirebird::commands {
 
 namespace {
@@ -96,9 +98,8 @@ bool connect_options::names_server() const {
 
 connect_settings connect_options::settings() const {
   connect_settings connection = given_;
-  std::string urls;
-  for (const std::string& each : urls_) urls += each + ',';
-  connection.servers = server_url::parse_list(urls);
+  for (const std::string& each : urls_)
+    connection.servers = server_url::parse_list(each, std::move(connection.servers));
   if (connection.servers.empty() && !urls_.empty()) throw failure("--server is empty", exit_usage);
   if (connection.servers.empty())
     connection.servers = server_url::parse_list(environment_text("NATS_URL"));
