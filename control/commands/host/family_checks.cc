@@ -12,11 +12,9 @@ namespace {
 
 /// The PCI device IDs of DPDK's ice driver.
 constexpr std::string_view intel_800_series =
-    "0dbd 0dcd 124c 124d 124e 124f 12d1 12d2 12d3 12d5 12d8 12da 12dc 12dd 12de 151d 1591 1592 "
-    "1593 "
-    "1599 159a 159b 1888 188a 188b 188c 188d 188e 1890 1891 1892 1893 1894 1897 1898 1899 189a "
-    "579c "
-    "579d 579e 579f";
+    "0dbd 0dcd 1248 1249 124a 124c 124d 124e 124f 1261 1262 1263 1265 1266 1267 12d1 12d2 12d3 "
+    "12d5 12d8 12da 12dc 12dd 12de 151d 1591 1592 1593 1599 159a 159b 1888 188a 188b 188c 188d "
+    "188e 1890 1891 1892 1893 1894 1897 1898 1899 189a 579c 579d 579e 579f";
 
 struct package_format {
   const char* suffix;

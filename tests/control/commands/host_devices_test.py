@@ -68,6 +68,13 @@ def test_setup_does_not_take_an_e810_without_its_ddp_package():
             (tree.root / 'lib/firmware' / path).unlink()
 
 
+def test_an_e835_needs_the_ddp_package_too():
+    for device in '1248 1249 124a 1261 1262 1263 1265 1266 1267'.split():
+        with machine() as tree:
+            tree.write(f'{DEVICES}/{INTEL}/device', '0x' + device)
+            assert findings(tree, INTEL, code=1)['ddp_package']['status'] == 'fail', device
+
+
 def test_a_compressed_ddp_package_counts_only_if_dpdk_can_read_it():
     # ldd lists the libraries of DPDK, too.
     reads_it = b'libarchive' in subprocess.check_output(['ldd', harness.WIREBIRD])
