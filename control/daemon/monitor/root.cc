@@ -79,12 +79,14 @@ std::string filled(std::string_view rest, const snapshot& from) {
 }
 
 page render_root(const snapshot& from) {
-  // Only the browser knows by which name it reaches this machine. `ws:` includes `wss:`.
+  // Only the browser knows by which name it reaches this machine. Chromium takes `ws:` for `wss:`
+  // only on the default port.
   const std::uint64_t port = from.server.websocket.told_port;
+  const std::string any_host = "://*:" + std::to_string(port);
   return {.content_type = "text/html; charset=utf-8",
           .body = filled(embedded("root.html"), from),
           .is_document = true,
-          .connects_to = port == 0 ? "" : "ws://*:" + std::to_string(port)};
+          .connects_to = port == 0 ? "" : "ws" + any_host + " wss" + any_host};
 }
 
 }  // namespace
