@@ -3,6 +3,7 @@
 #include "control/commands/command_line.hh"
 #include "control/commands/commands.hh"
 #include "control/config/flags/client_commands.hh"
+#include "control/os/hidden_arguments.hh"
 
 #include <algorithm>
 #include <array>
@@ -53,7 +54,10 @@ int run(std::span<const char* const> given) {
 int main(int argc, char** argv) {
   std::signal(SIGPIPE, SIG_IGN);
   try {
-    return run({argv + 1, argv + argc});
+    // --user is a token if there is no password.
+    const wirebird::agent::hidden_arguments arguments({argv, argv + argc},
+                                                      {"password", "token", "login", "user"});
+    return run(arguments.given().subspan(1));
   } catch (const help& wanted) {
     std::fputs(wanted.text.c_str(), stdout);
     return exit_done;

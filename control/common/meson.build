@@ -13,7 +13,7 @@ common_dep = declare_dependency(link_with: [common_lib, common_text_lib, secret_
 
 common_async_lib = static_library('common_async',
   'broker_client.cc', 'connection_source.cc', 'dns.cc', 'networks.cc', 'query.cc',
-  'resolver.cc',
+  'resolver.cc', 'web_origins.cc',
   include_directories: root_include, cpp_args: control_args,
   dependencies: [common_dep, process_dep], override_options: control_groups)
 common_async_dep = declare_dependency(link_with: common_async_lib,

@@ -1,6 +1,7 @@
 #include "control/common/networks.hh"
 
 #include <algorithm>
+#include <array>
 
 #include <boost/asio/ip/address.hpp>
 
@@ -43,6 +44,11 @@ bool networks::has(std::string_view text) const {
   const ip::address_v4 v4 =
       address.is_v4() ? address.to_v4() : ip::make_address_v4(ip::v4_mapped, address.to_v6());
   return std::ranges::any_of(v4_, [&](const auto& one) { return covers(one, v4); });
+}
+
+bool is_loopback(std::string_view host) {
+  static const networks loopback(std::array<std::string, 2>{"127.0.0.0/8", "::1"});
+  return host == "localhost" || loopback.has(host);
 }
 
 }  // namespace wirebird::control

@@ -26,4 +26,7 @@ class networks {
   std::vector<boost::asio::ip::network_v6> v6_;
 };
 
+/// `host`: an address, or the name `localhost`.
+[[nodiscard]] bool is_loopback(std::string_view host);
+
 }  // namespace wirebird::control

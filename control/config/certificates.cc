@@ -65,6 +65,7 @@ std::vector<std::string> load_certificates(options& run, const sources& from) {
     load(run.leaf.usual_remote_tls);
     for (remote_hub& each : run.leaf.remotes) {
       load(each.tls);
+      if (each.proxy) load(each.proxy->tls);
       if (!each.credentials.empty()) check_credentials(run, each.credentials, from);
     }
     if (!errors.empty() && drop_faulty_leaf_nodes(run, errors.front())) errors.clear();

@@ -1,6 +1,7 @@
 #include "control/config/command_line.hh"
 
-#include "control/config/access_warnings.hh"
+#include "control/config/access/refusals.hh"
+#include "control/config/access/warnings.hh"
 #include "control/config/certificates.hh"
 #include "control/config/effective.hh"
 #include "control/config/flags/client_commands.hh"
@@ -23,6 +24,8 @@
 namespace wirebird::config {
 
 namespace {
+
+constexpr int exit_after_bad_flag = 2;
 
 std::string_view base_name(std::string_view path) {
   const auto slash = path.rfind('/');
@@ -113,9 +116,11 @@ std::string lines_of(const std::vector<std::string>& sentences) {
 /// returns: the complaints that end the start or the check; nothing: there are none.
 std::optional<command> judge(const resolved& result, const std::string& program, bool is_check) {
   const bool warned = is_check && !result.warnings.empty();
+  const std::string refusals = lines_of(result.refusals);
   if (!result.errors.empty() || warned)
-    return fail(program, lines_of(result.warnings) + lines_of(result.errors));
-  if (!result.conflicts.empty()) return fail(program, result.conflicts.front());
+    return fail(program, lines_of(result.warnings) + lines_of(result.errors) + refusals);
+  if (!result.conflicts.empty()) return fail(program, refusals + result.conflicts.front());
+  if (!refusals.empty()) return fail(program, refusals.substr(0, refusals.size() - 1));
   return std::nullopt;
 }
 
@@ -139,7 +144,7 @@ command finish_check(const options& run, const std::string& program, further_che
 }
 
 command read_options_of(const parsed_flags& flags, const std::string& program, const sources& from,
-                        further_check check, const sleep_advice& advice) {
+                        further_check check, const sleep_advice& advice, occasion when) {
   const std::string file = text_of(flags, "config");
   const bool is_check = is_on(flags, "t");
   if (is_check && file.empty())
@@ -150,6 +155,9 @@ command read_options_of(const parsed_flags& flags, const std::string& program, c
   resolved result = resolve(read.content, flags.given);
   result.run.config_file = file;
   result.run.notes.insert(result.run.notes.end(), read.notes.begin(), read.notes.end());
+  if (result.errors.empty() && when == occasion::start)
+    for (open_port& each : open_ports(result.run))
+      result.refusals.push_back(std::move(each.refusal));
   if (result.errors.empty()) result.errors = load_certificates(result.run, from);
   if (result.errors.empty())
     if (std::string error = load_operators(result.run, from); !error.empty())
@@ -163,10 +171,6 @@ command read_options_of(const parsed_flags& flags, const std::string& program, c
     result.run.notes.push_back(std::move(warning));
   if (is_check) return finish_check(result.run, program, check);
   result.run.show_topology = is_on(flags, "topology");
-  if (last_of(flags, "pass") != nullptr || last_of(flags, "auth") != nullptr)
-    result.run.notes.emplace_back(
-        "other users of this machine can read the password on the command line: a file is a better "
-        "place");
   std::string idle_notice = advice ? advice(result.run) : "";
   if (result.has_written_idle) idle_notice.clear();
   if (!idle_notice.empty()) result.run.idle = idle_strategy::sleep;
@@ -180,8 +184,8 @@ command read_options_of(const parsed_flags& flags, const std::string& program, c
 }  // namespace
 
 command read_command_line(int argc, const char* const* argv, const sources& from,
-                          further_check check, std::string_view commit,
-                          const sleep_advice& advice) {
+                          further_check check, std::string_view commit, const sleep_advice& advice,
+                          occasion when) {
   const std::string program(argc > 0 ? base_name(argv[0]) : "wirebird");
   const std::span all(argv, static_cast<std::size_t>(argc));
   const auto arguments = all.subspan(all.empty() ? 0 : 1);
@@ -195,15 +199,16 @@ command read_command_line(int argc, const char* const* argv, const sources& from
   if (!flags.similar_flag.empty())
     return {{},
             "",
-            0,
+            exit_after_bad_flag,
             "",
             flags.error + "\nDid you mean \"--" + flags.similar_flag +
                 "\"? --help lists all options.\n"};
-  if (!flags.error.empty()) return {{}, "", 0, usage(program), flags.error + "\n"};
+  if (!flags.error.empty())
+    return {{}, "", exit_after_bad_flag, usage(program), flags.error + "\n"};
   if (auto asked = asked_to_print(flags, program, commit)) return *std::move(asked);
   if (std::string signal = text_of(flags, "signal"); !signal.empty())
     return {{}, std::move(signal), 0, "", ""};
-  command made = read_options_of(flags, program, from, check, advice);
+  command made = read_options_of(flags, program, from, check, advice, when);
   if (made.run && commit != "unknown") made.run->commit = commit;
   return made;
 }

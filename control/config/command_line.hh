@@ -4,6 +4,7 @@
 #include "control/config/options.hh"
 #include "dataplane/base/result.hh"
 
+#include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
@@ -32,12 +33,14 @@ using further_check = result<std::vector<std::string>> (*)(const options&);
 /// It is also called if `idle` is written, and its result then has no effect.
 using sleep_advice = std::function<std::string(const options&)>;
 
-/// Reads flags and the configuration file they name. Texts and exit codes are nats-server 2.9.10's:
-/// bad flags print usage and exit 0; a bad file or values that make no sense together exit 1. Main
-/// thread, before anything else; allocates. `commit` is for --version.
+enum class occasion : std::uint8_t { start, reload };
+
+/// Reads flags and the configuration file they name. Texts are nats-server 2.9.10's. A bad flag
+/// gives the exit code 2; a bad file or values that make no sense together give 1. Main thread,
+/// before anything else; allocates. `commit` is for --version.
 [[nodiscard]] command read_command_line(int argc, const char* const* argv,
                                         const sources& = system_sources(), further_check = nullptr,
                                         std::string_view commit = "unknown",
-                                        const sleep_advice& = {});
+                                        const sleep_advice& = {}, occasion = occasion::start);
 
 }  // namespace wirebird::config

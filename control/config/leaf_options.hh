@@ -20,6 +20,7 @@ namespace wirebird::config {
 struct http_proxy {
   route_url address;  ///< with the login
   duration timeout = std::chrono::seconds(5);
+  std::optional<tls_block> tls{};  ///< set exactly if the scheme is `https`
 };
 
 /// One hub that this server dials for one account.

@@ -19,9 +19,9 @@ config_sources = files('command_line.cc', 'cpu_list.cc', 'duration.cc', 'effecti
   'openness.cc', 'option_list.cc', 'reload.cc', 'resolve.cc',
   'file/expansion.cc', 'file/file_reader.cc', 'file/scalar_reader.cc', 'file/text_cursor.cc',
   'file/value.cc', 'flags/go_flags.cc', 'flags/usage.cc', 'certificates.cc', 'operators.cc',
-  'engine/derivation.cc', 'engine/domains.cc', 'engine/version.cc', 'access_warnings.cc',
+  'engine/derivation.cc', 'engine/domains.cc', 'engine/version.cc', 'access/warnings.cc',
   'flags/client_commands.cc', 'nics.cc', 'file/system_sources.cc', 'file/url_list.cc',
-  'source_lists.cc')
+  'source_lists.cc', 'access/protection.cc', 'access/refusals.cc')
 version_args = ['-DWIREBIRD_VERSION="@0@"'.format(meson.project_version())]
 config_args = control_args + version_args
 config_rows_lib = static_library('config_rows', config_rows,

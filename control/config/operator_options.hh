@@ -36,6 +36,7 @@ struct resolver_tls {
   std::string cert_file;
   std::string key_file;
   bool is_insecure = false;
+  std::vector<std::string> pins{};  ///< as in tls::settings
   [[nodiscard]] bool operator==(const resolver_tls&) const = default;
 };
 

@@ -30,6 +30,10 @@ enum class idle_strategy : std::uint8_t {
   sleep,     ///< polls only when that is cheaper than a wake-up: least CPU time
 };
 
+[[nodiscard]] constexpr std::string_view name_of(idle_strategy idle) noexcept {
+  return idle == idle_strategy::spin ? "spin" : idle == idle_strategy::sleep ? "sleep" : "adaptive";
+}
+
 /// Limits for clients, with nats-server's defaults. Zero and negative numbers are resolved: a field
 /// without a limit has the greatest value of its type.
 struct client_limits : protocol::broker_client_options {
@@ -78,6 +82,8 @@ struct control_plane {
   std::string capture_dir;            ///< folder for captured frames; empty: no captures
   std::vector<std::string> allow;     ///< networks, ADDRESS/LENGTH, that get pages; empty: all
   std::vector<monitor_login> logins;  ///< empty: monitoring needs no login
+  std::vector<std::string>
+      cors_origins;  ///< whose pages may read monitoring, besides loopback ones
 };
 
 /// Routes to other servers; nats-server's defaults. Without `port` only the name counts.
@@ -172,8 +178,7 @@ struct options : protocol::plane::server_block {
   std::vector<std::string> proxy_protocol_trusted;  ///< networks of those senders; empty: all
   std::vector<std::string> allow_networks;          ///< of the client port's TCP peers; empty: all
   std::string reported_version;                     ///< of nats-server, in INFO; empty: the default
-  bool plain_info = false;  ///< clients' INFO has only the keys of nats-server
-  std::string user;         ///< of the system: a server that root starts becomes this one
+  std::string user;  ///< of the system: a server that root starts becomes this one
   std::string pid_file;
   std::string ports_file_dir;
 

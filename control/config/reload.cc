@@ -1,5 +1,6 @@
 #include "control/config/reload.hh"
 
+#include "control/config/access/refusals.hh"
 #include "control/config/openness.hh"
 #include "control/config/rows/types.hh"
 
@@ -100,6 +101,12 @@ reload_plan plan_reload(const options& now, const options& next) {
   reload_plan plan;
   for (const option_table& table : all_options()) compare_table(table, plan, now, next);
   if (plan.refusal.empty()) plan.refusal = opened_by_absence(now, next);
+  for (open_port& each : open_ports(next)) {
+    if (admits_strangers(now, each.block))
+      plan.errors.push_back("The next start will fail: " + each.refusal);
+    else
+      plan.refuse(std::move(each.refusal));
+  }
   for (const std::string& note : next.notes)
     if (std::ranges::find(now.notes, note) == now.notes.end()) plan.warnings.push_back(note);
   return plan;

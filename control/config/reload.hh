@@ -12,6 +12,7 @@ struct reload_plan {
   std::string refusal;                ///< not empty: nothing changes, for this reason
   std::vector<std::string> changes;   ///< one line for the log each, in nats-server's words
   std::vector<std::string> warnings;  ///< that a start would log, unless they apply already
+  std::vector<std::string> errors;    ///< for the log: a start would refuse the new configuration
   bool logins_change = false;         ///< other users, credentials, permissions, TLS or networks
 
   /// Adds a line for the log unless it is there.

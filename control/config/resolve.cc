@@ -1,5 +1,6 @@
 #include "control/config/resolve.hh"
 
+#include "control/config/access/refusals.hh"
 #include "control/config/duration.hh"
 #include "control/config/nics.hh"
 #include "control/config/rows/accounts.hh"
@@ -157,6 +158,18 @@ bool ignores_unsupported(const map& file, std::span<const given_flag> flags) {
   return ignores;
 }
 
+void place_listeners(const map& file, options& run) {
+  const std::initializer_list<std::pair<std::string_view, listener_options*>> blocks{
+      {"cluster", &run.cluster},
+      {"gateway", &run.gateways},
+      {"leafnodes leaf", &run.leaf},
+      {"websocket ws", &run.websocket},
+      {"mqtt", &run.mqtt}};
+  for (const entry& one : file)
+    for (const auto& [names, listener] : blocks)
+      if (is_named(names, one.key)) listener->place = placed(one.content.where, "");
+}
+
 void add_notes(const reading& read, options& run) {
   if (read.limits_connections && run.mqtt.port)
     run.notes.push_back("MQTT and NATS clients share max_connections (" +
@@ -207,9 +220,12 @@ resolved resolve(const map& file, std::span<const given_flag> flags) {
   drop_unwanted_system_account(to);
   suit_transport(to, run);
   add_notes(to, run);
+  place_listeners(file, run);
+  if (to.errors.empty()) refuse_unsafe_combinations(to);
   made.has_written_idle = to.asked_idle;
   made.errors = std::move(to.errors);
   made.warnings = std::move(to.warnings);
+  made.refusals = std::move(to.refusals);
   return made;
 }
 

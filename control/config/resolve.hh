@@ -16,6 +16,7 @@ struct resolved {
   std::vector<std::string> errors;     ///< of single options
   std::vector<std::string> warnings;   ///< nats-server prints them and starts
   std::vector<std::string> conflicts;  ///< between options: the start fails, a check passes
+  std::vector<std::string> refusals;   ///< of unsafe settings, each with its cure
   bool has_written_idle = false;       ///< the file or a flag gives `idle`
 };
 

@@ -42,6 +42,7 @@ struct listener_options {
   std::optional<std::uint16_t> port;  ///< 0: any free one; nothing: no listener
   std::optional<tls_block> tls;
   std::vector<std::string> allow_networks{};  ///< of TCP peers; empty: all
+  std::string place{};  ///< what complaints about the block begin with; empty: flags made it
 };
 
 }  // namespace wirebird::config

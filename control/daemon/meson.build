@@ -49,6 +49,7 @@ monitor_lib = static_library('monitor',
   'services/settings.cc',
   'monitor/streams/sample.cc', 'monitor/streams/stream_metrics.cc', 'monitor/streams/streamz.cc',
   'monitor/guess_limit.cc', 'monitor/logins.cc', 'monitor/netz.cc',
+  'monitor/text/user_limits.cc', 'tier/peer_secrets.cc',
   include_directories: root_include, link_with: password_hash_lib,
   cpp_args: control_args + beast_args, dependencies: daemon_deps, override_options: control_groups)
 control_lib = static_library('control',

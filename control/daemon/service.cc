@@ -214,11 +214,13 @@ void service::start_stream_watch() {
 
 void service::start_observer(const std::string& server_id) {
   const auto nowhere = [](std::string_view, std::string_view, std::string_view) { return false; };
-  observer_.emplace(loop_, server_id,
-                    tier::observer::surroundings{
-                        .cluster = [this] { return cluster_ ? cluster_->view() : cluster_view(); },
-                        .publish = system_ ? system_->publisher() : system_publisher(nowhere),
-                        .show = std::bind_front(&service::show, this, "")});
+  observer_.emplace(
+      loop_, server_id,
+      tier::observer::surroundings{
+          .cluster = [this] { return cluster_ ? cluster_->view() : cluster_view(); },
+          .publish = system_ ? system_->publisher() : system_publisher(nowhere),
+          .show = std::bind_front(&service::show, this, ""),
+          .own_users = [this] { return settings::parse(memory_->settings()).user_names; }});
   if (system_)
     system_->observe(observer_->inbox(), std::bind_front(&tier::observer::on_message, &*observer_));
 }

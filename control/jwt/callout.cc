@@ -36,7 +36,7 @@ void add_client(protocol::json_object_writer& out, const auth::login_question& a
   }
   out.add("kind", is_leaf ? "Leafnode" : "Client");
   if (!is_leaf) out.add("type", auth::client_type_of(asked.kind));
-  out.add_unless_empty("mqtt_id", asked.details.mqtt_id);
+  out.add_unless_empty("mqtt_id", asked.mqtt_id);
   if (!asked.said.signature.empty()) out.add_unless_empty("nonce", asked.nonce);
   out.end_object();
 }

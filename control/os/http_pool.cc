@@ -54,7 +54,7 @@ class http_pool::transfer {
     set(CURLOPT_URL, asked_.url.c_str());
     set(CURLOPT_PROXY, "");
     set(CURLOPT_NOSIGNAL, 1L);
-    set(CURLOPT_PROTOCOLS_STR, "http,https");
+    set(CURLOPT_PROTOCOLS_STR, asked_.pinned_keys.empty() ? "http,https" : "https");
     set(CURLOPT_HTTP_VERSION, long{CURL_HTTP_VERSION_1_1});
     set(asked_.follows_redirects ? CURLOPT_FOLLOWLOCATION : CURLOPT_PATH_AS_IS, 1L);
     set(CURLOPT_MAXREDIRS, redirects_max);
@@ -81,6 +81,10 @@ class http_pool::transfer {
     set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
     set(CURLOPT_SSL_VERIFYPEER, asked_.verifies_server ? 1L : 0L);
     set(CURLOPT_SSL_VERIFYHOST, asked_.verifies_server && !asked_.prepare_tls ? 2L : 0L);
+    std::string pins;
+    for (const std::string& each : asked_.pinned_keys)
+      pins.append(pins.empty() ? "sha256//" : ";sha256//").append(each);
+    if (!pins.empty()) set(CURLOPT_PINNEDPUBLICKEY, pins.c_str());
     for (const auto system_authorities : {CURLOPT_CAINFO, CURLOPT_CAPATH})
       if (!asked_.ca.path.empty()) set(system_authorities, static_cast<const char*>(nullptr));
     if (asked_.prepare_tls) {

@@ -32,6 +32,9 @@ class http_pool {
     std::vector<std::string> stop_at{};  ///< the body ends as soon as it has one of these texts
     pem_file ca{}, certificate{}, key{};
     bool verifies_server = true;
+    /// SHA-256 of the public keys that the server may have, in base64. If there are any, the
+    /// request and each redirection need HTTPS.
+    std::vector<std::string> pinned_keys{};
     /// If set, it loads `ca` and verifies the host name in place of libcurl. It may throw.
     std::function<void(ssl_ctx_st*)> prepare_tls{};
   };

@@ -4,7 +4,7 @@ curl_dep = declare_dependency(dependencies: [dependency('dl'),
 os_deps = [curl_dep, threads_dep]
 os_lib = static_library('os',
   'affinity.cc', 'child_process.cc', 'descriptor.cc', 'task_threads.cc', 'server_process.cc',
-  'dial_ports.cc',
+  'dial_ports.cc', 'hidden_arguments.cc',
   include_directories: root_include, cpp_args: control_args,
   dependencies: os_deps, override_options: control_groups)
 os_dep = declare_dependency(link_with: os_lib, dependencies: os_deps)

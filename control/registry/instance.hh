@@ -33,6 +33,8 @@ struct service_instance {
   std::vector<endpoint> endpoints{};
   std::uint64_t requests = 0, errors = 0;  ///< of all endpoints, as the instance counts them
   std::uint64_t rtt_us = 0;                ///< of the answer
+  /// `http` is on the loopback, and the instance has not shown that it runs on this machine.
+  bool is_foreign_loopback = false;
 
   /// returns: nothing for an answer that no service gives.
   [[nodiscard]] static std::optional<service_instance> parse(std::string_view answer);

@@ -2,6 +2,7 @@
 #include "control/keeper/keeper.hh"
 #include "control/keeper/keeper_messages.hh"
 #include "control/os/child_process.hh"
+#include "control/os/hidden_arguments.hh"
 #include "control/server/check_options.hh"
 #include "control/server/commit.hh"
 #include "control/server/process/inherited_state.hh"
@@ -51,9 +52,11 @@ int main(int argc, char** argv) {
     return 1;
   }
   wirebird::agent::show_help_of_command({argv, argv + argc});
+  const wirebird::agent::hidden_arguments arguments({argv, argv + argc}, {"pass", "auth"});
+  const char* const* const words = arguments.given().data();
   std::string sleep_reason;
   wirebird::config::command command = wirebird::config::read_command_line(
-      argc, argv, wirebird::config::system_sources(), wirebird::agent::check_options,
+      argc, words, wirebird::config::system_sources(), wirebird::agent::check_options,
       wirebird::source_commit, [&sleep_reason](const wirebird::config::options& run) {
         return sleep_reason = wirebird::agent::reason_to_sleep(run);
       });
@@ -72,7 +75,8 @@ int main(int argc, char** argv) {
     return sleep_reason;
   };
   return wirebird::agent::run_server(std::move(*command.run), command.idle_notice, [=] {
-    return wirebird::config::read_command_line(argc, argv, wirebird::config::system_sources(false),
-                                               nullptr, wirebird::source_commit, as_at_start);
+    return wirebird::config::read_command_line(argc, words, wirebird::config::system_sources(false),
+                                               nullptr, wirebird::source_commit, as_at_start,
+                                               wirebird::config::occasion::reload);
   });
 }

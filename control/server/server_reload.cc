@@ -217,6 +217,7 @@ void server::commit_to_services(prepared_reload& reload) {
     lines += change + "\n";
   }
   for (const std::string& warning : reload.plan.warnings) log_.warning(warning);
+  for (const std::string& error : reload.plan.errors) log_.error(error);
   options_ = std::move(reload.next);
   is_committing_ = false;
   for (const std::string& warning : transport_.take_dial_ports(options_)) log_.warning(warning);

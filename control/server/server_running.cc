@@ -167,10 +167,10 @@ void server::show_state() {
 std::optional<int> server::obey(int signal) {
   log_.debug("Trapped \"" + std::string(text_of_signal(signal)) + "\" signal");
   switch (signal) {
-    case SIGINT: return exit_after_sigint;
+    case SIGINT: return exit_after_signal;
     case SIGTERM:
       if (is_leaving()) break;  // lame duck ends the server
-      return exit_after_sigterm;
+      return exit_after_signal;
     case SIGHUP: is_reload_wanted_ = true; break;
     case SIGUSR1:
       reopen_log(log_);

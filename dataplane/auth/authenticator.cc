@@ -37,6 +37,7 @@ authenticator::authenticator(std::shared_ptr<const rules> given, std::uint64_t g
   const auto holder = std::make_shared<user>();
   holder->password = rules_->token;
   holder->may = rules_->token_may;
+  holder->max_connections = rules_->token_max_connections;
   token_holder_ = holder;
   for (const user& one : rules_->users) (one.key ? by_key_ : by_name_).emplace(one.name, &one);
   for (const user& one : rules_->users)
@@ -291,10 +292,8 @@ authenticator::finding authenticator::by_password(const user& one,
                                                   const login_question& asked) const {
   const secret& said = asked.said.password;
   if (!one.password.empty() || !said.empty()) return compare(one, one.password, said);
-  if (rules_->allows_users_without_password) return {&one};
-  // Devices rely on this since the first release with MQTT, and the log warns of it.
-  if (asked.kind == mqtt &&
-      (rules_->kinds_by_certificate == 0 || &one == &rules_->over_mqtt.holder))
+  // A device that names the listener's `no_auth_user` could also have sent no name at all.
+  if (rules_->allows_users_without_password || (asked.kind == mqtt && &one == mqtt_anonymous_))
     return {&one};
   return {.reason = "The user has no password, which needs allow_users_without_password: true"};
 }

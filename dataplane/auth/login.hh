@@ -48,8 +48,12 @@ struct client_details {
   int protocol = 0;
   std::string_view tls_version, tls_cipher;  ///< constants; empty without TLS
   std::vector<std::string> certificates;     ///< the verified chain in PEM
-  std::string mqtt_id{};
 };
+
+/// A connection counts against the limit of its user for as long as it holds one of these. Any
+/// thread may release it, which takes no lock.
+class connection_slot;
+using slot_pointer = std::shared_ptr<const connection_slot>;
 
 /// One question: may this connection log in, and as which user?
 struct login_question {
@@ -63,8 +67,11 @@ struct login_question {
   std::string nonce;        ///< that INFO told
   instant expires = never;  ///< the client waits no longer
   client_details details{};
-  proxy_pointer proxy{};  ///< set from authenticator::signing_proxy() before a token is checked
-  bool is_local = false;  ///< it came through the Unix socket, so it has no address or certificate
+  std::string mqtt_id{};   ///< empty for other protocols
+  proxy_pointer proxy{};   ///< set from authenticator::signing_proxy() before a token is checked
+  bool is_local = false;   ///< it came through the Unix socket, so it has no address or certificate
+  slot_pointer slot{};     ///< that an earlier login has given the connection; may be null
+  bool is_review = false;  ///< a reload asks, so the user's connection limit must not refuse it
 };
 
 /// returns of a judgement: not to be overlooked.
@@ -85,6 +92,10 @@ struct login_answer {
   duration delay{};                        ///< of a refusal: the client hears of it so much later
   std::string reason{};                    ///< of a refusal, for the log; may be empty
   proxy_pointer proxy{};                   ///< that has signed the accepted connection; may be null
+  slot_pointer slot{};                     ///< null if no limit can apply to the user
+  /// The credentials are right, but the user may have no further connection. `reason` is then empty
+  /// if the log has recently said so.
+  bool exceeds_limit = false;
 };
 
 }  // namespace wirebird::auth

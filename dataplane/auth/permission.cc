@@ -26,7 +26,21 @@ subscribe_verdict apply_deny_list(const rule_list& deny, std::string_view subjec
 
 }  // namespace
 
-[[gnu::flatten]] bool may_publish(const permissions& of, std::string_view subject) noexcept {
+bool denies_some_subject(const permission& rules, std::string_view queue) noexcept {
+  return rules.deny.has<rule_relation::overlaps>(denying_kinds, ">", queue);
+}
+
+bool bypasses_denied_topics(const permissions& of, std::string_view subject) noexcept {
+  return subject.starts_with("$JS.") && !of.subscribe.deny.empty() && subject.contains(".$MQTT_") &&
+         denies_some_subject(of.subscribe);
+}
+
+bool may_publish(const permissions& of, std::string_view subject) noexcept {
+  return !bypasses_denied_topics(of, subject) && may_publish_on_link(of, subject);
+}
+
+[[gnu::flatten]] bool may_publish_on_link(const permissions& of,
+                                          std::string_view subject) noexcept {
   const permission& rules = of.publish;
   const bool open = rules.allow.empty() && !of.responses;
   return (open || rules.allow.has<rule_relation::matches>(without_queue, subject)) &&

@@ -9,9 +9,17 @@
 /// Cost: a few steps for each token, however many rules there are; no allocation. Any thread.
 namespace wirebird::auth {
 
-/// Whether a message may be published to this literal subject. Replies that only
-/// `allow_responses` permits are the caller's to know.
+/// Whether a client may publish to this literal subject. Replies that only `allow_responses`
+/// permits are the caller's to know.
 [[nodiscard]] bool may_publish(const permissions&, std::string_view subject) noexcept;
+/// The same for a leaf node, whose server calls the streams of MQTT on behalf of its devices.
+[[nodiscard]] bool may_publish_on_link(const permissions&, std::string_view subject) noexcept;
+
+/// Whether a deny rule applies to some messages for this queue group, which may be empty.
+[[nodiscard]] bool denies_some_subject(const permission&, std::string_view queue = {}) noexcept;
+/// Whether this is a JetStream call for a stream of MQTT by a user who is denied some subject.
+/// These streams hold every topic, and their responses cannot be filtered by topic.
+[[nodiscard]] bool bypasses_denied_topics(const permissions&, std::string_view subject) noexcept;
 
 enum class subscribe_verdict : std::uint8_t {
   refused,

@@ -70,6 +70,8 @@ struct user {
   std::shared_ptr<const token_login> token{};  ///< null: the configuration defines the user
   flow_rules flow{};
   bool requires_proxy = false;  ///< see rules::needs_proxy()
+  /// Its connections to this server. A number below zero means no limit, and 0 that none is set.
+  std::int32_t max_connections = 0;
 };
 
 /// A proxy that vouches for a connection by signing its nonce.
@@ -134,12 +136,15 @@ struct rules {
   /// The client port requires a certificate, so the Unix socket admits no client without a secret,
   /// except as `local_user`.
   bool local_needs_secret = false;
+  std::int32_t token_max_connections = 0;  ///< of all clients with the token; see `user`
 
   /// returns: null if the listener of this kind cannot have logins of its own.
   [[nodiscard]] const listener_logins* logins_of(connection_kind kind) const noexcept {
-    // Where MQTT has no login, it must not open a way around the login of the WebSocket port.
-    if (kind == mqtt_websocket && !required() && !over_mqtt.has_credentials())
-      return &over_websocket;
+    // Where MQTT or leaf nodes have no login, they must not open a way around the login of the
+    // WebSocket port.
+    const bool lacks_login =
+        kind == leafnode_websocket || (kind == mqtt_websocket && !over_mqtt.has_credentials());
+    if (lacks_login && !required()) return &over_websocket;
     return is_mqtt(kind) ? &over_mqtt : kind == websocket ? &over_websocket : nullptr;
   }
   [[nodiscard]] bool needs_proxy(const user& one) const noexcept {

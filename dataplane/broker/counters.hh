@@ -105,6 +105,7 @@ struct counters {
   counter reply_mappings_evicted;  ///< reply mappings that ended early: no memory
   counter reply_mappings_expired;  ///< reply mappings that ended with their response threshold
   counter account_connections_exceeded;  ///< clients refused or closed: limit of their account
+  counter user_connections_exceeded;     ///< connections refused: max_connections of their user
 
   counter gateway_reply_prefixes_dropped;  ///< return paths to other clusters dropped: no memory
   counter engine_reply_interest_dropped;   ///< reply subjects withdrawn from the engine: no memory
@@ -236,6 +237,7 @@ struct counters {
     visit("no_responders_delayed", no_responders_delayed);
     visit("latency_samples_lost", latency_samples_lost);
     visit("account_connections_exceeded", account_connections_exceeded);
+    visit("user_connections_exceeded", user_connections_exceeded);
     visit("rate_limit_pauses", rate_limit_pauses);
     visit("input_discarded_bytes", input_discarded_bytes);
     visit("input_timeouts", input_timeouts);

@@ -21,6 +21,7 @@ reason_code reason_code_of(close_reason reason) noexcept {
     case slow_consumer_pending_bytes:
     case maximum_connections_exceeded:
     case maximum_account_connections_exceeded:
+    case maximum_user_connections_exceeded:
     case maximum_subscriptions_exceeded: return code::quota_exceeded;
     default:
       return broker::is_refused_login(reason) ? code::not_authorized : code::unspecified_error;
@@ -283,7 +284,8 @@ void mqtt_client::send_last_packet(close_reason reason) {
   using enum close_reason;
   if (reason == client_closed || reason == read_error || reason == write_error) return;
   const bool has_old_code = phase_ == phase::connecting &&
-                            (broker::is_refused_login(reason) || reason == storage_failure);
+                            (broker::is_refused_login(reason) || reason == storage_failure ||
+                             reason == maximum_user_connections_exceeded);
   std::string packet;
   if (phase_ == phase::connected && is_version_5())
     packet = disconnect_packet(closing_code_.value_or(reason_code_of(reason)));

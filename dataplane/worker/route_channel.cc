@@ -1,5 +1,6 @@
 #include "dataplane/worker/route_channel.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/types/leaf_rules.hh"
 #include "dataplane/proxy/tunnel_stage.hh"
 #include "dataplane/tls/tls_stage.hh"
@@ -108,8 +109,15 @@ struct order_visitor {
                                                   const broker::leaf_remote& remote,
                                                   stream::dial_user& leaves) const {
     if (!remote.has_proxy) return towards_hub(order, remote, leaves);
-    return tunnels->wrap({order.target, remote.proxy_login, remote.proxy_timeout},
-                         towards_hub(behind_proxy(order), remote, leaves));
+    stream::dial_user& tunnel =
+        tunnels->wrap({order.target, remote.proxy_login, remote.proxy_timeout},
+                      towards_hub(behind_proxy(order), remote, leaves));
+    if (remote.proxy_tls_name.empty()) return tunnel;
+    auto terms = stages.of_remote(order.kind, proxy_of_remote(order.remote));
+    check(terms != nullptr, "a proxy with TLS has no context");
+    // A stage knows each dial once, and that of leaf connections may have to secure the tunnel.
+    return stages.of(listener_kind::route)
+        .secure(order.dial, {remote.proxy_tls_name}, tunnel, std::move(terms));
   }
 
   void operator()(const plane::route_texts& order) const {

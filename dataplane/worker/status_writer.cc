@@ -99,6 +99,7 @@ connection_row row_of(const broker::session_summary& from, const broker::close_r
   row.lang.assign(from.lang);
   row.version.assign(from.version);
   row.set_user(from.user);
+  row.user_max_connections = static_cast<std::uint64_t>(std::max(from.user_max_connections, 0));
   row.proxy_key.assign(from.proxy_key);
   row.process = {from.process.pid, from.process.is_local, from.process.uses_shared_memory};
   row.flow = record_of(from.flow);

@@ -26,6 +26,11 @@ using tls_contexts = std::array<std::shared_ptr<const tls::context>, listener_ki
 using remote_contexts =
     std::map<std::pair<protocol::link_kind, std::string>, std::shared_ptr<const tls::context>>;
 
+/// returns: the name in remote_contexts of the proxy through which this remote is dialled.
+[[nodiscard]] inline std::string proxy_of_remote(std::string_view remote) {
+  return std::string(remote) + " proxy";
+}
+
 /// The TLS of one worker. Each listener has its stage from the start, since a reload can turn TLS
 /// on. On the worker's thread once it runs.
 class tls_stages final : private tls::failure_sink {

@@ -70,6 +70,14 @@ std::optional<guarded_copy> read_guarded_copy(std::string_view subject, std::str
   return copy.is_imported ? std::optional(copy) : std::nullopt;
 }
 
+revealed_topics topics_revealed_by(std::string_view subject, std::string_view headers) noexcept {
+  for (const std::string_view prefix : {message_stream.prefix, retained_stream.prefix})
+    if (subject.starts_with(prefix)) return {.subject = subject.substr(prefix.size())};
+  if (subject.starts_with(unreleased_stream.prefix))
+    return {header_value(headers, "Nmqtt-Subject"), header_value(headers, "Nmqtt-Mapped")};
+  return {.is_unknown = subject.starts_with(reply_root)};
+}
+
 bool is_confined(std::string_view block) noexcept {
   return header_value(block, imported_header).starts_with('!');
 }

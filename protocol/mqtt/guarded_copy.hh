@@ -66,6 +66,16 @@ struct guarded_copy {
                                                             std::string_view reply,
                                                             std::string_view headers) noexcept;
 
+/// What a message below `$MQTT.` reveals, whichever server has made it.
+struct revealed_topics {
+  std::string_view subject{};   ///< of the live message; empty: it carries none, or an unknown one
+  std::string_view unmapped{};  ///< the subject before a mapping, if that is known and differs
+  bool is_unknown = false;      ///< it is a response of JetStream, which may carry any message
+};
+/// `subject`: as a client sees it. The result refers to the arguments.
+[[nodiscard]] revealed_topics topics_revealed_by(std::string_view subject,
+                                                 std::string_view headers) noexcept;
+
 [[nodiscard]] bool is_confined(std::string_view block) noexcept;
 /// requires: the block of an imported copy.
 [[nodiscard]] std::string with_confinement(std::string_view block, bool is_on);

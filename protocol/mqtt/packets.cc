@@ -258,6 +258,7 @@ std::string refusal_packet(version level, reason_code reason) {
   switch (reason) {
     case reason_code::unsupported_version: return with(1);
     case reason_code::invalid_client_id: return with(2);
+    case reason_code::quota_exceeded:
     case reason_code::server_unavailable: return with(3);
     case reason_code::bad_credentials: return with(4);
     case reason_code::not_authorized: return with(5);

@@ -247,6 +247,7 @@ struct connection_row {
   std::uint64_t replaced_msgs;  ///< this and the next two belong to `flow`
   std::uint64_t conflated_msgs;
   std::uint64_t unreported_msgs;
+  std::uint64_t user_max_connections;  ///< 0: its user has no limit
 
   void set_user(std::string_view whole) noexcept {
     user.assign(whole);
@@ -261,7 +262,7 @@ struct connection_row {
     return std::string(user.view()).append(user_rest.view());
   }
 };
-static_assert(sizeof(connection_row) == 1320);
+static_assert(sizeof(connection_row) == 1328);
 static_assert(std::is_trivially_copyable_v<connection_row>);
 
 /// Messages, and the bytes of their headers and payloads, as the server sees them.
@@ -290,7 +291,7 @@ struct account_row {
 /// What precedes a row or a text: odd while the writer is at work.
 inline constexpr std::size_t sequence_bytes = 8;
 inline constexpr std::size_t row_stride = sequence_bytes + sizeof(connection_row);
-static_assert(row_stride == 1328);
+static_assert(row_stride == 1336);
 inline constexpr std::size_t account_row_stride = sequence_bytes + sizeof(account_row);
 /// A text_record: sequence, length in bytes as a 64-bit number, text.
 inline constexpr std::size_t text_head_bytes = 2 * sequence_bytes;

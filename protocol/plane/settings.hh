@@ -67,6 +67,7 @@ struct server_settings : server_block {
   std::uint64_t pid = setting(&pid, "pid");
   std::uint64_t workers = setting(&workers, "workers", 1U);
   std::string transport = setting(&transport, "transport");  ///< `kernel` or `dpdk`
+  std::string idle = setting(&idle, "idle");                 ///< the strategy in effect
   std::uint64_t start_ns = setting(&start_ns, "start_ns");   ///< by the monotonic clock
   std::uint64_t start_wall_ns = setting(&start_wall_ns, "start_wall_ns");  ///< since 1970
   std::uint64_t load_ns = setting(&load_ns, "load_ns");  ///< monotonic time of the last reload
@@ -101,6 +102,9 @@ struct server_settings : server_block {
   /// that does not check the login therefore shows nothing.
   text_list monitor_login_allow = setting(&monitor_login_allow, "monitor_login_allow");
   text_list monitor_logins = setting(&monitor_logins, "monitor_logins");  ///< `USER:HASH`
+  text_list monitor_cors_origins = setting(&monitor_cors_origins, "monitor_cors_origins");
+  /// The first users of the configuration, if the server has links and there is room for them.
+  text_list user_names = setting(&user_names, "user_names");
   std::string monitor_salt = setting(&monitor_salt, "monitor_salt");
   /// The client port as configured; `host` and `port` are what the server advertises.
   std::string listen_host = setting(&listen_host, "listen_host");

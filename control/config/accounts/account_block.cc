@@ -16,6 +16,7 @@ struct account_draft {
   written_account account;
   user_list members{};
   std::optional<auth::permissions> usual{};
+  std::int32_t usual_max_connections = 0;
   // For printing only.
   numbered_users users{};
   const jetstream_limits* storage = nullptr;
@@ -168,6 +169,8 @@ constexpr auto account_rows =
          user_fields},
         {"default_permissions", as_permissions<&account_draft::usual>,
          "Permissions of its users that have none of their own"},
+        {"default_max_connections", as_user_connections<&account_draft::usual_max_connections>,
+         "max_connections of its users that have none of their own", omit_default, unless_variable},
         {"exports",
          custom<read_exports, export_value, &account_draft::account, &written_account::exports>(
              "list of blocks"),
@@ -213,6 +216,7 @@ written_account read_account_block(reading& to, const std::string& name, const m
   for (auth::user& each : draft.members.users) {
     each.account = name;
     if (!each.may) each.may = draft.usual;
+    if (each.max_connections == 0) each.max_connections = draft.usual_max_connections;
   }
   if (!draft.members.users.empty()) to.account_users.push_back(std::move(draft.members));
   return std::move(draft.account);

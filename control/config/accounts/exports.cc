@@ -114,7 +114,11 @@ void read_latency(reading& to, const entry& one, export_draft& into) {
 /// An empty list restricts nothing, as in nats-server.
 void read_importers(reading& to, const entry& one, std::optional<std::vector<std::string>>& into) {
   if (one.content.as<array>() == nullptr) return to.wrong_type(one.content, {array()});
-  if (auto names = read_texts(to, one); !names.empty()) into = std::move(names);
+  if (one.content.as<array>()->empty())
+    return to.refuse(one.content.where, "An empty list of accounts lets every account import this.",
+                     {{"Name the accounts that may import it:", "accounts: [SHOP]"},
+                      {"Or delete the list to keep it public, or the export to share nothing."}});
+  into = read_texts(to, one);
 }
 
 void read_export_subject(reading& to, const entry& field, export_draft& into) {

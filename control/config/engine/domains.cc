@@ -16,9 +16,10 @@ namespace wirebird::config {
 
 namespace {
 
-/// Whether an account without JetStream imports plain API calls, and has no other use for the
-/// subjects of this server's domain. nats-server maps the domain in every account, which would take
-/// these subjects away from the account's own imports, exports and mappings.
+/// Whether an account without JetStream imports plain API calls or writes to buckets, and has no
+/// other use for the subjects of this server's domain. nats-server maps the domain in every
+/// account, which would take these subjects away from the account's own imports, exports and
+/// mappings.
 bool imports_api_of_domain(const accounts::account& account, const jetstream_options& jetstream) {
   if (!jetstream.is_on || jetstream.domain.empty()) return false;
   if (std::ranges::any_of(jetstream.default_domains,
@@ -33,7 +34,8 @@ bool imports_api_of_domain(const accounts::account& account, const jetstream_opt
   bool imports_api = false;
   for (const accounts::import_rule& each : account.service_imports) {
     if (protocol::overlap(each.local(), named)) return false;
-    imports_api = imports_api || each.local().starts_with("$JS.API.");
+    for (const std::string_view root : {"$JS.API.", "$KV.", "$OBJ."})
+      imports_api = imports_api || each.local().starts_with(root);
   }
   return imports_api;
 }

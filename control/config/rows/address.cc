@@ -78,6 +78,27 @@ void read_endpoint(reading& to, const entry& one, const std::string& name,
     to.error(one.content.where, name + " " + quoted(*text) + " is not of the form ADDRESS:PORT");
 }
 
+void read_web_origins(reading& to, const entry& one, std::vector<std::string>& origins) {
+  // A path or a wildcard in an origin would never match what a browser sends.
+  const auto is_origin = [](std::string_view text) {
+    const protocol::url_parts parts = protocol::split_url(text);
+    return !parts.scheme.value_or("").empty() && !parts.login && parts.rest.empty() &&
+           !parts.authority.empty() && parts.authority.find_first_of("* ") == text.npos;
+  };
+  origins.clear();
+  for (const value& each : elements_of(one.content)) {
+    const auto text = to.text(each);
+    if (!text) continue;
+    for (std::string& origin :
+         each.where.file == nullptr ? split(*text, ',') : std::vector{*text}) {
+      if (origin != "*" && !is_origin(origin))
+        to.error(each.where, one.key + ": entry " + std::to_string(origins.size() + 1) +
+                                 " is neither * nor of the form SCHEME://HOST[:PORT]");
+      origins.push_back(std::move(origin));
+    }
+  }
+}
+
 std::vector<std::string> read_networks(reading& to, const entry& one, const std::string& name,
                                        const std::string& right) {
   std::vector<std::string> networks;

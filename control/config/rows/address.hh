@@ -45,4 +45,10 @@ void read_endpoint(reading&, const entry&, const std::string& name, std::optiona
                                                      const std::string& name,
                                                      const std::string& right);
 
+/// The origins of web pages; a flag separates them by commas.
+void read_web_origins(reading&, const entry&, std::vector<std::string>& origins);
+template <auto Member>
+inline constexpr read_by<read_web_origins, Member> as_web_origins(
+    "list of SCHEME://HOST[:PORT] or *");
+
 }  // namespace wirebird::config

@@ -67,6 +67,16 @@ std::optional<value> auth_callout_value(const login_block& of) {
   return print_with<&callout_fields>(of.callout);
 }
 
+void read_usual_connections(reading& to, const entry& one, login_block& into) {
+  if (!into.is_main)
+    return to.error(one.content.where, one.key + " is only for the users of clients");
+  read_user_connections(to, one, into.usual_max_connections);
+}
+
+std::optional<value> usual_connections_value(const login_block& of) {
+  return as_value(of.usual_max_connections);
+}
+
 value users_value(const std::vector<user>& users) {
   array list;
   for (const user& one : users) list.push_back(user_value(one, list.size() + 1));
@@ -88,6 +98,10 @@ constexpr auto authorization_rows = rows_for<login_block>({
      "Password, in clear or as a bcrypt hash"},
     {"permissions default_permissions default_permission", as_permissions<&login_block::usual>,
      "Permissions of clients that have none of their own"},
+    {"default_max_connections",
+     custom<read_usual_connections, usual_connections_value>("number; -1: no limit"),
+     "max_connections of its users that have none of their own, or of the token", omit_default,
+     unless_variable},
     {"users", custom<read_users, users_value, &login_block::users>("list of blocks"),
      "Several users, in place of user or token", user_fields, omit_default},
 });
@@ -101,6 +115,7 @@ void add_users(reading& to, const position& where, login_block& found) {
       to.error(where, std::string("Duplicate ") + (one.key ? "nkey " : "user ") + quoted(one.name) +
                           " detected");
     if (!one.may) one.may = found.usual;
+    if (one.max_connections == 0) one.max_connections = found.usual_max_connections;
     const bool serves_callout =
         rules.callout && std::ranges::count(rules.callout->auth_users, one.name) > 0;
     if (found.requires_proxy && !serves_callout) one.requires_proxy = true;
@@ -183,10 +198,18 @@ void read_authorization(reading& to, const entry& one) {
   if (to.errors.size() == faults_before) refuse_open_door(to, where, found);
   if (found.token) rules.token = auth::secret(std::move(*found.token));
   if (found.token) rules.token_may = found.usual;
+  rules.token_max_connections = found.token ? found.usual_max_connections : 0;
+  if (found.usual_max_connections != 0 && !found.token && !found.users && !single)
+    to.error(where,
+             "default_max_connections has no effect in a block without logins: write it into the "
+             "account of the users");
   if (found.users) add_users(to, where, found);
   if (single && found.name)
-    rules.users.push_back(
-        {*found.name, auth::secret(found.password.value_or("")), {}, found.usual});
+    rules.users.push_back({.name = *found.name,
+                           .password = auth::secret(found.password.value_or("")),
+                           .key = {},
+                           .may = found.usual,
+                           .max_connections = found.usual_max_connections});
 }
 
 value login_value(std::string prefix, duration timeout, const std::string& name,
@@ -210,11 +233,13 @@ std::optional<value> authorization_value(const options& of) {
   block.requires_proxy = rules.requires_proxy;
   block.callout = rules.callout;
   block.usual = rules.token_may;
+  block.usual_max_connections = rules.token_max_connections;
   if (!rules.token.empty()) block.token = rules.token.reveal();
   if (rules.single_user && !rules.users.empty()) {
     block.name = rules.users.front().name;
     block.password = rules.users.front().password.reveal();
     block.usual = rules.users.front().may;
+    block.usual_max_connections = rules.users.front().max_connections;
   } else {
     std::ranges::copy_if(rules.users, std::back_inserter(block.users.emplace()),
                          [](const user& one) { return one.account.empty(); });

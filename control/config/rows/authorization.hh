@@ -17,6 +17,7 @@ struct login_block {
   std::optional<std::string> token;
   std::optional<std::vector<auth::user>> users;
   std::optional<auth::permissions> usual;  ///< for users without permissions of their own
+  std::int32_t usual_max_connections = 0;  ///< likewise; see auth::user
   duration timeout{};
   std::optional<auth::callout_rules> callout;
   bool requires_proxy = false;
@@ -37,6 +38,9 @@ result<> check_listener_logins(const auth::rules&, const auth::listener_logins&,
 /// A list of users; those with errors are left out.
 [[nodiscard]] std::vector<auth::user> read_users(reading&, const entry&);
 void read_authorization(reading&, const entry&);
+void read_user_connections(reading&, const entry&, std::int32_t& limit);
+template <auto Member>
+inline constexpr read_by<read_user_connections, Member> as_user_connections("number; -1: no limit");
 
 /// The block as a file has it, but a variable stands for each secret. Nothing: there is no block.
 [[nodiscard]] std::optional<value> authorization_value(const options&);

@@ -201,7 +201,7 @@ constexpr auto cluster_rows = rows_for<options, &options::cluster>({
     {"port", as_port, "Port for routes", refused_as("cluster port")},
     {"listen", as_listen<&options::cluster>, "Host and port in one"},
     {"allow_networks", as_allow_networks, "Networks from which routes may connect (default: all)",
-     for_new_connections, omit_default},
+     for_new_connections, omit_default, with_flag("cluster_allow_networks", "networks")},
     {"authorization",
      custom<read_cluster_authorization, cluster_login>("block: user, password, timeout"),
      "The user that other servers need for a route",

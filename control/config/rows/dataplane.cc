@@ -181,8 +181,7 @@ std::optional<value> cores(const options& of) {
 }
 
 std::optional<value> idle(const options& of) {
-  if (of.idle == idle_strategy::sleep) return as_value(std::string("sleep"));
-  return as_value(std::string(of.idle == idle_strategy::spin ? "spin" : "adaptive"));
+  return as_value(std::string(name_of(of.idle)));
 }
 
 /// The order of parameters counts only among those of one name.

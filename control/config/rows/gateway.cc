@@ -137,7 +137,7 @@ constexpr auto gateway_rows = rows_for<options, &options::gateways>({
     {"port", as_port, "Port for gateways", refused_as("gateway port")},
     {"listen", as_listen<&options::gateways>, "Host and port in one"},
     {"allow_networks", as_allow_networks, "Networks from which gateways may connect (default: all)",
-     for_new_connections, omit_default},
+     for_new_connections, omit_default, with_flag("gateway_allow_networks", "networks")},
     {"advertise", as_text<&gateway_options::advertise>, "host[:port] that other clusters dial"},
     {"authorization", custom<read_gateway_login, gateway_login>("block: user, password, timeout"),
      "The user that other clusters need; also sent where a URL has none",

@@ -1,6 +1,7 @@
 // The block `proxy` of a leaf remote.
 #include "control/config/rows/leafnodes.hh"
 #include "control/config/rows/link_fields.hh"
+#include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
 #include "protocol/url.hh"
 
@@ -31,8 +32,6 @@ std::optional<route_url> read_proxy_url(reading& to, const entry& one) {
   if (!parsed_url) return std::nullopt;
   if (address.port.value_or("").empty()) parsed_url->port = is_https ? 443 : 80;
   if (parsed_url->port == 0) to.error(one.content.where, "proxy URL has an invalid port");
-  if (is_https)
-    to.note("the proxy " + parsed_url->text + " is dialled without TLS, as by nats-server");
   return parsed_url;
 }
 
@@ -46,13 +45,15 @@ value proxy_password_value(const auth::secret& of) {
 
 constexpr auto leaf_proxy_rows = rows_for<proxy_draft, &proxy_draft::proxy>({
     {"url", custom<read_proxy_url, proxy_url_value, &proxy_draft::url>("URL"),
-     "The proxy, as http://host[:port]"},
+     "The proxy, as http://host[:port] or, with TLS, https://host[:port]"},
     {"username", as_text<&http_proxy::address, &route_url::user>, "User for Basic authentication"},
     {"password",
      custom<read_secret, proxy_password_value, &http_proxy::address, &route_url::password>("text"),
      "Password of that user"},
     {"timeout", as_deadline<&http_proxy::timeout>,
      "Time to connect to the proxy, and for its response"},
+    {"tls", as_tls<tls_use::remote_gateway, &http_proxy::tls>,
+     "Certificates for an https proxy (default: trust the authorities of the system)", tls_fields},
 });
 
 }  // namespace
@@ -77,6 +78,10 @@ std::optional<http_proxy> read_leaf_proxy(reading& to, const entry& one) {
     address->user = proxy.address.user;
     address->password = proxy.address.password;
   }
+  const bool is_https = protocol::parse_url(address->text).scheme == "https";
+  if (proxy.tls && !is_https)  // nats-server's words
+    to.error(one.content.where, "proxy TLS configuration requires an https proxy URL, got: http");
+  if (is_https && !proxy.tls) proxy.tls.emplace();
   proxy.address = std::move(*address);
   if (proxy.address.user.empty() != proxy.address.password.empty())
     to.error(one.content.where,

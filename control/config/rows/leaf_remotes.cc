@@ -2,6 +2,7 @@
 #include "control/config/rows/compression.hh"
 #include "control/config/rows/leafnodes.hh"
 #include "control/config/rows/link_fields.hh"
+#include "control/config/rows/permissions.hh"
 #include "control/config/rows/tls.hh"
 #include "control/config/rows/types.hh"
 #include "control/jwt/keys.hh"
@@ -70,6 +71,7 @@ void read_denied(reading& to, const entry& one, std::vector<std::string>& into) 
     const auto subject = to.text(each);
     if (subject && !protocol::is_valid_subscription(into.emplace_back(*subject)))
       to.error(each.where, "subject " + quoted(*subject) + " is not a valid subject");
+    if (subject) refuse_literal_token(to, each.where, *subject);
   }
 }
 
@@ -206,8 +208,11 @@ void check_leaf_remotes_change(reload_plan& plan, const options& now, const opti
     plan.add_change("Reloaded: LeafNode remotes");
   for (const remote_hub& each : next.leaf.remotes)
     if (const auto last = std::ranges::find(now.leaf.remotes, each.key, &remote_hub::key);
-        last != now.leaf.remotes.end())
+        last != now.leaf.remotes.end()) {
       judge_tls_block(plan, "tls of a leafnode remote", last->tls, each.tls);
+      if (last->proxy && each.proxy)
+        judge_tls_block(plan, "tls of a leafnode proxy", last->proxy->tls, each.proxy->tls);
+    }
 }
 
 }  // namespace wirebird::config

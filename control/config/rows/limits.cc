@@ -17,10 +17,16 @@ void read_max_connections(reading& to, const entry& one, std::uint32_t& field,
   read_number<unlimited_below_zero>(to, one, field, usual);
   const auto* const number = one.content.as<std::int64_t>();
   to.limits_connections = number != nullptr && *number > 0;
-  if (number != nullptr && *number <= 0)
-    to.note("max_connections: " + std::to_string(*number) + " means " +
-            (*number == 0 ? "the default limit" : "no limit") +
-            " here, whereas nats-server 2.15 admits no client with it");
+  if (number != nullptr && *number == 0)
+    to.refuse(one.content.where,
+              "max_connections: 0 is ambiguous: nats-server 2.15 admits no client with it, and "
+              "earlier releases admit 65536.",
+              {{"To admit clients, delete the line or write:", "max_connections: 65536"},
+               {"To admit no client from another machine, delete the line and write:",
+                R"(host: "127.0.0.1")"}});
+  if (number != nullptr && *number < 0)
+    to.note("max_connections: " + std::to_string(*number) +
+            " means no limit here, whereas nats-server 2.15 admits no client with it");
 }
 
 /// The server keeps so many rows of about 1 KiB.
@@ -81,7 +87,7 @@ void judge_max_sub_tokens(reload_plan& plan, const options& now, const options& 
 constexpr auto limit_rows = rows_for<options, &options::limits>({
     {"max_connections max_conn",
      custom<read_max_connections, number_value<unusual::negative_has_no_limit, std::uint32_t>,
-            &client_limits::max_connections>(name_of(unusual::negative_has_no_limit)),
+            &client_limits::max_connections>("number other than 0; negative: no limit"),
      "Clients at the same time", applied},
     {"max_subscriptions max_subs",
      as_number<number_rule{unusual::both_have_no_limit}, &client_limits::max_subscriptions>,

@@ -41,7 +41,8 @@ bool same_users(const auth::rules& one, const auth::rules& other, bool with_keys
         return left->name == right->name && left->password.reveal() == right->password.reveal() &&
                left->key == right->key && left->may == right->may && left->flow == right->flow &&
                left->connection_kinds == right->connection_kinds &&
-               left->account == right->account && left->requires_proxy == right->requires_proxy;
+               left->account == right->account && left->requires_proxy == right->requires_proxy &&
+               left->max_connections == right->max_connections;
       });
 }
 
@@ -95,6 +96,9 @@ void judge_authorization(reload_plan& plan, const options& before, const options
   say_if(now.token.reveal() != next.token.reveal(), "token");
   const bool same_single = one == nullptr || other == nullptr || one->may == other->may;
   say_if(!same_single || now.token_may != next.token_may, "permissions");
+  say_if(now.token_max_connections != next.token_max_connections ||
+             (one != nullptr && other != nullptr && one->max_connections != other->max_connections),
+         "default_max_connections");
   say_if(now.requires_proxy != next.requires_proxy, "proxy_required");
   if (now.timeout != next.timeout)
     plan.changes.push_back("Reloaded: authorization timeout = " + seconds_text(next.timeout));
@@ -142,7 +146,8 @@ constexpr auto login_rows = rows_for<options, &options::authorization>({
     {"no_auth_user", as_text<&auth::rules::no_auth_user>, "User of clients without credentials",
      judged_by(judge_no_auth_user, "may vanish with its user; else refused")},
     {"allow_users_without_password", as_boolean<&auth::rules::allows_users_without_password>,
-     "A user without a password logs in by its name alone", refused},
+     "A user without a password logs in by its name alone", refused,
+     with_flag("allow_users_without_password")},
     {"allow_unencrypted_callout_responses",
      as_boolean<&auth::rules::allows_unencrypted_callout_responses>,
      "An auth callout service with an xkey may respond in clear", refused},

@@ -175,13 +175,15 @@ void read_resolver_tls(reading& to, const entry& one) {
   if (is_switched_off(one)) return;
   const std::optional<tls_block> block = read_tls_block(to, one, tls_use::client);
   if (!block) return;
-  if (block->checks_revocation()) to.note("ocsp_peer has no effect in resolver_tls");
-  if (!block->rules.pins.empty())
-    to.note(
-        "pinned_certs has no effect in resolver_tls: to trust only the account server, name an "
-        "authority that signs nothing else in ca_file");
+  if (block->checks_revocation())
+    to.refuse(one.content.where,
+              "A revoked certificate of the account server would be accepted, because resolver_tls "
+              "cannot apply ocsp_peer.",
+              {{"Delete ocsp_peer there. To trust only that server, pin its key instead:",
+                R"(pinned_certs: ["SHA256_OF_ITS_PUBLIC_KEY"])"}});
   resolver_tls& tls_settings = to.into.operators.tls;
   tls_settings.ca_file = block->ca_file;
+  tls_settings.pins = block->rules.pins;
   tls_settings.is_insecure = !block->rules.verifies_servers;
   if (block->certificates.empty()) return;
   tls_settings.cert_file = block->certificates.front().cert_file;
@@ -232,6 +234,7 @@ std::optional<value> resolver_tls_value(const options& of) {
   add_if_set(block, "cert_file", as_value(files.cert_file));
   add_if_set(block, "key_file", as_value(files.key_file));
   add_if_set(block, "insecure", as_value(files.is_insecure));
+  add_if_set(block, "pinned_certs", as_value(files.pins));
   if (block.empty()) return std::nullopt;
   return value{std::move(block)};
 }
@@ -275,6 +278,11 @@ void check_resolver_tls_change(reload_plan& plan, const options& now, const opti
     plan.refusal =
         "resolver_tls would trust other authorities, because ca_file is missing: is an included "
         "file empty? If you mean that, restart the server";
+  if (!now.operators.tls.pins.empty() && after.pins.empty() &&
+      now.operators.resolver.url == next.operators.resolver.url)
+    plan.refusal =
+        "resolver_tls would trust other keys, because pinned_certs is missing: is an included file "
+        "empty? If you mean that, restart the server";
   for (const std::string* const path : {&after.ca_file, &after.cert_file, &after.key_file})
     if (!path->empty() && system_sources(false).open(*path).value_or("").empty())
       plan.refusal = "resolver_tls: cannot read " + *path;
@@ -304,7 +312,7 @@ constexpr auto operator_rows = rows_for<options, &options::operators>({
      "Account tokens that the resolver has from the start",
      judged_by(check_preload_change, "changes")},
     {"resolver_tls", custom<read_resolver_tls, resolver_tls_value>("block"),
-     "ca_file, cert_file, key_file and insecure for a resolver with an https URL",
+     "ca_file, cert_file, key_file, pinned_certs and insecure for a resolver with an https URL",
      judged_by(check_resolver_tls_change, "changes"), tls_fields},
     {"resolver_pinned_accounts",
      read_by<read_pinned_accounts, &operator_options::pinned_accounts>("key, or a list of keys"),

@@ -1,5 +1,6 @@
 #include "control/config/rows/permissions.hh"
 
+#include "control/config/rows/types.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>
@@ -72,6 +73,9 @@ struct subjects_draft {
 template <auto List>
 void read_rules(reading& to, const entry& one, subjects_draft& into) {
   read_subjects(to, &one.content.where, one.content, into.of, into.made.*List);
+  if (List != &permission::deny) return;
+  for (const subject_rule& each : into.made.deny)
+    refuse_literal_token(to, one.content.where, each.subject);
 }
 
 template <auto List>
@@ -87,10 +91,34 @@ constexpr custom<read_rules<List>, rules_value<List>> as_subjects("subject or li
 
 constexpr auto subject_rows = rows_for<subjects_draft>({
     {"allow", as_subjects<&permission::allow>,
-     "Allowed subjects (default: all); \"SUBJECT QUEUE\" names a queue group"},
-    {"deny", as_subjects<&permission::deny>, "Denied subjects, even if allow covers them"},
+     "Allowed subjects (default: all; an empty list: none); \"SUBJECT QUEUE\" names a queue group",
+     omit_default},
+    {"deny", as_subjects<&permission::deny>, "Denied subjects, even if allow covers them",
+     omit_default},
 });
 constexpr block_of<subjects_draft> subject_fields("Subjects", subject_rows);
+
+/// An empty allow list permits nothing. The rules cannot tell it from an absent one, so it becomes
+/// a deny rule for everything.
+void apply_empty_allow_list(reading& to, const entry& block, permission& rules) {
+  const bool is_block = block.content.as<map>() != nullptr;
+  const value* const allowed = is_block ? find_field(block.content, "allow") : &block.content;
+  if (allowed == nullptr || allowed->as<array>() == nullptr || !allowed->as<array>()->empty())
+    return;
+  const std::string nothing = block.key + R"(: { deny: ">" })";
+  if (is_block && find_field(block.content, "deny") != nullptr)
+    return to.refuse(allowed->where,
+                     "An empty allow list beside a deny list is ambiguous: it permits nothing, but "
+                     "may be meant to permit all other subjects.",
+                     {{"To permit all subjects that are not denied, write:", R"(allow: ">")"},
+                      {"To permit nothing, write:", nothing}});
+  rules.deny.push_back({">", ""});
+  if (!std::exchange(to.has_noted_empty_list, true))
+    to.note(placed(allowed->where,
+                   "an empty allow list permits nothing, whereas nats-server reads "
+                   "it as everything: for both servers, write " +
+                       nothing));
+}
 
 template <direction Of>
 permission read_direction(reading& to, const entry& block) {
@@ -104,6 +132,7 @@ permission read_direction(reading& to, const entry& block) {
   } else {
     read_subjects(to, nullptr, block.content, Of, draft.made.allow);
   }
+  apply_empty_allow_list(to, block, draft.made);
   return std::move(draft.made);
 }
 
@@ -173,6 +202,18 @@ constexpr block_of<auth::permissions> permission_fields("Permissions", permissio
 
 value permission_value(const permission& of) {
   return subject_fields.print({of});
+}
+
+void refuse_literal_token(reading& to, const position& where, const std::string& denied) {
+  if (!auth::has_literal_token(denied)) return;
+  std::string meant = denied;
+  for (std::size_t at = 0; (at = meant.find(auth::literal_token, at)) != std::string::npos;)
+    meant.replace(at, auth::literal_token.size(), "*");
+  to.refuse(where,
+            "The rule " + quoted(denied) +
+                " lets the subjects through that it seems to deny, "
+                "because {literal} is plain text in a deny rule.",
+            {{"Write this subject instead:", quoted(meant)}});
 }
 
 std::string upper(std::string text) {

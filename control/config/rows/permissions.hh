@@ -15,5 +15,7 @@ inline constexpr custom<read_permissions, &permission_fields, Member> as_permiss
 [[nodiscard]] value permission_value(const auth::permission&);
 
 [[nodiscard]] std::string upper(std::string text);
+/// Refuses the subject of a deny rule if it has auth::literal_token, which would deny nothing.
+void refuse_literal_token(reading&, const position&, const std::string& denied);
 
 }  // namespace wirebird::config

@@ -92,6 +92,16 @@ void reading::warning(const position& where, const std::string& reason) {
   warnings.push_back(placed(where, reason));
 }
 
+void reading::refuse(const position& where, std::string_view danger,
+                     std::initializer_list<cure> cures) {
+  std::string text = refusal_text(placed(where, ""), danger, cures);
+  // A variable repeats its position wherever it is used.
+  if (refusals.size() < complaints_max && !std::ranges::contains(refusals, text))
+    refusals.push_back(std::move(text));
+  else if (refusals.size() == complaints_max)
+    refusals.emplace_back("there are more refusals");
+}
+
 void reading::unknown(const entry& one, const std::string& hint) {
   if (one.content.is_variable) return;
   error(one.content.where,

@@ -3,6 +3,7 @@
 #include "control/config/file/value.hh"
 #include "control/config/letters.hh"
 #include "control/config/options.hh"
+#include "control/config/refusal.hh"
 #include "dataplane/base/result.hh"
 #include "dataplane/base/time.hh"
 
@@ -36,6 +37,8 @@ class reading {
   void error(std::string reason);
   /// The server starts all the same; a check of the file fails.
   void warning(const position&, const std::string& reason);
+  /// The option is valid, but unsafe; see refusal_text(). `ignore_unsupported` does not excuse it.
+  void refuse(const position&, std::string_view danger, std::initializer_list<cure>);
   /// `hint`: the end of the message.
   void unknown(const entry&, const std::string& hint);
   /// As unknown(), but the file stays valid. `context`: the start of the message.
@@ -77,6 +80,8 @@ class reading {
   std::string_view option_name;  ///< the first name of the option that is being read
   std::vector<std::string> errors;
   std::vector<std::string> warnings;
+  std::vector<std::string> refusals;
+  bool has_noted_empty_list = false;      ///< of allowed subjects
   std::optional<unsigned> asked_workers;  ///< a count that was given
   bool asked_idle = false;                ///< a strategy was given
   bool limits_connections = false;        ///< a positive `max_connections` was given

@@ -2,7 +2,6 @@
 #include "control/config/rows/address.hh"
 #include "control/config/rows/types.hh"
 #include "protocol/subject.hh"
-#include "protocol/url.hh"
 
 #include <string>
 #include <string_view>
@@ -20,25 +19,6 @@ void read_http_gateway(reading& to, const entry& one) {
 
 void read_proxy_allow(reading& to, const entry& one) {
   to.into.services.proxy_allow = read_networks(to, one, "proxy_allow", "be a service's");
-}
-
-/// `SCHEME://HOST[:PORT]`, as browsers send it: a path or a wildcard in it would never match.
-bool is_web_origin(std::string_view text) {
-  const protocol::url_parts parts = protocol::split_url(text);
-  return !parts.scheme.value_or("").empty() && !parts.login && parts.rest.empty() &&
-         !parts.authority.empty() && parts.authority.find_first_of("* ") == text.npos;
-}
-
-void read_cors_origins(reading& to, const entry& one, std::vector<std::string>& origins) {
-  origins.clear();
-  for (const value& each : elements_of(one.content)) {
-    const auto text = to.text(each);
-    if (!text) continue;
-    if (*text != "*" && !is_web_origin(*text))
-      to.error(each.where, "cors_origins: entry " + std::to_string(origins.size() + 1) +
-                               " is neither * nor of the form SCHEME://HOST[:PORT]");
-    origins.push_back(*text);
-  }
 }
 
 void read_service_prefix(reading& to, const entry& one, std::string& prefix) {
@@ -85,13 +65,14 @@ constexpr auto services_rows = rows_for<options, &options::services>({
      "Bytes of all requests and responses; above, the slowest are cut"},
     {"proxy_allow",
      read_by<read_proxy_allow, &services_options::proxy_allow>("list of ADDRESS/LENGTH"),
-     "Networks of plain HTTP services (default: all but link-local)", omit_default},
+     "Networks of plain HTTP services (default: all but link-local; the loopback only for services "
+     "on this machine)",
+     omit_default, with_flag("http_gateway_proxy_allow", "networks")},
     {"prefix", read_by<read_service_prefix, &services_options::prefix>("subject"),
      "Prefix of the subjects on which services are discovered"},
-    {"cors_origins",
-     read_by<read_cors_origins, &services_options::cors_origins>(
-         "list of SCHEME://HOST[:PORT] or *"),
-     "Origins whose web pages may call subjects (default: none)"},
+    {"cors_origins", as_web_origins<&services_options::cors_origins>,
+     "Origins whose web pages may call subjects (default: only the gateway's own)",
+     with_flag("http_gateway_cors_origins", "origins")},
     {"header_names",
      read_by<read_header_names, &services_options::header_names>("both, canonical or original"),
      "Spelling of the names of HTTP headers in messages"},

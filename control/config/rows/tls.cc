@@ -179,7 +179,7 @@ A block tls stands at the top of the file for clients and HTTPS, and in the bloc
         handshake_first: auto        # before INFO: true, or if the client begins within a time
         min_version: "1.2"           # or "1.3"
         cipher_suites: ["..."]       # for TLS 1.2 (default: ECDHE with GCM or ChaCha20)
-        allow_insecure_cipher_suites: false  # refuse weak ones in that list
+        allow_insecure_cipher_suites: true  # accept weak ones in that list
         curve_preferences: ["..."]   # (default: all)
         # For routes:
         verify_cert_and_check_known_urls: true  # a peer's certificate names a host of routes

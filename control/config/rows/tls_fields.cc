@@ -21,7 +21,7 @@ struct tls_draft {
   tls_block::key_pair single{};
   bool prints_single = false;
   bool is_insecure = false;
-  bool allows_weak_suites = true;  ///< as nats-server 2.9 does
+  bool allows_weak_suites = false;
   std::string weak_suites{};
 };
 
@@ -49,10 +49,13 @@ void check_whole(reading& to, const value& block, const tls_draft& draft) {
   else if (!has_cert && (has_key || !(has_list || may_lack_one)))
     to.error(block.where, "missing 'cert_file' in TLS configuration");
   if (!draft.allows_weak_suites && !draft.weak_suites.empty())
-    to.error(block.where,
-             "insecure cipher suites configured without "
-             "'allow_insecure_cipher_suites' option set: " +
-                 draft.weak_suites);
+    to.refuse(
+        block.where,  // the first part is nats-server's
+        "insecure cipher suites configured without 'allow_insecure_cipher_suites' option "
+        "set: " +
+            draft.weak_suites + ".",
+        {{"Delete them from cipher_suites. If a peer has no other, write into that block tls:",
+          "allow_insecure_cipher_suites: true"}});
 }
 
 void read_path(reading& to, const entry& one, std::string& into) {
@@ -104,16 +107,20 @@ void read_known_urls(reading& to, const entry& one, tls_draft& draft) {
     to.error(one.content.where, one.key + " not supported in this context");
 }
 
+bool needs_consent(const std::string& suite) {
+  const tls::suite_kind kind = tls::find_suite(suite)->kind;
+  return kind == tls::suite_kind::weak || kind == tls::suite_kind::broken;
+}
+
 void read_suites(reading& to, const entry& one, tls_draft& draft) {
   for (const value& each : tls_list(to, one)) {
     const auto name = to.text(each);
     if (!name) return;
     const tls::suite* const known = tls::find_suite(*name);
     if (known == nullptr) return to.error(each.where, "unrecognized cipher " + *name);
-    const bool is_broken = known->kind == tls::suite_kind::broken;
-    if (is_broken) to.note("cipher " + *name + " is broken, and not offered");
-    if (is_broken || known->kind == tls::suite_kind::weak)
-      draft.weak_suites += (draft.weak_suites.empty() ? "" : ", ") + *name;
+    if (known->kind == tls::suite_kind::broken)
+      to.note("cipher " + *name + " is broken, and not offered");
+    if (needs_consent(*name)) draft.weak_suites += (draft.weak_suites.empty() ? "" : ", ") + *name;
     draft.made.rules.suites.push_back(*name);
   }
 }
@@ -246,7 +253,9 @@ constexpr auto tls_block_rows = rows_for<tls_draft, &tls_draft::made>({
      custom<read_pairs, &key_pair_fields, &tls_block::certificates>("list of blocks"),
      "Several certificates; the name that a client asks for (SNI) chooses one", omit_default},
     {"ca_file", read_by<read_path, &tls_block::ca_file>("path"),
-     "PEM file with the authorities of peers (default: those of the system)", omit_default},
+     "PEM file with the authorities of peers (default: those of the system); required where any "
+     "valid certificate is admitted",
+     omit_default},
     {"verify", read_by<read_switch, &tls_block::rules, &tls::settings::verifies_clients>("boolean"),
      "Clients need a certificate; routes and gateways always do"},
     {"verify_and_map", read_by<read_switch, &tls_block::maps_users>("boolean"),
@@ -318,6 +327,7 @@ std::optional<tls_block> read_tls_block(reading& to, const entry& one, tls_use u
 std::optional<value> tls_value(const std::optional<tls_block>& block) {
   if (!block) return std::nullopt;
   tls_draft draft{.made = *block, .is_insecure = !block->rules.verifies_servers};
+  draft.allows_weak_suites = std::ranges::any_of(block->rules.suites, needs_consent);
   draft.prints_single = block->certificates.size() == 1;
   if (draft.prints_single) draft.single = std::exchange(draft.made.certificates, {}).front();
   return tls_fields.print(draft);

@@ -37,6 +37,9 @@ std::uint8_t read_connection_kinds(reading& to, const entry& one) {
     else
       to.error(element.where, std::string(fault).append(place).append(type_name(element)));
   }
+  if (const array* const list = one.content.as<array>(); list != nullptr && list->empty())
+    to.refuse(one.content.where, "An empty list of connection types lets the user use every type.",
+              {{"Name the types, or delete the list to allow all:", one.key + ": [STANDARD]"}});
   std::uint8_t mask = 0;
   std::string wrong;
   for (const std::string& name : names) {
@@ -121,6 +124,9 @@ constexpr auto user_rows = rows_for<user_draft, &user_draft::user>({
      "Kinds of connections that the user may use (default: all)"},
     {"proxy_required", read_by<read_boolean_or_variable, &user::requires_proxy>("boolean"),
      "Admit only connections that a trusted proxy has signed", omit_default},
+    {"max_connections max_conn", as_user_connections<&user::max_connections>,
+     "Its connections to this server (default: default_max_connections, or no limit)", omit_default,
+     unless_variable},
     {"rate_limit", as_rate_limit<&user::flow>, "What all its clients may publish on this server",
      omit_default, unless_variable},
     {"max_publisher_wait", as_publisher_wait<&user::flow>,
@@ -135,6 +141,13 @@ constexpr auto user_rows = rows_for<user_draft, &user_draft::user>({
 }  // namespace
 
 constexpr block_of<user_draft> user_fields("User", user_rows);
+
+void read_user_connections(reading& to, const entry& one, std::int32_t& limit) {
+  const auto number = to.integer(one.content);
+  if (number == 0)
+    to.error(one.content.where, one.key + " needs to be above 0, or -1 for no limit");
+  limit = static_cast<std::int32_t>(std::clamp<std::int64_t>(number.value_or(0), -1, INT32_MAX));
+}
 
 std::vector<user> read_users(reading& to, const entry& one) {
   std::vector<user> users;

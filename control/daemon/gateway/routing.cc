@@ -113,9 +113,14 @@ destination find_destination(const service_path& path,
   if (names_version && std::ranges::none_of(instances, is_wanted)) return result::no_version;
 
   http_addresses addresses;
-  for (const service_instance* const each : instances)
-    if (!each->http.empty() && is_wanted(each)) addresses.push_back(each->http);
+  bool has_foreign_loopback = false;
+  for (const service_instance* const each : instances) {
+    if (each->http.empty() || !is_wanted(each)) continue;
+    has_foreign_loopback = has_foreign_loopback || each->is_foreign_loopback;
+    if (!each->is_foreign_loopback) addresses.push_back(each->http);
+  }
   if (!addresses.empty()) return addresses;
+  if (has_foreign_loopback) return result::foreign_loopback;
 
   const std::optional<std::string> tokens = tokens_of(path.rest);
   if (!tokens) return result::bad_path;

@@ -1,6 +1,7 @@
 // An HTTP request as a NATS request, and its answer as the response.
 #include "control/daemon/gateway/call.hh"
 #include "control/daemon/gateway/client.hh"
+#include "control/daemon/gateway/cors.hh"
 #include "control/daemon/gateway/nats_headers.hh"
 #include "control/daemon/services/requester.hh"
 #include "protocol/headers.hh"
@@ -84,6 +85,8 @@ std::unique_ptr<call> call_subject(client& from, const service_path& path, reque
   auto made = std::make_unique<subject_call>(from, broker);
   if (asked.method == "OPTIONS") {  // few services look at the method, so they would act on it
     from.respond(result::options);
+  } else if (!is_from_admitted_page(asked, from.settings().cors_origins)) {
+    from.respond(result::foreign_page);
   } else if (asked.method != "GET" && asked.method != "POST" && asked.method != "HEAD") {
     from.respond(result::bad_method);
   } else if (!headers) {

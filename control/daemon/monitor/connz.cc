@@ -3,11 +3,13 @@
 #include "control/daemon/monitor/http/page.hh"
 #include "control/daemon/monitor/text/connection_text.hh"
 #include "control/daemon/monitor/text/page_head.hh"
+#include "control/daemon/monitor/text/user_limits.hh"
 #include "protocol/subject_sets.hh"
 
 #include <algorithm>
 #include <array>
 #include <cctype>
+#include <iterator>
 #include <limits>
 #include <memory>
 #include <string>
@@ -208,6 +210,25 @@ page no_account(const snapshot& from, const connz_options& options) {
   return {.body = std::move(out).take()};
 }
 
+/// The summary of the users' connection limits. A server that has none shows nothing.
+void add_user_limits(json_text& out, const snapshot& from, const row_list& chosen,
+                     const connz_options& options) {
+  std::vector<const row*> limited;
+  std::ranges::copy_if(chosen, std::back_inserter(limited),
+                       [](const row* one) { return one->user_max_connections != 0; });
+  // An account must not learn of the refusals in other accounts.
+  const std::uint64_t refused =
+      options.is_for_account ? 0 : from.counter("broker.user_connections_exceeded");
+  if (limited.empty() && refused == 0) return;
+  out.begin_object("wirebird");
+  if (!options.is_for_account) out.add("user_connections_exceeded", refused);
+  for (const row& leaf : from.leaves)
+    if (leaf.user_max_connections != 0 && is_wanted(from, leaf, options)) limited.push_back(&leaf);
+  if (options.with_auth && options.cid == 0)
+    add_limited_users(out, from, limited, static_cast<std::size_t>(options.limit));
+  out.end_object();
+}
+
 page render_connz(const snapshot& from, const connz_options& options) {
   check_sort(options);
   if (from.is_lookup_late) throw bad_query(late_lookup_error);
@@ -230,6 +251,7 @@ page render_connz(const snapshot& from, const connz_options& options) {
   for (std::size_t i = begin; i < begin + count; ++i)
     add_connection(out, from, *chosen[i], options.with_auth, options.subscriptions);
   out.end_array();
+  add_user_limits(out, from, chosen, options);
   out.end_object();
   return {.body = std::move(out).take()};
 }

@@ -211,6 +211,7 @@ page render_varz(const snapshot& from, const engine_query& engine) {
   out.add("version", from.server.wirebird);
   out.add("transport", from.server.transport);
   out.add("workers", from.server.workers);
+  out.add("idle", from.server.idle);
   out.add("listen_host", from.server.listen_host);
   out.add("listen_port", from.server.listen_port);
   out.add("lame_duck", from.server.lame_duck);

@@ -1,5 +1,8 @@
 #include "control/daemon/services/catalogue.hh"
 
+#include "control/common/networks.hh"
+#include "control/registry/cluster_types.hh"
+
 #include <optional>
 #include <utility>
 
@@ -95,6 +98,8 @@ void catalogue::on_answer_to_all(const requester::answer& one, clock::time_point
 
 void catalogue::check(table::iterator which) {
   entry& one = which->second;
+  // This comes first, so that a local instance is never confirmed without its address.
+  if (one.said.is_foreign_loopback && now_ >= one.local_check_at) check_machine(which);
   broker_.forget(one.check);
   one.check_at = now_ + check_interval;
   one.check = broker_.ask(
@@ -117,6 +122,27 @@ void catalogue::on_checked(table::iterator which, const requester::answer& one,
     drop(which);
 }
 
+void catalogue::check_machine(table::iterator which) {
+  entry& one = which->second;
+  broker_.forget(one.local_check);
+  one.local_check_at = now_ + pause_after_refusal;
+  one.local_check = broker_.ask_this_machine(
+      one.said.own_subject(prefix_), [this, which](const requester::answer& answer) {
+        entry& known = which->second;
+        broker_.forget(std::exchange(known.local_check, 0));
+        known.local_check_at = 0;  // only an answer from elsewhere is refused
+        const std::optional<service_instance> said = instance_in(answer);
+        if (!said || key_of(*said) != which->first) return;
+        known.local_address = said->http;
+        judge_address(known);
+      });
+}
+
+void catalogue::judge_address(entry& one) const {
+  one.said.is_foreign_loopback = guards_loopback_ && one.said.http != one.local_address &&
+                                 is_loopback(host_port::parse(one.said.http).host);
+}
+
 bool catalogue::has_room(std::size_t bytes) const noexcept {
   return bytes_ + bytes <= all_stats_bytes_max;
 }
@@ -129,10 +155,12 @@ void catalogue::store(entry& into, service_instance said, std::size_t bytes,
   into.said.rtt_us =
       static_cast<std::uint64_t>((clock::now() - asked_at) / std::chrono::microseconds(1));
   into.heard_at = now_;
+  judge_address(into);
 }
 
 catalogue::table::iterator catalogue::drop(table::iterator which) {
   broker_.forget(which->second.check);
+  broker_.forget(which->second.local_check);
   bytes_ -= which->second.bytes;
   return entries_.erase(which);
 }

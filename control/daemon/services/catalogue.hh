@@ -22,8 +22,9 @@ class catalogue {
  public:
   static constexpr std::chrono::milliseconds tick_time{200};
 
-  /// `broker` outlives this. `prefix`: of the discovery subjects.
-  catalogue(requester& broker, std::string prefix) : broker_(broker), prefix_(std::move(prefix)) {}
+  /// `broker` outlives this.
+  catalogue(requester& broker, const services_settings& wanted)
+      : broker_(broker), prefix_(wanted.prefix), guards_loopback_(wanted.guards_loopback()) {}
 
   /// Asks, and drops silent instances. Call it each tick_time.
   void tick();
@@ -48,6 +49,9 @@ class catalogue {
     std::uint64_t heard_at = 0;   ///< tick
     std::uint64_t check_at = 0;   ///< tick of the next request on its own subject
     requester::ticket check = 0;  ///< that request, while it is open
+    std::string local_address;    ///< the `http` that it has named in an answer from this machine
+    requester::ticket local_check = 0;  ///< the request for such an answer, while it is open
+    std::uint64_t local_check_at = 0;   ///< tick from which the next one may be sent
     bool is_confirmed = false;
     bool is_forbidden = false;  ///< our user may not ask it on its own subject
   };
@@ -58,12 +62,15 @@ class catalogue {
   void on_answer_to_all(const requester::answer&, clock::time_point asked_at);
   void check(table::iterator);
   void on_checked(table::iterator, const requester::answer&, clock::time_point asked_at);
+  void check_machine(table::iterator);
+  void judge_address(entry&) const;
   [[nodiscard]] bool has_room(std::size_t bytes) const noexcept;
   void store(entry&, service_instance, std::size_t bytes, clock::time_point asked_at);
   table::iterator drop(table::iterator);
 
   requester& broker_;
   std::string prefix_;
+  bool guards_loopback_;
   table entries_;
   std::size_t bytes_ = 0;
   std::uint64_t omitted_ = 0;

@@ -5,6 +5,7 @@
 #include "protocol/headers.hh"
 #include "protocol/json_reader.hh"
 #include "protocol/json_writer.hh"
+#include "protocol/local_inbox.hh"
 
 #include <array>
 #include <charconv>
@@ -57,6 +58,10 @@ requester::requester(const services_settings& settings, end_receiver tell_end)
       max_control_line_(settings.max_control_line) {
   append_hex(inbox_, random_.next());
   inbox_ += '.';
+  if (!settings.guards_loopback()) return;
+  local_inbox_ = protocol::local_inbox_prefix;
+  append_hex(local_inbox_, random_.next());
+  local_inbox_ += '.';
 }
 
 void requester::connect(broker_client::socket connected) {
@@ -65,7 +70,9 @@ void requester::connect(broker_client::socket connected) {
   broker_->log_in(login_, {.on_info = [this](std::string_view text) { on_info(text); },
                            .on_error = [this](std::string_view text) { on_error(text); },
                            .on_end = [this] { on_end(); }});
-  broker_->start({inbox_ + "*"});
+  std::vector<std::string> inboxes{inbox_ + "*"};
+  if (!local_inbox_.empty()) inboxes.push_back(local_inbox_ + "*");
+  broker_->start(inboxes);
   broker_->when_taken([this] { is_logged_in_ = is_connected(); });
 }
 
@@ -77,12 +84,24 @@ bool requester::fits(std::string_view subject, std::size_t bytes) const noexcept
 
 requester::ticket requester::ask(std::string_view subject, std::string_view headers,
                                  std::string_view body, receiver receive) {
-  if (!is_logged_in_ || !fits(subject, headers.size() + body.size())) return 0;
+  if (!fits(subject, headers.size() + body.size())) return 0;
+  return send(inbox_, subject, headers, body, std::move(receive));
+}
+
+requester::ticket requester::ask_this_machine(std::string_view subject, receiver receive) {
+  // Its inbox is longer than the usual one by at most that prefix.
+  if (!fits(std::string(protocol::local_inbox_prefix).append(subject), 0)) return 0;
+  return send(local_inbox_, subject, "", "", std::move(receive));
+}
+
+requester::ticket requester::send(std::string reply, std::string_view subject,
+                                  std::string_view headers, std::string_view body,
+                                  receiver receive) {
+  if (!is_logged_in_) return 0;
   const ticket made = random_.next();
-  std::string reply = inbox_;
   append_hex(reply, made);
   if (!broker_->publish(subject, headers, body, reply)) return 0;
-  open_.emplace(made, open_request{std::string(subject), std::move(receive)});
+  open_.emplace(made, open_request{std::string(subject), std::move(reply), std::move(receive)});
   return made;
 }
 
@@ -90,6 +109,10 @@ void requester::on_message(const broker_client::message& one) {
   const std::string_view digits = one.subject.substr(one.subject.rfind('.') + 1);
   ticket which = 0;
   std::from_chars(digits.data(), digits.data() + digits.size(), which, 16);
+  // The ticket of a request to this machine must not count when it arrives in the other inbox.
+  if (const auto found = open_.find(which);
+      found == open_.end() || found->second.reply != one.subject)
+    return;
   if (one.body.empty() && protocol::headers(one.headers).status() == "503")
     tell(which, {outcome::no_responders});
   else

@@ -51,15 +51,21 @@ class requester {
   /// returns: 0 without a login, if the message does not fit, or if the broker lags.
   [[nodiscard]] ticket ask(std::string_view subject, std::string_view headers,
                            std::string_view body, receiver receive);
+  /// The same without headers and body, but only a program on this machine can answer.
+  /// requires: services_settings::guards_loopback().
+  [[nodiscard]] ticket ask_this_machine(std::string_view subject, receiver receive);
   /// Takes any ticket, also during a call of its receiver.
   void forget(ticket which) { open_.erase(which); }
 
  private:
   struct open_request {
     std::string subject;
+    std::string reply;
     receiver receive;
   };
 
+  [[nodiscard]] ticket send(std::string reply, std::string_view subject, std::string_view headers,
+                            std::string_view body, receiver);
   void on_message(const broker_client::message&);
   void on_info(std::string_view json);
   void on_error(std::string_view text);
@@ -72,6 +78,7 @@ class requester {
   end_receiver on_end_;
   random_words random_;
   std::string inbox_ = "_INBOX.";  ///< ends with a point; a ticket follows
+  std::string local_inbox_;        ///< likewise; empty if it is not needed
   std::shared_ptr<broker_client> broker_;
   std::unordered_map<ticket, open_request> open_;
   std::string error_;

@@ -164,7 +164,7 @@ class services_process {
   /// Taken before `broker_` reads the files, so that no later change is missed.
   const std::array<file_version, 2> read_versions_ = secret_versions();
   requester broker_;
-  catalogue catalogue_{broker_, settings_.prefix};
+  catalogue catalogue_{broker_, settings_};
   std::optional<gateway::server> gateway_;
   clock::time_point login_at_{};  ///< of the next attempt
   std::string last_error_;

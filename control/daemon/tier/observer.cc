@@ -1,6 +1,7 @@
 #include "control/daemon/tier/observer.hh"
 
 #include "control/daemon/system/requests.hh"
+#include "control/daemon/tier/peer_secrets.hh"
 #include "control/daemon/tier/reports.hh"
 
 #include <charconv>
@@ -158,7 +159,8 @@ void observer::on_node_answer(std::uint64_t number, std::string_view json) {
   if (!opened || asked == nullptr || opened->server_id != asked->id) return;
   const open_request open = std::move(open_.extract(found).mapped());
   if (!opened->error.empty()) return open.user(refusal(400, opened->error));
-  open.user({.body = open.listing ? list_streams(open, json) : std::move(opened->data)});
+  if (open.listing) return open.user({.body = list_streams(open, json)});
+  open.user({.body = without_secrets(*asked, std::move(opened->data), dependencies_.own_users())});
 }
 
 std::string observer::list_streams(const open_request& open, std::string_view jsz) {

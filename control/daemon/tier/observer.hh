@@ -36,6 +36,7 @@ class observer {
     system_publisher publish;
     /// Renders a plan with new statistics, and passes the result on, on the loop.
     std::function<void(page_plan, respond)> show;
+    std::function<std::vector<std::string>()> own_users;  ///< see without_secrets()
   };
 
   observer(boost::asio::io_context&, const std::string& server_id, surroundings);

@@ -289,9 +289,4 @@ std::optional<opened_answer> open_answer(std::string_view document) {
                        name_at(whole, "/error/description")};
 }
 
-bool is_loopback(std::string_view host) {
-  static const networks loopback(std::array<std::string, 2>{"127.0.0.0/8", "::1"});
-  return host == "localhost" || loopback.has(host);
-}
-
 }  // namespace wirebird::control::tier

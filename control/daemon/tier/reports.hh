@@ -24,7 +24,4 @@ struct opened_answer {
 /// returns: nothing if the text is no envelope.
 [[nodiscard]] std::optional<opened_answer> open_answer(std::string_view json);
 
-/// Whether the text is `localhost` or a loopback address.
-[[nodiscard]] bool is_loopback(std::string_view host);
-
 }  // namespace wirebird::control::tier

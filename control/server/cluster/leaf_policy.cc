@@ -46,6 +46,7 @@ broker::leaf_remote leaf_remote_of(const config::remote_hub& from, duration dial
   if (!from.proxy) return remote;
   const config::route_url& address = from.proxy->address;
   remote.has_proxy = true;
+  if (from.proxy->tls) remote.proxy_tls_name = address.host;
   if (!address.user.empty())
     remote.proxy_login = (address.user + ":").append(address.password.reveal());
   remote.proxy_timeout = std::min(from.proxy->timeout, leaf_attempt_max);

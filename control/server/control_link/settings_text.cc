@@ -5,6 +5,7 @@
 #include "control/server/cluster/client_urls.hh"
 #include "control/server/cluster/gateway_policy.hh"
 #include "control/server/cluster/leaf_policy.hh"
+#include "control/server/control_link/status_memory.hh"
 #include "control/server/network/mqtt_listener.hh"
 #include "control/server/network/sha256.hh"
 #include "dataplane/tls/crypto/context.hh"
@@ -197,8 +198,22 @@ std::string monitor_verifier(std::string_view secret, std::string_view salt) {
                                           : protocol::salted_digest(salt, secret);
 }
 
+/// wirebird-control reads the settings often, so they hold only so many names.
+std::vector<std::string> first_user_names(const auth::rules& rules) {
+  constexpr std::size_t bytes_max = 16 * 1024;
+  std::vector<std::string> names;
+  std::size_t bytes = 0;
+  for (const auth::user& each : rules.users) {
+    if (each.key) continue;
+    if ((bytes += each.name.size() + 3) > bytes_max) break;
+    names.push_back(each.name);
+  }
+  return names;
+}
+
 void add_monitor_access(plane::server_settings& made, const config::control_plane& from) {
   made.monitor_allow = from.allow;
+  made.monitor_cors_origins = from.cors_origins;
   if (from.logins.empty()) return;
   made.monitor_login_allow = std::exchange(made.monitor_allow, {"none"});
   static const std::string salt = auth::nkey_text(auth::key_role::server, jwt::random_seed());
@@ -262,17 +277,25 @@ std::string settings_text(const config::options& options, const protocol::server
   add_shown_options(made, options);
   made.pid = static_cast<std::uint64_t>(getpid());
   made.workers = workers;
+  made.idle = name_of(options.idle);
   add_monitor_access(made, options.control);
   made.transport = options.nic.empty() ? "kernel" : "dpdk";
   if (!listens.engine.version.empty()) add_engine(made.engine, listens.engine);
   made.engine.domain = identity.domain;
   if (options.services.is_on()) made.services_account = services_account(options);
 
-  protocol::json_object_writer text;
-  write_settings(text, made);
-  add_links(text, options, identity, listens);
-  if (options.services.is_on()) write_settings(text, services_settings_of(options));
-  return std::move(text).finish();
+  const auto whole_text = [&] {
+    protocol::json_object_writer text;
+    write_settings(text, made);
+    add_links(text, options, identity, listens);
+    if (options.services.is_on()) write_settings(text, services_settings_of(options));
+    return std::move(text).finish();
+  };
+  if (options.has_links()) made.user_names = first_user_names(options.authorization);
+  if (std::string text = whole_text(); text.size() <= status_memory::settings_bytes_max)
+    return text;
+  made.user_names.clear();
+  return whole_text();
 }
 
 }  // namespace wirebird::agent

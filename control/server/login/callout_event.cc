@@ -29,7 +29,7 @@ std::string callout_error_event(const jwt::callout_server& server,
   out.add("stop", time);
   out.add("kind", is_leaf ? "Leafnode" : "Client");
   if (!is_leaf) out.add("client_type", auth::client_type_of(asked.kind));
-  out.add_unless_empty("client_id", asked.details.mqtt_id);
+  out.add_unless_empty("client_id", asked.mqtt_id);
   out.end_object();
   for (const char* const direction : {"sent", "received"})
     out.add_json(direction, R"({"msgs":0,"bytes":0})");

@@ -101,6 +101,7 @@ void login_helper::look_at(auth_queue& from, std::unique_ptr<auth::login_questio
   if (auto answer = by->judge_at_once(*question)) {
     if (by->delegates(*question, *answer)) return delegate_->take({std::move(question), &from}, by);
     note(*question, *answer, duration::zero());
+    connections_.admit(by->configured(), *question, *answer, worker::read_clock());
     from.answer(std::move(*answer));
     return;
   }
@@ -124,10 +125,12 @@ void login_helper::run_hashing() {
     const auto by = judge_;
     guard.unlock();
     auth::login_answer answer = judge_hashed(*next->question, *by);
-    if (by->delegates(*next->question, answer))
+    if (by->delegates(*next->question, answer)) {
       delegate_->take({std::make_unique<auth::login_question>(*next->question), next->window}, by);
-    else
+    } else {
+      connections_.admit(by->configured(), *next->question, answer, worker::read_clock());
       next->window->answer(std::move(answer));
+    }
     guard.lock();
     turns_.finish(*next);
   }

@@ -5,6 +5,7 @@
 #include "control/server/login/login_delegate.hh"
 #include "control/server/login/login_turns.hh"
 #include "control/server/login/refusal_pace.hh"
+#include "control/server/login/user_connections.hh"
 #include "dataplane/auth/authenticator.hh"
 #include "dataplane/base/time.hh"
 
@@ -67,6 +68,7 @@ class login_helper {
   std::vector<std::thread> threads_;
   std::atomic<std::uint32_t> rung_{0};
   std::atomic<bool> stopping_{false};
+  user_connections connections_;
 
   std::mutex state_;  ///< guards all members below
   std::condition_variable waiting_;

@@ -19,7 +19,8 @@ protocol::server_info new_identity(const config::options& options, const jwt::se
   identity.domain = options.jetstream.domain;
   identity.version =
       options.reported_version.empty() ? config::nats_version : options.reported_version;
-  identity.go = "none";  // clients do not use it, but expect the key
+  // Some clients refuse a key that nats-server lacks, so this one names our release.
+  identity.go = "wirebird-" + std::string(config::wirebird_version);
   update_identity(options, identity);
   if (options.authorization.by_tokens || options.authorization.callout)
     identity.xkey = keys.curve.public_text();
@@ -30,7 +31,6 @@ void update_identity(const config::options& options, protocol::server_info& iden
   identity.auth_required = options.authorization.required();
   // With routes, wirebird-control decides on the name.
   if (options.is_standalone()) identity.cluster = options.cluster.name;
-  identity.wirebird_version = options.plain_info ? "" : config::wirebird_version;
   identity.tags = options.server_tags;
   identity.metadata = options.server_metadata;
 }

@@ -54,9 +54,13 @@ void add_tls(const config::options& options, worker::snapshot& to) {
   for (const config::remote_gateway& each : options.gateways.remotes)
     if (each.tls && each.tls->loaded)
       to.remote_tls[{protocol::link_kind::gateway, each.name}] = each.tls->loaded;
-  for (const config::remote_hub& each : options.leaf.remotes)
+  for (const config::remote_hub& each : options.leaf.remotes) {
     if (const auto& block = each.tls ? each.tls : options.leaf.usual_remote_tls)
       to.remote_tls[{protocol::link_kind::leaf, each.key}] = block->loaded;
+    if (each.proxy && each.proxy->tls)
+      to.remote_tls[{protocol::link_kind::leaf, worker::proxy_of_remote(each.key)}] =
+          each.proxy->tls->loaded;
+  }
   to.identity.tls_required = options.tls && !options.allow_non_tls;
   to.identity.tls_available = options.tls && options.allow_non_tls;
   to.identity.tls_verify = options.tls && options.tls->rules.verifies_clients;

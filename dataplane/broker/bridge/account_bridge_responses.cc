@@ -2,6 +2,7 @@
 #include "dataplane/broker/bridge/account_bridge.hh"
 #include "dataplane/broker/insight/message_trace.hh"
 #include "dataplane/broker/message/special_headers.hh"
+#include "protocol/local_inbox.hh"
 #include "protocol/route/gateway.hh"
 
 #include <string>
@@ -58,6 +59,8 @@ bool account_bridge::take_response(const publication& responses, passage& way) {
 
 bool account_bridge::return_response(const publication& responses, account_state& requester,
                                      std::string_view reply, passage& way) {
+  // The response may have come from any worker or server, so its publisher is unknown.
+  if (protocol::is_local_inbox(protocol::bare_reply(reply))) return true;
   // The trace of a response stays in the responder's account.
   std::optional<std::string_view> headers;
   if (responses.from.trace != nullptr) {

@@ -57,6 +57,7 @@ void client_session::leave_account() noexcept {
 void client_session::release_connection_slots() {
   if (!is_counted_out_) with_.ids.on_closed();
   if (is_counted_in_account_) account().release();
+  if (login_ != nullptr) login_->release_slot();
   is_counted_out_ = true;
   is_counted_in_account_ = false;
   if (listed_ != nullptr) with_.host.surplus.remove(*std::exchange(listed_, nullptr));

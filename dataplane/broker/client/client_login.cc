@@ -23,6 +23,7 @@ bool is_same(const auth::user& one, const auth::user& other) noexcept {
 /// Users with equal rules get the same id, so they share cached verdicts.
 std::uint64_t id_of_publish_rules(const auth::permissions& may, const siphash_key& secret) {
   std::string text = may.responses ? "responses" : "";
+  if (auth::denies_some_subject(may.subscribe)) text += "denies";
   for (const auto* const rules : {&may.publish.allow, &may.publish.deny}) {
     text += '|';
     for (const auth::subject_rule& each : *rules)
@@ -82,14 +83,17 @@ void client_login::complete(auth::login_question& asked) const {
     asked.kind = owner_.terms_.is_websocket ? auth::mqtt_websocket : auth::mqtt;
   if (rules_of_login().challenges) asked.nonce = owner_.with_.logins.nonce_of(owner_.id());
   asked.is_local = owner_.terms_.is_local;
+  asked.slot = slot_;
+  asked.is_review = owner_.is_member_ && !said_connect_;
   const protocol::connect_options* const said = owner_.connect_.get();
   if (said == nullptr) return;
   add_credentials(asked, *said);
+  if (owner_.terms_.is_mqtt) asked.mqtt_id = said->name;
   if (rules_of_login().verdict_timeout == duration::zero()) return;
   asked.details = {said->name, said->lang, said->version, said->protocol, {}, {}, {}};
   add_tls_details(asked, tls_of_login());
   if (!owner_.terms_.is_mqtt) return;
-  asked.details.mqtt_id = std::exchange(asked.details.name, {});
+  asked.details.name.clear();
   // The password may be a bearer token. It stays out of `jwt`, which monitoring shows.
   if (said->jwt.empty()) asked.said.jwt = asked.said.password;
 }
@@ -110,8 +114,10 @@ void client_login::on_verdict(const auth::login_answer& answer, instant now) {
   // Subscriptions that one user made must not pass to another one.
   if (!is_accepted || (is_another && owner_.subscriptions_.size() > 0))
     return pending_->refuse(answer.delay, now);
+  if (answer.exceeds_limit) return refuse_for_user_limit(owner_, answer, now);
   if (!owner_.join(*account, now)) return;
   pending_.reset();
+  if (!owner_.is_counted_out_) slot_ = answer.slot;
   if (owner_.terms_.is_websocket) owner_.connection_->websocket()->awaits_login = false;
   proxy_ = answer.proxy;
   if (user_ != answer.user)
@@ -145,7 +151,7 @@ auth::subscribe_verdict may_subscribe(const auth::permissions* may, std::string_
                                         : auth::subscribe_verdict::refused;
   const auth::subscribe_verdict verdict = auth::may_subscribe(*may, subject, queue);
   const bool may_get_denied = verdict == auth::subscribe_verdict::allowed &&
-                              may_match_denied_envelope(may->subscribe, subject, queue);
+                              may_match_denied_copy(may->subscribe, subject, queue);
   return may_get_denied ? auth::subscribe_verdict::filtered : verdict;
 }
 

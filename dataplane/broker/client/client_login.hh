@@ -40,6 +40,8 @@ class client_login final : public login_party, public list_hook<review_tag> {
   void ask(bool said_connect, instant now);
   /// The client is closed.
   void cancel() noexcept;
+  /// The client no longer counts against the connection limit of its user.
+  void release_slot() noexcept { slot_.reset(); }
 
   // login_party.
   [[nodiscard]] pending_login* pending() noexcept override { return pending_.get(); }
@@ -100,6 +102,7 @@ class client_login final : public login_party, public list_hook<review_tag> {
   auth::proxy_pointer proxy_;               ///< that has signed the connection; may be null
   std::unique_ptr<reply_permits> replies_;  ///< with `allow_responses`
   std::unique_ptr<token_watch> token_;
+  auth::slot_pointer slot_;
   stream::job<client_login, &client_login::review_step> review_{*this};
   std::size_t review_cursor_ = 0;
   std::uint64_t publish_rules_id_ = 0;  ///< see permitting_rules; 0: not computed yet

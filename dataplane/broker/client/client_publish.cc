@@ -9,7 +9,9 @@
 #include "dataplane/broker/message/special_headers.hh"
 #include "dataplane/broker/tenants/client_info.hh"
 #include "dataplane/broker/tenants/system_imports.hh"
+#include "dataplane/stream/same_machine.hh"
 #include "protocol/batch_scanner.hh"
+#include "protocol/local_inbox.hh"
 #include "protocol/request_info.hh"
 #include "protocol/subject.hh"
 
@@ -147,6 +149,8 @@ bool client_session::may_begin_message(const protocol::publish_op& op, instant n
 
 bool client_session::is_reserved(std::string_view subject) const noexcept {
   if (!subject.starts_with('_') && !subject.starts_with('$')) return false;
+  if (protocol::is_local_inbox(subject)) [[unlikely]]
+    return !has_connection() || !stream::is_on_this_machine(*connection_);
   return is_gateway_reply(subject) ||
          (subject.starts_with(raft_prefix) && &account() != &flow_.tenants.system());
 }

@@ -96,7 +96,8 @@ session_summary client_session::summary() const noexcept {
           login_ == nullptr ? std::string_view() : login_->proxy_key(),
           connection_->process(),
           terms_.is_mqtt,
-          is_announced_};
+          is_announced_,
+          user == nullptr ? 0 : user->max_connections};
 }
 
 void client_session::tell_info(instant now) {

@@ -158,7 +158,7 @@ class client_session final : public publisher {
   /// Reports its login, once for each account that it joins.
   void announce(instant now);
   void leave_account() noexcept;
-  /// Stops counting against the connection limits of the server and the account.
+  /// Stops counting against the connection limits of the server, the account and the user.
   void release_connection_slots();
   void refuse_for_account(instant now);
   /// Chooses the limits of its parser.
@@ -199,7 +199,7 @@ class client_session final : public publisher {
   void on_fanout(publication&, instant now);
   /// Publishes a message that arrived in pieces, or in another spelling.
   void publish_gathered(stored_handle, instant now);
-  /// Whether only servers may publish there, whatever the permissions say.
+  /// Whether this client may not publish there, whatever the permissions say.
   [[nodiscard]] bool is_reserved(std::string_view subject) const noexcept;
   /// Whether the server may publish trace events there for this client.
   [[nodiscard]] bool may_trace_to(std::string_view destination) const noexcept;

@@ -30,6 +30,9 @@ void add_denied_patterns(const subscription& member, std::set<std::string>& patt
   const accounts::import_rule* const imported = member.is_shadow ? source_of(member).rule : nullptr;
   const subscription& original = member.is_shadow ? *source_of(member).original : member;
   if (original.group == nullptr) return;
+  // A copy of an MQTT message is refused for its topic, which no pattern for its subject can name.
+  constexpr std::string_view copies = "$MQTT.>";
+  if (protocol::overlap(copies, plain_subject(member.subject->text()))) patterns.emplace(copies);
   for (const auth::subject_rule& rule : member.owner->terms().may->subscribe.deny) {
     if ((!rule.queue.empty() && !auth::matches_queue(rule.queue, original.group->text())) ||
         !protocol::overlap(rule.subject, plain_subject(original.subject->text())))

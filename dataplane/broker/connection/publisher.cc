@@ -273,7 +273,7 @@ void publisher::close_as_stale(instant now) {
 void publisher::close_with(std::string_view line, std::string_view log_text, close_reason reason,
                            instant now) {
   if (!is_open()) return;
-  flow_.events.on_client_error(identity(), log_text);
+  if (!log_text.empty()) flow_.events.on_client_error(identity(), log_text);
   if (has_policy()) dropping().release_values(now);  // a library reads nothing behind an error
   if (!line.empty() && !terms_.is_mqtt) reply(line, now);
   close(reason, now);

@@ -8,9 +8,8 @@ namespace wirebird::broker {
 
 [[gnu::noinline]] classified_message::classified_message(const publication& message)
     : message_(message),
-      copy_(protocol::mqtt::read_guarded_copy(
-          message.item.subject, message.item.reply,
-          message.item.has_headers() ? headers_of(message, headers_) : "")) {}
+      block_(message.item.has_headers() ? headers_of(message, headers_) : ""),
+      copy_(protocol::mqtt::read_guarded_copy(message.item.subject, message.item.reply, block_)) {}
 
 bool classified_message::passes_route_imports(const auth::permission& rules) const {
   return accounts::permits_imported(rules, message_.from.account->defined.get(), copy().subject);

@@ -33,12 +33,17 @@ class classified_message {
   /// Whether the live message would pass these import rules of routes. A replica of the stream
   /// brings a copy to this server without their check, so they also apply where it leaves.
   [[nodiscard]] bool passes_route_imports(const auth::permission&) const;
+  /// `subject`: as a client sees it. The message need not be a guarded copy.
+  [[nodiscard]] protocol::mqtt::revealed_topics topics(std::string_view subject) const noexcept {
+    return protocol::mqtt::topics_revealed_by(subject, block_);
+  }
   /// returns: what tells the sender that the addressee will not get the copy.
   [[nodiscard]] refusal_answer answer_to_refusal() const;
 
  private:
   const publication& message_;
   std::string headers_;  ///< if they do not lie in one piece
+  std::string_view block_;
   std::optional<guarded_copy> copy_;
 };
 

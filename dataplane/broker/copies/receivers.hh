@@ -7,8 +7,8 @@
 
 #include <string_view>
 
-/// The question that the broker asks about a guarded copy: may_receive(message, receiver). Any
-/// other message passes, after one test of its subject. README.md has the rules.
+/// The question that the broker asks about a copy of an MQTT message: may_receive(message,
+/// receiver). Any other message passes, after one test of its subject. README.md has the rules.
 namespace wirebird::broker {
 
 // In each receiver, `subject` is the one under which that receiver would get the message.
@@ -21,6 +21,13 @@ struct client_receiver {
 /// An account that gets the message through a stream import.
 struct importing_account {
   const account_state& account;
+  std::string_view subject;
+};
+
+/// A subscriber in such an account.
+struct importing_subscriber {
+  const subscription& by;
+  const accounts::import_rule& through;
   std::string_view subject;
 };
 
@@ -53,6 +60,7 @@ struct link_verdict {
 // The rules behind may_receive(), which only it calls.
 [[nodiscard]] bool check_copy(const publication&, client_receiver);
 [[nodiscard]] bool check_copy(const publication&, importing_account);
+[[nodiscard]] bool check_copy(const publication&, importing_subscriber);
 [[nodiscard]] bool check_copy(const publication&, exporting_account);
 [[nodiscard]] link_verdict check_copy(const publication&, link_receiver);
 
@@ -60,7 +68,7 @@ struct link_verdict {
 [[nodiscard]] inline bool may_receive(const publication& message, client_receiver to) {
   return !may_be_guarded(to.subject) || check_copy(message, to);
 }
-[[nodiscard]] inline bool may_receive(const publication& message, importing_account to) {
+[[nodiscard]] inline bool may_receive(const publication& message, importing_subscriber to) {
   return !may_be_guarded(message.item.subject) || check_copy(message, to);
 }
 [[nodiscard]] inline bool may_receive(const publication& message, exporting_account to) {
@@ -74,8 +82,8 @@ struct link_verdict {
 [[nodiscard]] bool is_guarded_copy(const publication&);
 /// returns: the answer to a message that no member of this queue group has taken.
 [[nodiscard]] refusal_answer answer_to_unserved(const publication&, std::string_view queue);
-/// Whether a permitted subscription may match an envelope whose content these rules deny.
-[[nodiscard]] bool may_match_denied_envelope(const auth::permission&, std::string_view pattern,
-                                             std::string_view queue) noexcept;
+/// Whether a permitted subscription may match a copy whose content these rules deny.
+[[nodiscard]] bool may_match_denied_copy(const auth::permission&, std::string_view pattern,
+                                         std::string_view queue) noexcept;
 
 }  // namespace wirebird::broker

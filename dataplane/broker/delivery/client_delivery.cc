@@ -138,9 +138,10 @@ inline std::uint32_t client_delivery::append_repeats(subscription& by, const pub
 std::string_view client_delivery::imported_subject(const subscription& shadow,
                                                    const publication& message) const {
   if (message.from.is_imported) return {};
+  const auto [original, rule] = source_of(shadow);
   const std::string_view subject =
-      source_of(shadow).rule->to_importer.apply(message.item.subject, with_.subject_buffer);
-  if (!may_receive(message, importing_account{*shadow.owner->terms().account, subject})) return {};
+      rule->to_importer.apply(message.item.subject, with_.subject_buffer);
+  if (!may_receive(message, importing_subscriber{*original, *rule, subject})) return {};
   if (subject.empty() && message.from.trace == nullptr)
     with_.counts.import_messages_lost.add(message.item.count);
   return subject;

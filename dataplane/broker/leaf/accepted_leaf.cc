@@ -133,7 +133,7 @@ void accepted_leaf::on_connect(std::string_view json, instant now) {
   terms_.is_wirebird = protocol::is_wirebird_greeting(json);
   if (const std::string objection = objection_to(*said_); !objection.empty())
     return refuse(objection, now);
-  if (!rules().login.required) {
+  if (!rules_of_login().required) {
     account_state* const account = account_for(nullptr);
     return account == nullptr ? refuse_login(now) : admit(*account, now);
   }
@@ -211,6 +211,7 @@ void accepted_leaf::close_if_surplus(instant now) {
 
 void accepted_leaf::on_closed(std::string_view reason) {
   pending_.reset();
+  slot_.reset();
   if (token_ != nullptr) token_->cancel();
   if (std::exchange(is_counted_, false)) only_account()->release_leaf();
   if (is_registered())
@@ -223,6 +224,7 @@ session_summary accepted_leaf::describe() const noexcept {
   session_summary self = leaf_session::describe();
   if (user_ != nullptr) self.user = user_->name;
   if (user_ != nullptr) self.token = user_->token.get();
+  if (user_ != nullptr) self.user_max_connections = user_->max_connections;
   if (proxy_ != nullptr) self.proxy_key = proxy_->text;
   return self;
 }

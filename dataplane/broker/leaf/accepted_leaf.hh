@@ -81,6 +81,7 @@ class accepted_leaf final : public leaf_session, private login_party {
   auth::proxy_pointer proxy_;                     ///< that has signed the connection; may be null
   std::unique_ptr<reply_permits> replies_;        ///< with `allow_responses`
   std::unique_ptr<token_watch> token_;            ///< null: its user has no token
+  auth::slot_pointer slot_;
   std::string duplicate_key_;
   bool is_counted_ = false;  ///< against the limit of its account
 };

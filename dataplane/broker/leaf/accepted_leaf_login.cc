@@ -13,7 +13,9 @@ void accepted_leaf::expect_login(instant now) {
 }
 
 const login_rules& accepted_leaf::rules_of_login() const noexcept {
-  return rules().login;
+  const bool needs_login_of_port = terms_.is_websocket && !rules().login.required;
+  return needs_login_of_port && flow_.rules.websocket_login.required ? flow_.rules.websocket_login
+                                                                     : rules().login;
 }
 
 const stream::tls_facts* accepted_leaf::tls_of_login() const noexcept {
@@ -24,6 +26,8 @@ void accepted_leaf::complete(auth::login_question& asked) const {
   asked.listener = auth::listener_kind::leaf;
   asked.kind = terms_.is_websocket ? auth::leafnode_websocket : auth::leafnode;
   asked.nonce = server_.logins.nonce_of(id());
+  asked.slot = slot_;
+  asked.is_review = is_registered();
   if (said_ == nullptr) return;
   add_credentials(asked, *said_);
   // Before 2.10 a token in the URL arrives as a user without a password.
@@ -43,6 +47,8 @@ account_state* accepted_leaf::account_for(const auth::user* user) {
 void accepted_leaf::on_verdict(const auth::login_answer& answer, instant now) {
   account_state* const account = answer.user == nullptr ? nullptr : account_for(answer.user.get());
   if (!pending_->admits(answer, account)) return pending_->refuse(answer.delay, now);
+  if (answer.exceeds_limit) return refuse_for_user_limit(*this, answer, now);
+  slot_ = answer.slot;
   if (is_registered()) {
     pending_.reset();
     return follow(answer.user, now);
@@ -87,7 +93,7 @@ void accepted_leaf::review(const auth::user_mapping* successors, instant now) {
   if (token_ != nullptr) return follow_token(now);
   if (only_account()->defined == nullptr) return close_for({}, "Account Removed", now);
   if (successors == nullptr || pending_ != nullptr) return;
-  if (!rules().login.required) return follow(nullptr, now);
+  if (!rules_of_login().required) return follow(nullptr, now);
   const auto* const successor = user_ == nullptr ? nullptr : successors->find_successor(*user_);
   if (successor != nullptr && successor->user != nullptr) return follow(successor->user, now);
   // Its secrets are not kept, so only its certificate can still name a user.

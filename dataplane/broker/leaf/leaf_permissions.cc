@@ -144,7 +144,7 @@ bool leaf_permissions::permits_content(std::string_view subject, bool is_outgoin
            permits_all(outgoing_, subject, {}) && permits_all(learnt_.publish, subject, {});
   // A hub that is a nats-server has applied its rules only to the envelope.
   return auth::may_deliver(incoming_, subject, {}) && permits_all(learnt_.subscribe, subject, {}) &&
-         (user_ == nullptr || auth::may_publish(*user_, subject));
+         (user_ == nullptr || auth::may_publish_on_link(*user_, subject));
 }
 
 bool leaf_permissions::denies(std::string_view subject) const {
@@ -184,8 +184,8 @@ leaf_permissions::decision leaf_permissions::lets_in(std::string_view subject) c
   if (is_behind_border(subject) ||
       (!incoming_.deny.empty() && !auth::may_deliver(incoming_, subject, {})))
     return decision::dropped;
-  return user_ == nullptr || auth::may_publish(*user_, subject) ? decision::passes
-                                                                : decision::violation;
+  return user_ == nullptr || auth::may_publish_on_link(*user_, subject) ? decision::passes
+                                                                        : decision::violation;
 }
 
 leaf_permissions::decision leaf_permissions::takes_interest(std::string_view subject,

@@ -62,9 +62,14 @@ void logins::ask(pending_login& login) {
   }
 }
 
+void logins::ask_again(pending_login& login, auth::login_answer& outdated) {
+  outdated.slot.reset();  // the next answer may need it
+  ask(login);
+}
+
 bool logins::advance(instant now) {
   if (service_ == nullptr) return false;
-  const std::optional<auth::login_answer> answer = service_->next_answer();
+  std::optional<auth::login_answer> answer = service_->next_answer();
   if (answer) {
     --unanswered_;
     publisher* const asker = connections_.find(answer->client);
@@ -77,7 +82,7 @@ bool logins::advance(instant now) {
     else if (answer->outcome == auth::verdict::none)
       counts_.logins_skipped.add();  // the login timeout is almost over, and ends it
     else if (answer->generation != rules_.generation)
-      ask(*login);
+      ask_again(*login, *answer);
     else
       party->on_verdict(*answer, now);
   }

@@ -46,6 +46,7 @@ class logins final : private timer, private stream::task {
   [[nodiscard]] bool advance(instant now);
   void on_timer(instant now) override;
   [[nodiscard]] bool submit(pending_login&);
+  void ask_again(pending_login&, auth::login_answer& outdated);
   void postpone(pending_login&, instant now);
 
   const options& rules_;

@@ -69,6 +69,13 @@ void pending_login::on_timer(instant now) {
                       close_reason::authentication_timeout, now);
 }
 
+void refuse_for_user_limit(publisher& session, const auth::login_answer& answer, instant now) {
+  WIREBIRD_ASSERT(answer.exceeds_limit);
+  session.flow().counts.user_connections_exceeded.add();
+  session.close_with("-ERR 'maximum connections exceeded'\r\n", answer.reason,
+                     close_reason::maximum_user_connections_exceeded, now);
+}
+
 void add_tls_details(auth::login_question& question, const stream::tls_facts* tls) {
   if (tls == nullptr) return;
   question.details.tls_version = tls->version;

@@ -88,6 +88,9 @@ void add_credentials(auth::login_question& question, const auto& connect) {
   question.said.jwt = auth::secret(connect.jwt);
 }
 
+/// Closes a connection whose user may have no further one. requires: login_answer::exceeds_limit.
+void refuse_for_user_limit(publisher& session, const auth::login_answer&, instant now);
+
 /// Adds what a callout service learns about the TLS session. `tls` may be null.
 void add_tls_details(auth::login_question&, const stream::tls_facts* tls);
 

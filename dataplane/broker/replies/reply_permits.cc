@@ -58,7 +58,7 @@ void reply_permits::grant(std::string_view reply, instant now, std::string_view 
   const auth::response_permission& rules = *may_->responses;
   const std::uint64_t key = store_.key_of(needed_.number, reply);
   if (reply_entry* const earlier = store_.find(reply_kind::permit, key)) store_.erase(*earlier);
-  if (rules.max == 0) return;
+  if (rules.max == 0 || auth::bypasses_denied_topics(*may_, reply)) return;
   auto added = std::make_unique<reply_permit>(auth::may_publish(*may_, reply), rules.max);
   reply_permit& permit = *added;
   store_.add(permit.is_spare ? spare_ : holder_for(headers), key, std::move(added), sizeof permit);

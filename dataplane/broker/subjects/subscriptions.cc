@@ -3,6 +3,7 @@
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/copies/marks.hh"
 #include "dataplane/broker/subjects/reply_targets.hh"
+#include "protocol/local_inbox.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>
@@ -19,10 +20,11 @@ namespace {
 /// when it is deferred. So the last fan-out that can list them is unknown until the next release.
 constexpr std::uint64_t unknown_walk = UINT64_MAX;
 
-/// Whether only servers may publish to this subject, or links have to look at what it carries.
+/// Whether only some may publish to this subject, or links have to look at what it carries.
 bool needs_checked_fanout(std::string_view subject) noexcept {
   return subject.starts_with("_GR_.") || subject.starts_with("$GR.") ||
-         subject.starts_with("$NRG.") || may_be_envelope(subject);
+         subject.starts_with("$NRG.") || may_be_envelope(subject) ||
+         protocol::is_local_inbox(subject);
 }
 
 void add_filtered_beside(subscription& one, std::uint32_t change) noexcept {

@@ -33,6 +33,8 @@ std::string_view to_string(close_reason reason) noexcept {
     case close_reason::proxy_required: return "Proxy Required";
     case close_reason::duplicate_client_id: return "Duplicate Client ID";
     case close_reason::storage_failure: return "Storage Failure";
+    case close_reason::maximum_user_connections_exceeded:
+      return "Maximum User Connections Exceeded";
   }
   return "Unknown State";
 }

@@ -33,6 +33,7 @@ enum class close_reason : std::uint8_t {
   proxy_required,
   duplicate_client_id,
   storage_failure,
+  maximum_user_connections_exceeded,
 };
 
 [[nodiscard]] std::string_view to_string(close_reason) noexcept;

@@ -21,6 +21,7 @@ struct leaf_remote : protocol::broker_remote_options {
   bool has_proxy = false;
   std::string proxy_login{};  ///< `user:password`; empty: none
   duration proxy_timeout{};
+  std::string proxy_tls_name{};  ///< that the certificate of the proxy needs; empty: it has no TLS
 
   [[nodiscard]] bool operator==(const leaf_remote&) const = default;
 };

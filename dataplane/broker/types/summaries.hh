@@ -75,8 +75,9 @@ struct session_summary {
   protocol::compression_mode compression{};
   std::string_view proxy_key{};  ///< of the trusted proxy that has signed the connection
   stream::local_peer process{};
-  bool is_mqtt = false;        ///< `name` is its client ID
-  bool was_announced = false;  ///< the event sink has heard of its login
+  bool is_mqtt = false;                   ///< `name` is its client ID
+  bool was_announced = false;             ///< the event sink has heard of its login
+  std::int32_t user_max_connections = 0;  ///< see auth::user
 };
 
 /// One subscription as monitoring lists it. Views are good during the call only.

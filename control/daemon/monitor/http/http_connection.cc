@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstring>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -42,16 +43,30 @@ std::int64_t now_ns() {
       .count();
 }
 
+/// What other sites may do with a response.
+struct sharing {
+  bool is_restricted = false;
+  std::optional<std::string_view> origin{};  ///< that may read it
+};
+
+template <typename Request>
+page_fields page_of(const Request& request) {
+  const auto field = [&request](std::string_view name) -> std::optional<std::string_view> {
+    const auto found = request.find(name);
+    if (found == request.end()) return std::nullopt;
+    return found->value();
+  };
+  return {field("Origin"), field("Sec-Fetch-Site"), field("Host").value_or("")};
+}
+
 template <typename Response>
-void set_fields(Response& response, const page& from, bool is_restricted) {
+void set_fields(Response& response, const page& from, const sharing& shared) {
   if (!from.content_type.empty()) response.set(http::field::content_type, from.content_type);
   if (from.no_sniff) response.set("X-Content-Type-Options", "nosniff");
-  // A browser at an admitted address must not pass the response on to another site, neither
-  // through CORS nor as an embedded resource.
-  if (is_restricted)
-    response.set("Cross-Origin-Resource-Policy", "same-origin");
-  else if (from.allows_any_origin)
-    response.set(http::field::access_control_allow_origin, "*");
+  // A browser at an admitted address must not embed the response in another site.
+  if (shared.is_restricted) response.set("Cross-Origin-Resource-Policy", "same-origin");
+  if (from.is_for_other_sites) response.set(http::field::vary, "Origin");
+  if (shared.origin) response.set(http::field::access_control_allow_origin, *shared.origin);
   if (from.is_document) {
     response.set("Content-Security-Policy",
                  "default-src 'self'; img-src 'self' data:; frame-ancestors 'none'" +
@@ -245,15 +260,16 @@ void http_connection::dispatch(login_state login) {
 }
 
 void http_connection::write(page made) {
-  const bool is_restricted = !server_.allowed_.has_everyone();
   const auto& request = parser_->get();
+  sharing shared{.is_restricted = !server_.allowed_.has_everyone()};
+  if (made.is_for_other_sites) shared.origin = server_.allowed_.grant_to(page_of(request));
   const bool is_complete = parser_->is_done();
   const unsigned version = is_complete ? request.version() : 11;
   const bool keeps_alive = is_complete && request.keep_alive() && !must_end_;
   if (is_complete && request.method() == http::verb::head) {
     auto response = std::make_shared<http::response<http::empty_body>>(
         static_cast<http::status>(made.status), version);
-    set_fields(*response, made, is_restricted);
+    set_fields(*response, made, shared);
     response->content_length(made.body.size());
     response->keep_alive(keeps_alive);
     send(std::move(response));
@@ -261,7 +277,7 @@ void http_connection::write(page made) {
   }
   auto response = std::make_shared<http::response<http::string_body>>(
       static_cast<http::status>(made.status), version);
-  set_fields(*response, made, is_restricted);
+  set_fields(*response, made, shared);
   const bool is_long = made.body.size() >= chunked_from_bytes;
   if (is_long && version >= 11)
     response->chunked(true);

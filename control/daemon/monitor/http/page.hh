@@ -22,7 +22,7 @@ struct page {
   bool no_sniff = false;      ///< a browser must not guess the type
   bool is_document = false;   ///< HTML that loads files from this server only
   std::string connects_to{};  ///< of a document: where else its scripts may connect, as CSP says it
-  bool allows_any_origin = false;  ///< other sites may read it, unless `monitor_allow` is set
+  bool is_for_other_sites = false;  ///< those that admission::grant_to() admits may read it
 };
 
 /// A page with parsed parameters: the rows that it needs, and the function that renders it.

@@ -94,10 +94,10 @@ void omit_health_details(page_plan& plan) {
 }
 
 /// Dashboards for nats-server run on sites of their own, and read its endpoints from the browser.
-void allow_any_origin(page_plan& plan) {
+void offer_to_other_sites(page_plan& plan) {
   plan.render = [inner = std::move(plan.render)](const snapshot& from) {
     page made = inner(from);
-    made.allows_any_origin = true;
+    made.is_for_other_sites = true;
     return made;
   };
 }
@@ -152,7 +152,7 @@ std::variant<page_plan, page, tier_request> router::route(std::string_view targe
     page_plan plan = found->plan(asked);
     if (found->when == counting::after_parameters) count();
     if (lacks_login) omit_health_details(plan);
-    if (!found->is_own) allow_any_origin(plan);
+    if (!found->is_own) offer_to_other_sites(plan);
     return plan;
   } catch (const bad_query& wrong) {
     return plain_error(400, wrong.what());

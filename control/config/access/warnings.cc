@@ -1,96 +1,18 @@
-#include "control/config/access_warnings.hh"
+#include "control/config/access/warnings.hh"
 
-#include "control/config/letters.hh"
+#include "control/config/access/protection.hh"
 #include "control/config/rows/meanings.hh"
 #include "control/config/source_lists.hh"
 #include "dataplane/auth/permission.hh"
 #include "protocol/credentials/password_hash.hh"
 
 #include <algorithm>
-#include <cstdint>
 #include <optional>
 #include <utility>
 
 namespace wirebird::config {
 
 namespace {
-
-/// What a peer without credentials gets, from the most to the least.
-enum class anonymous_access : std::uint8_t { full, as_user, none };
-
-/// What a listener requires of every peer.
-struct protection {
-  anonymous_access anonymous = anonymous_access::full;
-  bool tls = false;
-  bool certificate = false;
-  bool pinned_key = false;
-};
-
-struct protected_listener {
-  const char* name;
-  protection by;
-  const listener_options* address = nullptr;      ///< null for the HTTP gateway
-  const auth::listener_logins* logins = nullptr;  ///< if it has a `no_auth_user` of its own
-};
-
-protection protection_by(const std::optional<tls_block>& block, anonymous_access anonymous) {
-  if (!block || block->rules.allows_plain) return {anonymous};
-  return {block->maps_users && anonymous == anonymous_access::as_user ? anonymous_access::none
-                                                                      : anonymous,
-          true, block->rules.verifies_clients, !block->rules.pins.empty()};
-}
-
-anonymous_access access_of_clients(const auth::rules& rules, const auth::listener_logins& own) {
-  if (own.has_credentials()) return anonymous_access::none;
-  if (!own.no_auth_user.empty() || !rules.no_auth_user.empty()) return anonymous_access::as_user;
-  return rules.is_open() ? anonymous_access::full : anonymous_access::none;
-}
-
-anonymous_access access_of_leaves(const options& run) {
-  const auth::rules& rules = run.authorization;
-  if (!run.leaf.users.empty()) return anonymous_access::none;
-  if (rules.allows_leaf_no_auth_user && !rules.no_auth_user.empty())
-    return anonymous_access::as_user;
-  return rules.is_open() ? anonymous_access::full : anonymous_access::none;
-}
-
-/// TLS between servers is mutual, and the certificate is a login.
-protection protection_of_servers(const std::optional<tls_block>& block, const std::string& user) {
-  return protection_by(block,
-                       block || !user.empty() ? anonymous_access::none : anonymous_access::full);
-}
-
-std::vector<protected_listener> other_listeners(const options& run) {
-  const auth::rules& rules = run.authorization;
-  const auth::listener_logins& web = rules.over_websocket;
-  std::vector<protected_listener> all;
-  if (run.websocket.port)
-    all.push_back({"websocket", protection_by(run.websocket.tls, access_of_clients(rules, web)),
-                   &run.websocket, &web});
-  if (run.leaf.port)
-    all.push_back({"leafnodes", protection_by(run.leaf.tls, access_of_leaves(run)), &run.leaf});
-  if (run.cluster.port)
-    all.push_back(
-        {"cluster", protection_of_servers(run.cluster.tls, run.cluster.user), &run.cluster});
-  if (run.gateways.is_on())
-    all.push_back(
-        {"gateway", protection_of_servers(run.gateways.tls, run.gateways.user), &run.gateways});
-  if (const mqtt_options& mqtt = run.mqtt; mqtt.port)
-    all.push_back({"mqtt", protection_by(mqtt.tls, access_of_clients(rules, mqtt.logins)), &mqtt,
-                   &mqtt.logins});
-  if (run.services.gateway) {
-    const bool has_login = !run.services.user.empty() || !run.services.token_file.empty();
-    all.push_back(
-        {"services gateway", {has_login ? anonymous_access::as_user : anonymous_access::none}});
-  }
-  return all;
-}
-
-bool is_loopback_host(const std::string& host) {
-  const std::optional<ip_address> address = parse_ip(host);
-  if (!address) return lower_case(host) == "localhost";
-  return address->is_v4() ? address->v4() >> 24 == 127 : address == parse_ip("::1");
-}
 
 bool admits_only_loopback(const std::vector<std::string>& networks) {
   const auto is_loopback = [](const std::string& network) {
@@ -113,15 +35,19 @@ bool is_open_to_network(const protected_listener& one, const auth::rules& rules)
 }
 
 void warn_of_weaker_listeners(const options& run, std::vector<std::string>& warnings) {
-  const protection clients = protection_by(run.tls, access_of_clients(run.authorization, {}));
+  const protection clients = protection_of_clients(run);
   for (const protected_listener& each : other_listeners(run)) {
     const protection& other = each.by;
+    // A port that lacks the login of the client port is refused, unless its peers are restricted.
+    const bool is_guarded_otherwise = each.address != nullptr && clients.admits_nobody_unknown();
     std::string missing;
     for (const auto& [lacks, what] :
          {std::pair{clients.tls && !other.tls, "no TLS"},
           std::pair{clients.certificate && !other.certificate, "no certificate"},
           std::pair{clients.pinned_key && !other.pinned_key, "no pinned key"},
-          std::pair{clients.anonymous > other.anonymous, "no login"}})
+          std::pair{clients.anonymous > other.anonymous &&
+                        (other.anonymous != anonymous_access::full || !is_guarded_otherwise),
+                    "no login"}})
       if (lacks) missing.append(missing.empty() ? "" : ", ").append(what);
     if (!missing.empty())
       warnings.push_back(std::string("The ") + each.name +
@@ -129,17 +55,13 @@ void warn_of_weaker_listeners(const options& run, std::vector<std::string>& warn
   }
 }
 
-/// The WebSocket port also serves MQTT clients and leaf nodes, which have their own logins.
+/// The WebSocket port also serves MQTT clients, which have their own logins.
 void warn_of_websocket_paths(const options& run, std::vector<std::string>& warnings) {
   const auth::rules& rules = run.authorization;
   if (access_of_clients(rules, rules.over_websocket) != anonymous_access::none) return;
   if (run.mqtt.port && !run.mqtt.logins.no_auth_user.empty())
     warnings.emplace_back(
         "The no_auth_user of mqtt does not apply on the websocket port, which requires a login");
-  if (run.leaf.port && access_of_leaves(run) != anonymous_access::none)
-    warnings.emplace_back(
-        "Leaf nodes can connect through the websocket port without its login: add authorization "
-        "to leafnodes");
 }
 
 bool lacks_password(const auth::user& one) noexcept {
@@ -148,26 +70,20 @@ bool lacks_password(const auth::user& one) noexcept {
 
 void warn_of_missing_passwords(const options& run, std::vector<std::string>& warnings) {
   const auth::rules& rules = run.authorization;
-  const auto has_one = [&run](const auth::rules& of, unsigned kinds) {
+  const auto has_one = [&run](const auth::rules& of) {
     return std::ranges::any_of(of.users, [&](const auth::user& one) {
-      return lacks_password(one) && one.name != of.local_user &&
-             (one.connection_kinds & kinds) != 0 && !of.maps_certificate_to(one) &&
+      return lacks_password(one) && one.name != of.local_user && !of.maps_certificate_to(one) &&
              one.name != of.no_auth_user && one.name != of.over_websocket.no_auth_user &&
              one.name != run.mqtt.logins.no_auth_user;
     });
   };
-  if (has_one(rules, auth::every_connection_kind) ||
-      (rules.leaf != nullptr && has_one(*rules.leaf, auth::every_connection_kind)) ||
-      lacks_password(rules.over_websocket.holder))
+  if (has_one(rules) || (rules.leaf != nullptr && has_one(*rules.leaf)) ||
+      lacks_password(rules.over_websocket.holder) ||
+      (run.mqtt.port && lacks_password(run.mqtt.logins.holder)))
     warnings.emplace_back(
         rules.allows_users_without_password
             ? "Whoever knows the name of a user without a password can log in"
             : "A user without a password can log in only with allow_users_without_password: true");
-  if (run.mqtt.port && !rules.allows_users_without_password &&
-      (lacks_password(run.mqtt.logins.holder) ||
-       (rules.kinds_by_certificate == 0 && has_one(rules, auth::mqtt))))
-    warnings.emplace_back(
-        "The mqtt port is less protected than the client port: it admits users without a password");
 }
 
 bool keeps_back_mqtt(const auth::user& one) {
@@ -217,10 +133,6 @@ void warn_of_literal_tokens(const options& run, std::vector<std::string>& warnin
             "the publish and deny rules of an authorization block");
   warn_if(auth::misplaces_literal_token({run.cluster.imports, run.cluster.exports, {}}, true),
           "the permissions of the cluster");
-  for (const remote_hub& each : run.leaf.remotes)
-    warn_if(std::ranges::any_of(each.denied_imports, auth::has_literal_token) ||
-                std::ranges::any_of(each.denied_exports, auth::has_literal_token),
-            "deny_imports and deny_exports");
 }
 
 void warn_of_monitor_hashes(const options& run, std::vector<std::string>& warnings) {
@@ -250,9 +162,7 @@ std::vector<std::string> deployment_warnings(const options& run) {
   listener_options client_address{run.host, run.port, {}};
   client_address.allow_networks = run.allow_networks;
   std::vector<protected_listener> all = other_listeners(run);
-  all.insert(all.begin(),
-             {"client", protection_by(run.tls, access_of_clients(run.authorization, {})),
-              &client_address});
+  all.insert(all.begin(), {"client", protection_of_clients(run), &client_address});
   std::vector<std::string> warnings;
   for (const protected_listener& each : all) {
     if (!is_open_to_network(each, run.authorization)) continue;
