@@ -18,7 +18,8 @@ foreach name : ['token_logins', 'callout', 'leaf_tokens']
     env: tokens_oracle_environment, suite: ['system', 'oracle'], timeout: 300)
 endforeach
 
-foreach name : ['lenient_options', 'token_setups', 'private_inboxes', 'open_replies']
+foreach name : ['lenient_options', 'token_setups', 'private_inboxes', 'open_replies',
+    'user_limits']
   test('auth_' + name, find_program('python3'), args: files(name + '_test.py'),
     env: pages_environment, depends: [wirebird_exe, control_exe], suite: ['system', 'auth'],
     timeout: 300)

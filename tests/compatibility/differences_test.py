@@ -18,8 +18,18 @@ def logins(fields):
 
 
 MIGRATION = [
-    ('max_connections', False, True, probes.admits_a_client, 'max_connections: 0'),
+    ('max_connections', True, False, probes.is_valid, 'max_connections: 0'),
     ('max_connections', False, True, probes.admits_a_client, 'max_connections: -1'),
+    ('routes or gateways', True, False, probes.is_valid, logins(A) + '\ncluster { port: 6222 }'),
+    ('empty `allow`', 'PONG', 'Permissions Violation for Publish to "b"', probes.dialogue,
+     logins(f'users: [{{{A}, permissions: {{publish: []}}}}]'), AS_A + 'PUB b 0\r\n\r\n'),
+    ('`ca_file`', True, False, probes.verifies_without_an_authority),
+    ('login cookie', True, False, probes.is_valid,
+     'websocket { port: 8080, no_tls: true, token_cookie: t }'),
+    ('monitor_cors_origins', '*', None, probes.grant_to_a_foreign_page),
+    ('copies of MQTT', 'PONG', 'Permissions Violation for Publish to "$JS.API.DIRECT.GET.$MQTT_msgs"',
+     probes.dialogue, logins(f'users: [{{{A}, permissions: {{subscribe: {{deny: b}}}}}}]'),
+     AS_A + 'PUB $JS.API.DIRECT.GET.$MQTT_msgs 0\r\n\r\n'),
     ('storage engine', False, True, probes.needs_an_engine),
     ('`allow` rule', 'PONG', 'Permissions Violation for Subscription to "foo.>"', probes.dialogue,
      logins(f'users: [{{{A}, permissions: {{subscribe: "foo.*"}}}}]'), AS_A + 'SUB foo.> 1\r\n'),
@@ -42,9 +52,6 @@ MIGRATION = [
     ('each remote', True, False, probes.spoke_compresses, 'compression: s2_fast'),
     ('wirebird -t', True, False, probes.is_valid, logins('users: []')),
     ('proxy_protocol_trusted', True, False, probes.admits_a_direct_client, 'proxy_protocol: true'),
-    ('plain_info', False, True, probes.has_own_info_keys),
-    ('plain_info', False, False, probes.has_own_info_keys, 'plain_info: true'),
-    ('SIGTERM', 0, 1, probes.exit_code_of_sigterm),
 ]
 # The first row depends on timing, and the last is no difference from 2.15.1.
 WITHOUT_A_CASE = ['max_pending', 'reported_version']
@@ -61,8 +68,7 @@ OTHERS = [
     ('another operator', [200, 200], [500, 500], probes.codes_of_older_and_foreign_pushes),
     ('omits a protection', True, False, probes.reloads_without_logins),
     ('--tls', False, True, probes.verifies_despite_flags),
-    ('allow_insecure_cipher_suites', False, True, probes.accepts_tls_option,
-     'cipher_suites: [TLS_RSA_WITH_AES_128_CBC_SHA]'),
+    ('invalid flag', 0, 2, probes.exit_code_of_a_mistyped_flag),
 ]
 
 FILES = [
@@ -80,6 +86,10 @@ FILES = [
         f'{own} {{ exports: [{{service: ">"}}], '
         f'imports: [{{service: {{account: {other}, subject: {other}}}, to: {own}}}] }}'
         for own, other in ('ab', 'bc', 'ca'))),
+    ('allowed_connection_types', True, False,
+     logins(f'users: [{{{A}, allowed_connection_types: []}}]')),
+    ('list of `accounts`', True, False, 'accounts { A { exports: [{stream: a, accounts: []}] } }'),
+    ('for a user', False, True, logins(f'users: [{{{A}, max_connections: 1}}]')),
     ('12-34', False, True, 'server_name: 12-34'),
     ('listen: []', False, True, 'mqtt { listen: [] }'),
 ]
@@ -98,7 +108,7 @@ CLIENT_INPUT = [
 ]
 
 MONITORING = [
-    ('`wirebird`', False, True, lambda server: 'wirebird' in server.client().infos[0]),
+    ('`go`', False, True, lambda server: server.client().info['go'].startswith('wirebird-')),
     ('lacks `xkey`', True, False, lambda server: 'xkey' in server.client().infos[0]),
     ('/stacksz', 200, 404, lambda server: server.get('/stacksz').status),
     ('/debug/vars', 200, 404, lambda server: server.get('/debug/vars').status),
@@ -150,6 +160,11 @@ def test_client_protocol():
 
 def test_monitoring():
     compare(MONITORING, run_probe, Server)
+
+
+def test_info_has_only_keys_of_nats_server():
+    ours, theirs = (Server(each).client().info for each in (WIREBIRD, newest()))
+    expect(ours.keys() - theirs.keys(), set())
 
 
 def test_only_an_older_nats_server_has_jsonp():

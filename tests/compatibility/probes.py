@@ -1,7 +1,6 @@
 """Experiments that return what a server does, without judging it. Each takes the program first."""
 
 import contextlib
-import signal
 import socket
 import ssl
 import subprocess
@@ -46,11 +45,13 @@ def dialogue(binary, config, text):
     return answer(Connection(start(binary, config)).greeted(), text)
 
 
-def has_own_info_keys(binary, config=''):
-    """Whether INFO has a key that the newest nats-server does not send."""
-    ours, theirs = (start(each, text).client().info for each, text in (
-        (binary, '' if binary == newest() else config), (newest(), '')))
-    return bool(ours.keys() - theirs.keys())
+def verifies_without_an_authority(binary):
+    return is_valid(binary, f'tls {{ {certificates.files("server")}, verify: true }}')
+
+
+def grant_to_a_foreign_page(binary):
+    answer = Server(binary).get('/varz', headers={'Origin': 'https://other.example'})
+    return answer.headers.get('access-control-allow-origin')
 
 
 def admits_a_client(binary, config):
@@ -170,7 +171,5 @@ def reloads_without_logins(binary):
     return Server(binary, config='authorization { token: t }').reload('debug: false\n')
 
 
-def exit_code_of_sigterm(binary):
-    server = Server(binary)
-    server.signal(signal.SIGTERM)
-    return server.wait_for_end()
+def exit_code_of_a_mistyped_flag(binary):
+    return subprocess.run([binary, '--prot', '1'], capture_output=True, timeout=PATIENCE).returncode

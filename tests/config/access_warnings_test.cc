@@ -1,6 +1,5 @@
 // Configurations that start with a warning about access.
-#include "control/config/access_warnings.hh"
-
+#include "control/config/access/warnings.hh"
 #include "control/config/effective.hh"
 #include "tests/config/samples.hh"
 
@@ -45,10 +44,9 @@ TEST(access_warnings, listener_lacks_the_tls_of_clients) {
 
 TEST(access_warnings, listener_lacks_the_login_of_clients) {
   expect_warnings("authorization {users: [{user: a, password: b}]}\n",
-                  {{"cluster {port: 1}", "requires no login"},
+                  {{"cluster {port: 1, allow_networks: '10.0.0.1'}", ""},
                    {"cluster {port: 1, authorization {user: r, password: r}}", ""},
                    {"cluster {port: 1, tls {cert_file: a, key_file: b}}", ""},
-                   {"gateway {name: a, port: 1}", "requires no login"},
                    {"leafnodes {port: 1}", ""},
                    {"websocket {port: 1, no_tls: true}", ""},
                    {"websocket {port: 1, no_tls: true, no_auth_user: a}", "requires no login"},
@@ -91,12 +89,8 @@ TEST(access_warnings, literal_token_is_plain_text) {
                   {{"{subscribe: 'a.{literal}'}}]}", ""},
                    {"{publish: 'a.x{literal}'}}]}", ""},
                    {"{publish: 'a.{literal}'}}]}", end},
-                   {"{publish: {deny: '{literal}'}}}]}", end},
-                   {"{subscribe: {deny: '{literal}'}}}]}", end},
                    {"{subscribe: 'a.{literal}'}}]}, leafnodes {port: 1}", end}});
-  expect_warnings("",
-                  {{"cluster {port: 1, permissions {export: '{literal}'}}", end},
-                   {"leafnodes {remotes: [{url: 'nats://h', deny_exports: '{literal}'}]}", end}});
+  expect_warnings("", {{"cluster {port: 1, permissions {export: '{literal}'}}", end}});
 }
 
 /// returns: the second word of each warning, which names a port.

@@ -26,7 +26,7 @@ def test_version_and_commit():
     expect((varz['wirebird']['version'], varz.get('git_commit', 'unknown')), (version, commit))
 
 
-def test_plain_info_leaves_only_the_handover_for_our_own_library():
+def test_only_our_own_library_gets_an_own_key_in_info():
     def own_keys(client):
         return {key for info in client.infos for key in info if key.startswith('wirebird')}
 
@@ -34,8 +34,7 @@ def test_plain_info_leaves_only_the_handover_for_our_own_library():
     version = server.json_of('/varz')['wirebird']['version']
     assert version and f'Wirebird: {version}' in server.read_log()
     assert server.reload_with('true', 'false')
-    expect(server.client().info['wirebird'], version)
-    assert server.reload_with('false', 'true')
+    expect(server.client().info['go'], 'wirebird-' + version)
     clients = [server.client(lang=each, protocol=1) for each in ('php', 'wirebird')]
     server.signal(signal.SIGUSR2)
     for each in clients:

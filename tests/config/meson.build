@@ -42,7 +42,7 @@ test('config_effects', find_program('python3'), args: files('effects_test.py'),
 test('config_slow_links', find_program('python3'), args: files('slow_links_test.py'),
   env: pages_environment, depends: [wirebird_exe, control_exe], suite: 'system', timeout: 600)
 
-foreach name : ['cluster_name', 'renewed_files']
+foreach name : ['cluster_name', 'renewed_files', 'refusals']
   test('config_' + name, find_program('python3'), args: files(name + '_test.py'),
     env: pages_environment, depends: [wirebird_exe, control_exe], suite: 'system', timeout: 300)
 endforeach

@@ -97,9 +97,8 @@ TEST(resolve, limits_reach_the_snapshot) {
 }
 
 TEST(resolve, zero_is_the_default_and_negative_numbers_have_no_limit_or_are_refused) {
-  const command zero = read("max_connections: 0, max_payload: 0, max_subs: 0, ping_max: 0", {});
+  const command zero = read("max_payload: 0, max_subs: 0, ping_max: 0", {});
   ASSERT_TRUE(zero.run) << zero.error;
-  EXPECT_EQ(zero.run->limits.max_connections, 65536U);
   EXPECT_EQ(zero.run->limits.max_payload, 1024U * 1024);
   EXPECT_EQ(zero.run->limits.max_subscriptions, UINT32_MAX);
   const command none = read("max_connections: -1, max_payload: -1, max_subs: -1", {});

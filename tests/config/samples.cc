@@ -70,10 +70,11 @@ const std::map<std::string_view, std::string> samples{
      "{users: [{user: a, password: b, permissions: {publish: {allow: [\"x.>\"], deny: y}, "
      "subscribe: \"z q\", allow_responses: {max: 5, expires: \"1m\"}}}, {user: \"b \\\"\\x07\", "
      "rate_limit: {msgs_per_sec: 5}, slow_consumer: disconnect, "
-     "password: c, proxy_required: true, connection_types: [MQTT, STANDARD]}, "
+     "password: c, max_connections: 2, proxy_required: true, connection_types: [MQTT, STANDARD]}, "
      "{nkey: UDXU4RCSJNZOIQHZNWXHXORDPRTGNJAHAHFRGZNEEJCPQTT2M7NLCNF4}], timeout: 1.5}"},
     {"accounts",
      "{SYS: {users: [{user: s, password: s}]}, \"a b\": {users: [{user: b, password: b}], "
+     "default_max_connections: 3, "
      "default_permissions: {publish: x}, mappings: {a: b}, limits: {max_conn: 0, max_pay: 1k}, "
      "rate_limit: {bytes_per_sec: 5}, slow_consumer: drop_oldest, "
      "msg_trace: {dest: t, sampling: 5}, imports: [{stream: {account: S, subject: \"e.*.*\"}, "
@@ -91,7 +92,7 @@ const std::map<std::string_view, std::string> samples{
     {"system_account", "other"},
     {"server_metadata", "{a: b}"},
     {"reported_version", "\"2.9.10\""},
-    {"plain_info", "true"},
+    {"monitor_cors_origins", "[\"https://a.example\"]"},
     {"jetstream",
      "{store_dir: a, domain: b, max_mem: \"1G\", ek: c, limits: {max_ack_pending: 5}}, "
      "accounts {A: {users: [{user: a, password: a}], jetstream: {mem: 1MB, max_bytes: true}}}"},

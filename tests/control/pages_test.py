@@ -267,7 +267,7 @@ def answered(target, text):
 
 def test_response_fields_are_the_same():
     theirs, ours = PAIR.get('/routez')
-    ours.headers.pop('access-control-allow-origin', None)  # added after 2.9.10
+    ours.headers.pop('vary')  # some web pages may read it
     same('names', [name for name in theirs.headers if name != 'content-length'],
          [name for name in ours.headers if name != 'content-length'])
 

@@ -124,6 +124,33 @@ def test_secrets_of_flags(folder):
     play(folder, [token], {'auth_token': token}, '-DV', '--auth', token)
 
 
+def test_the_process_list_shows_no_secret_and_a_reload_keeps_the_password():
+    def command_line(pid):
+        return ' '.join(server.processes.arguments_of(pid))
+
+    password, route = secret('pass'), secret('route')
+    for flags in ['--pass', password], ['-pass=' + password]:
+        node = server.Server(BINARY, '--user', 'ann', *flags, '--cluster',
+                             f'nats://r:{route}@127.0.0.1:{server.free_port()}', '--routes',
+                             f'nats://r:{route}@127.0.0.1:1,nats://r:{route}@127.0.0.1:2',
+                             config='ping_max: 3', workers=1)
+        assert node.reload('ping_max: 4')
+        for pid in node.child.pid, *node.children():
+            assert 'canary' not in command_line(pid), command_line(pid)
+        assert server.Client(node, 'ann', **{'pass': 'x' * len(password)}).outcome != 'PONG'
+        client = node.client('ann', **{'pass': password})
+    url = f'127.0.0.1:{node.port}'
+    for flags in (['-s', f'nats://ann:{password}@{url}'],
+                  ['-s', url, '--user', 'ann', '--password', password]):
+        with subprocess.Popen([BINARY, 'reply', *flags, '--count', '1', 'ask', 'yes'],
+                              stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as command:
+            server.wait_for('its subscription', lambda: node.json_of('/subsz?subs=1&test=ask').get(
+                'subscriptions_list'))
+            shown = command_line(command.pid)
+            server.expect(client.request('ask').body, 'yes')
+        assert 'reply' in shown and 'canary' not in shown, shown
+
+
 def configuration(planted):
     return f'''
 ignore_unsupported: true

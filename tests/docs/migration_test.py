@@ -55,7 +55,7 @@ def replace(node, number, title, program):
     client.ending()
     assert any(info.get('ldm') for info in client.infos)
     with contextlib.closing(Client(address, 'shop')) as successor:
-        expect('wirebird' in successor.info, program == 'wirebird')
+        expect(successor.info['go'].startswith('wirebird-'), program == 'wirebird')
     node.expect('ls /etc/systemd/system/multi-user.target.wants', f'{program}.service\n')
 
 

@@ -130,6 +130,16 @@ def test_an_importer_gets_the_domains_mapping_only_if_it_has_no_other_use_for_th
            {name: stream for name, (_, stream) in cases.items()})
 
 
+def test_an_importer_of_a_bucket_alone_puts_through_the_domain():
+    node = engines.Node('''accounts {
+        A { jetstream: true, users: [{user: a, password: a}], exports: [{service: "$KV.>"}] }
+        B { users: [{user: b, password: b}]
+            imports: [{service: {account: A, subject: "$KV.>"}}] } }''', inside='domain: hub')
+    insist(node.client('a'), 'STREAM.CREATE.KV_b', name='KV_b', subjects=['$KV.b.>'])
+    answer = node.client('b').request('$JS.hub.API.$KV.b.key', 'value').json
+    expect((answer['stream'], answer['seq']), ('KV_b', 1))
+
+
 def test_the_domain_leads_no_leaf_connection_around_its_deny_rule():
     port = free_port()
     hub = engines.Node(f'''leafnodes {{ listen: "127.0.0.1:{port}" }}, accounts {{

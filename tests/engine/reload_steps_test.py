@@ -188,12 +188,12 @@ def test_a_queued_reload_has_its_own_result():
 
 
 def test_signals_end_the_server_during_a_waiting_reload():
-    for number, exit_code in (signal.SIGTERM, 1), (signal.SIGUSR2, 0):
+    for number in signal.SIGTERM, signal.SIGUSR2:
         server, engine, files = Server(config='', workers=1), HeldEngine(), folder()
         begin_reload(server, f'{engine.settings}pid_file: "{files}/pid"')
         engine.wait_for_call()
         server.signal(number)
-        expect(server.wait_for_end(), exit_code)
+        expect(server.wait_for_end(), 0)
         assert 'the server is shutting down' in server.log and not list(files.iterdir())
 
 

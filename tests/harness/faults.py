@@ -98,7 +98,6 @@ class Process(subprocess.Popen):
         self.is_ours = any(OUR_PROGRAM.fullmatch(os.path.basename(os.fsdecode(word)))
                            for word in words)
         self.is_killed, self.outlives_tests, self.captured = False, False, ''
-        self.signals = set()
         environment = os.environ if env is None else env
         super().__init__(args, *more, env={**environment, **sanitizer_options(environment)}, **how)
         processes.append(self)
@@ -114,7 +113,6 @@ class Process(subprocess.Popen):
 
     def send_signal(self, sig):
         self.watch_own_logs()
-        self.signals.add(sig)
         self.is_killed = self.is_killed or sig == signal.SIGKILL
         super().send_signal(sig)
 

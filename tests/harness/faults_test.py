@@ -137,8 +137,12 @@ def test_a_kill_must_be_declared_each_time():
 
 
 def test_an_exit_that_the_test_has_not_seen():
+    program = folder() / 'failing'
+    program.write_text('#!/bin/sh\necho "Server is ready" >&2\nexit 1\n')
+    program.chmod(0o755)
     with fails_with('has ended with exit code 1'):
-        crash(Server(workers=1).child.pid, signal.SIGTERM)
+        pid = Server(str(program), wait=None).child.pid
+        wait_for('the exit', lambda: not status_of(pid))
 
 
 def test_a_report_file_of_a_sanitizer():

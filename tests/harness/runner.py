@@ -58,6 +58,15 @@ def enter_own_network():
         os.execvp('unshare', ['unshare', '-n', sys.executable, *sys.orig_argv[1:]])
 
 
+def foreign_address(number=1):
+    """An address of this test's own network that is no loopback address."""
+    if os.environ.get('WIREBIRD_TEST_NETWORK') != 'own':
+        raise Skipped('important: a further address needs a network namespace')
+    address = f'192.0.2.{number}'
+    subprocess.run(['ip', 'address', 'replace', address, 'dev', 'lo'], check=True)
+    return address
+
+
 def reserved_ports():
     """Yields ports below those that kernels give to clients, from blocks that no other test uses.
 

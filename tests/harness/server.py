@@ -223,9 +223,8 @@ def close_all(servers):
             server.kill()
             errors.append(f'process {server.child.pid} does not stop')
             continue
-        # SIGTERM gives exit code 1, as does a failed start. faults.py finds fatal signals.
-        if (is_wirebird and 0 < code != LOST_DEVICE and 'Server is ready' in server.log and
-                signal.SIGTERM not in server.child.signals):
+        # A failed start gives exit code 1. faults.py finds fatal signals.
+        if is_wirebird and 0 < code != LOST_DEVICE and 'Server is ready' in server.log:
             errors.append(f'process {server.child.pid} has ended with exit code {code}')
     if errors:
         raise Failure('\n'.join(errors))

@@ -4,7 +4,9 @@
 import base64
 import subprocess
 
-from tests.harness import WIREBIRD, certificates, expect, folder, free_port, main, newest, wait_for
+from tests.control.commands.balancer_options_test import FRONT, running
+from tests.harness import (WIREBIRD, certificates, cleanup, expect, folder, free_port, main, newest,
+                           wait_for)
 from tests.links.compression_test import LOGIN, MESSAGES, send_across, start
 from tests.links.relay import TUNNEL_IS_OPEN, Relay
 
@@ -43,6 +45,45 @@ def test_each_scheme_with_compression():
             send_across(spoke, hub, MESSAGES)
         expect(proxy.requests[0].split('\r\n')[:2],
                [f'CONNECT {target} HTTP/1.1', f'Host: {target}'])
+
+
+def secured(proxy, name):
+    """Returns the port of an nginx that ends TLS in front of the proxy."""
+    port, (certificate, key) = free_port(), certificates.pair(name)
+    cleanup.enter_context(running('nginx', f'''include /etc/nginx/modules-enabled/*.conf;
+        events {{}}
+        stream {{ server {{ listen {FRONT}:{port}; listen 127.0.0.1:{port} ssl;
+            ssl_certificate {certificate}; ssl_certificate_key {key};
+            proxy_pass 127.0.0.1:{proxy.port}; }} }}''', port))
+    return port
+
+
+def through_tls(url, port, trust, more=''):
+    return spoke_of(f'{{ url: {url}, first_info_timeout: "60s"\n{more}\nproxy {{ {CREDENTIALS}\n'
+                    f'url: "https://localhost:{port}", timeout: "60s"\n{trust} }} }}')
+
+
+def test_each_scheme_through_an_https_proxy():
+    for scheme in 'nats', 'tls', 'ws', 'wss':
+        port, secure = free_port(), certificates.block() if scheme in ('tls', 'wss') else ''
+        listen = f'listen: "127.0.0.1:{port}"\n{secure}'
+        hub = start(newest(), f'leafnodes {{ {LOGIN}, ' + (
+            f'listen: "127.0.0.1:-1" }}\nwebsocket {{ no_tls: {not secure}, {listen} }}'
+            if scheme.startswith('ws') else listen + '}'))
+        front = secured(Relay(port, check_login), 'named')
+        with start(WIREBIRD, through_tls(f'"{scheme}://u:p@127.0.0.1:{port}"', front,
+                                         certificates.block(name=None), secure)) as spoke:
+            send_across(hub, spoke, MESSAGES)
+            send_across(spoke, hub, MESSAGES)
+
+
+def test_an_https_proxy_that_is_not_trusted_gets_no_password():
+    proxy, trust = Relay(free_port(), check_login), certificates.block(name=None)
+    for name, block in ('named', ''), ('stranger', trust), ('elsewhere', trust):
+        with start(WIREBIRD, through_tls('"nats://hub.invalid"', secured(proxy, name),
+                                         block)) as spoke:
+            spoke.wait_for_line('certificate')
+    expect(proxy.requests, [])
 
 
 def test_the_certificate_must_name_the_hub_and_not_the_proxy():
@@ -98,6 +139,7 @@ def test_the_block_is_checked_and_its_password_is_never_shown():
             ('{ url: "http://p:70000" }', '-t', 1, 'invalid port'),
             ('{ url: "http://p", password: sesame }', '-t', 1, 'must both be specified'),
             ('{ url: "http://p", timeout: "-1s" }', '-t', 1, 'timeout needs to be positive'),
+            ('{ url: "http://p", tls { insecure: true } }', '-t', 1, 'requires an https proxy'),
             ('"http://p"', '-t', 1, 'proxy must be a block'),
             ('{ url: "http://a:sesame@p" }', '--effective', 0, '$LEAF_PROXY_PASSWORD_1')):
         file.write_text(spoke_of(f'{{ url: "ws://hub.invalid", proxy: {block} }}'))

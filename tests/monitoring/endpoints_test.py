@@ -14,6 +14,7 @@ system_account: SYS
 authorization { timeout: 60 }
 '''
 ORIGIN = 'access-control-allow-origin'
+LOCAL_PAGE = {'Origin': 'http://localhost:3000'}
 
 
 def jetstream(binary):
@@ -67,8 +68,8 @@ def test_requests_reach_streams_consumers_and_domains(binary):
                             ({'account': 'none', 'js-server-only': True}, 200)):
         expect(operator.ask(f'SERVER.{own}.HEALTHZ', **options)['data']['status_code'], status)
         query = '&'.join(f'{key}={value}' for key, value in options.items())
-        answer = server.get('/healthz?' + query)
-        expect((answer.status, answer.headers.get(ORIGIN)), (status, '*'))
+        answer = server.get('/healthz?' + query, headers=LOCAL_PAGE)
+        expect((answer.status, ORIGIN in answer.headers), (status, True))
     if server.is_ours:
         through = f'/tierz?node={own}&endpoint='
         health = server.json_of(through + 'healthz&account=APP&stream=none&details=1')
@@ -85,21 +86,40 @@ def test_incomplete_probes_are_refused_as_by_nats_server():
 
 
 @on_both
-def test_other_sites_read_the_endpoints_of_nats_server_unless_access_is_limited(binary):
+def test_local_pages_read_the_endpoints_of_nats_server_unless_access_is_limited(binary):
     server = Server(binary, config='max_payload: 1000\n', workers=1)
     for name in ('varz connz routez subsz subscriptionsz accountz accstatz gatewayz leafz jsz '
                  'healthz ipqueuesz').split():
         for method in 'GET', 'HEAD':
-            expect((name, server.get('/' + name, method).headers.get(ORIGIN)), (name, '*'))
+            assert ORIGIN in server.get('/' + name, method, LOCAL_PAGE).headers, name
     for name in ['', 'connz?sort=x',
                  *'metrics workerz servicez eventz trafficz historyz streamz tierz netz'.split()]:
-        assert ORIGIN not in server.get('/' + name).headers, name
+        assert ORIGIN not in server.get('/' + name, headers=LOCAL_PAGE).headers, name
     assert 'cross-origin-resource-policy' not in server.get('/varz').headers
     if server.is_ours:
         assert server.reload('monitor_allow: ["127.0.0.1"]')
         expect(server.wait_for_status('/healthz').headers['cross-origin-resource-policy'],
                'same-origin')
-        assert ORIGIN not in server.wait_for_status('/varz').headers
+        assert ORIGIN not in server.get('/varz', headers=LOCAL_PAGE).headers
+
+
+def test_other_pages_read_the_endpoints_only_if_they_are_listed():
+    def grant(origin):
+        answer = server.get('/varz', headers={'Origin': origin})
+        expect(answer.headers['vary'], 'Origin')
+        return answer.headers.get(ORIGIN)
+
+    server, hosted = Server(config='max_payload: 1000\n', workers=1), 'https://dash.example'
+    foreign = [hosted, 'null', 'http://localhost.example', 'http://127.0.0.1.example', 'file://',
+               'http://localhost@a.example', 'http://a.example/localhost']
+    local = ['http://localhost', 'https://127.0.0.2:3', 'http://[::1]:3', 'http://a.localhost']
+    expect([grant(each) for each in foreign * 2 + local], [None] * 2 * len(foreign) + local)
+    server.wait_for_line(f'"{foreign[-1]}" may not read monitoring')
+    expect(server.log.count(f'"{hosted}" may not read monitoring'), 1)
+    assert server.reload(f'monitor_cors_origins: ["{hosted}"], monitor_allow: ["127.0.0.1"]')
+    expect([grant(each) for each in (hosted, hosted + ':8443', local[0])], [hosted, None, None])
+    server = Server(WIREBIRD, '--monitor_cors_origins', f'https://a.example,{hosted}', workers=1)
+    expect(grant(hosted), hosted)
 
 
 @on_both

@@ -65,6 +65,15 @@ def test_logins_of_the_block_replace_the_general_ones(binary):
         expect_refusal(server, 'b', 'wrong')
 
 
+def test_a_user_without_a_password_needs_the_option_or_must_be_the_default_user():
+    users = 'authorization { timeout: 60, users: [{user: bare}, {user: guest}] }\n'
+    server = Broker(more=users, mqtt='no_auth_user: guest')
+    for password in None, '', 'any':
+        assert server.dial().login('', 'bare', password) != 0, password
+    exchange(server.device(), server.device('', 'guest', ''))
+    Broker(more=users + 'allow_users_without_password: true').device('', 'bare', '')
+
+
 def test_the_login_of_the_websocket_port_applies_where_mqtt_has_none():
     for own in f'user: w, password: "{SECRET_HASH}"', 'token: secret':
         server = Broker(websocket=f'no_tls: true, authorization {{ {own} }}')

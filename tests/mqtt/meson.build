@@ -1,5 +1,5 @@
 foreach name : ['messages', 'sessions', 'logins', 'operations', 'bad_input', 'clients', 'sites',
-    'access', 'markers', 'group_names',
+    'access', 'denied_copies', 'markers', 'group_names',
     'stores', 'crashes', 'random', 'endings', 'slow_storage', 'qos', 'devices', 'replicas',
     'forwarding', 'slow_caller', 'mosquitto', 'version5', 'shared', 'delayed_wills',
     'work_queue', 'imports']

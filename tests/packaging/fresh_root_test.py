@@ -26,7 +26,7 @@ def serve_first_message(inside):
     with shipped.running(*inside, 'setpriv', '--reuid=wirebird', '--regid=wirebird',
                          '--init-groups', 'wirebird', '--config', '/etc/wirebird/wirebird.conf',
                          stderr=subprocess.DEVNULL):
-        assert 'wirebird' in server.wait_for('the server', lambda: shipped.info_of(4222))
+        assert shipped.is_wirebird(server.wait_for('the server', lambda: shipped.info_of(4222)))
         shipped.assert_sub_receives_from_pub([*inside, 'wirebird'])
 
 

@@ -51,13 +51,13 @@ def test_default_command_is_pid_1_and_not_root():
         status = one.status()
         assert status['Name'] == ['nats-server'] and status['NSpid'][-1] == '1'
         assert set(status['Uid']) == {'10001'}
-        assert 'wirebird' in shipped.info_of(4222) and shipped.info_of(6222)
+        assert shipped.is_wirebird(shipped.info_of(4222)) and not shipped.info_of(6222)
         one.wait_until_healthy()
         shipped.assert_sub_receives_from_pub([*one.exec, 'wirebird'])
         assert output(*one.exec, '/nats-server', '--version').startswith('nats-server: v2.')
         assert '[ERR]' not in one.log(), one.log()
         one.signal('TERM')
-        assert one.process.wait(server.PATIENCE) == 1
+        assert one.process.wait(server.PATIENCE) == 0
         assert 'Server Exiting' in one.log()
 
 

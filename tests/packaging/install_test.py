@@ -73,7 +73,7 @@ def test_programs_work_without_the_checkout():
     port, monitor = server.free_port(), server.free_port()
     with shipped.running(*hidden, '-a', '127.0.0.1', '-p', port, '-m', monitor, cwd='/',
                          stderr=subprocess.DEVNULL):
-        assert 'wirebird' in server.wait_for('the server', lambda: shipped.info_of(port))
+        assert shipped.is_wirebird(server.wait_for('the server', lambda: shipped.info_of(port)))
         shipped.assert_sub_receives_from_pub(hidden, '-s', f'127.0.0.1:{port}')
         curl = ['curl', '-sSf', '--noproxy', '*']
         server.wait_for('monitoring',

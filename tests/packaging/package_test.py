@@ -159,7 +159,7 @@ def test_default_configuration_serves_this_machine():
     with shipped.running(wirebird, '-c', files() / 'etc/wirebird/wirebird.conf',
                          stderr=subprocess.DEVNULL):
         info = server.wait_for('the server', lambda: shipped.info_of(4222))
-        assert 'wirebird' in info and info['host'] == '127.0.0.1'
+        assert shipped.is_wirebird(info) and info['host'] == '127.0.0.1'
         shipped.assert_sub_receives_from_pub([wirebird])
 
 

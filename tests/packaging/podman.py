@@ -69,7 +69,7 @@ def test_podman_loads_the_image_under_its_name():
     user = Login()
     user.run(commands_with('docker load').replace('docker run', 'podman run -d --name nats')
              .replace('docker load', 'podman load'))
-    assert 'wirebird' in wait_for('the server', lambda: shipped.info_of(4222))
+    assert shipped.is_wirebird(wait_for('the server', lambda: shipped.info_of(4222)))
     shipped.assert_sub_receives_from_pub([shipped.build() / 'control/wirebird'])
 
 

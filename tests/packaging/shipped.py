@@ -75,6 +75,10 @@ def info_of(port, host='127.0.0.1'):
     return json.loads(line.removeprefix(b'INFO ')) if line else None
 
 
+def is_wirebird(info):
+    return info['go'].startswith('wirebird-')
+
+
 def assert_sub_receives_from_pub(wirebird, *flags):
     """`wirebird` is the command that starts the program."""
     with running(*wirebird, 'sub', *flags, '--count', '1', 'greetings',

@@ -12,9 +12,11 @@ import signal
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.harness import WIREBIRD, Server, expect, free_port, main, settle, wait_for
+from tests.harness import WIREBIRD, Server, expect, foreign_address, free_port, main, settle, wait_for
 
 SUBJECTS = (f'steps.{number}' for number in itertools.count())
+CLIENT_LOGIN = 'authorization { user: app, password: app, timeout: 60 }'
+ROUTE_LOGIN = 'authorization { user: route, password: "SECRET", timeout: 60 }'
 
 
 class Traffic:
@@ -22,9 +24,9 @@ class Traffic:
 
     def __init__(self, source, target, keeps_order):
         self.subject, self.keeps_order, self.turns = next(SUBJECTS), keeps_order, 0
-        self.publishers = [source.client() for _ in range(4)]
-        self.reader = target.client().subscribe(self.subject)
-        self.responder = target.client().subscribe(f'{self.subject}.service q')
+        self.publishers = [source.client('app') for _ in range(4)]
+        self.reader = target.client('app').subscribe(self.subject)
+        self.responder = target.client('app').subscribe(f'{self.subject}.service q')
         settle(self.publishers, [self.reader, self.responder])
 
     def run(self, stop):
@@ -71,15 +73,21 @@ def connections_of(node):
             for route in node.routes()}
 
 
-def upgrade(option, connections, keeps_order):
-    """`connections` is their number between two upgraded nodes."""
+def upgrade(option, connections, keeps_order, adds_login=False):
+    """`connections` is their number between two upgraded nodes. With `adds_login`, clients need a
+    login, and the route port is open until its node is upgraded."""
     ports = [free_port() for _ in range(3)]
+    host = foreign_address() if adds_login else '127.0.0.1'
 
     def start(binary, index):
-        routes = ', '.join(f'"nats://127.0.0.1:{each}"' for each in ports)
+        has_login = adds_login and binary == WIREBIRD
+        url = f'nats://route:SECRET@{host}' if has_login else f'nats://{host}'
+        routes = ', '.join(f'"{url}:{each}"' for each in ports)
         return Server(binary, workers=8, config=f'''server_name: n{index}
             lame_duck_grace_period: "100ms"
-            cluster {{ name: c, listen: "127.0.0.1:{ports[index]}", routes: [{routes}]
+            {CLIENT_LOGIN if adds_login else ''}
+            cluster {{ name: c, listen: "{host}:{ports[index]}", routes: [{routes}]
+                      {ROUTE_LOGIN if has_login else ''}
                       {option} }}''')
 
     def wait_for_routes():
@@ -106,6 +114,10 @@ def test_a_rolling_upgrade_with_the_defaults():
 
 def test_a_rolling_upgrade_with_three_connections():
     upgrade('connections_per_peer: 3', 3, keeps_order=False)
+
+
+def test_a_rolling_upgrade_that_closes_an_open_route_port():
+    upgrade('', 2, keeps_order=True, adds_login=True)
 
 
 if __name__ == '__main__':

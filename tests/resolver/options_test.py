@@ -90,12 +90,12 @@ def test_operator_file_may_come_from_any_editor():
         assert done.returncode == bool(error) and error in done.stderr, done
 
 
-def test_ignored_pins_of_resolver_tls_cause_a_warning():
-    op = Operator()
-    for pins in 'ab' * 32, '':
-        text = op.configuration('MEMORY', more=f'resolver_tls {{pinned_certs: [{pins}]}}')
+def test_protections_that_resolver_tls_cannot_apply_are_refused():
+    op, pins = Operator(), f'pinned_certs: [{"ab" * 32}]'
+    for url, option, code in ('http', pins, 1), ('https', pins, 0), ('https', 'ocsp_peer: true', 1):
+        text = op.configuration(f'URL({url}://127.0.0.1:1/)', None, f'resolver_tls {{{option}}}')
         done = run(lab.ours(), text, '-t')
-        lab.expect((done.returncode, 'pinned_certs has no effect' in done.stderr), (0, bool(pins)))
+        lab.expect((done.returncode, 'resolver_tls' in done.stderr), (code, bool(code)))
 
 
 def test_effective_options_can_be_read_again():

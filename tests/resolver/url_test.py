@@ -143,6 +143,24 @@ def test_https_with_a_client_certificate(binary):
         account.log_in_soon(start(op, binary, source.url, trusting('ca')))
 
 
+def test_the_key_of_the_account_server_must_match_a_pin():
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    context.load_cert_chain(*lab.pair('server'))
+    with Operator() as op:
+        account = op.account()
+        source = AccountServer(op, account, context=context)
+
+        def pinning(*names):
+            pins = ', '.join(map(server.certificates.pin, names))
+            return f'resolver_tls {{ca_file: "{lab.pair("ca")[0]}", pinned_certs: [{pins}]}}'
+        assert 'pinned' in failed_start(op, server.WIREBIRD, source.url, pinning('renewed', 'ca'))
+        assert not source.paths
+        node = start(op, server.WIREBIRD, source.url, pinning('renewed', 'server'))
+        account.log_in_soon(node)
+        assert not node.reload_with(pinning('renewed', 'server'),
+                                    f'resolver_tls {{ca_file: "{lab.pair("ca")[0]}"}}')
+
+
 def test_the_key_for_the_account_server_may_be_mislabelled_but_not_encrypted():
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.load_cert_chain(*lab.pair('server'))

@@ -90,7 +90,6 @@ void process::signal(int number) {
   if (ended_) return;
   faults_.observe(pid_);
   is_killed_ = is_killed_ || number == SIGKILL;
-  is_terminated_ = is_terminated_ || number == SIGTERM;
   if (number == SIGSTOP || number == SIGCONT) is_paused_ = number == SIGSTOP;
   ::kill(pid_, number);
 }
@@ -128,7 +127,7 @@ std::string process::stop(milliseconds limit) {
     return std::string("has crashed: ") + ::strsignal(status->signal);
   if (status->signal == SIGKILL && !is_killed_)
     return "was killed, which the test has not declared";
-  if (status->code > 0 && !has_test_seen_end && !is_terminated_ &&
+  if (status->code > 0 && !has_test_seen_end &&
       output().find("Server is ready") != std::string::npos)
     return "has ended with exit code " + std::to_string(status->code);
   return "";

@@ -70,7 +70,6 @@ class process {
   std::string program_;
   process_faults faults_;
   bool is_killed_ = false;
-  bool is_terminated_ = false;  ///< by SIGTERM, upon which the server's exit code is 1
   bool is_paused_ = false;
   bool is_finished_ = false;
   int output_fd_;

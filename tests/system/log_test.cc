@@ -44,7 +44,7 @@ TEST_P(main_thread, reload_does_not_wait_for_a_fifo) {
   reload("log_file: \"" + fifo + "\"\n", failed + "error opening file: open " + fifo);
   reload("ping_max: 5\n", "Reloaded server configuration");
   broker_->child().signal(SIGTERM);
-  EXPECT_EQ(broker_->child().wait(), (exit_status{.code = 1, .signal = 0}));
+  EXPECT_EQ(broker_->child().wait(), (exit_status{.code = 0, .signal = 0}));
 }
 
 TEST_P(main_thread, broker_started_without_stdio_reserves_its_descriptors) {

@@ -32,8 +32,8 @@ TEST_P(lifecycle, interrupt_ends_with_exit_code_0) {
   EXPECT_EQ(client.read_until_closed(), "");
 }
 
-TEST_P(lifecycle, terminate_ends_with_exit_code_1) {
-  EXPECT_EQ(stop_broker(SIGTERM), (exit_status{.code = 1, .signal = 0}));
+TEST_P(lifecycle, terminate_ends_with_exit_code_0) {
+  EXPECT_EQ(stop_broker(SIGTERM), (exit_status{.code = 0, .signal = 0}));
 }
 
 TEST_P(lifecycle, restarts_on_the_same_address_at_once) {

@@ -70,6 +70,23 @@ def test_one_node_shows_the_traffic_and_the_endpoints_of_all():
     assert first.get('/tierz?node=none&endpoint=varz').status == 404
 
 
+def test_the_token_of_a_peers_client_is_never_shown():
+    token, users = 'authorization { token: canary }', 'authorization { user: ann, password: ann }'
+    first = nodes.Node(BINARY, 'first', users, workers=1)
+    for number, binary in enumerate([nodes.OLDEST, *nodes.NEWER]):
+        nodes.Node(binary, f'token{number}', token, [first.route_port]).client(auth_token='canary')
+    nodes.Node(nodes.OLDEST, 'named', users, [first.route_port]).client('ann')
+    names = [f'token{number}' for number in range(len(nodes.NEWER) + 1)]
+    found, _ = wait_for_tier(first, answering('named', *names))
+
+    def connections(name):
+        return wait_for_page(first, f'/tierz?node={found[name]["id"]}&endpoint=connz&auth=1',
+                             lambda page: page['connections'])['connections']
+    leaking = [name for name in names if 'canary' in json.dumps(connections(name))]
+    assert not leaking, leaking
+    assert connections('named')[0]['authorized_user'] == 'ann'
+
+
 def test_a_node_that_goes_stays_listed_until_it_returns():
     first = nodes.Node(BINARY, 'first', workers=1)
     killed, stopped, frozen = (nodes.Node(BINARY, name, routes=[first.route_port], workers=1)

@@ -127,10 +127,28 @@ def test_preflight_succeeds_for_listed_origins_and_calls_no_service():
         assert (answer.status, answer.headers[allow]) == (200, allowed), answer.headers
         assert answer.headers['Access-Control-Allow-Headers'] == (allowed and 'authorization')
         assert node.call('/echo', '{}', Origin=page).headers[allow] == allowed
-        assert len(calls) == 1
+        assert len(calls) == bool(allowed)
         assert node.call('/absent', Origin=page).headers[allow] == allowed
         assert node.call('/echo', Origin=page + '.org').headers[allow] == other
-        assert node.call('/own', Origin=page).headers.get_all(allow) == ['mine']
+        assert node.call('/own', Origin=page).headers.get_all(allow) == (allowed and ['mine'])
+
+
+def test_only_programs_own_pages_and_listed_pages_call_subjects():
+    node, listed, other = Node('cors_origins: ["https://app.example"]'), 'https://app.example', (
+        'https://other.example')
+    calls = []
+    Responder(node, {'echo': lambda *asked: calls.append(asked) or b''})
+    admitted = [{}, {'Origin': f'http://127.0.0.1:{node.gateway}'}, {'Sec_Fetch_Site': 'none'},
+                {'Origin': other, 'Sec_Fetch_Site': 'same-origin'},  # behind a proxy
+                {'Origin': listed}, {'Origin': listed, 'Sec_Fetch_Site': 'cross-site'}]
+    refused = [{'Origin': other}, {'Origin': 'null'}, {'Origin': 'http://127.0.0.1:1'},
+               {'Sec_Fetch_Site': 'cross-site'}, {'Origin': other, 'Sec_Fetch_Site': 'same-site'}]
+    for body in None, '{}':
+        for fields in refused:
+            assert refusal(node.call('/echo', body, **fields)) == (403, 'foreign_page'), fields
+        for fields in admitted:
+            assert node.call('/echo', body, **fields).status == 200, fields
+    assert len(calls) == 2 * len(admitted)
 
 
 def test_discovery_subjects_may_have_another_prefix():

@@ -87,7 +87,7 @@ void run_s28(stage& on) {
   again.judge(on, "logins fail again");
   victim.signal(SIGTERM);
   const auto status = victim.wait();
-  on.judge().expect(status && *status == support::exit_status{.code = 1, .signal = 0},
+  on.judge().expect(status && *status == support::exit_status{.code = 0, .signal = 0},
                     "SIGTERM ends it as always");
 }
 
