@@ -8,6 +8,8 @@ config:
   cluster:
     enabled: true
     replicas: 3
+    # Once clients have to log in, routes must do so too:
+    # routeURLs: {user: route, password: YOUR_PASSWORD}
 
 container:
   image:

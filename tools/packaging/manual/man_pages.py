@@ -14,8 +14,9 @@ SERVER_APPENDIX = {
     'Signals': [('SIGHUP', 'Reloads the configuration.'), ('SIGUSR1', 'Reopens the log file.'),
                 ('SIGUSR2', 'Enters lame duck mode: closes the clients gradually, then exits.'),
                 ('SIGINT, SIGTERM', 'Shuts down.')],
-    'Exit status': [('0', 'SIGINT, the end of lame duck mode, or an unknown flag.'),
-                    ('1', 'SIGTERM, an invalid configuration or a failed start.'),
+    'Exit status': [('0', 'SIGINT, SIGTERM, or the end of lame duck mode.'),
+                    ('1', 'An invalid configuration or a failed start.'),
+                    ('2', 'An invalid flag.'),
                     ('69', 'The device of --nic is gone.')],
     'Files': [('/etc/wirebird/wirebird.conf', 'The configuration of wirebird.service.')],
 }
