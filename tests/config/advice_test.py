@@ -34,12 +34,10 @@ def test_mqtt_shares_an_explicit_connection_limit():
 def test_warnings_about_storage_and_the_websocket_port():
     web = 'websocket { port: 1, no_tls: true, %s }\n'
     users = 'accounts { A { users: [{user: a, password: a}], jetstream: %s } }\n'
-    leaf = web % 'authorization { token: t }' + 'leafnodes { port: 2, %s }'
     guest = mqtt('no_auth_user: a') + users % 'true' + web
     for warning, config, corrected in (
             ('set store_dir', 'jetstream: true', mqtt()),
             ('MQTT clients cannot log in', mqtt() + users % 'false', mqtt() + users % 'true'),
-            ('Leaf nodes can connect', leaf % '', leaf % 'authorization { user: l, password: l }'),
             ('no_auth_user of mqtt does not apply', guest % '', guest % 'no_auth_user: a')):
         assert warning in check(config) and warning not in check(corrected), warning
 

@@ -188,7 +188,8 @@ def test_each_listener_reports_the_expiry_of_its_certificate(binary):
     config = ACCOUNTS + f'tls {{ certs: [{{{first[0]}}}, {{{second[0]}}}] }}\n'
     for use, (files, _) in made.items():
         name = 'name: c,' if use in ('cluster', 'gateway') else ''
-        config += f'{use} {{ {name} listen: "127.0.0.1:{free_port()}", tls {{ {files} }} }}\n'
+        tls = f'tls {{ {files}, ca_file: "{certificates.pair("ca")[0]}" }}'
+        config += f'{use} {{ {name} listen: "127.0.0.1:{free_port()}", {tls} }}\n'
     server = Server(binary, config=config, workers=1)
     for use, (_, end) in made.items():
         expect_expiry(server, use, end)
