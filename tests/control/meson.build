@@ -37,7 +37,7 @@ foreach name : ['access', 'capture', 'commands/balancer', 'commands/messages',
   'mixed/core_requests', 'mixed/jetstream_clients', 'mixed/joining',
   'faults', 'load', 'metrics', 'operators', 'pages', 'port', 'requests', 'rights', 'routes',
   'secrets', 'services/abuse', 'services/catalogue', 'services/gateway', 'settings', 'skew',
-  'cpu_quota', 'thread_limit',
+  'cpu_quota', 'thread_limit', 'commands/balancer_outage',
   'start', 'xdp_rights', 'insight/login', 'closed', 'io_uring', 'presence', 'system_requests']
   test('control_' + name.underscorify(), find_program('python3'), args: files(name + '_test.py'),
     env: pages_environment, depends: [wirebird_exe, control_exe, client_exe, wirebird_bench],

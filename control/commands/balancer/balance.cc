@@ -18,6 +18,8 @@
 #include <iterator>
 #include <memory>
 #include <optional>
+#include <sstream>
+#include <string_view>
 #include <thread>
 #include <utility>
 
@@ -85,6 +87,28 @@ std::unique_ptr<tier> tier_of(balance_options& from, bool needs_services) {
   from.balancer.checks_use_tls = servers.front().is_secure;
   return std::make_unique<monitored_tier>(std::move(servers), from.monitoring.monitor_tls(),
                                           wishes{true, instances});
+}
+
+/// A built-in template names the settings that its host needs, in lines `#   sysctl NAME=VALUE`.
+/// Lower values serve as well.
+void warn_of_kernel_settings(const std::string& text) {
+  constexpr std::string_view prefix = "#   sysctl ";
+  std::string missing;
+  std::istringstream lines(text);
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.starts_with(prefix)) continue;
+    const std::string setting = line.substr(prefix.size());
+    std::string name = setting.substr(0, setting.find('='));
+    std::ranges::replace(name, '.', '/');
+    if (int present = 0; std::ifstream("/proc/sys/" + name) >> present &&
+                         present > std::stoi(setting.substr(name.size() + 1)))
+      missing += " " + setting;
+  }
+  if (!missing.empty())
+    std::fprintf(stderr,
+                 "wirebird lb: warning: if the balancer runs on this host, its clients can stay "
+                 "with a dead server for many minutes: run `sysctl%s`\n",
+                 missing.c_str());
 }
 
 std::string render_now(tier& from, const std::string& text, const balance_options& options) {
@@ -219,8 +243,9 @@ int balance(const std::vector<std::string>& arguments) {
   options.balancer.complete(program);
   static_cast<void>(render_balancer(text, options.balancer, {}));  // a wrong template ends it now
   const std::unique_ptr<tier> from = tier_of(options, shows_services(text));
+  const std::string made = options.watches ? "" : render_now(*from, text, options);
+  if (!program.empty()) warn_of_kernel_settings(text);
   if (options.watches) watch(*from, text, options);
-  const std::string made = render_now(*from, text, options);
   if (options.output.empty())
     std::fputs(made.c_str(), stdout);
   else

@@ -156,8 +156,8 @@ def test_tls_and_websocket():
             assert got['Host'] == 'h', got  # HAProxy sends `host`
 
 
-def test_haproxy_checks_an_https_monitoring_port():
-    port, own, monitor = (server.free_port() for _ in range(3))
+def test_haproxy_checks_an_https_monitoring_port_and_both_forward_it():
+    port, pages, own, monitor = (server.free_port() for _ in range(4))
     cert = stage.folder() / 'cert.pem'
     subprocess.run(['openssl', 'req', '-x509', '-newkey', 'ed25519', '-nodes', '-subj', '/CN=n',
                     '-addext', 'subjectAltName=IP:127.0.0.1', '-out', cert, '-keyout',
@@ -167,19 +167,24 @@ def test_haproxy_checks_an_https_monitoring_port():
         tls {{ cert_file: "{cert}", key_file: "{cert}.key" }}''')
     context = ssl.create_default_context(cafile=cert)
 
-    def request_counts():
-        secure = context.wrap_socket(connect(monitor, '127.0.0.1'), server_hostname='127.0.0.1')
-        with secure:
-            varz = get(secure, '/varz')
-        return varz and json.loads(varz)['http_req_stats']
-    server.wait_for('monitoring', request_counts)
-    text = render('haproxy', '--server', f'https://127.0.0.1:{monitor}', '--tlsca', str(cert),
-                  '--bind', FRONT, '--port', str(port))
-    before = request_counts().get('/healthz', 0)
-    with running('haproxy', text, port):
-        server.wait_for('three checks', lambda: request_counts().get('/healthz', 0) >= before + 3,
-                        pause=0.2)
-        assert server.wait_for('INFO', lambda: answer_to(connect(port), b''))[:4] == b'INFO'
+    def varz(to, host=FRONT):
+        with contextlib.suppress(ssl.SSLError, ConnectionError), \
+                context.wrap_socket(connect(to, host), server_hostname='127.0.0.1') as secure:
+            return get(secure, '/varz')
+        return None
+
+    def checks():
+        return json.loads(varz(monitor, '127.0.0.1'))['http_req_stats'].get('/healthz', 0)
+    server.wait_for('monitoring', lambda: varz(monitor, '127.0.0.1'))
+    for program, key in ('haproxy', []), ('nginx', ['--tls_key', f'{cert}.key']):
+        for ends_tls in [], ['--tls', 'monitoring', '--tls_cert', str(cert), *key]:
+            text = render(program, '--server', f'https://127.0.0.1:{monitor}', '--tlsca', str(cert),
+                          '--bind', FRONT, f'--port={port}', f'--http_port={pages}', *ends_tls)
+            wanted = checks() + 3 * (program == 'haproxy')  # a server is up until its first check
+            with running(program, text, port, pages):
+                server.wait_for('three checks', lambda: checks() >= wanted, pause=0.2)
+                assert server.wait_for('INFO', lambda: answer_to(connect(port), b''))[:4] == b'INFO'
+                server.wait_for('/varz', lambda: varz(pages))
 
 
 def test_proxy_headers_reach_each_listener():

@@ -151,7 +151,8 @@ def test_haproxy_checks_a_monitoring_port_on_another_network():
     one = server.Server(config=f'listen: "127.0.2.1:{port}", http: "127.0.3.1:{http_port}"',
                         host='127.0.3.1', http_port=http_port, listen=False, workers=1)
     text, warnings = asked(one, 'lb', 'render', 'haproxy')
-    assert f' 127.0.2.1:{port} check addr 127.0.3.1:{http_port} ' in text and not warnings, text
+    assert f' 127.0.2.1:{port} check addr 127.0.3.1:{http_port} ' in text, text
+    assert 'cannot reach' not in warnings, warnings
     file = server.folder() / 'haproxy.cfg'
     file.write_text(text, encoding='ascii')
     subprocess.run(['/usr/sbin/haproxy', '-q', '-c', '-f', file], check=True)

@@ -30,6 +30,9 @@ services:
     configs:
       - source: balancer
         target: /usr/local/etc/haproxy/haproxy.cfg
+    # Otherwise a publisher can stay with a server whose machine is gone for 15 minutes.
+    sysctls:
+      net.ipv4.tcp_retries2: 5
     ports:
       - "4222:4222"
 
