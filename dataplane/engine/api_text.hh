@@ -53,6 +53,19 @@ inline constexpr std::string_view api_prefix = "$JS.API.";
   return call.starts_with("STREAM.CREATE.") || call.starts_with("STREAM.UPDATE.");
 }
 
+[[nodiscard]] inline bool is_stream_update(std::string_view call) noexcept {
+  return call.starts_with("STREAM.UPDATE.");
+}
+
+/// returns: the name of the stream that the call creates, updates or deletes; otherwise, and for a
+/// name that is too long for the engine, an empty text.
+[[nodiscard]] inline std::string_view stream_changed_by(std::string_view call) noexcept {
+  constexpr std::size_t name_bytes_max = 255;
+  if (!api_call_configures_stream(call) && !call.starts_with("STREAM.DELETE.")) return {};
+  const std::string_view name = call.substr(call.rfind('.') + 1);
+  return name.size() <= name_bytes_max ? name : std::string_view();
+}
+
 /// Whether the call is for one of the streams that hold the state of MQTT.
 [[nodiscard]] inline bool is_api_call_of_mqtt(std::string_view call) noexcept {
   return call.find(".$MQTT_") != std::string_view::npos;

@@ -27,8 +27,16 @@ struct call_wait {
   /// A PONG has to confirm the backlog up to this position, which follows the publishes that must
   /// precede the call. This wait ends after call_order::publish_wait_max.
   std::uint64_t publishes = 0;
+  /// A PONG has to confirm this number of the link's messages, except for those in the backlog.
+  /// This wait also ends after call_order::publish_wait_max.
+  std::uint64_t messages = 0;
+  /// A PONG has to confirm the backlog up to this position, which follows all messages that were
+  /// there when an update arrived. call_order::on_stream_info() may end this wait.
+  std::uint64_t backlog = 0;
   /// The engine has to answer the call with this reply subject. Usually empty.
   std::string response{};
+  /// The call waits for `backlog`, or follows one that does. Each PONG restarts its time limit.
+  bool is_patient = false;
 
   [[nodiscard]] bool includes_backlog() const noexcept {
     return acknowledgements > 0 || publishes > 0;
@@ -40,8 +48,8 @@ struct call_wait {
 /// the rules and their reasons. The owner sends PINGs for as long as a call is held.
 ///
 /// Invariants:
-/// - The held calls are in the order of their arrival, and their `changes` do not decrease. So the
-///   calls that wait for nothing else keep their order.
+/// - The held calls are in the order of their arrival, and their `changes` and `messages` do not
+///   decrease. So the calls that wait for nothing else keep their order.
 /// - A PONG confirms only what preceded its PING: confirmed_ <= pinged_, and both only grow while
 ///   the link stays the same.
 class call_order {
@@ -53,18 +61,17 @@ class call_order {
 
   /// The link has carried a line that later calls have to follow.
   void on_change() noexcept { ++changes_; }
-  /// The link has got a PING, while its backlog began at this position.
-  void on_ping(std::uint64_t position) noexcept { pinged_ = {changes_, position}; }
+  /// The link is about to get a PING.
+  void on_ping(broker::engine_link& link) noexcept {
+    pinged_ = {changes_, link.message_count(), link.backlog_position()};
+  }
   /// The engine has answered the latest PING.
-  void on_pong(const tracked_calls&);
+  void on_pong(const tracked_calls&, instant now);
   /// The positions of one link mean nothing to the next.
   void forget_positions() noexcept;
-  /// These results have to exist from the call that changes streams until its response passes.
+  /// The result has to exist from the call that deletes streams until its response passes.
   [[nodiscard]] deleted_subjects::open_call begin_deletion() noexcept {
     return deleted_.begin_deletion();
-  }
-  [[nodiscard]] deleted_subjects::open_call begin_update() noexcept {
-    return deleted_.begin_update();
   }
   /// The engine has withdrawn its interest in this subject from the link.
   void on_withdrawn(std::string_view subject, broker::engine_link&);
@@ -74,14 +81,20 @@ class call_order {
                                                  broker::engine_link* link, const push_inboxes&,
                                                  const tracked_calls&);
   /// `text`: of the request, as the link takes it. requires: `wait` is from the last wait_of().
-  void hold(const broker::api_request&, std::string text, call_wait wait, const tracked_calls&,
-            instant now);
+  /// returns: the number of the call.
+  std::uint64_t hold(const broker::api_request&, std::string text, call_wait wait,
+                     const tracked_calls&, instant now);
+  /// The engine has described the stream that the call with this number updates. If the update
+  /// keeps all subjects, it does not wait for the backlog.
+  void on_stream_info(std::uint64_t number, std::string_view response);
   /// These two remove calls, and return their texts in the order of their arrival.
   [[nodiscard]] std::vector<std::string> take_due(const tracked_calls&, instant now);
   [[nodiscard]] std::vector<std::string> take_all();
 
   /// returns: the next time after `now` at which a wait for publishes ends; usually `never`.
   [[nodiscard]] instant next_publish_deadline(instant now) const noexcept;
+  /// Whether a patient call with this reply subject is held.
+  [[nodiscard]] bool holds(std::string_view reply) const noexcept;
   [[nodiscard]] bool empty() const noexcept { return held_.empty(); }
   [[nodiscard]] std::size_t held_bytes() const noexcept { return held_bytes_; }
 
@@ -89,12 +102,17 @@ class call_order {
   /// What precedes one PING on the link.
   struct progress {
     std::uint64_t changes = 0;
+    std::uint64_t messages = 0;
     std::uint64_t position = 0;  ///< in the backlog
   };
   struct held_call {
     std::string text;
     call_wait wait;
     instant arrival;
+    std::uint64_t number = 0;
+    std::uint64_t sender = 0;
+    std::string stream{};  ///< that a patient call changes; empty for other calls
+    std::string reply{};   ///< likewise
   };
   /// A consumer call that has had to wait for the backlog. The engine runs calls in parallel, so
   /// later calls for that consumer wait for its response.
@@ -109,9 +127,11 @@ class call_order {
   [[nodiscard]] std::uint64_t acknowledgements_before(const broker::api_request&,
                                                       broker::engine_link&,
                                                       const push_inboxes&) const;
-  /// returns: the position of the publishes that a call has to follow; usually 0.
-  [[nodiscard]] std::uint64_t publishes_before(const broker::api_request&,
-                                               const broker::engine_link&) const;
+  /// Adds the publishes that a call has to follow; usually none.
+  void add_publishes(call_wait&, const broker::api_request&, broker::engine_link&) const;
+  /// Makes a call that changes a stream follow a patient call for that stream, or of its sender.
+  void follow_patient_call(call_wait&, const broker::api_request&) const;
+  [[nodiscard]] bool awaits_publishes(const call_wait&) const noexcept;
   /// returns: the delayed call that a consumer call has to follow; usually null.
   [[nodiscard]] const delayed_call* predecessor_of(const broker::api_request&,
                                                    const tracked_calls&) const;
@@ -123,8 +143,10 @@ class call_order {
   std::map<std::string, delayed_call, std::less<>> delayed_;  ///< the latest of each consumer
   deleted_subjects deleted_;
   std::uint64_t changes_ = 0;
+  std::uint64_t calls_ = 0;  ///< that have been held
   progress pinged_;
   progress confirmed_;
+  instant confirmed_at_{};
 };
 
 }  // namespace wirebird::engine

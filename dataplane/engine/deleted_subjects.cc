@@ -1,17 +1,15 @@
 #include "dataplane/engine/deleted_subjects.hh"
 
 #include "dataplane/base/check.hh"
-#include "protocol/json_reader.hh"
-#include "protocol/subject.hh"
+#include "dataplane/engine/stream_subjects.hh"
 #include "protocol/subject_sets.hh"
 
 #include <algorithm>
-#include <array>
 
 namespace wirebird::engine {
 
 deleted_subjects::~deleted_subjects() {
-  WIREBIRD_ASSERT(deletions_ == 0 && updates_ == 0);
+  WIREBIRD_ASSERT(deletions_ == 0);
 }
 
 deleted_subjects::open_call deleted_subjects::begin_deletion() noexcept {
@@ -19,14 +17,9 @@ deleted_subjects::open_call deleted_subjects::begin_deletion() noexcept {
   return open_call(&deletions_);
 }
 
-deleted_subjects::open_call deleted_subjects::begin_update() noexcept {
-  ++updates_;
-  return open_call(&updates_);
-}
-
 void deleted_subjects::on_withdrawn(std::string_view subject, std::uint64_t position) {
   // The subjects below `$JS.` are those of consumers, sources and direct gets.
-  if (deletions_ == 0 || updates_ > 0 || subject.starts_with("$JS.")) return;
+  if (deletions_ == 0 || subject.starts_with("$JS.")) return;
   WIREBIRD_ASSERT(entries_.empty() || entries_.back().position <= position);
   if (entries_.size() < subjects_max)
     entries_.push_back({std::string(subject), position});
@@ -41,16 +34,12 @@ void deleted_subjects::on_confirmed(std::uint64_t position) {
 }
 
 std::uint64_t deleted_subjects::position_before(std::string_view config) const {
-  std::string name;
-  std::vector<std::string> subjects;
-  const std::array<protocol::json_member, 2> members{{{"name", &name}, {"subjects", &subjects}}};
-  if (entries_.empty() || !protocol::read_json_object(config, members)) return 0;
-  if (subjects.empty()) subjects.push_back(name);
-  // The engine refuses such a stream.
-  if (!std::ranges::all_of(subjects, protocol::is_valid_subscription)) return 0;
-  if (subjects.size() * entries_.size() > comparisons_max) return entries_.back().position;
+  if (entries_.empty()) return 0;
+  const auto subjects = subjects_of_stream(config);
+  if (!subjects) return 0;
+  if (subjects->size() * entries_.size() > comparisons_max) return entries_.back().position;
   const auto latest = std::find_if(entries_.rbegin(), entries_.rend(), [&](const entry& deleted) {
-    return std::ranges::any_of(subjects, [&deleted](const std::string& wanted) {
+    return std::ranges::any_of(*subjects, [&deleted](const std::string& wanted) {
       return protocol::overlap(wanted, deleted.subject);
     });
   });

@@ -12,9 +12,7 @@ namespace wirebird::engine {
 /// The subjects of one account's streams that were deleted while the account's link had a backlog.
 /// That backlog may hold messages for the deleted streams, which the next stream with such a
 /// subject must not store. The engine names these subjects only by withdrawing its interest, so a
-/// withdrawal counts while a deletion is in progress. A subject that an update moves to another
-/// stream does not count, because its messages in the backlog would be lost. So no withdrawal
-/// counts while an update is in progress too.
+/// withdrawal counts while a deletion is in progress.
 ///
 /// Invariants: at most subjects_max subjects are known, and their positions do not decrease.
 class deleted_subjects {
@@ -28,7 +26,7 @@ class deleted_subjects {
   /// Bounds the time of position_before(). A stream that needs more waits for all known subjects.
   static constexpr std::size_t comparisons_max = 16 * subjects_max;
 
-  /// A deletion or an update is in progress while this exists. It must not outlive its owner.
+  /// A deletion is in progress while this exists. It must not outlive its owner.
   using open_call = std::unique_ptr<std::size_t, call_end>;
 
   deleted_subjects() = default;
@@ -37,7 +35,6 @@ class deleted_subjects {
   deleted_subjects& operator=(const deleted_subjects&) = delete;
 
   [[nodiscard]] open_call begin_deletion() noexcept;
-  [[nodiscard]] open_call begin_update() noexcept;
   /// The engine has withdrawn its interest in the subject while the backlog ended at this position.
   void on_withdrawn(std::string_view subject, std::uint64_t position);
   /// The engine has read the backlog up to this position.
@@ -58,7 +55,6 @@ class deleted_subjects {
 
   std::vector<entry> entries_;
   std::size_t deletions_ = 0;
-  std::size_t updates_ = 0;
 };
 
 }  // namespace wirebird::engine

@@ -71,6 +71,8 @@ struct engine_gate {
   /// A leaf connection has come up, which a clustered engine cannot see. A worker sets it, and the
   /// main thread clears it.
   std::atomic<bool> has_new_leaf{false};
+  /// Not 0 while a stopping server awaits a PONG (stop_confirmation.hh). The workers write it.
+  std::atomic<std::uint64_t> unconfirmed_bytes{0};
 };
 
 }  // namespace wirebird::engine

@@ -17,7 +17,7 @@ struct tracked_call {
   bool describes_consumer = false;
   bool precedes_withdrawal = false;      ///< of that consumer's inbox, which is deferred
   bool may_begin_deliveries = false;     ///< it creates a consumer, and is not for MQTT
-  deleted_subjects::open_call change{};  ///< set if the call deletes or updates streams
+  deleted_subjects::open_call change{};  ///< set if the call deletes streams
   instant expires;
 };
 

@@ -28,17 +28,6 @@ TEST(deleted_subjects, a_withdrawal_counts_only_during_a_deletion) {
     EXPECT_EQ(subjects.position_before(stream_with(other)), 0U) << other;
 }
 
-TEST(deleted_subjects, no_withdrawal_counts_during_an_update) {
-  deleted_subjects subjects;
-  const deleted_subjects::open_call deletion = subjects.begin_deletion();
-  deleted_subjects::open_call update = subjects.begin_update();
-  subjects.on_withdrawn("moved", 10);
-  update.reset();
-  subjects.on_withdrawn("deleted", 20);
-  EXPECT_EQ(subjects.position_before(stream_with("moved")), 0U);
-  EXPECT_EQ(subjects.position_before(stream_with("deleted")), 20U);
-}
-
 TEST(deleted_subjects, a_stream_follows_the_latest_subject_that_it_overlaps_until_that_is_read) {
   deleted_subjects subjects;
   const deleted_subjects::open_call deletion = subjects.begin_deletion();

@@ -1,12 +1,13 @@
-"""The two calls that wait for publishes in the backlog, and the response that does not wait."""
+"""The calls that wait for publishes in the backlog, and the response that does not wait."""
 
 import functools
 import json
 import time
 
 from tests.engine import engines
-from tests.engine.link_order_test import (arrived_calls, arrived_requests, ask, expect_to_wait,
-                                          flood, next_requests, scripted)
+from tests.engine.link_order_test import (FLOODED, arrived_calls, arrived_requests, ask,
+                                          expect_no_wait, expect_to_wait, flood, next_requests,
+                                          scripted)
 from tests.harness import expect, retry
 
 PUBLISH_WAIT_SECONDS = 1.5
@@ -78,6 +79,17 @@ def withdraw_by(call, node, engine, client, subject):
     client.take('answers')
 
 
+def describe(engine, name, *subjects):
+    """Answers the request with which the node precedes an update."""
+    call, reply = engine.next_call()
+    expect(call, 'STREAM.INFO.' + name)
+    respond(engine, reply, '"config":' + json.dumps({'subjects': subjects}))
+
+
+def update(client, name, *subjects):
+    send_call(client, 'STREAM.UPDATE.' + name, name=name, subjects=subjects)
+
+
 def prepare(node, engine, link):
     client = node.client('a').subscribe('answers')
     expect_to_wait(engine, client, 'INFO')
@@ -88,15 +100,13 @@ def prepare(node, engine, link):
 @within_the_wait
 def test_only_a_stream_with_a_subject_of_a_deleted_one_waits(node, engine, link):
     client = prepare(node, engine, link)
-    withdraw_by('STREAM.UPDATE.ALL', node, engine, client, 'moved')
-    send_call(client, 'STREAM.CREATE.HEIR', name='HEIR', subjects=['moved'])
-    expect(arrived_calls(engine), ['STREAM.CREATE.HEIR'])
     withdraw_by('STREAM.DELETE.OLD', node, engine, client, 'orders.*')
     send_call(client, 'STREAM.CREATE.OLD', name='OLD', subjects=['unrelated'])
     expect(arrived_calls(engine), ['STREAM.CREATE.OLD'])
     began = time.monotonic()
     send_call(client, 'STREAM.CREATE.NEW', name='NEW', subjects=['other', 'orders.new'])
     send_call(client, 'STREAM.UPDATE.WIDE', name='WIDE', subjects=['*.old'])
+    describe(engine, 'WIDE')
     if not (passed := calls_before(engine, link, b'STREAM.DELETE.OLD')):
         expect([call for call, _ in next_requests(engine)],
                ['STREAM.CREATE.NEW', 'STREAM.UPDATE.WIDE'])
@@ -125,6 +135,74 @@ def test_only_the_creation_of_a_pull_consumer_waits_for_its_own_publishes(node, 
         respond(engine, reply)
         expect([call for call, _ in next_requests(engine)], ['CONSUMER.INFO.S.PULL'])
     return began, passed, wanted
+
+
+@within_the_wait
+def test_a_purge_waits_only_for_its_own_publishes_in_the_backlog(node, engine, link):
+    suite, tool = prepare(node, engine, link), node.client('a')
+    fill_window(engine, node.client('a'))
+    suite.publish('orders.new', 'job')
+    began = time.monotonic()
+    send_call(suite, 'STREAM.PURGE.OWN')
+    send_call(tool, 'STREAM.PURGE.OTHER')
+    passed = calls_before(engine, link, b'job')
+    if passed == ['STREAM.PURGE.OTHER']:
+        expect([call for call, _ in next_requests(engine)], ['STREAM.PURGE.OWN'])
+    return began, passed, ['STREAM.PURGE.OTHER']
+
+
+@within_the_wait
+def test_without_a_backlog_three_calls_wait_for_one_ping_after_a_message(node, engine, link):
+    client = prepare(node, engine, link)
+    for call in 'STREAM.PURGE.S', 'STREAM.UPDATE.S', 'CONSUMER.CREATE.S.C':
+        expect_no_wait(engine, client, call)
+        client.publish('orders.new', 'job')
+        expect_no_wait(engine, client, 'STREAM.INFO.S')
+        began = time.monotonic()
+        ask(client, call, 'INFO')
+        if early := arrived_calls(engine):
+            break
+        link.catch_up()
+        expect([engine.next_call()[0] for _ in range(2)], [call, 'INFO'])
+    return began, early, []
+
+
+def test_an_update_waits_for_the_backlog_only_if_it_removes_a_subject():
+    with scripted(workers=2) as (node, engine, link):
+        mover, starter, other = prepare(node, engine, link), node.client('a'), node.client('a')
+        other.send('PUB flood 1\r\nx\r\n' * FLOODED)
+        fill_window(engine, other)
+        other.publish('moved', 'flushed')
+        other.flush()
+        update(mover, 'GIVER', 'kept')
+        describe(engine, 'GIVER', 'kept', 'moved')
+        update(starter, 'ORDERS', 'orders.>', 'more')
+        describe(engine, 'ORDERS', 'orders.*')
+        expect(engine.next_call()[0], 'STREAM.UPDATE.ORDERS')
+        # These two keep their subjects, but must not overtake the first update.
+        update(mover, 'TAKER', 'moved')
+        describe(engine, 'TAKER')
+        update(other, 'GIVER', 'kept', 'moved')
+        describe(engine, 'GIVER', 'kept', 'moved')
+        # An engine that reads slowly extends the wait beyond the 5 s of other calls.
+        for _ in range(6):
+            answer_pings_so_far(link, starter)
+            time.sleep(1)
+        expect(calls_before(engine, link, b'flushed'), [])
+        [(call, reply)] = next_requests(engine)
+        expect(call, 'STREAM.UPDATE.GIVER')
+        respond(engine, reply)
+        expect([call for call, _ in next_requests(engine)],
+               ['STREAM.UPDATE.TAKER', 'STREAM.UPDATE.GIVER'])
+
+
+def test_an_update_passes_when_the_engine_reads_nothing():
+    with scripted(workers=1) as (node, engine, link):
+        client = prepare(node, engine, link)
+        fill_window(engine, client)
+        update(client, 'GIVER', 'kept')
+        expect([engine.next_call()[0] for _ in range(2)],
+               ['STREAM.INFO.GIVER', 'STREAM.UPDATE.GIVER'])
 
 
 def test_the_waits_for_publishes_end_although_the_engine_reads_nothing():

@@ -52,7 +52,8 @@ def reset_stream(trial):
 @has_race
 def count_own_jobs(trial):
     """A batch program publishes its jobs, creates a pull consumer and asks how many jobs wait."""
-    trial.burst()
+    if trial.random.random() < 0.5:
+        trial.burst()
     for _ in range(trial.count):
         trial.app.publish(trial.jobs, 'x')
     trial.app.flush()
@@ -61,6 +62,21 @@ def count_own_jobs(trial):
     pending = trial.consumer_info()['num_pending']
     trial.app.store([trial.jobs])  # so that no job arrives after the trial
     require(pending == trial.count or not must_count_all, 'flushed jobs are not counted')
+
+
+@has_race
+def purge_own_jobs(trial):
+    """A test suite publishes without acknowledgements, flushes and purges. Nothing may remain."""
+    app, name = trial.app, trial.add_stream()
+    if trial.random.random() < 0.5:
+        trial.burst()
+    for _ in range(trial.count):
+        app.publish(name, 'old')
+    app.flush()
+    must_be_empty = is_prompt(lambda: app.call('STREAM.PURGE.' + name))
+    app.store([name])
+    require(app.call('STREAM.INFO.' + name)['state']['messages'] == 1 or not must_be_empty,
+            'flushed messages survive the purge')
 
 
 def repeat_push_creation(trial):
@@ -76,8 +92,8 @@ def repeat_push_creation(trial):
 
 @has_race
 def move_subject(trial):
-    """An operator deletes an unused stream, and moves a subject from one stream to another. One of
-    the two must get the messages that were flushed before."""
+    """An operator deletes an unused stream, and moves a subject from one stream to another. The
+    first must get the messages that were flushed before."""
     app, moved = trial.app, f'moved.{next(numbers)}'
     unused, giver, taker = (trial.add_stream() for _ in range(3))
     trial.update_stream(giver, giver, moved)
@@ -87,8 +103,8 @@ def move_subject(trial):
     app.flush()
     app.call('STREAM.DELETE.' + unused)
     trial.update_stream(giver, giver)
+    stored = app.store([giver]) - 1  # so the backlog leaves between the two updates
     trial.update_stream(taker, taker, moved)
-    stored = sum(app.store([each]) - 1 for each in (giver, taker))
     require(stored == trial.count, 'flushed messages are lost')
 
 
@@ -123,5 +139,5 @@ def replace_bucket(trial):
 
 
 BACKLOG_SEQUENCES = [
-    download, reset_stream, count_own_jobs, repeat_push_creation, move_subject,
+    download, reset_stream, count_own_jobs, purge_own_jobs, repeat_push_creation, move_subject,
     delete_from_other_program, list_bucket_after_log_line, replace_bucket]

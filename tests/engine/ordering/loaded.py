@@ -22,8 +22,6 @@ from tests.harness import WIREBIRD, Failure, Server, cluster, expect, folder, ma
 
 PROGRAMS = 6  # each has streams of its own, and runs each sequence once for each seed and load
 ALL_SEQUENCES = SEQUENCES + BACKLOG_SEQUENCES
-# A known fault, which the table still shows: the backlog can leave between the two updates.
-NOT_JUDGED = 'move_subject'
 
 
 class DistantApplication(Application):
@@ -120,8 +118,7 @@ def compare(size):
     print_table({'nats-server': reference} | ours)
     worse = [f'{name}: {times} times {fault}' for name, each in ours.items()
              for sequence, calls in each.calls.items()
-             if sequence != NOT_JUDGED and
-             is_clearly_worse(each.wrong[sequence], reference.wrong[sequence], calls)
+             if is_clearly_worse(each.wrong[sequence], reference.wrong[sequence], calls)
              for fault, times in each.faults.items() if fault.split()[0] == sequence]
     if worse:
         raise Failure('\n'.join(['clearly more wrong results than with nats-server', *worse]))
