@@ -1,50 +1,18 @@
 #include "control/keeper/disk_monitor.hh"
 
 #include "control/keeper/store_format.hh"
-#include "control/os/descriptor.hh"
 
-#include <algorithm>
-#include <array>
-#include <cerrno>
 #include <chrono>
-#include <cstdint>
 #include <system_error>
-
-#include <fcntl.h>
-#include <sys/statvfs.h>
-#include <unistd.h>
 
 namespace wirebird::agent {
 
 namespace {
 
-constexpr duration disk_probe_interval = std::chrono::milliseconds(500);
-/// The result of a slower probe is collected in a later interval.
+/// The result of a probe that takes longer than the wait is collected after the interval.
+constexpr duration disk_probe_interval = std::chrono::milliseconds(50);
 constexpr duration disk_probe_wait_max = std::chrono::milliseconds(20);
 constexpr duration disk_response_time_max = std::chrono::seconds(4);
-
-/// Whether the file system has less than 16 MiB free, or a twentieth of a small one. It stays full
-/// until it has twice as much.
-bool is_disk_full(int directory, bool was_full) noexcept {
-  constexpr std::uint64_t reserve_max = std::uint64_t{16} << 20;
-  struct statvfs disk {};
-  if (fstatvfs(directory, &disk) != 0) return was_full;
-  const auto reserve = std::min<std::uint64_t>(reserve_max, disk.f_blocks * disk.f_frsize / 20);
-  return disk.f_bavail * disk.f_frsize < (was_full ? 2 * reserve : reserve);
-}
-
-/// Whether a trial with a few unnamed files fails for lack of space. A file system with free blocks
-/// may still be out of inodes or of space for metadata.
-bool refuses_new_files(int directory) noexcept {
-  std::array<owned_descriptor, 16> files;
-  for (owned_descriptor& each : files) {
-    const int descriptor = openat(directory, ".", O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
-    if (descriptor < 0) return errno == ENOSPC;
-    each = owned_descriptor(descriptor);
-    if (write(descriptor, "x", 1) < 0) return errno == ENOSPC;
-  }
-  return false;
-}
 
 }  // namespace
 
@@ -60,21 +28,28 @@ bool disk_monitor::advance(int directory, bool has_lacked_space, instant now) {
   thread_.join();
   if (std::exchange(is_unresponsive_, false))
     report_(keeper_report::info, "The file system of " + store_.string() + " answers again");
-  if (const bool is_full = probe_.get(); std::exchange(is_full_, is_full) != is_full)
-    report_(keeper_report::disk, is_full ? "full" : "free");
-  return has_lacked_space && follows_failed_write_ && !is_full_;
+  const disk_space::finding found = probe_.get();
+  next_time_ = now + found.next_look;
+  if (std::exchange(is_full_, found.is_full) != found.is_full)
+    report_(keeper_report::disk, is_full_ ? "full" : "free");
+  // An engine that is restarted too early cannot start, and then serves no consumers either.
+  return has_lacked_space && (found.can_make_room || (follows_failed_write_ && !is_full_));
+}
+
+void disk_monitor::make_room() {
+  if (!is_full_ || is_unresponsive_) return;
+  if (probe_.valid()) probe_.wait();
+  space_->free_ballast();
 }
 
 void disk_monitor::start_probe(int directory, bool has_lacked_space, instant now) {
   // The thread may outlive this object, so it gets copies.
-  std::packaged_task<bool()> probe(
-      [directory, store = store_, release = unrecorded_, was_full = is_full_, has_lacked_space] {
+  std::packaged_task<disk_space::finding()> probe(
+      [directory, store = store_, release = unrecorded_, space = space_, has_lacked_space] {
         if (release) record_release(store, *release);
-        // An engine that is restarted too early cannot start, and then serves no consumers either.
-        return is_disk_full(directory, was_full) ||
-               ((was_full || has_lacked_space) && refuses_new_files(directory));
+        return space->look(directory, has_lacked_space);
       });
-  std::future<bool> outcome = probe.get_future();
+  std::future<disk_space::finding> outcome = probe.get_future();
   try {
     thread_ = std::thread(std::move(probe));
   } catch (const std::system_error&) {

@@ -1,11 +1,13 @@
 #pragma once
 
 #include "control/config/engine/version.hh"
+#include "control/keeper/disk_space.hh"
 #include "control/keeper/keeper_messages.hh"
 #include "dataplane/base/time.hh"
 
 #include <filesystem>
 #include <future>
+#include <memory>
 #include <optional>
 #include <string_view>
 #include <thread>
@@ -19,7 +21,7 @@ class disk_monitor {
  public:
   using reporter = void (*)(keeper_report, std::string_view);
 
-  disk_monitor(std::filesystem::path store, reporter report) noexcept
+  disk_monitor(std::filesystem::path store, reporter report)
       : store_(std::move(store)), report_(report) {}
   ~disk_monitor() {
     if (thread_.joinable()) thread_.detach();
@@ -32,8 +34,10 @@ class disk_monitor {
   [[nodiscard]] instant next_time() const noexcept { return next_time_; }
   /// Reports changes of the disk's state. `directory`: a descriptor of the store.
   /// `has_lacked_space`: a write of the engine has failed.
-  /// returns: whether there is space again after that failure.
+  /// returns: whether the engine has room for a restart after that failure.
   [[nodiscard]] bool advance(int directory, bool has_lacked_space, instant now);
+  /// Frees the ballast of a full disk. It may block. requires: no engine runs.
+  void make_room();
   [[nodiscard]] bool is_unresponsive() const noexcept { return is_unresponsive_; }
 
  private:
@@ -42,7 +46,8 @@ class disk_monitor {
   std::filesystem::path store_;
   reporter report_;
   std::optional<config::engine_version> unrecorded_;
-  std::future<bool> probe_;  ///< whether the disk is full
+  std::shared_ptr<disk_space> space_ = std::make_shared<disk_space>();  ///< shared with a probe
+  std::future<disk_space::finding> probe_;
   std::thread thread_;
   instant probe_began_{};
   instant next_time_{};

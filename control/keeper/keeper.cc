@@ -6,6 +6,7 @@
 #include "control/keeper/engine_program.hh"
 #include "control/keeper/engine_report.hh"
 #include "control/keeper/engine_request.hh"
+#include "control/keeper/engine_stop.hh"
 #include "control/keeper/engine_updater.hh"
 #include "control/keeper/engine_watchdog.hh"
 #include "control/keeper/server_channel.hh"
@@ -23,7 +24,6 @@
 #include <charconv>
 #include <chrono>
 #include <csignal>
-#include <cstdlib>
 #include <cstring>
 #include <optional>
 #include <utility>
@@ -42,7 +42,6 @@ constexpr duration restart_pause_min = 100ms;
 constexpr duration restart_pause_max = 5s;
 /// How often the keeper looks whether a postponed restart has become harmless.
 constexpr duration postponement = 5s;
-constexpr duration shutdown_time_max = 20s;
 constexpr std::string_view reload_failure = "Failed to reload server configuration";
 
 /// What the keeper knows of the engine that runs.
@@ -60,9 +59,9 @@ struct running_engine {
   std::string id;
   std::uint16_t client_port = 0;
   bool is_ready = false;
-  bool is_ending = false;  ///< because the keeper has told it to
-  instant kill_at = never;
-  instant restart_at = never;  ///< after a change that it cannot reload, or a full disk
+  bool is_ending = false;           ///< because the keeper has told it to
+  std::optional<engine_stop> stop;  ///< likewise
+  instant restart_at = never;       ///< after a change that it cannot reload, or a full disk
   bool has_logged_postponement = false;
   bool has_lacked_space = false;  ///< a stream then refuses to write until the next start
   bool has_room_again = false;
@@ -124,10 +123,10 @@ class keeper {
   }
 
   [[nodiscard]] int timeout_ms() const {
-    const instant next = engine_
-                             ? std::min({engine_->kill_at, engine_->restart_at, disk_.next_time(),
-                                         engine_->is_ending ? never : engine_->updater.next_time()})
-                             : start_at_;
+    instant next = start_at_;
+    if (engine_)
+      next = std::min({engine_->restart_at, disk_.next_time(),
+                       engine_->stop ? engine_->stop->next_time() : engine_->updater.next_time()});
     if (next == never) return -1;
     const duration left = std::max(next - worker::read_clock(), duration::zero());
     return static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(left).count());
@@ -193,11 +192,7 @@ class keeper {
     }
     running_engine& engine = *engine_;
     if (is_stopping_ && !engine.is_ending) end(now);
-    if (now >= engine.kill_at) {
-      engine.kill_at = never;
-      send_report(keeper_report::error, "The storage engine does not end, and is killed");
-      engine.process.signal(SIGKILL);
-    }
+    if (engine.stop && now >= engine.stop->next_time()) engine.stop->advance(engine.process);
     if (now >= disk_.next_time()) look_at_disk(engine, now);
     if (!engine.is_ending && engine.watchdog.is_due(now)) examine(engine);
     if (now >= engine.restart_at) restart_if_harmless(now);
@@ -239,6 +234,9 @@ class keeper {
 
   void start(instant now) {
     backoff_.on_start(now);
+    disk_.make_room();
+    for (const auto& each : remove_unfinished_streams(store_path(arguments_.store_dir)))
+      send_report(keeper_report::warning, "Removed the unfinished stream " + each.string());
     std::string why_not = has_started_ ? check_program({program_.path}) : "";
     if (!setup_->links.version.reloads_remotes()) links_ = engine_updater::link_mode::at_start;
     if (arguments_.is_clustered) links_ = engine_updater::link_mode::route;
@@ -252,13 +250,11 @@ class keeper {
       send_report(keeper_report::error, "Cannot start the storage engine: " + why_not);
   }
 
-  /// On SIGINT the engine answers waiting pulls and hands its leaderships over. In lame duck mode
-  /// it would close its consumers without an answer.
   void end(instant now) {
-    engine_->process.signal(SIGINT);
+    engine_->stop.emplace(engine_->is_ready ? std::optional(access()) : std::nullopt,
+                          program_.version, send_report, now);
     engine_->is_ending = true;
     engine_->restart_at = never;
-    engine_->kill_at = now + shutdown_time_max;
   }
 
   void restart_if_harmless(instant now) {
@@ -368,16 +364,9 @@ class keeper {
 
 }  // namespace
 
-std::vector<std::string> keeper_arguments::words() const {
-  std::vector<std::string> all{keeper_name, store_dir, program, user,
-                               is_clustered ? "clustered" : "standalone"};
-  for (const unsigned cpu : cpus) all.push_back(std::to_string(cpu));
-  return all;
-}
-
 int run_keeper(int argc, char** argv) {
-  constexpr int first_cpu = 5;
-  if (argc < first_cpu || fcntl(keeper_socket, F_SETFD, FD_CLOEXEC) != 0) return 1;
+  std::optional<keeper_arguments> given = keeper_arguments::from_words({argv, argv + argc});
+  if (!given || fcntl(keeper_socket, F_SETFD, FD_CLOEXEC) != 0) return 1;
   // `pkill -HUP wirebird`, or a service manager that signals every process, means the server. The
   // keeper's death would kill the engine.
   sigset_t for_server;
@@ -385,14 +374,11 @@ int run_keeper(int argc, char** argv) {
   for (const int each : {SIGHUP, SIGINT, SIGTERM, SIGUSR1, SIGUSR2}) sigaddset(&for_server, each);
   sigprocmask(SIG_BLOCK, &for_server, nullptr);
   prctl(PR_SET_NAME, keeper_name);
-  keeper_arguments given{argv[1], argv[2], argv[3], std::string_view(argv[4]) == "clustered", {}};
-  for (int i = first_cpu; i < argc; ++i)
-    given.cpus.push_back(static_cast<unsigned>(std::strtoul(argv[i], nullptr, 10)));
-  if (const int error = given.cpus.empty() ? 0 : stay_on(given.cpus); error != 0)
+  if (const int error = given->cpus.empty() ? 0 : stay_on(given->cpus); error != 0)
     send_report(
         keeper_report::warning,
         std::string("cannot keep the engine off the workers' CPUs: ") + std::strerror(error));
-  return keeper(std::move(given)).run();
+  return keeper(std::move(*given)).run();
 }
 
 }  // namespace wirebird::agent

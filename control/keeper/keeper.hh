@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdlib>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -18,6 +19,8 @@ struct keeper_arguments {
   std::vector<unsigned> cpus;  ///< for the engine; empty: all
 
   [[nodiscard]] std::vector<std::string> words() const;
+  /// returns: nothing if there are too few.
+  [[nodiscard]] static std::optional<keeper_arguments> from_words(const std::vector<std::string>&);
 };
 
 /// The main function of the keeper process, which takes the store and keeps an engine running on

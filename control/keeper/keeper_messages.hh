@@ -35,6 +35,7 @@ enum class keeper_report : char {
   /// will take messages of any size.
   started = 'S',
   ended = 'X',
+  stopping = 'Y',  ///< at most once a second, while a long stop of the engine makes progress
   /// The engine may now fetch the tokens of the setup with this serial number: see
   /// stream_directories.hh.
   prepared = 'A',

@@ -8,6 +8,7 @@ keeper_lib = static_library('keeper',
   'process_activity.cc', 'server_channel.cc', 'source_waker.cc', 'stream_directories.cc',
   'engine_identity.cc', 'store_trial.cc',
   'engine_departure.cc', 'engine_name.cc', 'single_replica_report.cc',
+  'disk_space.cc', 'engine_stop.cc', 'keeper_arguments.cc', 'store_choice.cc', 'stream_queues.cc',
   include_directories: root_include, cpp_args: control_args,
   dependencies: keeper_deps, override_options: control_groups)
 keeper_dep = declare_dependency(link_with: [keeper_lib, client_lib], dependencies: keeper_deps)

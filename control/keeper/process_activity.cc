@@ -55,16 +55,15 @@ std::string thread_states(const std::filesystem::path& process) {
   return states;
 }
 
-/// To files and sockets. A kernel may lack this statistic.
-std::optional<std::uint64_t> bytes_written_by(const std::filesystem::path& process) {
-  std::ifstream file(process / "io");
+}  // namespace
+
+std::optional<std::uint64_t> bytes_written_by(pid_t process) {
+  std::ifstream file(process_directory(process) / "io");
   std::uint64_t count = 0;
   for (std::string name; file >> name >> count;)
     if (name == "wchar:") return count;
   return std::nullopt;
 }
-
-}  // namespace
 
 process_activity activity_meter::measure(const std::vector<pid_t>& processes, instant now) {
   std::uint64_t ticks = 0;
@@ -73,7 +72,7 @@ process_activity activity_meter::measure(const std::vector<pid_t>& processes, in
   std::string states;
   for (const pid_t each : processes) {
     const std::filesystem::path process = process_directory(each);
-    const std::optional<std::uint64_t> bytes = bytes_written_by(process);
+    const std::optional<std::uint64_t> bytes = bytes_written_by(each);
     knows_writes = knows_writes && bytes.has_value();
     written += bytes.value_or(0);
     ticks += read_task_status(process).cpu_ticks;

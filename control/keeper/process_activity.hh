@@ -3,6 +3,7 @@
 #include "dataplane/base/time.hh"
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include <sys/types.h>
@@ -28,6 +29,8 @@ class activity_meter {
   std::uint64_t written_bytes_ = 0;
 };
 
+/// To files and sockets. A kernel may lack this statistic.
+[[nodiscard]] std::optional<std::uint64_t> bytes_written_by(pid_t);
 /// Whether the main thread of the process runs or waits for a CPU.
 [[nodiscard]] bool is_runnable(pid_t);
 [[nodiscard]] bool is_descendant(pid_t process, pid_t ancestor);

@@ -31,16 +31,6 @@ namespace fs = std::filesystem;
 constexpr int lock_attempts = 100;
 constexpr int lock_pause_ms = 20;
 
-/// wirebird has already checked `user`.
-store_owner user_named(const std::string& user) {
-  if (user.empty()) return {geteuid(), getegid()};
-  if (const passwd* const known = getpwnam(user.c_str())) return {known->pw_uid, known->pw_gid};
-  uid_t uid = 0;
-  std::from_chars(user.data(), user.data() + user.size(), uid);
-  const passwd* const known = getpwuid(uid);
-  return {uid, known != nullptr ? known->pw_gid : uid};
-}
-
 /// The identities for an engine that stays root, from the weakest on.
 std::array<engine_identity, 4> identities_of_root(const store_owner& of_store) {
   const store_owner root{0, of_store.uid == 0 ? of_store.gid : getegid()};
@@ -131,6 +121,15 @@ void lock_store(const fs::path& store, uid_t owner, store_access& result) {
 }
 
 }  // namespace
+
+store_owner user_named(const std::string& user) {
+  if (user.empty()) return {geteuid(), getegid()};
+  if (const passwd* const known = getpwnam(user.c_str())) return {known->pw_uid, known->pw_gid};
+  uid_t uid = 0;
+  std::from_chars(user.data(), user.data() + user.size(), uid);
+  const passwd* const known = getpwuid(uid);
+  return {uid, known != nullptr ? known->pw_gid : uid};
+}
 
 std::string default_store_dir(const char* temporary) {
   return fs::path(temporary != nullptr && *temporary != '\0' ? temporary : "/tmp") / "nats";

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/keeper/store_directory.hh"
 #include "control/os/descriptor.hh"
 
 #include <filesystem>
@@ -12,6 +13,9 @@ namespace wirebird::agent {
 [[nodiscard]] inline std::filesystem::path store_path(const std::string& store_dir) {
   return std::filesystem::path(store_dir) / "jetstream";
 }
+
+/// `user`: the option, which wirebird has already checked; empty for the present user.
+[[nodiscard]] store_owner user_named(const std::string& user);
 
 struct store_access {
   owned_descriptor lock;  ///< exclusive, for as long as some process has this descriptor

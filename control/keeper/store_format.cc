@@ -157,21 +157,42 @@ void add_memory_stream_owners(std::string_view text, std::set<std::string>& owne
   }
 }
 
+/// `kind`: the name of a directory in each account.
+bool has_entry_in(const path& store, const char* kind) {
+  return std::ranges::any_of(entries_of(store), [kind](const path& account) {
+    return !entries_of(account / kind).empty();
+  });
+}
+
+bool is_missing_or_empty(const path& file) {
+  std::error_code error;
+  const std::uintmax_t size = std::filesystem::file_size(file, error);
+  return error ? error == std::errc::no_such_file_or_directory : size == 0;
+}
+
+/// What cannot be read, and what a symbolic link leads to, may hold messages.
+bool may_hold_messages(const path& stream) {
+  std::error_code error;
+  if (!std::filesystem::is_directory(std::filesystem::symlink_status(stream, error))) return true;
+  for (std::filesystem::recursive_directory_iterator each(stream, error), end; each != end;
+       each.increment(error))
+    if (each->is_symlink(error) ||
+        (each->path().extension() == ".blk" && !is_missing_or_empty(*each)))
+      return true;
+  return static_cast<bool>(error);
+}
+
 }  // namespace
 
 std::string store_conflict(const path& store, const engine_version& engine, unsigned api_level,
                            bool is_clustered) {
   path some_stream;
-  bool has_raft_logs = false;
   path newest;
   store_needs needed;
   for (const path& account : entries_of(store))
     for (const bool is_log : {false, true})
       for (const path& each : entries_of(account / (is_log ? "_js_" : "streams"))) {
-        if (is_log)
-          has_raft_logs = true;
-        else
-          some_stream = each;
+        if (!is_log) some_stream = each;
         const store_needs own = needed_by(each);
         if (own.known_release() > needed.known_release() ||
             (own.known_release() == needed.known_release() && own.api_level > needed.api_level))
@@ -184,7 +205,7 @@ std::string store_conflict(const path& store, const engine_version& engine, unsi
            (needed.known_release() > engine ? needed.known_release().text()
                                             : "API level " + std::to_string(needed.api_level)) +
            " or later. Name such a program with jetstream_engine";
-  if (is_clustered && !has_raft_logs && !some_stream.empty())
+  if (is_clustered && !has_raft_logs(store) && !some_stream.empty())
     return "a server without a cluster wrote " + some_stream.string() +
            ", and a clustered engine would delete it as an orphan. Remove the cluster's port, or "
            "back the streams up and restore them into a cluster with an empty store";
@@ -201,6 +222,28 @@ std::optional<engine_version> recorded_release(const path& store) {
   const ssize_t size = getxattr(store.c_str(), release_attribute, text.data(), text.size());
   if (size <= 0) return std::nullopt;
   return engine_version::parse({text.data(), static_cast<std::size_t>(size)});
+}
+
+bool has_streams(const path& store) {
+  return has_entry_in(store, "streams");
+}
+
+bool has_raft_logs(const path& store) {
+  return has_entry_in(store, "_js_");
+}
+
+std::vector<path> remove_unfinished_streams(const path& store) {
+  std::vector<path> removed;
+  for (const path& account : entries_of(store))
+    for (const path& stream : entries_of(account / "streams")) {
+      if (!is_missing_or_empty(stream / "meta.inf") && !is_missing_or_empty(stream / "meta.sum"))
+        continue;
+      if (may_hold_messages(stream)) continue;
+      std::error_code error;
+      std::filesystem::remove_all(stream, error);
+      if (!error) removed.push_back(stream);
+    }
+  return removed;
 }
 
 std::vector<std::string> stored_accounts(const path& store) {

@@ -29,6 +29,17 @@ void record_release(const std::filesystem::path& store, const config::engine_ver
 [[nodiscard]] std::optional<config::engine_version> recorded_release(
     const std::filesystem::path& store);
 
+/// Whether the store has the directory of a stream that this process can see.
+[[nodiscard]] bool has_streams(const std::filesystem::path& store);
+/// The same for the logs of a cluster.
+[[nodiscard]] bool has_raft_logs(const std::filesystem::path& store);
+
+/// Removes the directories that a crash has left during the creation of a stream. They lack their
+/// description and have no message. The engine skips them, but then fails its health check.
+/// requires: no engine runs. returns: those directories.
+[[nodiscard]] std::vector<std::filesystem::path> remove_unfinished_streams(
+    const std::filesystem::path& store);
+
 /// returns: the names of the accounts that have data in the store.
 [[nodiscard]] std::vector<std::string> stored_accounts(const std::filesystem::path& store);
 

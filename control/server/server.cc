@@ -22,6 +22,7 @@
 #include "dataplane/worker/worker.hh"
 
 #include <algorithm>
+#include <cstdint>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -150,7 +151,7 @@ void server::shut_down() {
   // other in the first one.
   for (int round = 0; round < 2; ++round)
     workers_.finish_input([this] { serve_accounts_and_engine(); });
-  engine_.stop();
+  engine_.stop([this] { manager_.on_engine_stop(); });
   control_.tell_end();
   workers_.finish_input([] {});  // what has arrived since, while logins can still be checked
   stop_threads();
@@ -168,7 +169,7 @@ void server::stop_threads() {
 }
 
 int server::fail(const std::string& why) {
-  engine_.stop();
+  engine_.stop([] {});
   stop_threads();
   log_.fatal(why);
   return exit_after_failed_start;
@@ -272,10 +273,11 @@ int run_server(config::options options, const std::string& idle_notice,
   // This thread allocates the tables of the workers.
   if (const auto mode = free_pages_of(options); mode == allocator::free_pages::kept)
     allocator::use_own_heap(mode);
-  const bool limits_engine_heap = limit_engine_heap(options);
+  const std::int64_t memory_store = container_memory_store();
+  limit_engine_heap(options);
   const bool tries_io_uring = !options.no_io_uring && may_try_io_uring();
   server made(std::move(options), std::move(read_again));
-  if (limits_engine_heap) made.set_default_memory_store(machine_memory_store());
+  made.set_default_memory_store(memory_store);
   try {
     return made.run(tries_io_uring, idle_notice);
   } catch (const std::system_error& lack) {  // of threads

@@ -63,6 +63,11 @@ void service_manager::on_lame_duck(duration length) {
       in_microseconds(std::min(length, duration::max() - shutdown_allowance) + shutdown_allowance));
 }
 
+void service_manager::on_engine_stop() const {
+  notify_manager("STOPPING=1\nSTATUS=Waiting for the storage engine\nEXTEND_TIMEOUT_USEC=" +
+                 in_microseconds(2 * shutdown_allowance));
+}
+
 instant service_manager::feed_watchdog(worker_pool& workers, instant now) {
   if (watchdog_interval_ == duration::zero()) return never;
   if (now < next_watchdog_turn_) return next_watchdog_turn_;

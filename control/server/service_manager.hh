@@ -20,6 +20,8 @@ class service_manager {
   void on_reload_end(const std::string& error) const;
   /// Extends the manager's stop timeout, so that it outlasts a lame duck mode of this length.
   void on_lame_duck(duration length);
+  /// Extends the stop timeout, and ends the watchdog, because the engine's stop makes progress.
+  void on_engine_stop() const;
 
   /// Feeds the watchdog if all workers have responded since the last time. returns: the next time.
   [[nodiscard]] instant feed_watchdog(worker_pool&, instant now);

@@ -37,6 +37,26 @@ def expect_health(node):
         expect(node.json_of(target)['status'], 'ok')
 
 
+def test_a_stream_whose_creation_was_cut_short_is_removed_unless_it_has_messages():
+    with Node(workers=1) as node:
+        client = node.client()
+        for name in 'NO_INF', 'NO_SUM', 'EMPTY_INF', 'IDLE', 'USED':
+            add_stream(client, name)
+        store_message(client, 'USED')
+    streams = node.store / 'jetstream/$G/streams'
+    (streams / 'NO_INF/meta.inf').unlink()
+    (streams / 'NO_SUM/meta.sum').unlink()
+    (streams / 'EMPTY_INF/meta.inf').write_text('')
+    (streams / 'BARE').mkdir()
+    with Node(store=node.store, workers=1) as again:
+        expect_health(again)
+        expect(again.read_log().count('Removed the unfinished stream'), 4)
+    (streams / 'USED/meta.sum').unlink()
+    (streams / 'LINKED').symlink_to(folder())
+    Node(store=node.store, workers=1, is_healthy=False).close()
+    expect(sorted(each.name for each in streams.iterdir()), ['IDLE', 'LINKED', 'USED'])
+
+
 def test_a_token_that_ends_jetstream_leaves_the_server_healthy():
     with Operator() as op:
         deleted, reduced, expired, lost = accounts = [

@@ -65,6 +65,9 @@ def check_engine_runtime(operator, seen):
         assert seen['SERVER.PING.PROFILEZ'][name]['data']['profile']
         assert seen['SERVER.PING.EXPVARZ'][name]['data']['memstats']['HeapAlloc'] > 0
     flags = seen['SERVER.PING']['n3']['server']['feature_flags']
+    # Wirebird turns off the one feature that crashes older engines.
+    assert flags['js_raft_delete_range']
+    flags = flags | {'js_raft_delete_range': False}
     expect(seen['SERVER.PING.VARZ']['n2']['data']['feature_flags'], flags)
     for subject in seen.keys() - {'SERVER.PING.IDZ'}:
         expect(seen[subject]['n2']['server']['feature_flags'], flags)

@@ -18,11 +18,13 @@ engine_scripts += ['quorum', 'outages', 'lame_duck', 'store_rights']
 engine_scripts += ['traffic', 'flood', 'comparison', 'signals']
 engine_scripts += ['api_imports', 'health', 'hung_disk', 'reload_steps', 'identity', 'trace_memory']
 engine_scripts += ['isolation', 'order', 'link_order', 'publish_order', 'bulk_load']
+engine_scripts += ['default_store', 'stop', 'long_stop', 'full_disk']
 foreach name : engine_scripts
   test('engine_' + name, find_program('python3'), args: files(name + '_test.py'),
     env: engine_environment, depends: engine_programs, suite: ['system', 'engine'], timeout: 300)
 endforeach
-foreach name : ['deleted_subjects', 'leaving_statsz', 'push_inboxes', 'server_table']
+foreach name : ['deleted_subjects', 'leaving_statsz', 'push_inboxes', 'server_table',
+  'stream_subjects']
   test(name, executable(name + '_test', name + '_test.cc',
     cpp_args: test_args, dependencies: [engine_dep, gtest_dep, gmock_dep]), suite: 'unit')
 endforeach

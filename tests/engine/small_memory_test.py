@@ -8,8 +8,10 @@ import re
 
 from tests.engine import engines
 from tests.engine.engines import Node, add_stream, call, store_message
-from tests.harness import WIREBIRD, Server, Skipped, cleanup, expect, folder, newest, wait_for
+from tests.harness import WIREBIRD, Server, Skipped, cleanup, expect, folder, wait_for
 from tests.released.limits import in_container
+from tests.resolver.engine_test import storage
+from tests.resolver.operators import Operator
 
 CHUNK = 'x' * 128_000
 CHUNKS = 250  # as much as the engine's flow control allows in flight
@@ -74,20 +76,49 @@ def test_the_engines_heap_follows_a_small_container_unless_the_operator_decides(
     expect(limits('dataplane { memory_limit: 200MB }'), [])
 
 
-def test_a_small_container_does_not_lower_the_default_of_memory_streams():
+def memory_store_of(server):
+    return server.json_of('/jsz')['config']['max_memory']
+
+
+def wait_for_memory_store(server, mebibytes):
+    wait_for('the new limit', lambda: memory_store_of(server) == mebibytes << 20)
+
+
+def test_memory_streams_get_a_quarter_of_a_container_unless_the_operator_decides():
     binary = in_container(WIREBIRD, 512)
-
-    def limit(server):
-        return server.json_of('/jsz')['config']['max_memory']
-
-    wanted = limit(Server(newest(), config=f'jetstream {{ store_dir: "{folder()}" }}'))
     server = Server(binary, workers=1, config=engines.settings(folder(), inside='max_mem: -1'))
-    expect(limit(server), wanted)
-    for old, new, size in ('max_mem: -1', 'max_mem: 9MB', 9 << 20), ('max_mem: 9MB', '', wanted):
+    expect(memory_store_of(server), 128 << 20)
+    for old, new, size in ('max_mem: -1', 'max_mem: 9MB', 9), ('max_mem: 9MB', '', 128):
         assert server.reload_with(old, new)
-        wait_for('the new limit', lambda: limit(server) == size)
-    expect(limit(Server(binary, workers=1, config=engines.settings(folder()),
-                        env=os.environ | {'GOMEMLIMIT': '400MiB'})), 300 << 20)
+        wait_for_memory_store(server, size)
+    expect(memory_store_of(Server(binary, workers=1, config=engines.settings(folder()),
+                                  env=os.environ | {'GOMEMLIMIT': '400MiB'})), 300 << 20)
+
+
+def test_the_default_of_a_container_grows_with_the_limits_of_the_accounts():
+    server = Server(in_container(WIREBIRD, 512), workers=1, config=engines.settings(folder()) + '''
+        accounts { A { jetstream { max_mem: 100MB }, users: [{user: a, password: a}] }
+                   B { jetstream { max_mem: 60MB }, users: [{user: b, password: b}] } }''')
+    expect(memory_store_of(server), 160 << 20)
+    add_stream(client := server.client('a'), 'S', storage='memory')
+    store_message(client, 'S')
+    for old, new in ('60MB', '150MB'), ('150MB', '10MB'):
+        assert server.reload_with(old, new)
+        wait_for_memory_store(server, 250)
+        add_stream(server.client('b'), 'S' + new, storage='memory')
+    expect(store_message(client, 'S'), 2)
+
+
+def test_the_default_of_a_container_grows_with_the_tokens_of_the_accounts():
+    with Operator() as op:
+        config = op.configuration(f'{{type: full, dir: "{folder()}"}}') + engines.settings(folder())
+        server = Server(in_container(WIREBIRD, 512), workers=1, config=config)
+        admin = op.administrator(server)
+        for count in 1, 2:
+            account = op.account(limits=storage(1) | {'mem_storage': 150 << 20})
+            admin.push(account.token)
+            add_stream(account.log_in(server), 'S', storage='memory')
+            wait_for_memory_store(server, 150 * count)
 
 
 if __name__ == '__main__':

@@ -315,26 +315,18 @@ def test_a_disk_without_inodes_counts_as_full():
     node, disk = node_on_tmpfs('size=64m,nr_inodes=100')
     session = Client(node)
     add_stream(session, 'KEPT')
-    add_stream(session, 'S', max_bytes=100_000)  # a small stream has small block files
     assert store_message(session, 'KEPT', 'before') == 1
-    engine = node.engine()
-
-    def is_refused():
-        with contextlib.suppress(OSError):  # no inode is left
-            while True:
-                tempfile.NamedTemporaryFile(dir=disk, prefix='filler', delete=False).close()
-        session.publish('S', 'x' * 30_000)
-        return 'publishes to streams are refused' in node.read_log()
-    server.wait_for('the refusal of publishes', is_refused)
+    with contextlib.suppress(OSError):  # no inode is left
+        while True:
+            tempfile.NamedTemporaryFile(dir=disk, prefix='filler', delete=False).close()
+    node.wait_for_line('publishes to streams are refused')
     engines.repeat(session, 'KEPT', lambda answer: answer.is_no_responders, despite=[WRITE_FAILED])
     engines.repeat(session, '$JS.API.STREAM.MSG.GET.KEPT',
                    lambda answer: '"YmVmb3Jl"' in answer.body, '{"seq": 1}')
-    assert node.engine() == engine
     for each in disk.glob('filler*'):
         each.unlink()
-    node.wait_for_line('Restarting the storage engine')
-    engines.repeat(session, 'S', lambda answer: '"seq"' in answer.body
-                   and '"error"' not in answer.body, despite=[WRITE_FAILED])
+    engines.store_when_heard(session, 'KEPT')
+    assert node.state()['restarts'] == 0
 
 
 def test_lame_duck_mode_keeps_the_engine_until_the_last_client_has_left():

@@ -19,6 +19,10 @@ from . import faults
 cleanup = contextlib.ExitStack()  # unwound after each test
 started = []  # the servers of the running test
 
+# A server without `store_dir` must neither open nor create a store in the real home directory.
+os.environ['XDG_STATE_HOME'] = os.devnull
+os.environ.pop('STATE_DIRECTORY', None)
+
 
 @atexit.register
 def check_at_exit():

@@ -10,6 +10,9 @@ import pathlib
 from tests.harness import WIREBIRD, expect, main
 from tests.released import limits
 
+# docs/upgrading.md has the step for this limit, and tests/engine/small_memory_test.py its value.
+LOWERED = 'max_memory_store of the machine'
+
 
 def test_no_limit_is_below_that_of_a_release():
     releases = {path.name: json.loads(path.read_text())
@@ -25,7 +28,7 @@ def test_no_limit_is_below_that_of_a_release():
                 # This machine may allow fewer open files than the one that has made the record.
                 now = today[case].get(name, value if name == 'max_connections' else 0)
                 # The engine's heap limit protects the container, so it may not grow either.
-                if now < value or (name == 'GOMEMLIMIT' and now != value):
+                if (now < value and name != LOWERED) or (name == 'GOMEMLIMIT' and now != value):
                     faults.append(f'{case}: {name} is {now}, but {value} in {release}')
     expect(faults, [])
 

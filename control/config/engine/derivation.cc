@@ -118,6 +118,17 @@ void add_default_memory_store(map& jetstream, std::int64_t bytes) {
     given->content = value{bytes};
 }
 
+/// From 2.15 on, the leader of a mirror writes Raft entries on which releases before 2.14 crash.
+/// Only 2.15 has a flag against that.
+map engine_feature_flags(const options& run, const engine_version& version) {
+  constexpr const char* delete_range = "js_raft_delete_range";
+  map flags = run.jetstream.feature_flags;
+  if (has_clustered_engine(run) && version.major == 2 && version.minor == 15 &&
+      !std::ranges::contains(flags, std::string_view(delete_range), &entry::key))
+    put(flags, delete_range, false);
+  return flags;
+}
+
 std::string link_url(std::string_view user, const std::string& secret, std::uint16_t port) {
   return "nats://" + protocol::percent_encoded(user) + ":" + secret +
          "@127.0.0.1:" + std::to_string(port);
@@ -252,8 +263,9 @@ engine_configuration derive_engine_configuration(const options& run, const engin
   tags.emplace_back(protocol::engine_tag);
   if (!inputs.operator_token.empty()) tags.emplace_back(protocol::token_engine_tag);
   put(file, "server_tags", list_of(tags));
-  if (!run.jetstream.feature_flags.empty() && inputs.version.has_feature_flags())
-    put(file, "feature_flags", run.jetstream.feature_flags);
+  if (map flags = engine_feature_flags(run, inputs.version);
+      !flags.empty() && inputs.version.has_feature_flags())
+    put(file, "feature_flags", std::move(flags));
   put(file, "logtime", false);
   put(file, "debug", run.log.debug);
   // Nearly all subjects that the engine matches are unique, such as acknowledgements and inboxes.

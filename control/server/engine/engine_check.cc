@@ -3,7 +3,7 @@
 #include "control/config/engine/derivation.hh"
 #include "control/config/rows/jetstream.hh"
 #include "control/keeper/engine_program.hh"
-#include "control/keeper/keeper.hh"
+#include "control/keeper/store_choice.hh"
 #include "control/server/engine/engine_memory.hh"
 #include "control/server/engine/reservations.hh"
 #include "protocol/credentials/nkey.hh"
@@ -30,16 +30,9 @@ bool serves_several_accounts(const config::options& run) {
   return names.size() > 1;
 }
 
-std::string store_dir_of(const config::options& run) {
-  return run.jetstream.store_dir.empty() ? default_store_dir() : run.jetstream.store_dir;
-}
-
 /// The warnings that do not depend on the engine's version.
 std::vector<std::string> storage_warnings(const config::options& run) {
   std::vector<std::string> all;
-  if (run.jetstream.store_dir.empty())
-    all.emplace_back(
-        "Temporary storage directory used, data could be lost on system reboot: set store_dir");
   if (!run.operators.is_on() && config::jetstream_accounts(run).empty())
     all.push_back(
         std::string("No account may use JetStream: add `jetstream: true` to those that should") +
@@ -59,8 +52,8 @@ std::filesystem::space_info disk_at(const std::filesystem::path& directory) {
 
 /// This is only a warning, because the file may be meant for a larger machine.
 void add_capacity_warning(const config::options& run, const config::engine_version& version,
-                          std::vector<std::string>& all) {
-  const std::string store = store_dir_of(run) + "/jetstream";
+                          const std::string& store_dir, std::vector<std::string>& all) {
+  const std::string store = store_dir + "/jetstream";
   const std::filesystem::space_info disk = disk_at(store);
   std::error_code error;
   // The files of an existing store may count as free space.
@@ -75,25 +68,27 @@ void add_capacity_warning(const config::options& run, const config::engine_versi
     all.push_back("on this machine, the start would fail: " + fits.error());
 }
 
-void add_disk_warning(const config::options& run, std::vector<std::string>& all) {
+void add_disk_warning(const config::options& run, const std::string& store_dir,
+                      std::vector<std::string>& all) {
   for (const config::entry& field : run.jetstream.passed) {
     const auto* const limit = field.content.as<std::int64_t>();
     if (field.key != "max_file_store" || limit == nullptr) continue;
-    const std::uintmax_t size = disk_at(store_dir_of(run) + "/jetstream").capacity;
+    const std::uintmax_t size = disk_at(store_dir + "/jetstream").capacity;
     if (size > 0 && std::cmp_greater(*limit, size))
       all.push_back("on this machine, max_file_store of " + std::to_string(*limit) +
-                    " bytes exceeds the disk of " + store_dir_of(run) + ", which has " +
+                    " bytes exceeds the disk of " + store_dir + ", which has " +
                     std::to_string(size));
   }
 }
 
-result<> check_engine_program(const config::options& run, const engine_program& program) {
+result<> check_engine_program(const config::options& run, const engine_program& program,
+                              const std::string& store_dir) {
   if (!program.error.empty()) return std::unexpected(program.error);
   if (auto safe = check_advisories(run, program.version, program.path); !safe) return safe;
   if (auto fits = check_reservations(run, {}, nullptr); !fits) return fits;
   config::engine_inputs inputs;
   inputs.version = program.version;
-  inputs.store_dir = store_dir_of(run);
+  inputs.store_dir = store_dir;
   inputs.link_port = 1;
   inputs.secret = "unused";
   inputs.accounts = config::jetstream_accounts(run);
@@ -149,24 +144,28 @@ std::vector<std::string> engine_warnings(const config::options& run,
 result<std::vector<std::string>> check_engine(const config::options& run) {
   using warnings = std::vector<std::string>;
   if (!run.jetstream.is_on) return warnings();
+  const auto refuse = [&run](const std::string& why) -> result<warnings> {
+    if (run.ignore_unsupported) return warnings{why + "; jetstream and mqtt are ignored"};
+    return std::unexpected(why);
+  };
+  const result<store_choice> store = choose_store(run);
+  if (!store) return refuse(store.error());
   const std::vector<std::string> candidates = engine_candidates(run.jetstream.engine);
   const engine_program program = choose_engine(candidates, run.jetstream.engine);
+  warnings all;
   if (candidates.empty()) {
-    warnings all = storage_warnings(run);
+    all = storage_warnings(run);
     all.push_back("on this machine, " + program.error);
-    add_disk_warning(run, all);
-    return all;
+  } else if (const result<> fits = check_engine_program(run, program, store->store_dir); !fits) {
+    return refuse(fits.error());
+  } else {
+    all = engine_warnings(run, program.version);
+    if (const auto older = downgrade_warning(program, store->store_dir)) all.push_back(*older);
+    add_capacity_warning(run, program.version, store->store_dir, all);
   }
-  const result<> checked = check_engine_program(run, program);
-  if (checked) {
-    warnings all = engine_warnings(run, program.version);
-    if (const auto older = downgrade_warning(program, store_dir_of(run))) all.push_back(*older);
-    add_capacity_warning(run, program.version, all);
-    add_disk_warning(run, all);
-    return all;
-  }
-  if (run.ignore_unsupported) return warnings{checked.error() + "; jetstream and mqtt are ignored"};
-  return std::unexpected(checked.error());
+  if (!store->warning.empty()) all.insert(all.begin(), store->warning);
+  add_disk_warning(run, store->store_dir, all);
+  return all;
 }
 
 }  // namespace wirebird::agent

@@ -35,12 +35,20 @@ std::int64_t go_heap_limit(std::string_view text) noexcept {
 
 /// Our own output can take another quarter of the container. An operator who sets memory_limit or
 /// GOMEMLIMIT has divided the memory already.
-bool limit_engine_heap(const config::options& options) {
+void limit_engine_heap(const config::options& options) {
   constexpr std::uint64_t small_container_max = std::uint64_t{1} << 30U;
   const free_memory found = read_free_memory();
-  return options.memory_limit == 0 && std::getenv(heap_limit_variable) == nullptr &&
-         found.bytes <= small_container_max && found.bound_by.find("cgroup") != std::string::npos &&
-         setenv(heap_limit_variable, std::to_string(found.bytes / 2).c_str(), 0) == 0;
+  if (options.memory_limit == 0 && found.bytes <= small_container_max &&
+      found.bound_by.contains("cgroup"))
+    setenv(heap_limit_variable, std::to_string(found.bytes / 2).c_str(), 0);
+}
+
+/// The garbage collector lets the heap grow to twice its content, and Wirebird needs the rest.
+std::int64_t container_memory_store() {
+  const char* const heap_limit = std::getenv(heap_limit_variable);
+  if (heap_limit != nullptr && go_heap_limit(heap_limit) != INT64_MAX) return 0;
+  const auto quarter = static_cast<std::int64_t>(cgroup_memory_limit().value_or(0) / 4);
+  return quarter < machine_memory_store() / 3 ? quarter : 0;  // otherwise the machine is smaller
 }
 
 std::int64_t machine_memory_store() noexcept {

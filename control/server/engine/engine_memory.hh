@@ -9,8 +9,13 @@ namespace wirebird::agent {
 
 /// Sets the variable GOMEMLIMIT for the engine in a small container. Its garbage collector does not
 /// know the container's limit, and lets the heap grow to about 400 MiB for a few stuck readers.
-/// requires: the process has one thread. returns: whether it has set the variable.
-[[nodiscard]] bool limit_engine_heap(const config::options&);
+/// requires: the process has one thread.
+void limit_engine_heap(const config::options&);
+
+/// The default `max_memory_store` under the limit of a cgroup, which nats-server ignores. returns:
+/// 0 without a limit, or if the operator has set GOMEMLIMIT. requires: limit_engine_heap() has not
+/// run.
+[[nodiscard]] std::int64_t container_memory_store();
 
 /// The `max_memory_store` that nats-server chooses on this machine without GOMEMLIMIT; 0 if
 /// unknown.

@@ -1,6 +1,7 @@
 #include "control/server/engine/engine_plan.hh"
 
 #include "control/config/rows/jetstream.hh"
+#include "control/server/engine/engine_memory.hh"
 #include "control/server/engine/extra_tiers.hh"
 #include "control/server/engine/reservations.hh"
 #include "control/server/resolver/token_account.hh"
@@ -86,6 +87,7 @@ bool engine_plan::update(const config::options& run) {
   else
     update_configured(run);
   setup_.known.erase(run.system_account);
+  inputs.default_memory_store = default_memory_store(run);
   config::engine_configuration derived = config::derive_engine_configuration(run, inputs);
   setup_.body = std::move(derived.body);
   // The name of an unnamed server is its ID. Monitoring tools compare it with a stream's leader.
@@ -103,6 +105,16 @@ bool engine_plan::update(const config::options& run) {
     return false;
   ++setup_.serial;
   return true;
+}
+
+std::int64_t engine_plan::default_memory_store(const config::options& run) const {
+  if (inputs.default_memory_store == 0) return 0;
+  const std::int64_t most = machine_memory_store();
+  std::int64_t reserved = 0;
+  for (const config::engine_account& each :
+       run.operators.is_on() ? as_configured(token_accounts) : config::jetstream_accounts(run))
+    reserved += std::clamp<std::int64_t>(each.limits.max_memory, 0, most - reserved);
+  return std::max(inputs.default_memory_store, reserved);
 }
 
 void engine_plan::update_configured(const config::options& run) {

@@ -30,6 +30,9 @@ class engine_plan {
   void on_engine_gone();
   /// One of these two events has made setup() outdated.
   [[nodiscard]] bool needs_update() const noexcept { return needs_update_; }
+  /// The `max_memory_store` for options that have none, or 0 if the engine chooses it. Our default
+  /// grows until the accounts' limits fit. It never shrinks, which would restart the engine.
+  [[nodiscard]] std::int64_t default_memory_store(const config::options&) const;
   /// The copy of an account's token has or had the claim `cluster_traffic: owner`.
   [[nodiscard]] bool has_used_cluster_traffic() const noexcept { return has_used_cluster_traffic_; }
 

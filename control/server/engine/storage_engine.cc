@@ -16,8 +16,10 @@ namespace wirebird::agent {
 
 namespace {
 
-/// Longer than the keeper waits for the engine.
+/// Longer than the keeper waits for an engine that makes no progress.
 constexpr duration engine_stop_time_max = std::chrono::seconds(25);
+/// How long a stop waits for an engine that reads nothing from its links.
+constexpr duration link_stall_max = std::chrono::seconds(5);
 constexpr duration keeper_restart_pause = std::chrono::seconds(1);
 /// How often the main thread looks whether the links of a new engine are up.
 constexpr duration link_check_interval = std::chrono::milliseconds(1);
@@ -146,9 +148,33 @@ bool storage_engine::finish_stop() {
   return true;
 }
 
-void storage_engine::stop() {
+void storage_engine::await_links(const std::function<void()>& on_progress) {
+  std::uint64_t least = gate_.unconfirmed_bytes;
+  instant progressed_at = event_loop::now();
+  instant reported_at = progressed_at;
+  loop_.run_until([&] {
+    const instant now = event_loop::now();
+    if (const std::uint64_t left = gate_.unconfirmed_bytes; left < least) {
+      least = left;
+      progressed_at = now;
+    }
+    if (progressed_at - reported_at >= std::chrono::seconds(1)) {
+      reported_at = now;
+      on_progress();
+    }
+    loop_.wake_in(link_check_interval);
+    return least == 0 || now - progressed_at >= link_stall_max;
+  });
+}
+
+void storage_engine::stop(const std::function<void()>& on_progress) {
+  if (keeper_) on_progress();
+  if (gate_.unconfirmed_bytes > 0) await_links(on_progress);
   begin_stop();
-  loop_.run_until([this] { return finish_stop(); });
+  loop_.run_until([&, deadline = stop_by_]() mutable {
+    if (std::exchange(deadline, stop_by_) < stop_by_) on_progress();
+    return finish_stop();
+  });
 }
 
 bool storage_engine::serve(const link_test& has_link) {
@@ -236,6 +262,9 @@ void storage_engine::on_report(const keeper_link::packet& report) {
     case keeper_report::failure: failure_ = text; break;
     case keeper_report::started: on_engine_started(text); break;
     case keeper_report::ended: on_engine_gone(); break;
+    case keeper_report::stopping:
+      if (stop_by_ != never) stop_by_ = event_loop::now() + engine_stop_time_max;
+      break;
     case keeper_report::stored:
       has_stored_data_ = true;
       if (text != options_.system_account) gate_.has_stored_streams = true;

@@ -33,7 +33,7 @@ class storage_engine {
   storage_engine(event_loop& loop, const config::options& options, log& sink)
       : loop_(loop), options_(options), log_(sink) {}
 
-  /// The engine would derive its default `max_memory_store` from the limit of its heap.
+  /// `bytes`: the result of container_memory_store().
   void set_default_memory_store(std::int64_t bytes) noexcept {
     plan_.inputs.default_memory_store = bytes;
   }
@@ -45,8 +45,9 @@ class storage_engine {
   /// its streams, so that the first clients find them.
   result<> start(protocol::server_info& identity, std::function<bool()> is_interrupted);
   /// Ends the engine cleanly, and waits for that. A clustered one needs running workers to hand its
-  /// leaderships over.
-  void stop();
+  /// leaderships over. `on_progress` is called first, and then about once a second while the
+  /// stop advances.
+  void stop(const std::function<void()>& on_progress);
 
   /// In operator mode: the accounts whose tokens enable JetStream, in place of the options' own.
   void set_accounts(jetstream_accounts, std::uint64_t version);
@@ -101,9 +102,13 @@ class storage_engine {
   /// These two add steps that are skipped after `ignore_unsupported` has tolerated a failure.
   void add_attempt(step_sequence&, const config::options&, step_sequence::action);
   void add_wait(step_sequence&, std::function<bool()> condition, duration timeout);
+  /// With `ignore_unsupported`, turns a failure into a warning.
+  result<> tolerate(const config::options&, result<>);
   void add_field_check(step_sequence&, const config::options&);
   void send_query(keeper_command, std::string_view file = {});
   void start_keeper();
+  /// Waits until the engine has read its links, for as long as it reads on.
+  void await_links(const std::function<void()>& on_progress);
   void begin_stop();
   void reload();
   /// Opens the gate for Raft and for clients. returns: whether the gate has changed.

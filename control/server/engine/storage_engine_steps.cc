@@ -1,6 +1,7 @@
 // The steps that start the storage engine, or prepare it for a reload.
 #include "control/config/rows/jetstream.hh"
 #include "control/keeper/keeper.hh"
+#include "control/keeper/store_choice.hh"
 #include "control/server/engine/engine_check.hh"
 #include "control/server/engine/reservations.hh"
 #include "control/server/engine/storage_engine.hh"
@@ -11,6 +12,7 @@
 #include <algorithm>
 #include <chrono>
 #include <sstream>
+#include <utility>
 
 #include <netinet/in.h>
 
@@ -69,10 +71,14 @@ void storage_engine::add_attempt(step_sequence& steps, const config::options& ru
   steps.attempt([this, &run, step]() -> result<> {
     result<> outcome = is_prepared() ? step() : result<>();
     if (!outcome) begin_stop();
-    if (outcome || !run.ignore_unsupported) return outcome;
-    log_.warning(outcome.error() + "; jetstream and mqtt are ignored");
-    return {};
+    return tolerate(run, std::move(outcome));
   });
+}
+
+result<> storage_engine::tolerate(const config::options& run, result<> outcome) {
+  if (outcome || !run.ignore_unsupported) return outcome;
+  log_.warning(outcome.error() + "; jetstream and mqtt are ignored");
+  return {};
 }
 
 void storage_engine::add_wait(step_sequence& steps, std::function<bool()> condition,
@@ -84,17 +90,20 @@ void storage_engine::add_wait(step_sequence& steps, std::function<bool()> condit
 void storage_engine::add_opening(step_sequence& steps, const config::options& run) {
   config::engine_inputs& inputs = plan_.inputs;
   steps.wait([this] { return finish_stop(); });
-  steps.then([this, &run, &inputs] {
-    inputs.store_dir =
-        run.jetstream.store_dir.empty() ? default_store_dir() : run.jetstream.store_dir;
+  steps.attempt([this, &run, &inputs]() -> result<> {
+    const result<store_choice> store = choose_store(run);
+    if (!store) return tolerate(run, std::unexpected(store.error()));
+    if (!store->warning.empty()) log_.warning(store->warning);
+    inputs.store_dir = store->store_dir;
     arguments_ = {inputs.store_dir, run.jetstream.engine, run.user,
                   config::has_clustered_engine(run), arguments_.cpus};
     start_keeper();
+    return {};
   });
   const auto is_checked = [this] { return !program_.empty(); };
   add_wait(steps, is_checked, store_check_warning_time);
   steps.then([this, &inputs] {
-    if (program_.empty() && !keeper_->has_ended())
+    if (is_prepared() && program_.empty() && !keeper_->has_ended())
       log_.warning("Still opening the store " + inputs.store_dir +
                    ": its file system is slow or does not answer");
   });
@@ -166,7 +175,11 @@ void storage_engine::prepare_reload(step_sequence& steps, const config::options&
     steps.wait([this] { return reply_ || started_id_.empty(); }, keeper_reply_time_max);
   }
   steps.attempt([this, &next, before] {
-    const result<engine_usage> usage = parse_usage(reply_.value_or(""));
+    result<engine_usage> usage = parse_usage(reply_.value_or(""));
+    // The same reload raises our own default.
+    if (usage && usage->memory.total > 0 &&
+        usage->memory.total == plan_.inputs.default_memory_store)
+      usage->memory.total = plan_.default_memory_store(next);
     const auto* const running = started_id_.empty() ? nullptr : &usage;
     if (result<> safe = check_store_limits(options_, next, running); !safe) return safe;
     return check_reservations(next, before, running);

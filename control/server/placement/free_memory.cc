@@ -10,6 +10,8 @@
 #include <optional>
 #include <sstream>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include <sys/sysinfo.h>
 
@@ -53,23 +55,27 @@ void lower(free_memory& to, std::uint64_t bytes, const std::string& bound_by) {
   if (bytes < to.bytes) to = {bytes, bound_by};
 }
 
+/// returns: the limits of one group, by name.
+std::vector<std::pair<std::string, std::uint64_t>> limits_of_group(const cgroup& group) {
+  std::vector<std::pair<std::string, std::uint64_t>> all;
+  for (const char* const name : (group.is_v2 ? v2 : v1).limits)
+    if (const auto bytes = *name == '\0' ? std::nullopt : number_in(group.folder + "/" + name))
+      all.emplace_back(name, *bytes);
+  // In a container, groups above it are not visible; v1 gives their effective limit.
+  const auto stat = table_in(group.folder + "/memory.stat");
+  if (const auto above = stat.find("hierarchical_memory_limit"); above != stat.end())
+    all.emplace_back(*above);
+  return all;
+}
+
 /// Memory that one group may still take.
 void look_at(const cgroup& group, free_memory& found) {
   const dialect& in = group.is_v2 ? v2 : v1;
-  const auto stat = table_in(group.folder + "/memory.stat");
-  const auto line = [&stat](const char* name) {
-    const auto at = stat.find(name);
-    return at == stat.end() ? std::nullopt : std::optional(at->second);
-  };
+  auto stat = table_in(group.folder + "/memory.stat");
   std::uint64_t used = number_in(group.folder + "/" + in.usage).value_or(0);
-  for (const char* const cache : in.file_cache) used -= std::min(used, line(cache).value_or(0));
-  const auto bound = [&](std::optional<std::uint64_t> limit, const std::string& name) {
-    if (limit) lower(found, *limit - std::min(*limit, used), name + " of the cgroup " + group.name);
-  };
-  for (const char* const limit : in.limits)
-    if (*limit != '\0') bound(number_in(group.folder + "/" + limit), limit);
-  // In a container, groups above it are not visible; v1 gives their effective limit.
-  bound(line("hierarchical_memory_limit"), "hierarchical_memory_limit");
+  for (const char* const cache : in.file_cache) used -= std::min(used, stat[cache]);
+  for (const auto& [name, limit] : limits_of_group(group))
+    lower(found, limit - std::min(limit, used), name + " of the cgroup " + group.name);
 }
 
 /// sysinfo(2), for systems without /proc. It counts file cache as used.
@@ -112,6 +118,14 @@ free_memory read_free_memory(const std::string& root) {
   }
   if (found.bound_by.empty()) found.bytes = 0;
   return found;
+}
+
+std::optional<std::uint64_t> cgroup_memory_limit() {
+  std::optional<std::uint64_t> lowest;
+  for (const cgroup& each : own_cgroups("memory"))
+    for (const auto& [name, limit] : limits_of_group(each))
+      lowest = std::min(lowest.value_or(limit), limit);
+  return lowest;
 }
 
 }  // namespace wirebird::agent

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 
 namespace wirebird::agent {
@@ -17,5 +18,9 @@ struct free_memory {
 /// except without /proc/meminfo: sysinfo(2) does not show it. Main thread, at start. `root`: where
 /// /proc and /sys lie, for tests.
 [[nodiscard]] free_memory read_free_memory(const std::string& root = "");
+
+/// The lowest memory limit of the cgroups from ours up to the root. Version 1 shows the lack of a
+/// limit as a huge number.
+[[nodiscard]] std::optional<std::uint64_t> cgroup_memory_limit();
 
 }  // namespace wirebird::agent
