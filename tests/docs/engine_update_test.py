@@ -1,6 +1,6 @@
 """Follows docs/install.md from nats-server 2.10 to the newest engine, on three nodes.
 
-Without the guide's feature flag, the old engines panic as soon as a new one leads the mirror."""
+Without Wirebird's feature flag, the old engines panic as soon as a new one leads the mirror."""
 
 import contextlib
 import json
@@ -72,7 +72,7 @@ def test_a_cluster_with_a_mirror_goes_from_2_10_to_the_newest_engine():
     expect(old[:5], '2.10.')
     nodes = machines.prepare_nodes(NEWER[0])
     guide = machines.section('install.md', 'Update the engine of a cluster')
-    update, remove_flag = manual.blocks(guide, 'sh')
+    update, set_flag = manual.blocks(guide, 'sh')
     check = '```console\n{}```'.format(*manual.blocks(guide, 'console'))
     for node in nodes.values():
         node.follow(machines.section('migrating.md', 'Prepare every node'))
@@ -90,7 +90,7 @@ def test_a_cluster_with_a_mirror_goes_from_2_10_to_the_newest_engine():
         if number < 3:
             mirror_a_gap(number)
     for node in nodes.values():
-        node.expect(remove_flag)
+        node.expect(set_flag)
         node.follow(check)
         node.expect('curl -s 127.0.0.1:8222/varz | jq .feature_flags.js_raft_delete_range',
                     'true\n')

@@ -55,7 +55,8 @@ apt() {
   grep -q ^wirebird: /etc/group || echo wirebird:x:64222: >>/etc/group
   install -d -g wirebird -m 750 /etc/wirebird
   cp /run/wirebird.conf /etc/wirebird
-  sed s,@bindir@,/run/bin,g /run/wirebird.service.in >/run/units/wirebird.service
+  sed 's,@bindir@,/run/bin,g; /^ExecStopPost/d' /run/wirebird.service.in \\
+    >/run/units/wirebird.service
   [[ -L /etc/systemd/system/wirebird.service ]] || systemctl enable --now wirebird
 }
 '''

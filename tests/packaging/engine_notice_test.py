@@ -9,10 +9,9 @@ import subprocess
 from tests.docs import manual
 from tests.harness import expect, folder, main
 
-FLAG = 'feature_flags { js_raft_delete_range: false }'
 DETOUR = 'bring all nodes to 2.14 or 2.15'
 # The installed release, the new one, and the advice.
-UPDATES = (('2.9.10', '2.15.1', [FLAG]), ('2.10.27', '2.15.1', [FLAG]),
+UPDATES = (('2.9.10', '2.16.0', [DETOUR]), ('2.10.27', '2.15.1', []),
            ('2.12.12', '2.16.0', [DETOUR]), ('2.10.27', '2.14.3', []), ('2.14.0', '2.15.1', []),
            ('2.15.1', '2.16.0', []))
 
@@ -31,7 +30,7 @@ def engine(path, release):
 def advice_of(*command, **variables):
     errors = subprocess.run(command, env=os.environ | variables, stderr=subprocess.PIPE, text=True,
                             check=True).stderr
-    return [advice for advice in (FLAG, DETOUR) if advice in errors]
+    return [DETOUR] if DETOUR in errors else []
 
 
 def packaging(command):
@@ -67,15 +66,15 @@ def test_setup_warns_about_its_own_engine_and_about_one_in_the_path():
 
 
 def test_an_image_warns_whenever_its_engine_could_crash_an_older_one():
-    for new, advice in ('2.14.3', []), ('2.15.1', [FLAG]), ('2.16.0', [DETOUR]):
+    for new, advice in ('2.14.3', []), ('2.15.1', []), ('2.16.0', [DETOUR]):
         root = folder()
         expect(advice_of(*packaging('install_engine "$1" "$2"'), engine(root / 'new', new), root),
                advice)
 
 
-def test_the_manual_has_the_section_and_the_flag_that_the_warning_names():
+def test_the_manual_has_the_section_and_the_advice_that_the_warning_names():
     guide = (manual.ROOT / 'docs/install.md').read_text()
-    assert FLAG in guide.split('\n## Update the engine of a cluster\n')[1].split('\n## ')[0]
+    assert DETOUR in guide.split('\n## Update the engine of a cluster\n')[1].split('\n## ')[0]
 
 
 if __name__ == '__main__':

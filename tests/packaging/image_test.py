@@ -110,8 +110,8 @@ def test_pod_of_the_helm_chart():
 def test_the_variant_with_an_engine_keeps_a_stream_in_its_volume():
     volume = shipped.temporary_folder()
     volume.chmod(0o777)
-    for response in b'"seq":1', b'"seq":2':
-        with container.started('-js', '-sd', '/data', '-m', '8222', mounts={'/data': volume},
+    for flags, response in ([], b'"seq":1'), (['-sd', '/data'], b'"seq":2'):
+        with container.started('-js', *flags, '-m', '8222', mounts={'/data': volume},
                                variant=('--engine', 'newest')) as one:
             with contextlib.closing(server.connect(4222)) as client:
                 client.send('SUB r 1\r\nPUB $JS.API.STREAM.CREATE.S r 12\r\n{"name":"S"}\r\n')

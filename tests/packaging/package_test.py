@@ -239,7 +239,7 @@ def test_unit_is_valid_with_and_without_the_drop_in():
     folder = shipped.temporary_folder()
     copy = folder / 'wirebird.service'
     assert 'ExecStart=/usr/bin/wirebird ' in unit().read_text()
-    copy.write_text(unit().read_text().replace('/usr/bin/', f'{files()}/usr/bin/'))
+    copy.write_text(unit().read_text().replace('/usr/', f'{files()}/usr/'))
     assert output('systemd-analyze', 'verify', '--man=no', copy) == ''
     (folder / 'wirebird.service.d').mkdir()
     shutil.copy(files() / 'usr/share/wirebird/nic.conf', folder / 'wirebird.service.d')

@@ -16,10 +16,12 @@ manual = custom_target('manual',
     datadir / 'zsh/site-functions'])
 
 configure_file(input: 'wirebird.service.in', output: 'wirebird.service',
-  configuration: {'bindir': get_option('prefix') / get_option('bindir')},
+  configuration: {'bindir': get_option('prefix') / get_option('bindir'),
+    'datadir': get_option('prefix') / datadir},
   install_dir: 'lib/systemd/system')
 install_data('wirebird.sysusers', rename: 'wirebird.conf', install_dir: 'lib/sysusers.d')
 install_data('wirebird.conf', 'nic.conf', install_dir: datadir / 'wirebird')
+install_data('save-temporary-store', install_dir: datadir / 'wirebird', install_mode: 'rwxr-xr-x')
 install_data('../monitoring/alerts.yml', '../monitoring/grafana-dashboard.json',
   install_dir: datadir / 'wirebird/monitoring')
 

@@ -15,6 +15,8 @@ RUN /src/tools/image --root /image ${ENGINE:+--engine "$ENGINE"}
 FROM scratch
 COPY --from=build /image /
 ENV PATH=/usr/local/bin:/usr/bin
+# The store of a server without store_dir.
+ENV WIREBIRD_DEFAULT_STORE=/data
 USER 10001:10001
 WORKDIR /
 EXPOSE 4222 6222 8222
