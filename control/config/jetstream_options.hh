@@ -40,7 +40,7 @@ struct engine_account {
 struct jetstream_options {
   bool is_on = false;
   std::string engine;     ///< the nats-server program; empty: search for it
-  std::string store_dir;  ///< empty: below the temporary directory
+  std::string store_dir;  ///< empty: see keeper/store_choice.hh
   std::string domain;     ///< also without `is_on`
   map passed;             ///< the other fields, which only the engine interprets
   map feature_flags;      ///< of nats-server: booleans, sorted by name

@@ -13,7 +13,7 @@ from tests.engine.ordering.backlog_sequences import BACKLOG_SEQUENCES
 from tests.engine.ordering.relay import Relay, is_idle, wait_until
 from tests.engine.ordering.sequences import SEQUENCES
 from tests.engine.ordering.trial import Trial, add_streams, seeds
-from tests.harness import WIREBIRD, Failure, Server, folder, main, newest, retry
+from tests.harness import WIREBIRD, Failure, Server, expect, folder, main, newest, retry
 from tests.harness.waits import print_retries
 
 BURST = 6000  # more small messages than the engine may have unread
@@ -144,6 +144,22 @@ def run_delayed(workers):
                     sequence, name, functools.partial(run_trial, setting, how, sequence, name))
     setting.delay(None)
     require_none(faults)
+
+
+def test_only_an_update_that_removes_a_subject_waits_for_the_backlog():
+    setting = Delayed(1)
+    app, count = setting.connect(), 10 * BURST
+
+    def stored_after(call, *subjects):
+        app.call(f'STREAM.{call}.S', name='S', storage='memory', max_msgs=1, subjects=subjects)
+        return app.call('STREAM.INFO.S')['state']['last_seq']
+    stored_after('CREATE', 'a', 'b')
+    setting.delay(setting.relay.to_engine)
+    app.send(b'PUB b 1\r\nx\r\n' * count)
+    app.flush()
+    assert stored_after('UPDATE', 'b', 'a', 'c') < count
+    expect(stored_after('UPDATE', 'a'), count)
+    setting.delay(None)
 
 
 test_one_worker = functools.partial(run_delayed, 1)
