@@ -48,7 +48,7 @@ monitor_lib = static_library('monitor',
   'services_process/process.cc', 'services/requester.cc', 'services_process/services_link.cc',
   'services/settings.cc',
   'monitor/streams/sample.cc', 'monitor/streams/stream_metrics.cc', 'monitor/streams/streamz.cc',
-  'monitor/guess_limit.cc', 'monitor/logins.cc', 'monitor/netz.cc',
+  'monitor/guess_limit.cc', 'monitor/logins.cc', 'monitor/netz.cc', 'monitor/durability.cc',
   include_directories: root_include, link_with: password_hash_lib,
   cpp_args: control_args + beast_args, dependencies: daemon_deps, override_options: control_groups)
 control_lib = static_library('control',

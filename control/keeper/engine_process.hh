@@ -3,6 +3,7 @@
 #include "control/keeper/engine_name.hh"
 #include "control/os/descriptor.hh"
 
+#include <array>
 #include <cstdint>
 #include <initializer_list>
 #include <optional>
@@ -28,9 +29,10 @@ enum class timer_slack : std::uint8_t {
 class engine_process {
  public:
   /// `inherited`: descriptors that stay open in it. A failure to start looks like a program that
-  /// prints the cause and exits.
+  /// prints the cause and exits. `filter_socket`: for install_call_filter(), unless it is -1.
   engine_process(const std::string& program, std::vector<std::string> arguments,
-                 std::initializer_list<int> inherited, timer_slack = timer_slack::raised);
+                 std::initializer_list<int> inherited, timer_slack = timer_slack::raised,
+                 int filter_socket = -1);
   ~engine_process();
   engine_process(const engine_process&) = delete;
   engine_process& operator=(const engine_process&) = delete;
@@ -54,6 +56,9 @@ class engine_process {
   std::optional<engine_alias> alias_;  ///< until output shows that the program has started
   std::optional<signal_guard> guard_;
   owned_descriptor output_;
+  /// A pipe whose reading end the program inherits. The kernel signals the owner of that end when
+  /// the other one closes, which ends a nats-server behind a script together with the keeper.
+  std::array<owned_descriptor, 2> lifeline_;
   std::string partial_line_;
 };
 

@@ -1,5 +1,6 @@
 #include "control/keeper/keeper.hh"
 
+#include "control/keeper/commit/group_commit.hh"
 #include "control/keeper/disk_monitor.hh"
 #include "control/keeper/engine_log.hh"
 #include "control/keeper/engine_process.hh"
@@ -48,8 +49,8 @@ constexpr std::string_view reload_failure = "Failed to reload server configurati
 /// What the keeper knows of the engine that runs.
 struct running_engine {
   running_engine(const std::string& program, const owned_descriptor& file, int lock,
-                 engine_updater first, timer_slack slack)
-      : process(program, {"--config", inherited_path(file)}, {file.get(), lock}, slack),
+                 engine_updater first, timer_slack slack, int filter)
+      : process(program, {"--config", inherited_path(file)}, {file.get(), lock}, slack, filter),
         updater(std::move(first)) {}
 
   engine_process process;
@@ -66,6 +67,7 @@ struct running_engine {
   bool has_logged_postponement = false;
   bool has_lacked_space = false;  ///< a stream then refuses to write until the next start
   bool has_room_again = false;
+  bool has_failed_sync = false;
 };
 
 class keeper {
@@ -95,6 +97,7 @@ class keeper {
       if (waited[2].revents != 0) spare_.reset();
       act(worker::read_clock());
     }
+    if (commit_ != nullptr) commit_->finish();
     return 0;
   }
 
@@ -135,8 +138,10 @@ class keeper {
 
   /// Of several configurations that wait, only the last counts. returns: false if wirebird is gone.
   bool take_commands() {
-    const std::optional<waiting_commands> taken = receive_commands();
+    std::optional<waiting_commands> taken = receive_commands();
     if (!taken) return false;
+    if (taken->worker)
+      commit_ = &group_commit::start(store_path(arguments_.store_dir), std::move(taken->worker));
     const instant now = worker::read_clock();
     const auto& types = taken->types;
     if (types.contains(keeper_command::stop)) is_stopping_ = true;
@@ -225,12 +230,19 @@ class keeper {
     const instant now = worker::read_clock();
     process_activity activity = engine.meter.measure(engine.process.pids(), now);
     // A wait for FUSE looks idle. A restart would lose the memory streams, and would hang as well.
-    if (disk_.is_unresponsive()) activity = process_activity::working;
+    if (disk_.is_unresponsive() || (commit_ != nullptr && commit_->has_waiting_calls()))
+      activity = process_activity::working;
     if (engine.watchdog.finds_hang({engine.is_ready, has_answered, now - began, activity}, now))
       engine.process.signal(SIGKILL);
   }
 
   void look_at_disk(running_engine& engine, instant now) {
+    if (commit_ != nullptr && !engine.is_ending) {
+      if (commit_->has_lost_worker() && !is_stopping_) fail("group commit has lost its worker");
+      // The pause keeps a disk that goes on failing from causing one restart after another.
+      if (commit_->has_failed_sync() && !std::exchange(engine.has_failed_sync, true))
+        engine.restart_at = now + postponement;
+    }
     if (!disk_.advance(store_.lock.get(), engine.has_lacked_space, now) || engine.is_ending) return;
     engine.has_lacked_space = false;
     engine.has_room_again = true;
@@ -247,7 +259,8 @@ class keeper {
     start_at_ = why_not.empty() ? never : now + restart_pause_max;
     if (why_not.empty())
       engine_.emplace(program_.path, file_, store_.lock.get(), std::move(updater),
-                      setup_->syncs_always ? timer_slack::inherited : timer_slack::raised);
+                      setup_->syncs_always ? timer_slack::inherited : timer_slack::raised,
+                      commit_ != nullptr ? commit_->prepare_engine() : -1);
     else
       send_report(keeper_report::error, "Cannot start the storage engine: " + why_not);
   }
@@ -263,7 +276,8 @@ class keeper {
 
   void restart_if_harmless(instant now) {
     engine_->restart_at = never;
-    if (!engine_->has_room_again && !engine_->updater.needs_restart()) return;
+    if (!engine_->has_room_again && !engine_->has_failed_sync && !engine_->updater.needs_restart())
+      return;
     const auto would_lose = has_memory_streams(access());
     if (would_lose && !*would_lose) {
       send_report(keeper_report::info, "Restarting the storage engine");
@@ -357,6 +371,7 @@ class keeper {
   std::optional<engine_setup> setup_;
   std::optional<running_engine> engine_;
   std::optional<spare_keeper> spare_;
+  group_commit* commit_ = nullptr;  ///< null if `sync_interval` is set
   engine_updater::link_mode links_ = engine_updater::link_mode::by_reload;
   instant start_at_ = never;
   disk_monitor disk_{store_path(arguments_.store_dir), send_report};

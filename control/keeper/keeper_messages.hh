@@ -15,8 +15,10 @@ inline constexpr const char* engine_variable = "WIREBIRD_IS_ENGINE";
 
 enum class keeper_command : char {
   configure = 'c',  ///< comes with a file that holds an engine_setup; starts or updates the engine
-  linked = 'l',     ///< the links of keeper_report::linking are up
-  stop = 's',       ///< ends the engine cleanly, and then the keeper
+  /// Comes with the socket of protocol/commit_messages.hh, before the first configuration.
+  group_commit = 'g',
+  linked = 'l',  ///< the links of keeper_report::linking are up
+  stop = 's',    ///< ends the engine cleanly, and then the keeper
   /// The engine has not answered wirebird-control: see engine_watchdog.hh.
   examine = 'e',
   retry_sources = 'r',         ///< a leaf connection has come up: see source_waker.hh

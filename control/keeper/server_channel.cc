@@ -5,19 +5,32 @@
 #include <cerrno>
 #include <cstring>
 #include <string>
+#include <utility>
 
 #include <sys/socket.h>
 
 namespace wirebird::agent {
 
+ssize_t receive_with_descriptor(int socket, std::span<char> bytes, int flags,
+                                owned_descriptor& received) noexcept {
+  iovec piece{bytes.data(), bytes.size()};
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> ancillary{};
+  msghdr message{nullptr, 0, &piece, 1, ancillary.data(), ancillary.size(), 0};
+  const ssize_t size = recvmsg(socket, &message, flags | MSG_CMSG_CLOEXEC);
+  if (const cmsghdr* const rights = size > 0 ? CMSG_FIRSTHDR(&message) : nullptr) {
+    int number = -1;
+    std::memcpy(&number, CMSG_DATA(rights), sizeof number);
+    received.reset(number);
+  }
+  return size;
+}
+
 std::optional<waiting_commands> receive_commands() {
   waiting_commands all;
   for (;;) {
     std::array<char, 2> bytes{};
-    iovec piece{bytes.data(), bytes.size()};
-    alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> ancillary{};
-    msghdr message{nullptr, 0, &piece, 1, ancillary.data(), ancillary.size(), 0};
-    const ssize_t size = recvmsg(keeper_socket, &message, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+    owned_descriptor file;
+    const ssize_t size = receive_with_descriptor(keeper_socket, bytes, MSG_DONTWAIT, file);
     if (size < 0 && errno == EAGAIN) return all;
     if (size <= 0) return std::nullopt;
     const keeper_command type{bytes[0]};
@@ -26,11 +39,10 @@ std::optional<waiting_commands> receive_commands() {
       all.query = type;
       all.query_id = bytes[1];
     }
-    if (const cmsghdr* const rights = CMSG_FIRSTHDR(&message)) {
-      int number = -1;
-      std::memcpy(&number, CMSG_DATA(rights), sizeof number);
-      (type == keeper_command::configure ? all.setup : all.candidate).reset(number);
-    }
+    if (type == keeper_command::group_commit)
+      all.worker = std::move(file);
+    else if (file)
+      (type == keeper_command::configure ? all.setup : all.candidate) = std::move(file);
   }
 }
 

@@ -68,7 +68,8 @@ void server::serve_accounts_and_engine() {
     return cluster_.routes() != nullptr && cluster_.routes()->has_link(kind);
   };
   if (workers_.is_confirmed() && engine_.serve(has_link))
-    publish(snapshots_.copy(), {.engine_listener = engine_.take_listener()});
+    publish(snapshots_.copy(), {.engine_listener = engine_.take_listener(),
+                                .keeper_socket = engine_.take_keeper_socket()});
   accounts_.follow_engine();
 }
 

@@ -39,6 +39,9 @@ struct engine_gate {
   /// account's name as the user. Otherwise it opens one route for all accounts.
   std::string cluster;
   std::string domain;  ///< of the engine's JetStream
+  /// Links that open now hold their messages for the disk (commit/output_hold.hh). The main thread
+  /// writes it before it starts a keeper.
+  std::atomic<bool> has_group_commit{false};
   /// The store's disk is full. nats-server would leave publishes unanswered, so workers then ignore
   /// the interest of its streams, and publishers get `no responders`. The main thread writes it.
   std::atomic<bool> is_full{false};

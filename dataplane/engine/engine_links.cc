@@ -1,5 +1,6 @@
 #include "dataplane/engine/engine_links.hh"
 
+#include "dataplane/engine/commit/output_hold.hh"
 #include "dataplane/engine/engine_api.hh"
 #include "dataplane/engine/engine_session.hh"
 #include "dataplane/engine/server_table.hh"
@@ -20,9 +21,21 @@ stream::acceptor& engine_links::admit_by(engine_gate& gate) noexcept {
   return *this;
 }
 
+output_hold* engine_links::hold() {
+  if (!gate_->has_group_commit) return nullptr;
+  if (hold_ == nullptr) hold_ = std::make_unique<output_hold>(port, commits_);
+  return hold_.get();
+}
+
+void engine_links::attach_keeper(stream::connection& keeper, instant now) {
+  if (hold_ == nullptr) hold_ = std::make_unique<output_hold>(port, commits_);
+  hold_->attach(keeper, now);
+}
+
 stream::handler* engine_links::on_accepted(stream::connection& connection, instant now) {
   if (api_ == nullptr) api_ = std::make_unique<engine_api>(port, timers, *gate_);
   if (servers_ == nullptr) servers_ = std::make_unique<server_table>(*gate_);
+  api_->post_through(hold());
   auto leaf = std::make_unique<engine_session>(*this, connection, now);
   stream::handler* const handler = leaf->greet(connection.local(), now);
   if (handler != nullptr) sessions_.push_back(std::move(leaf));
@@ -31,13 +44,15 @@ stream::handler* engine_links::on_accepted(stream::connection& connection, insta
 
 void engine_links::on_snapshot(instant now) {
   if (gate_ != nullptr) single_replicas_ = gate_->single_replicas;
+  commits_.is_on = gate_ != nullptr && gate_->has_group_commit ? 1 : 0;
   for (const auto& each : sessions_) each->complete_route(now);
   const std::uint32_t reloads = gate_ == nullptr ? 0 : gate_->reloads.load();
   if (std::exchange(reloads_, reloads) != reloads)
     for (const auto& each : sessions_) each->follow_reload(now);
 }
 
-void engine_links::close_outdated(instant now) {
+void engine_links::serve_sessions(instant now) {
+  if (hold_ != nullptr) hold_->poll(now);
   // The engine dials again, and sends its interest anew.
   if (sessions_.front()->is_outdated())
     for (const auto& each : sessions_)
@@ -54,7 +69,8 @@ void engine_links::request_confirmation(instant now) {
 }
 
 bool engine_links::awaits_confirmation() const noexcept {
-  return std::ranges::any_of(sessions_, &engine_session::awaits_confirmation);
+  return commits_.held_bytes > 0 ||
+         std::ranges::any_of(sessions_, &engine_session::awaits_confirmation);
 }
 
 }  // namespace wirebird::engine

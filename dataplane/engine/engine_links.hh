@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/timer_wheel.hh"
+#include "dataplane/engine/commit/statistics.hh"
 #include "dataplane/stream/connection.hh"
 
 #include <memory>
@@ -14,6 +15,7 @@ namespace wirebird::engine {
 
 class engine_api;
 class engine_session;
+class output_hold;
 class server_table;
 struct engine_gate;
 struct single_replica_list;
@@ -28,20 +30,27 @@ class engine_links final : public stream::acceptor {
 
   /// At start. `gate` outlives the worker. returns: the acceptor for the engine's listener.
   [[nodiscard]] stream::acceptor& admit_by(engine_gate& gate) noexcept;
-  /// Closes the links when the disk has filled up or has room again. Once per iteration.
+  /// Takes the socket of group commit to a new keeper.
+  void attach_keeper(stream::connection&, instant now);
+  /// Closes the links when the disk has filled up or has room again, and serves group commit. Once
+  /// per iteration.
   void poll(instant now) {
-    if (!sessions_.empty()) close_outdated(now);
+    if (!sessions_.empty()) serve_sessions(now);
   }
   /// Follows what the main thread has changed in the gate. After broker::apply().
   void on_snapshot(instant now);
   /// Before the engine is stopped: asks it to confirm that it has read all messages so far.
   void request_confirmation(instant now);
+  /// Also while a message of the engine waits for the disk.
   [[nodiscard]] bool awaits_confirmation() const noexcept;
+  [[nodiscard]] const commit_statistics& commits() const noexcept { return commits_; }
 
   // For the sessions.
   [[nodiscard]] engine_gate& gate() noexcept { return *gate_; }
   [[nodiscard]] engine_api& api() noexcept { return *api_; }
   [[nodiscard]] server_table& servers() noexcept { return *servers_; }
+  /// returns: null without group commit.
+  [[nodiscard]] output_hold* hold();
   /// That of the gate at the last snapshot.
   [[nodiscard]] const std::shared_ptr<const single_replica_list>& single_replicas() const noexcept {
     return single_replicas_;
@@ -52,9 +61,11 @@ class engine_links final : public stream::acceptor {
 
  private:
   [[nodiscard]] stream::handler* on_accepted(stream::connection&, instant now) override;
-  void close_outdated(instant now);
+  void serve_sessions(instant now);
 
   engine_gate* gate_ = nullptr;
+  commit_statistics commits_;
+  std::unique_ptr<output_hold> hold_;
   std::unique_ptr<engine_api> api_;
   std::unique_ptr<server_table> servers_;
   std::shared_ptr<const single_replica_list> single_replicas_;

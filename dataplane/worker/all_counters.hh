@@ -53,6 +53,7 @@ void for_each_counter(const worker& self, Visitor&& visit) {
   self.listeners.show_counters(stages);
   self.reporter.counts().for_each(in_module("worker"));
   self.sources.counts().for_each(in_module("worker"));
+  self.engine.commits().for_each(in_module("commit"));
 }
 
 }  // namespace wirebird::worker

@@ -34,6 +34,10 @@ void orders::obey(worker& self, instant now) {
       static_cast<void>(self.sockets->adopt_listener(next.engine_listener,
                                                      self.listeners.of(listener_kind::engine)));
     }
+    if (next.keeper_socket >= 0 && self.number == 0)
+      if (auto* const keeper =
+              self.sockets->adopt_connection(next.keeper_socket, sockets::precedence::first))
+        self.engine.attach_keeper(*keeper, now);
     if (next.leaves) {
       leaving_ = true;
       for (const listener_kind kind : {listener_kind::client, listener_kind::websocket,

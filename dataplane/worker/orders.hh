@@ -40,6 +40,7 @@ struct order {
   bool announces = false;  ///< our addresses, on a port whose link has returned
   /// A listening socket for the links of the storage engine, which the first worker takes over.
   int engine_listener = -1;
+  int keeper_socket = -1;  ///< likewise, the socket of group commit
 };
 
 /// Queue of orders to one worker. It carries them out in order, between two iterations.

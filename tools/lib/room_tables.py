@@ -73,7 +73,7 @@ ROOMS: dict[str, tuple[Names, Names]] = {
     'registry': (('common', 'os', 'protocol'), ('posix', 'boost.json')),
     'jwt': (('auth', 'base', 'os', 'protocol'), ('boost.json', 'crypto', 'cctz')),
     'config': (('accounts', 'auth', 'base', 'common', 'jwt', 'os', 'protocol', 'tls'), ()),
-    'keeper': (('base', 'client', 'config', 'os', 'protocol', 's2', 'worker'),
+    'keeper': (('base', 'client', 'config', 'os', 'protocol', 's2', 'sockets', 'worker'),
                ('posix', 'boost.json', 'rights')),
     'server': (DATAPLANE + ('config', 'jwt', 'keeper', 'os', 'protocol'),
                ('posix', 'tbb', 'hwloc', 'jemalloc', 'crypto', 'boost.json', 'rights')),
@@ -149,7 +149,8 @@ INTERFACES = {
 BROKER_PORTS = {
     'mqtt': tuple(f'dataplane/broker/api/{name}.hh' for name in (
         'session_port', 'local_client', 'worker_services', 'heap_charge', 'reply_store')),
-    'engine': ('dataplane/broker/api/engine_port.hh', 'dataplane/broker/api/reply_store.hh'),
+    'engine': ('dataplane/broker/api/engine_port.hh', 'dataplane/broker/api/message_hold.hh',
+               'dataplane/broker/api/reply_store.hh'),
     'lame_duck': ('dataplane/broker/api/lame_duck_port.hh',),
 }
 # Self-contained headers that every module except protocol may include.

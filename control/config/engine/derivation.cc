@@ -244,6 +244,10 @@ bool engine_syncs_always(const options& run) {
   });
 }
 
+bool engine_has_group_commit(const options& run) {
+  return !std::ranges::contains(run.jetstream.passed, "sync_interval", &entry::key);
+}
+
 engine_configuration derive_engine_configuration(const options& run, const engine_inputs& inputs) {
   map file;
   put(file, "listen", std::string(any_loopback_port));
@@ -262,6 +266,12 @@ engine_configuration derive_engine_configuration(const options& run, const engin
   const std::int64_t pending = add_engine_limits(file, run);
   map jetstream = run.jetstream.passed;
   add_default_memory_store(jetstream, inputs.default_memory_store);
+  // Release 2.9 lacks the option and always has this interval, which turns group commit off.
+  std::erase_if(jetstream, [&inputs](const entry& field) {
+    const auto* const text = field.content.as<std::string>();
+    return inputs.version < engine_version{2, 10, 0} && field.key == "sync_interval" &&
+           text != nullptr && *text == "2m";
+  });
   put(jetstream, "store_dir", inputs.store_dir);
   if (!run.jetstream.domain.empty()) put(jetstream, "domain", run.jetstream.domain);
   put(file, "jetstream", std::move(jetstream));

@@ -56,6 +56,9 @@ struct engine_link_options {
 
 /// Whether the engine waits for the disk after each write, by `sync_interval: always`.
 [[nodiscard]] bool engine_syncs_always(const options&);
+/// Whether the engine's acknowledgements wait for syncs of the keeper, as they do unless
+/// `sync_interval` is set.
+[[nodiscard]] bool engine_has_group_commit(const options&);
 
 [[nodiscard]] engine_configuration derive_engine_configuration(const options&,
                                                                const engine_inputs&);

@@ -52,7 +52,8 @@ constexpr auto engine_rows = rows_for<jetstream_options>({
     {"prev_key prev_ek prev_encryption_key", passed_text, "The previous key, while it is replaced"},
     {"cipher", passed_text, "Cipher of the store: chacha or aes"},
     {"sync_interval sync", unprinted<read_passed<passed_type::any>>("duration or always"),
-     "Time between flushes to the disk; needs an engine from 2.10 on", defaults_to("2m")},
+     "Time between flushes to the disk; turns group commit off, so a power cut can lose messages",
+     defaults_to("group commit")},
     {"strict", passed_boolean, "Refuse API requests with unknown fields"},
     {"unique_tag", passed_text, "Prefix of a server tag in which replicas must differ"},
     {"limits", unprinted<read_passed<passed_type::block>>("block"),
@@ -268,8 +269,7 @@ std::string meaning_of_field(const map& fields, const std::string& name) {
   if (found == fields.end()) return "";
   if (is_encryption_key(*found) || name == "unique_tag") return printed(found->content);
   std::string text = canonical_field(found->content);
-  const bool is_default = (name == "sync_interval" && text == to_text(std::chrono::minutes(2))) ||
-                          (name == "cipher" && is_named("chacha chachapoly", text));
+  const bool is_default = name == "cipher" && is_named("chacha chachapoly", text);
   return is_default ? "" : text;
 }
 

@@ -1,6 +1,7 @@
 #include "control/daemon/monitor/engine.hh"
 
 #include "control/common/go_text.hh"
+#include "control/daemon/monitor/durability.hh"
 #include "protocol/json_access.hh"
 
 #include <algorithm>
@@ -139,6 +140,8 @@ page render_engine_jsz(const snapshot& from, const engine_query& asked) {
   boost::json::object data = take_engine_member(std::move(whole), "data");
   if (!data.empty()) {
     data["server_id"] = from.server.server_id;
+    boost::json::object durability = describe_durability(from, data["config"]);
+    data["wirebird"].emplace_object()["durability"] = std::move(durability);
     return {.body = engine_json(data, 2)};
   }
   boost::json::object error = engine_response(asked, "error");

@@ -1,6 +1,7 @@
 #include "control/common/go_text.hh"
 #include "control/daemon/monitor/counter_help.hh"
 #include "control/daemon/monitor/drops.hh"
+#include "control/daemon/monitor/durability.hh"
 #include "control/daemon/monitor/engine.hh"
 #include "control/daemon/monitor/gatewayz.hh"
 #include "control/daemon/monitor/http/page.hh"
@@ -47,6 +48,7 @@ std::string help_of(const std::string& counter) {
 
 void add_counters(metrics_text& out, const snapshot& from) {
   for (std::size_t i = 0; i < from.counter_names.size(); ++i) {
+    if (from.counter_names[i].starts_with(commit_statistics_prefix)) continue;
     out.begin(metric_name(from.counter_names[i]), metric_type::counter,
               help_of(from.counter_names[i]));
     for (std::size_t worker = 0; worker < from.counters.size(); ++worker)
@@ -269,6 +271,7 @@ page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t
   }
   add_certificate_metrics(out, from.server.tls);
   add_engine_metrics(out, from, engine);
+  add_durability_metrics(out, from, engine);
   if (from.stored && !from.is_engine_down()) streams::add_metrics(out, *from.stored, streams_max);
   add_account_metrics(out, from, accounts_max);
   add_service_metrics(out, from);

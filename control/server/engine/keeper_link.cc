@@ -66,6 +66,17 @@ bool keeper_link::send_file(keeper_command purpose, std::string_view content,
   return file && sockets::send_descriptors(socket_.get(), bytes, std::array{file.get()});
 }
 
+owned_descriptor keeper_link::begin_group_commit() {
+  std::array<int, 2> ends{};
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
+    return {};
+  owned_descriptor ours(ends[0]);
+  const owned_descriptor theirs(ends[1]);
+  const auto type = static_cast<char>(keeper_command::group_commit);
+  if (!sockets::send_descriptors(socket_.get(), {&type, 1}, std::array{theirs.get()})) return {};
+  return ours;
+}
+
 void keeper_link::command(keeper_command type) {
   send(socket_.get(), &type, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
 }

@@ -38,6 +38,8 @@ class keeper_link {
   [[nodiscard]] bool send_file(keeper_command, std::string_view content,
                                const std::string& id = {});
   void command(keeper_command);
+  /// Sends keeper_command::group_commit. returns: the worker's end of that socket, or none.
+  [[nodiscard]] owned_descriptor begin_group_commit();
 
  private:
   owned_descriptor socket_;

@@ -62,14 +62,20 @@ void storage_engine::describe(const config::options& run, protocol::server_info&
 
 void storage_engine::start_keeper() {
   gate_.is_full = false;
+  needs_keeper_socket_ = gate_.has_group_commit;
   keeper_.emplace(loop_, arguments_, [this] { take_reports(); });
   take_reports();
 }
 
 void storage_engine::configure() {
   changes_.on_configured(plan_.setup().serial);
+  if (keeper_ && needs_keeper_socket_) {
+    keeper_socket_ = keeper_->begin_group_commit();
+    needs_keeper_socket_ = !keeper_socket_;
+  }
   const bool has_failed =
-      keeper_ && !keeper_->send_file(keeper_command::configure, encode_setup(plan_.setup()));
+      keeper_ && (needs_keeper_socket_ ||
+                  !keeper_->send_file(keeper_command::configure, encode_setup(plan_.setup())));
   if (!std::exchange(is_unsent_, has_failed) && has_failed)
     log_.error("The storage engine cannot be given its configuration: " + cause_of(errno));
 }
@@ -141,6 +147,7 @@ bool storage_engine::finish_stop() {
   outages_ = {};
   has_left_ = has_stored_data_ = false;
   program_.clear();
+  keeper_socket_.reset();
   failure_.clear();
   gate_.is_full = gate_.is_starting = gate_.has_stored_streams = false;
   return true;
@@ -190,7 +197,7 @@ bool storage_engine::serve(const link_test& has_link) {
   if (changes_.awaits_links()) loop_.wake_in(link_check_interval);
   if (arguments_.is_clustered || is_unsent_ || gate_.is_starting)
     loop_.wake_in(engine_check_interval);
-  return std::exchange(published_status_, status_) != status_ || needs_snapshot;
+  return std::exchange(published_status_, status_) != status_ || needs_snapshot || keeper_socket_;
 }
 
 bool storage_engine::update_gate(const link_test& has_link) {
@@ -298,6 +305,7 @@ void storage_engine::on_keeper_replaced() {
   reply_ = reply_.value_or("");
   on_engine_gone();
   gate_.is_full = false;
+  needs_keeper_socket_ = gate_.has_group_commit;
   if (stop_by_ != never)
     keeper_->command(keeper_command::stop);
   else

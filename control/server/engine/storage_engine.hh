@@ -75,6 +75,10 @@ class storage_engine {
   }
   /// returns: the listener for the first worker, once; otherwise -1.
   [[nodiscard]] int take_listener() noexcept { return is_on() ? link_listener_.release() : -1; }
+  /// The same for the socket of group commit, once for each keeper.
+  [[nodiscard]] int take_keeper_socket() noexcept {
+    return is_on() ? keeper_socket_.release() : -1;
+  }
   /// Applies `js_cluster_migrate`, in each turn. `connected`: as in remote_outages.
   void follow_remotes(const std::set<std::string_view>& connected);
   /// A clustered engine gives up its leaderships, and ends as soon as the cluster can spare it.
@@ -127,6 +131,8 @@ class storage_engine {
   sockets::kernel_buffers link_buffers_;
   /// The engine dials this loopback socket, and so needs no address of its own.
   owned_descriptor link_listener_;
+  owned_descriptor keeper_socket_;    ///< until the first worker takes it
+  bool needs_keeper_socket_ = false;  ///< the keeper must get it before a configuration
   engine_plan plan_;
   remote_outages outages_;
   /// Of the running engine, which is asked for them once it is without a peer.

@@ -89,6 +89,7 @@ void storage_engine::add_opening(step_sequence& steps, const config::options& ru
         run.jetstream.store_dir.empty() ? default_store_dir() : run.jetstream.store_dir;
     arguments_ = {inputs.store_dir, run.jetstream.engine, run.user,
                   config::has_clustered_engine(run), arguments_.cpus};
+    gate_.has_group_commit = config::engine_has_group_commit(run);
     start_keeper();
   });
   const auto is_checked = [this] { return !program_.empty(); };

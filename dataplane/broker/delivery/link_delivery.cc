@@ -6,9 +6,11 @@
 #include "dataplane/broker/connection/publisher.hh"
 #include "dataplane/broker/delivery/link_text.hh"
 #include "dataplane/broker/delivery/system_account_calls.hh"
+#include "dataplane/broker/message/message_builder.hh"
 #include "dataplane/broker/message/oversized_reply.hh"
 #include "dataplane/broker/message/refusal_marks.hh"
 #include "dataplane/broker/replies/reply_permits.hh"
+#include "protocol/commit_messages.hh"
 #include "protocol/route/gateway.hh"
 #include "protocol/route/writer.hh"
 
@@ -43,7 +45,10 @@ bool is_request_for_backlog(const link_output& link, std::string_view subject) n
 }
 
 bool needs_inspection(const link_output& link, std::string_view subject) noexcept {
-  if (link.system != nullptr && subject.starts_with("$SYS.")) return true;
+  if (link.system != nullptr &&
+      (subject.starts_with("$SYS.") || subject.starts_with("$JS.API.ACCOUNT.") ||
+       !protocol::raft_group_of(subject).empty()))
+    return true;
   return is_storage_call_on_route(link, subject) || is_ack_for_engine(link, subject) ||
          is_request_for_backlog(link, subject) || may_be_envelope(subject);
 }
@@ -211,6 +216,14 @@ bool link_delivery::write_for(const link_peer& peer, const target& at, const pub
       at.account.name == at.link.system_account && is_own_call_of_system_account(message))
     for (std::uint32_t i = 0; i < message.item.count; ++i)
       with_.batch.guard.call(at.link.system)->on_own_call(at.subject, message.item.reply);
+  if (at.link.system != nullptr &&
+      (at.subject.starts_with("$JS.API.") ? at.account.name == at.link.system_account
+                                          : !protocol::raft_group_of(at.subject).empty())) {
+    std::string pieces;
+    with_.batch.guard.call(at.link.system)
+        ->on_storage_request(at.subject, protocol::bare_reply(message.item.reply),
+                             headers_of(message, pieces));
+  }
   if (message.from.trace == nullptr) return write_with_requester(at, message) != outcome::refused;
   return write_traced(at, message, peer.is_import && !peer.rule->allows_trace);
 }
