@@ -3,7 +3,8 @@
 
 The loads are the modes stream, consume and kv of `wirebird bench`. Messages have 128 bytes, and go
 into a file stream over kernel sockets. All servers stay running and take short turns, because the
-speed of a virtual machine drifts by more than they differ.
+speed of a virtual machine drifts by more than they differ. No server waits for the disk;
+`perf/run durability` measures that.
 
 bulk     Asynchronous publishes and a pull consumer on one server with one worker.
 calls    Publishes and direct gets of clients that each wait for their response, with one replica on
@@ -35,7 +36,7 @@ from common.servers import Server
 from common.tables import Output, Row, Table, digits, number, series
 from tests import harness
 from tests.engine import engines
-from tests.mqtt.brokers import Broker
+from tests.mqtt.brokers import UNSYNCED, Broker
 
 LOW_RATES = {1: 2000, 3: 1000}  # calls per second, by the number of replicas
 MESSAGES_PER_TURN = 25_000
@@ -68,11 +69,12 @@ def add_options(parser: Parser) -> None:
     parser.rows(PARTS)
 
 
-def start(options: Options, program: str, replicas: int = 1, workers: int = 1) -> list[Server]:
+def start(options: Options, program: str, replicas: int = 1, workers: int = 1,
+          setting: str = UNSYNCED) -> list[Server]:
     own = '' if program == options.peer() else (
         f'jetstream_engine: "{options.peer()}"\ndataplane {{ workers: {workers}, cores: any }}\n')
-    return servers.cluster(
-        program, replicas, config=lambda: f'jetstream {{ store_dir: "{harness.folder()}" }}\n{own}')
+    return servers.cluster(program, replicas, config=lambda: (
+        f'jetstream {{ store_dir: "{harness.folder()}"\n{setting} }}\n{own}'))
 
 
 def bench(options: Options, nodes: list[Server], *arguments: object) -> Report:
@@ -200,7 +202,8 @@ class Caller:
     def __init__(self, options: Options, program: str, cores: int) -> None:
         os.sched_setaffinity(0, processes.CPUS[:cores])
         self.server = Broker(program, 'dataplane { cores: any }', workers=cores,
-                             engine=options.peer(), preexec_fn=processes.die_with_parent)
+                             jetstream=UNSYNCED, engine=options.peer(),
+                             preexec_fn=processes.die_with_parent)
         if cores == 1:
             processes.use_generator_cpu()
         self.options, self.numbers = options, itertools.count()

@@ -17,7 +17,7 @@ from common.processes import Failure
 from common.rounds import Figures, Metric, side_by_side
 from common.tables import Output
 from tests.harness import mqtt
-from tests.mqtt.brokers import Broker
+from tests.mqtt.brokers import UNSYNCED, Broker
 from tests.mqtt.lines import Sites
 
 STORAGE_RATIO_MAX = 1.25  # to nats-server, for work that the storage engine dominates
@@ -43,7 +43,7 @@ def scaled(options: Options, count: int) -> int:
 
 def start(options: Options, program: str) -> Broker:
     with processes.on_server_cpu():
-        return Broker(program, workers=1, engine=options.peer())
+        return Broker(program, jetstream=UNSYNCED, workers=1, engine=options.peer())
 
 
 @processes.scope()

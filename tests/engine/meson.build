@@ -22,9 +22,13 @@ foreach name : engine_scripts
   test('engine_' + name, find_program('python3'), args: files(name + '_test.py'),
     env: engine_environment, depends: engine_programs, suite: ['system', 'engine'], timeout: 300)
 endforeach
-foreach name : ['deleted_subjects', 'leaving_statsz', 'push_inboxes', 'server_table']
+foreach name : ['deleted_subjects', 'leaving_statsz', 'push_inboxes', 'server_table', 'storage_claim']
   test(name, executable(name + '_test', name + '_test.cc',
     cpp_args: test_args, dependencies: [engine_dep, gtest_dep, gmock_dep]), suite: 'unit')
 endforeach
 test('engine_ordering', find_program('python3'), args: files('ordering/delayed_test.py'),
   env: engine_environment, depends: engine_programs, suite: ['system', 'engine'], timeout: 120)
+foreach name : ['hold', 'power']
+  test('engine_' + name, find_program('python3'), args: files('durability' / name + '_test.py'),
+    env: engine_environment, depends: engine_programs, suite: ['system', 'engine'], timeout: 120)
+endforeach

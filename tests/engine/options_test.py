@@ -31,7 +31,7 @@ def test_the_engine_accepts_a_reload_with_another_spelling():
     config = f'jetstream_engine: "{NEWEST}", jetstream {{ store_dir: "{store}%s", %s }}'
     server = Server(workers=1, config=config % (
         '', 'limits { max_ack_pending: 5, duplicate_window: "1m" }'))
-    assert server.reload(config % ('/', 'sync_interval: "120s", cipher: chacha, '
+    assert server.reload(config % ('/', 'cipher: chacha, '
                                    'limits { duplicate_window: "60s", max_ack_pending: 5 }'))
     expect(server.log.count('The storage engine is ready'), 1)
 

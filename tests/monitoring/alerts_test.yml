@@ -185,6 +185,35 @@ tests:
           - exp_labels: {severity: warning, instance: a, storage: memory}
             exp_annotations: {summary: "The memory store of a is over 90 % full."}
 
+  # The disk of a is slow, that of b has stalled, and that of c is fast but fails once.
+  - interval: 1m
+    input_series:
+      - series: wirebird_commit_syncs_total{instance="a"}
+        values: 0+100x6
+      - series: wirebird_commit_sync_seconds_total{instance="a"}
+        values: 0+50x6
+      - series: wirebird_commit_wait_seconds{instance="b"}
+        values: 0+60x6
+      - series: wirebird_commit_syncs_total{instance="c"}
+        values: 0+10000x6
+      - series: wirebird_commit_sync_seconds_total{instance="c"}
+        values: 0+50x6
+      - series: wirebird_commit_failed_syncs_total{instance="c"}
+        values: 0 0 1x4
+    alert_rule_test:
+      - alertname: WirebirdStoreDiskSlow
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations: {summary: "The disk of a delays the acknowledgements of streams."}
+          - exp_labels: {severity: warning, instance: b}
+            exp_annotations: {summary: "The disk of b delays the acknowledgements of streams."}
+      - alertname: WirebirdStoreSyncFailed
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: c}
+            exp_annotations: {summary: "c could not write a stream to its disk."}
+
   # A route that returns within five minutes is not reported.
   - interval: 1m
     input_series:

@@ -21,6 +21,7 @@ accounts {
 }
 '''
 SERVER_UNAVAILABLE = 3  # in CONNACK
+UNSYNCED = 'sync_interval: "2m"'  # the default of nats-server, for comparisons of speed
 
 
 def accounts(user='', a='', b=''):

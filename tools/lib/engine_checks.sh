@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154  # variables are shared with the sourcing script
-# The parts of tools/soak that compare JetStream with nats-server: quorum and ordering.
+# The parts of tools/soak for JetStream: quorum, ordering and power.
 
 quorum() {
   release control/wirebird control/wirebird-control && step 'download peers' tools/setup peers ||
@@ -14,4 +14,11 @@ ordering() {
   [[ ${#names[@]} -gt 0 ]] ||
     count "a delayed link, seeds $WIREBIRD_SEEDS" python3 -m tests.engine.ordering.delayed_test
   count "bulk loads, seeds $WIREBIRD_SEEDS" python3 -m tests.engine.ordering.loaded "${names[@]}"
+}
+
+power() {
+  release control/wirebird control/wirebird-control && step 'download peers' tools/setup peers ||
+    exit 1
+  export WIREBIRD_SEEDS=$from-$((from + seeds - 1))
+  count "power cuts, seeds $WIREBIRD_SEEDS" python3 -m tests.engine.durability.power "${names[@]}"
 }

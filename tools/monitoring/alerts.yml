@@ -69,6 +69,21 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} refuses publishes to streams because its disk is full."
 
+      - alert: WirebirdStoreDiskSlow
+        expr: >-
+          wirebird_commit_wait_seconds > 2
+          or rate(wirebird_commit_sync_seconds_total[2m]) > 0.2 * rate(wirebird_commit_syncs_total[2m])
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} delays the acknowledgements of streams."
+
+      - alert: WirebirdStoreSyncFailed
+        expr: increase(wirebird_commit_failed_syncs_total[15m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} could not write a stream to its disk."
+
       - alert: WirebirdStoreNearlyFull
         expr: wirebird_engine_stored_bytes > 0.9 * wirebird_engine_store_limit_bytes
         for: 5m

@@ -119,7 +119,7 @@ class store_changes {
   std::set<std::string> unwatched_structure_;
   std::map<std::tuple<store_part, std::string, std::string>, std::shared_ptr<change_set>,
            std::less<>>
-      sets_;  ///< by account and name
+      sets_;                                                   ///< by account and name
   std::map<std::string, std::shared_ptr<change_set>> by_top_;  ///< those that are not consumers
 };
 

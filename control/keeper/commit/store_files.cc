@@ -93,6 +93,13 @@ int store_files::sync(std::string_view path, owned_descriptor& kept) {
   return fdatasync(kept.get()) == 0 || errno == EINVAL ? 0 : errno;
 }
 
+void store_files::rewrite(std::string_view path) const {
+  const owned_descriptor file(open(full_path(path).c_str(), O_RDWR | O_CLOEXEC));
+  if (!file) return;
+  fdatasync(file.get());  // takes an earlier error, which would fail the next sync
+  static_cast<void>(write_fully(file.get(), whole_content(file)));
+}
+
 int store_files::sync_all() {
   const std::scoped_lock guard(sync_all_mutex_);
   if (sync_all_error_ == 0 && syncfs(directory_.get()) != 0) sync_all_error_ = errno;

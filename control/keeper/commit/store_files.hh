@@ -37,6 +37,9 @@ class store_files {
 
   /// Syncs a file or a directory. `kept`: its descriptor, which this opens if necessary.
   [[nodiscard]] int sync(std::string_view path, owned_descriptor& kept);
+  /// Writes a file's content over itself. After a failed sync, Linux keeps the lost pages in its
+  /// cache as clean ones, and only this makes the next sync write them.
+  void rewrite(std::string_view path) const;
   /// Syncs the whole file system. Linux reports an error of any file to only one caller, so after
   /// the first error this always fails, and the caller has to sync the files one by one.
   [[nodiscard]] int sync_all();

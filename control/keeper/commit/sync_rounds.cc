@@ -13,9 +13,6 @@
 #include <utility>
 #include <vector>
 
-#include <fcntl.h>
-#include <unistd.h>
-
 namespace wirebird::agent {
 
 using protocol::commit_event;
@@ -154,6 +151,8 @@ void sync_rounds::scan(round_part& part, const std::string& directory) {
     part.has_missed_path = part.has_missed_path || watch >= 0 || is_gone;
     return;
   }
+  // A new stream's own round syncs the name `obs`, so its first reader causes no sync.
+  if (may_appear && entries && entries->empty()) return;
   part.paths.insert(directory);
   if (!entries) return static_cast<void>(part.unwatched.insert(directory));
   for (const store_files::entry& each : *entries) {
@@ -208,7 +207,10 @@ void sync_rounds::finish(round& work) {
 void sync_rounds::conclude(round_part& part) {
   change_set& set = *part.set;
   set.is_syncing = false;
-  if (part.error != 0) has_failed_ = set.has_failed = true;
+  if (part.error != 0) {
+    has_failed_ = set.has_failed = true;
+    set.paths.merge(part.paths);
+  }
   // A missing file may have been renamed, and is then among the later changes.
   if (!part.has_missed_path || set.changed == part.covered) set.synced = part.covered;
   if (set.is_removed) return advance(part.set);
@@ -247,16 +249,13 @@ void sync_rounds::report_sync(instant began, bool has_succeeded) {
 void sync_rounds::reset_failures() {
   if (!has_failed_.exchange(false)) return;
   std::unique_lock guard(mutex_);
+  changes_.drain();
   change_sets failed = changes_.all();
   std::erase_if(failed, [](const auto& each) { return !each->has_failed; });
+  std::set<std::string> paths;
+  for (const std::shared_ptr<change_set>& set : failed) paths.insert_range(set->paths);
   guard.unlock();
-  for (const std::shared_ptr<change_set>& set : failed)
-    for (const auto blocks = files_.list(path_in(set->top, "msgs"));
-         const store_files::entry& each : blocks.value_or(std::vector<store_files::entry>())) {
-      const owned_descriptor file = files_.open_for_reading(each.path);
-      fdatasync(file.get());  // only clean pages can leave the cache
-      posix_fadvise(file.get(), 0, 0, POSIX_FADV_DONTNEED);
-    }
+  for (const std::string& each : paths) files_.rewrite(each);
   guard.lock();
   for (const std::shared_ptr<change_set>& set : failed) {
     set->has_failed = false;

@@ -56,8 +56,8 @@ class sync_rounds final : private store_changes::observer {
   /// Runs the task on a disk thread. This and the next function need no mutex.
   void post(disk_threads::task task) { threads_.post(std::move(task)); }
   [[nodiscard]] bool has_failed() const noexcept { return has_failed_; }
-  /// Call it without the mutex, between two runs of the engine. The next one then recovers from
-  /// what is on the disk, and not from the page cache.
+  /// Call it without the mutex, between two runs of the engine. It writes the files of the failed
+  /// sets again, so that no later message is stored behind a hole.
   void reset_failures();
 
  private:
