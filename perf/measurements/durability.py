@@ -64,7 +64,8 @@ def start(options: Options, name: str, replicas: int) -> list[servers.Server]:
 def mqtt_rate(options: Options, server: Broker, count: int) -> float:
     """Each device waits for its PUBACK. A session that is away makes the messages stay."""
     server.device('away', clean=False).subscribe('bench', qos=1).disconnect()
-    sockets = {each.socket.fileno(): each.socket for each in [server.device() for _ in range(count)]}
+    devices = [server.device() for _ in range(count)]
+    sockets = {each.socket.fileno(): each.socket for each in devices}
     packet, poller = mqtt.publish_packet('bench', jetstream.SMALL * 'x', 1, id=1), select.poll()
     for each in sockets.values():
         poller.register(each, select.POLLIN)

@@ -53,7 +53,8 @@ def boot(edit=lambda unit: unit):
               files / 'users.conf': '/etc/sysusers.d/wirebird.conf',
               shipped.build() / 'control': PROGRAMS, newest(): '/srv/nats-server'}
     # The build may use the C++ runtime of its compiler.
-    libraries = [word for word in shipped.output('ldd', shipped.build() / 'control/wirebird').split()
+    linked = shipped.output('ldd', shipped.build() / 'control/wirebird')
+    libraries = [word for word in linked.split()
                  if word.startswith('/') and not word.startswith(('/lib', '/usr'))]
     mounts |= {os.path.dirname(each): os.path.dirname(each) for each in libraries}
     machine = cleanup.enter_context(subprocess.Popen(

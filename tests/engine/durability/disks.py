@@ -1,4 +1,4 @@
-"""File systems in memory that lose power, stall or fail. They need a mount namespace: see main()."""
+"""File systems in memory that lose power, stall or fail. Their tests start with main()."""
 
 import contextlib
 import os
