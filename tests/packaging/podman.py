@@ -87,7 +87,7 @@ def test_a_stream_outlives_a_restart_and_its_container():
     expect(found['State']['Health']['Status'], 'healthy')
     expect((found['HostConfig']['ReadonlyRootfs'], found['Config']['User']), (True, '10001:10001'))
     assert not re.search(r'\[(ERR|FTL)\]', log := user.run('podman logs nats')), log
-    assert 'no barrier' not in log, log  # podman's default seccomp profile admits it
+    assert 'Group commit' not in log, log  # podman's default seccomp profile admits the barrier
     with contextlib.closing(connect(4222)):  # keeps the server in lame duck mode
         user.run('podman kill --signal USR2 nats')
         wait_for('a failed health check', lambda: user.health() == 1, pause=0.5)

@@ -63,6 +63,7 @@ def boot(edit=lambda unit: unit):
          f'--bind={files}/log:/srv/log',
          *(f'--bind-ro={outside}:{inside}' for outside, inside in mounts.items()), '--boot', '--',
          '--unit=wirebird.service', 'systemd.firstboot=off'],
+        stdout=subprocess.DEVNULL,
         preexec_fn=lambda: [(each / 'cgroup.procs').write_text('0') for each in groups]))
     cleanup.callback(machine.send_signal, signal.SIGTERM)  # an orderly shutdown
     log = files / 'log/wirebird.log'
@@ -80,7 +81,7 @@ def boot(edit=lambda unit: unit):
 def test_the_unit_admits_the_barrier():
     durability, log = boot()
     expect([durability['mode'], durability['barrier']], ['group_commit', True])
-    assert durability['syncs'] > 0 and 'no barrier' not in log, (durability, log)
+    assert durability['syncs'] > 0 and 'Group commit' not in log, (durability, log)
 
 
 def test_a_unit_that_forbids_seccomp_holds_without_the_barrier():

@@ -90,6 +90,7 @@ void group_commit::finish() {
 
 void group_commit::run() {
   write_barrier::listener calls;
+  bool has_warned = false;
   for (instant next_drain{};;) {
     std::unique_lock guard(rounds_.mutex());
     flush();
@@ -106,6 +107,9 @@ void group_commit::run() {
     if (requests.revents != 0) read_requests();
     if ((stopped.revents & POLLIN) != 0) {
       if (const auto call = receive_call(calls->get())) {
+        if (!call->is_readable && !std::exchange(has_warned, true))
+          send_report(keeper_report::warning,
+                      "Group commit is slow, because it may not read the storage engine's calls");
         guard.lock();
         rounds_.changes().drain();
         barrier_.on_call(calls, *call);

@@ -26,10 +26,13 @@ def stream_config(name, replicas, **more):
 
 
 def ask(client, call, **body):
-    """Returns the response, which is an error only if the object does not exist."""
-    return repeat(client, '$JS.API.' + call,
-                  lambda each: each.body and each.error_code in (None, *NOT_FOUND),
-                  json.dumps(body) if body else '').json
+    """Returns the response, which is an error only if the object does not exist. In a group without
+    a leader, any replica responds with its own state."""
+    def is_final(answer):
+        return (answer.body and answer.error_code in (None, *NOT_FOUND) and
+                ('cluster' not in answer.json or answer.json['cluster'].get('leader')))
+
+    return repeat(client, '$JS.API.' + call, is_final, json.dumps(body) if body else '').json
 
 
 class Load:
