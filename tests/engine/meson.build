@@ -22,7 +22,8 @@ foreach name : engine_scripts
   test('engine_' + name, find_program('python3'), args: files(name + '_test.py'),
     env: engine_environment, depends: engine_programs, suite: ['system', 'engine'], timeout: 300)
 endforeach
-foreach name : ['deleted_subjects', 'leaving_statsz', 'push_inboxes', 'server_table', 'storage_claim']
+foreach name : ['deleted_subjects', 'leaving_statsz', 'push_inboxes', 'server_table',
+    'storage_claim']
   test(name, executable(name + '_test', name + '_test.cc',
     cpp_args: test_args, dependencies: [engine_dep, gtest_dep, gmock_dep]), suite: 'unit')
 endforeach

@@ -1,6 +1,7 @@
 # These pack the release build.
 if get_option('buildtype') == 'release' and march == 'x86-64-v2' and have_port
-  foreach name : ['install', 'package', 'image', 'stock_root', 'fresh_root', 'stack', 'helm', 'systemd']
+  foreach name : ['install', 'package', 'image', 'stock_root', 'fresh_root', 'stack', 'helm',
+      'systemd']
     test('packaging_' + name, find_program('python3'), args: files(name + '_test.py'),
       env: python_path + {'WIREBIRD_BUILD': meson.project_build_root()},
       depends: installed_targets, suite: ['system', 'packaging'], timeout: 300)

@@ -27,7 +27,7 @@ using protocol::commit_scope;
 
 namespace {
 
-/// While nobody asks, events are read in batches. The kernel queues 16,384 of them by default,
+/// Between requests, events are read in batches. The kernel queues 16,384 of them by default,
 /// which is more than the engine can cause in this time.
 constexpr std::chrono::milliseconds event_pause{10};
 constexpr std::chrono::seconds last_sync_time_max{2};

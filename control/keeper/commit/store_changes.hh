@@ -54,7 +54,7 @@ struct change_set {
 using change_sets = std::vector<std::shared_ptr<change_set>>;
 
 /// Follows the engine's writes with inotify. The kernel queues an event before the write returns,
-/// so after drain() the sets have every write that the engine has reported to anybody.
+/// so after drain() the sets have every write that the engine has mentioned in a message.
 ///
 /// It lists only the directories above the streams, which rarely change. So it does not wait for a
 /// disk that stalls under a stream. The caller serialises all calls.
@@ -64,7 +64,7 @@ class store_changes {
    public:
     /// change_set::announced has been set.
     virtual void on_announced(const change_set&) = 0;
-    /// The set needs a round although nobody may wait for it.
+    /// The set needs a round even if nothing waits for it.
     virtual void on_unattended(const std::shared_ptr<change_set>&) = 0;
     /// This path, and all below it, may name other files now.
     virtual void on_replaced(const std::string& path) = 0;

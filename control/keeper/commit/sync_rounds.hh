@@ -18,7 +18,7 @@
 
 namespace wirebird::agent {
 
-/// Syncs the change sets that somebody waits for. A *round* syncs the changes that a set had when
+/// Syncs the change sets that are waited for. A *round* syncs the changes that a set had when
 /// the round began. Each set has at most one round at a time, and different sets sync in parallel.
 ///
 /// A failed sync is never repeated: Linux has then marked the lost pages as clean, so a second sync

@@ -64,7 +64,7 @@ class output_hold final : public stream::handler {
   void on_ended(stream::end_reason, instant now) override;
 
   void on_keeper_message(const protocol::commit_message&);
-  /// Without a keeper, nobody can say whether what the engine has written is on the disk.
+  /// Without a keeper, it is unknown whether what the engine has written is on the disk.
   void detach(instant now);
   void flush(instant now);
 

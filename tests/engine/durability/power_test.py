@@ -41,7 +41,7 @@ def kept_orders(**how):
 
 
 def keeps_an_overwritten_key(kind, **how):
-    """Nobody waits for the new values, so only the barrier can sync them."""
+    """No client waits for the new values, so only the barrier can sync them."""
     def overwrite(client, disk):
         add_stream(client, 'KV', max_msgs_per_subject=1)
         store_message(client, 'KV', 'old')
