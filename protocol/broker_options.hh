@@ -35,8 +35,10 @@ struct broker_client_options {
   std::chrono::nanoseconds write_deadline = std::chrono::seconds(10);
   /// For one subscriber. 0: no limit; nothing: no limit unless other callers of a service wait.
   std::optional<std::chrono::nanoseconds> max_publisher_wait{};
-  bool leaf_back_pressure = false;  ///< publishers wait for subscribers behind leaf connections
-  bool gateway_back_pressure = false;
+  /// Whether publishers wait for subscribers behind leaf connections, and behind gateways. Nothing:
+  /// they do if the peer names an allowance (protocol/route/FLOW.md).
+  std::optional<bool> leaf_back_pressure{};
+  std::optional<bool> gateway_back_pressure{};
   group_selection local_queue_groups{};  ///< these prefer the members on this server
 };
 

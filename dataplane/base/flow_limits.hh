@@ -115,6 +115,12 @@ inline constexpr duration ack_timeout_max = 4 * ack_timeout_min;
 inline constexpr std::uint64_t window_burst_bytes = 4096;
 inline constexpr std::uint64_t window_burst_fraction =
     route_window_bytes_max / publisher_read_bytes;
+/// On a leaf connection or gateway, the names of publishers may take this part of the output while
+/// nobody has to wait. Unused credit adds up to the second number.
+inline constexpr std::int64_t names_fraction = 16;
+inline constexpr std::int64_t names_credit_bytes_max = 16 * 1024;
+/// A peer may have this part of the memory for output in flight on such a link.
+inline constexpr std::uint64_t edge_allowance_fraction = 8;
 /// A leaf node cannot stop a publisher that sends it fewer bytes in a millisecond.
 inline constexpr std::uint64_t light_sender_bytes_per_ms = 16;
 
@@ -165,6 +171,12 @@ inline constexpr duration shared_wait_max = 1s;
 inline constexpr duration pace_report_interval = 10ms;
 /// A subscriber that has taken nothing for this part of the write deadline counts as stopped.
 inline constexpr int stopped_fraction_of_deadline = 2;
+/// A client's silence may instead last so many times as long as the longest one that it has ended
+/// since its output was last empty, up to a limit. That covers steps of 2 MB at 70 kB/s.
+inline constexpr int patience_factor = 4;
+inline constexpr duration patience_max = 30s;
+/// A shorter silence cannot raise the patience above half of the default write deadline.
+inline constexpr duration noted_silence_min = 1250ms;
 /// Unsent output beyond which a slow-consumer policy holds further messages, where it can still
 /// drop them. Two writes of a transport, so that the transport never runs dry.
 inline constexpr std::uint64_t policy_window_bytes = 256 * 1024;
@@ -177,6 +189,14 @@ static_assert(resumed_per_turn % resumed_per_window_turn == 0, "both kinds share
 static_assert(light_fraction_of_all > 1, "a backlog shrinks while only light publishers send");
 static_assert(pace_report_interval < pace_period, "a report is renewed before it expires");
 static_assert(stopped_fraction_of_deadline > 1, "publishers continue before a subscriber closes");
+
+// Admission gates (broker/connection/back_pressure/admission_gate.hh).
+/// The gates of all workers admit one level of a backlog, or this part of the memory for output.
+inline constexpr std::uint64_t gate_fraction = 32;
+/// With many workers, each gate still admits the reads of one turn of resumed publishers.
+inline constexpr std::uint64_t gate_bytes_min = resumed_per_turn * publisher_read_bytes;
+/// A probe that has brought no request to wait after this time shows that nobody has to wait.
+inline constexpr duration probe_time = ack_timeout_min;
 
 // Subscribers that stall their publishers
 // (broker/connection/back_pressure/publisher_wait_meter.hh, open_requests.hh).

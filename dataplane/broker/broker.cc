@@ -234,6 +234,7 @@ void broker::shutdown(instant now) {
   for (const auto& open : state_->internals) open->close(close_reason::server_shutdown, now);
   if (state_->control != nullptr) state_->control->close(close_reason::server_shutdown, now);
   state_->flow.replies->clear();
+  state_->flow.gates.stop();
 }
 
 void broker::judge_logins_at(auth_client& service) noexcept {

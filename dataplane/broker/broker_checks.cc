@@ -1,11 +1,13 @@
 #include "dataplane/broker/broker_checks.hh"
 
 #include "dataplane/base/check.hh"
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/broker_parts.hh"
 #include "dataplane/broker/connection/slow_consumers/client_backlog.hh"
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 namespace wirebird::broker {
 
@@ -76,6 +78,8 @@ class invariant_checks::of_worker {
       WIREBIRD_ASSERT(!waits_for_rate && !is_reviewed);
       return;
     }
+    // A policy has limits of its own, and its output outlasts it.
+    WIREBIRD_ASSERT(one.counts_ != nullptr || std::as_const(one).output().size() <= backlog_max());
     WIREBIRD_ASSERT(one.is_paused_for(rate) == waits_for_rate);
     WIREBIRD_ASSERT(one.is_paused_for(review) == is_reviewed);
     WIREBIRD_ASSERT(!one.is_paused_for(turn) || one.upkeep_.is_queued());
@@ -83,6 +87,12 @@ class invariant_checks::of_worker {
     WIREBIRD_ASSERT(!one.is_paused_for(engine) || std::ranges::count(all_.engine.held_, one.id()));
     WIREBIRD_ASSERT(!one.is_paused_for(storage) || one.dialect() != nullptr);
     WIREBIRD_ASSERT(!one.is_paused_for(predecessor) && !one.is_paused_for(first_list));
+  }
+
+  /// A lowered `max_pending` applies to a client only from its next message on.
+  [[nodiscard]] std::uint64_t backlog_max() const noexcept {
+    return std::max(all_.flow.max_pending_max, all_.rules.max_pending) +
+           all_.flow.memory_use.shares().output / under_way_fraction;
   }
 
   void verify_link(link_session& one) {
@@ -129,6 +139,8 @@ class invariant_checks::of_worker {
       for (const publisher_wait* const wait :
            {&one.paced_->for_subscriber, &one.paced_->for_window})
         WIREBIRD_ASSERT(wait->is_stopped() == wait->is_armed());
+    WIREBIRD_ASSERT(one.paced_ == nullptr || !one.paced_->for_turn.is_stopped() ||
+                    all_.flow.gates.is_active());
     const barrier_wait wait = one.barrier_.waits_for();
     WIREBIRD_ASSERT(one.barrier_.is_linked() == (wait != barrier_wait::none));
     WIREBIRD_ASSERT(one.is_paused_for(lanes) == (wait == barrier_wait::lanes));
@@ -143,7 +155,8 @@ class invariant_checks::of_worker {
     WIREBIRD_ASSERT(!one.list_hook<memory_wait_tag>::is_linked());
     WIREBIRD_ASSERT(!one.list_hook<partial_input_tag>::is_linked());
     WIREBIRD_ASSERT(!one.list_hook<waiting_tag>::is_linked());
-    WIREBIRD_ASSERT(all_.flow.inputs.reserve_holder_ != &one);
+    WIREBIRD_ASSERT(all_.flow.inputs.reserve_holder_ != &one &&
+                    all_.flow.inputs.overtaker_ != &one);
     WIREBIRD_ASSERT(!one.barrier_.is_linked() && one.awaited() == nullptr);
     WIREBIRD_ASSERT(!one.keepalive_.is_armed() && !one.write_watch_.is_armed());
     WIREBIRD_ASSERT(one.drain_ == nullptr && !one.has_policy() && one.charged_bytes_ == 0);

@@ -87,7 +87,7 @@ struct broker::parts {
       peers.self(),
       identity->server_id};
   fanout fanouts{{tasks, interest, peers, output, choice, routes, counts, flow.messages,
-                  flow.memory_use, flow.flushes, flow.marks, recent, is_shut_down}};
+                  flow.memory_use, flow.flushes, flow.marks, recent, is_shut_down, flow.gates}};
   /// The bridge publishes latency reports, and such a report may be a response that it has to take.
   own_messages own{{tasks, counts.import_messages_lost, interest, output, fanouts, bridge,
                     message_builder(flow.messages)}};

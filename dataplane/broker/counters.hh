@@ -58,6 +58,7 @@ struct counters {
   counter slow_consumers_write_deadline;  ///< slow consumers closed: write_deadline exceeded
   counter slow_consumers_no_memory;       ///< slow consumers closed: memory was short
   counter slow_consumers_output_limit;    ///< slow consumers closed: output of all at its limit
+  counter publishers_queued;              ///< times that a publisher waited for its turn among many
   counter publishers_throttled;  ///< times that a publisher was paused for a subscriber that lags
   counter publishers_not_throttled;  ///< messages to a lagging subscriber without a pause
   counter deliveries_no_memory;      ///< messages lost for a subscriber that keeps up: no memory
@@ -197,6 +198,7 @@ struct counters {
     visit("slow_consumers_write_deadline", slow_consumers_write_deadline);
     visit("slow_consumers_no_memory", slow_consumers_no_memory);
     visit("slow_consumers_output_limit", slow_consumers_output_limit);
+    visit("publishers_queued", publishers_queued);
     visit("publishers_throttled", publishers_throttled);
     visit("publishers_not_throttled", publishers_not_throttled);
     visit("deliveries_no_memory", deliveries_no_memory);

@@ -19,7 +19,7 @@ void packet_reader::parse(const slice& piece, std::string_view& input) {
   while (!input.empty() && port_.may_read()) {
     if (client_.has_disconnected()) return input.remove_prefix(input.size());
     if (partial_.empty()) {
-      if (!may_begin(input.front())) return;
+      if (!may_begin(input)) return;
       const fixed_header header = read_fixed_header(input, client_.level());
       if (header.size != 0 && header.packet_size() <= input.size()) {
         if (admits(header, payload_max)) take_packet(header, input);
@@ -30,7 +30,8 @@ void packet_reader::parse(const slice& piece, std::string_view& input) {
   }
 }
 
-inline bool packet_reader::may_begin(char first) {
+inline bool packet_reader::may_begin(std::string_view input) {
+  const char first = input.front();
   const packet_type type = type_of(first);
   const bool is_first = client_.awaits_connect();
   if (is_first && first == 'G') {
@@ -46,7 +47,7 @@ inline bool packet_reader::may_begin(char first) {
       client_.reject("received a second CONNECT packet", reason_code::protocol_error);
     });
   } else {
-    return type != packet_type::publish || port_.admits_message();
+    return type != packet_type::publish || port_.admits_message(input);
   }
   return false;
 }
@@ -143,7 +144,7 @@ void packet_reader::process_deferred() {
   port_.read_kept_input([this, &rest] {
     while (!rest.empty() && port_.may_read()) {
       const fixed_header header = read_fixed_header(rest, client_.level());
-      if (must_wait(header) || (header.type == packet_type::publish && !port_.admits_message()))
+      if (must_wait(header) || (header.type == packet_type::publish && !port_.admits_message({})))
         break;
       client_.process_packet(header, rest);
     }

@@ -39,7 +39,7 @@ class packet_reader : client_part {
     bool is_scheduled = false;
   };
 
-  [[nodiscard]] bool may_begin(char first);
+  [[nodiscard]] bool may_begin(std::string_view input);
   [[nodiscard]] bool admits(const fixed_header&, std::size_t payload_max);
   void gather(const slice& piece, std::string_view& input);
   /// Takes the packet at the front of the input, and perhaps more like it.

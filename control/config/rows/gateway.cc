@@ -3,6 +3,7 @@
 #include "control/config/rows/address.hh"
 #include "control/config/rows/allow_networks.hh"
 #include "control/config/rows/authorization.hh"
+#include "control/config/rows/back_pressure.hh"
 #include "control/config/rows/link_fields.hh"
 #include "control/config/rows/meanings.hh"
 #include "control/config/rows/tls.hh"
@@ -154,7 +155,7 @@ constexpr auto gateway_rows = rows_for<options, &options::gateways>({
      "Further attempts for a cluster that is known only by gossip"},
     {"connect_backoff", as_backoff<&gateway_options::backoff_max>,
      "Pauses between attempts to connect double up to this (0: always 1s)"},
-    {"back_pressure", as_boolean<&options::limits, &client_limits::gateway_back_pressure>,
+    {"back_pressure", as_back_pressure<&options::limits, &client_limits::gateway_back_pressure>,
      "Publishers wait for slow subscribers at Wirebird peers; applies to new connections",
      omit_default, unless_variable},
     {"write_deadline", as_seconds_or_duration<&gateway_options::write_deadline>,

@@ -4,6 +4,7 @@
 #include "control/config/rows/address.hh"
 #include "control/config/rows/allow_networks.hh"
 #include "control/config/rows/authorization.hh"
+#include "control/config/rows/back_pressure.hh"
 #include "control/config/rows/compression.hh"
 #include "control/config/rows/link_fields.hh"
 #include "control/config/rows/meanings.hh"
@@ -197,7 +198,7 @@ constexpr auto leaf_rows = rows_for<options, &options::leaf>({
      as_compression<protocol::compression_mode::automatic, &leaf_options::compression>,
      "Of accepted connections: off, accept, s2_fast, s2_better, s2_best or s2_auto (true)",
      compression_fields, lenient},
-    {"back_pressure", as_boolean<&options::limits, &client_limits::leaf_back_pressure>,
+    {"back_pressure", as_back_pressure<&options::limits, &client_limits::leaf_back_pressure>,
      "Publishers wait for slow subscribers at Wirebird peers; applies to new connections",
      omit_default, unless_variable},
     {"write_deadline", as_seconds_or_duration<&leaf_options::write_deadline>,

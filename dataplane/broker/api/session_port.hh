@@ -67,8 +67,9 @@ class session_port : public message_source {
   /// The broker ends this pause itself. It also makes one when send() finds no buffer.
   virtual void pause_for_memory() noexcept = 0;
   [[nodiscard]] virtual bool is_paused_for_memory() const noexcept = 0;
-  /// Precedes each message. returns: false if the rate limit has paused the client.
-  [[nodiscard]] virtual bool admits_message() = 0;
+  /// Precedes each message. `input` begins with its packet, or is empty if that was admitted and
+  /// then kept. returns: false if the rate limit or an admission gate has paused the client.
+  [[nodiscard]] virtual bool admits_message(std::string_view input) = 0;
   /// Monitoring shows the time of the last call as the client's last activity.
   virtual void note_activity() noexcept = 0;
   /// Gathers `size` bytes, which arrive in pieces, within the budget for unfinished messages.

@@ -64,7 +64,11 @@ inline void client_input::parse(client_session& owner, const slice& piece, std::
     if (owner.limiter_ != nullptr && input_.parser().at_boundary() &&
         !owner.limiter_->admits(input, now)) [[unlikely]]
       return;
-    if (input_.is_at_boundary() && owner.take_batch(input, now)) continue;
+    if (input_.is_at_boundary()) {
+      if (owner.flow_.gates.is_active() && !owner.batch_passes_gates(input, now)) [[unlikely]]
+        return;
+      if (owner.take_batch(input, now)) continue;
+    }
     if (!take_event(owner, input_.next(owner, input), now)) return;
   }
 }
@@ -109,6 +113,14 @@ void client_input::begin_message(client_session& owner, instant now) {
 [[gnu::noinline]] bool client_input::gather(client_session& owner, const slice& piece,
                                             std::string_view& input, instant now) {
   using gathered = gathering_parser<protocol::parser>::gathered;
+  if (owner.flow_.gates.is_active() && !input.empty()) [[unlikely]] {
+    const stored_message& message = input_.partial().message();
+    constexpr std::size_t line_end_bytes = 2;
+    const bool is_complete =
+        message.missing() == 0 || input.size() >= message.missing() + line_end_bytes;
+    if (!owner.passes_gates(message.subject(), message.total_size(), is_complete, now))
+      return false;
+  }
   switch (input_.gather(owner, piece, input, now)) {
     case gathered::nothing: return false;
     case gathered::no_memory: owner.pause_for_memory(now); return false;

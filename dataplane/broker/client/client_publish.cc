@@ -55,6 +55,24 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
 
 }  // namespace
 
+[[gnu::noinline]] bool client_session::passes_gates(std::string_view subject, std::size_t bytes,
+                                                    bool is_complete, instant now) {
+  const bool shows_receivers = !subject.empty() && mapping_for(account(), subject) == nullptr;
+  return flow_.gates.admits(*this,
+                            {subject, static_cast<std::uint32_t>(bytes), is_complete,
+                             shows_receivers ? &with_.interest : nullptr},
+                            now);
+}
+
+[[gnu::noinline]] bool client_session::batch_passes_gates(std::string_view input, instant now) {
+  const std::string_view front = input.substr(0, arena::block_bytes_max);
+  const protocol::batch_scanner scanner(front.data() + front.size(), input_.limits(), 0);
+  protocol::batch_item first;
+  // Any other message is gathered, and meets the gates then.
+  return !scanner.scan_client(front.data(), first) ||
+         passes_gates(first.subject, front.size(), true, now);
+}
+
 // The scanner, the match and the deliveries become one loop here.
 [[gnu::noinline, gnu::flatten]] bool client_session::take_batch(std::string_view& input,
                                                                 instant now) {

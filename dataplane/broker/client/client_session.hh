@@ -177,6 +177,12 @@ class client_session final : public publisher {
   [[nodiscard]] flow_summary describe_flow() const noexcept;
 
   // client_publish.cc: from bytes to published messages.
+  /// Asks the admission gates, which may pause the client. `subject` is empty if it is unknown.
+  /// requires: they are active.
+  [[nodiscard]] bool passes_gates(std::string_view subject, std::size_t bytes, bool is_complete,
+                                  instant now);
+  /// The same for the messages that take_batch() would publish.
+  [[nodiscard]] bool batch_passes_gates(std::string_view input, instant now);
   /// Publishes the messages at the front that lie whole in this input and are plainly spelled.
   /// returns: whether there was one. If not, the parser must read.
   [[nodiscard]] bool take_batch(std::string_view& input, instant now);

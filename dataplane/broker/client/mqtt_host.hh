@@ -54,7 +54,8 @@ class mqtt_host final : public worker_services, private timer, private stream::t
   void shutdown() noexcept { disarm(); }
 
   collaborators with;
-  std::string batch_bodies;  ///< for reuse by session_port::publish_batch()
+  std::string batch_bodies;   ///< for reuse by session_port::publish_batch()
+  std::string gated_subject;  ///< for reuse by mqtt_port::passes_gates()
   std::unique_ptr<mqtt_module> module;
 
  private:

@@ -8,6 +8,8 @@
 #include "dataplane/broker/connection/slow_consumers/interval_client.hh"
 #include "dataplane/broker/login/quoted.hh"
 #include "dataplane/stream/websocket_link.hh"
+#include "protocol/mqtt/packets.hh"
+#include "protocol/mqtt/topics.hh"
 #include "protocol/put_text.hh"
 
 #include <charconv>
@@ -52,14 +54,18 @@ class mqtt_port final : public session_port {
   bool is_paused_for_memory() const noexcept override {
     return owner_.is_paused_for(pause_reason::memory);
   }
-  bool admits_message() override {
-    return owner_.limiter_ == nullptr || owner_.limiter_->admits_message(now());
+  bool admits_message(std::string_view input) override {
+    return (owner_.limiter_ == nullptr || owner_.limiter_->admits_message(now())) &&
+           (!owner_.flow_.gates.is_active() || packet_passes_gates(input));
   }
   void note_activity() noexcept override { owner_.last_input_ = now(); }
   void gather(const slice& piece, std::string_view& input, std::uint32_t size,
               std::string& whole) override {
     partial_input& body = owner_.input_.partial();
     if (!body.has_message()) body.begin(owner_, {.subject = "mqtt", .total_size = missing_ = size});
+    if (owner_.flow_.gates.is_active() && !input.empty() &&
+        !passes_gates(body.message().payload_front(input), size, input.size() >= missing_))
+      return;
     while (missing_ > 0) {
       std::string_view part = input.substr(0, missing_);
       if (part.empty()) return;
@@ -224,6 +230,10 @@ class mqtt_port final : public session_port {
 
  private:
   instant now() const noexcept { return host_.now; }
+  /// `input` begins with a PUBLISH packet, or is empty.
+  [[nodiscard]] bool packet_passes_gates(std::string_view input);
+  /// `front`: what has arrived of the body of a PUBLISH packet.
+  [[nodiscard]] bool passes_gates(std::string_view front, std::size_t bytes, bool is_complete);
   subscription* find(std::string_view sid) const noexcept {
     return owner_.subscriptions_.find(sid, owner_.subscriptions_.hash_of(sid));
   }
@@ -236,6 +246,32 @@ class mqtt_port final : public session_port {
   std::uint32_t missing_ = 0;    ///< of the bytes that gather() waits for
   bool has_subscribed_ = false;  ///< since the last wait_for_workers()
 };
+
+[[gnu::noinline]] bool mqtt_port::packet_passes_gates(std::string_view input) {
+  if (input.empty()) return true;
+  const protocol::mqtt::fixed_header header = protocol::mqtt::read_fixed_header(input);
+  // A large packet that is incomplete meets the gates in gather().
+  const bool is_gathered =
+      header.packet_size() > input.size() && header.body_size >= protocol::batch_item::large_size;
+  if (header.size == 0 || is_gathered) return true;
+  const std::size_t read_bytes = std::min<std::size_t>(input.size(), arena::block_bytes_max);
+  return passes_gates(input.substr(header.size), std::max(header.packet_size(), read_bytes), true);
+}
+
+/// The subject stays unknown if the topic has not arrived whole, or if an alias stands for it.
+[[gnu::noinline]] bool mqtt_port::passes_gates(std::string_view front, std::size_t bytes,
+                                               bool is_complete) {
+  constexpr std::size_t length_bytes = 2;
+  std::string& subject = host_.gated_subject;
+  const byte_view length = as_bytes(front.substr(0, length_bytes));
+  const std::size_t topic_bytes =
+      length.size() < length_bytes ? front.size() : std::size_t{length[0]} << 8U | length[1];
+  const bool is_known =
+      length_bytes + topic_bytes <= front.size() &&
+      topic_bytes <= owner_.limits().max_control_line &&
+      protocol::mqtt::subject_of_topic(front.substr(length_bytes, topic_bytes), subject);
+  return owner_.passes_gates(is_known ? subject : std::string_view(), bytes, is_complete, now());
+}
 
 /// The packets become one item, as the repeated messages of a NATS client do.
 [[gnu::flatten]] std::size_t mqtt_port::publish_batch(const internal_message& first,

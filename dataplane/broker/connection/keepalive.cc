@@ -21,6 +21,12 @@ bool takes_backlog(const publisher& peer, instant since) noexcept {
   return peer.output().size() > peer.unflushed_bytes() + backlog && peer.waits_since() > since;
 }
 
+/// A client cannot answer a PING in the middle of a message.
+bool continues_upload(const publisher& peer, instant since) noexcept {
+  return peer.list_hook<partial_input_tag>::is_linked() && peer.partial_since > since &&
+         !is_always_pinged(peer.terms().link);
+}
+
 }  // namespace
 
 void keepalive::start(instant now) {
@@ -48,11 +54,12 @@ void keepalive::on_timer(instant now) {
   const bool is_due = is_silent || wants_round_trip || is_always_pinged(owner_.terms().link);
   shared.timers.arm(*this, now + timeouts.ping_interval);
   // While the connection waits, answers to earlier PINGs stay unread.
-  const bool waits = owner_.is_paused_for(pause_reason::subscriber) ||
-                     owner_.is_paused_for(pause_reason::rate) ||
-                     owner_.is_paused_for(pause_reason::first_list);
+  const bool waits =
+      owner_.is_paused_for(pause_reason::subscriber) || owner_.is_paused_for(pause_reason::rate) ||
+      owner_.is_paused_for(pause_reason::memory) || owner_.is_paused_for(pause_reason::first_list);
   if (waits || !is_due) return;
-  if (unanswered_ > 0 && takes_backlog(owner_, now - timeouts.ping_interval)) return;
+  const instant since = now - timeouts.ping_interval;
+  if (unanswered_ > 0 && (takes_backlog(owner_, since) || continues_upload(owner_, since))) return;
   if (unanswered_ + 1 > timeouts.ping_max) {
     owner_.close_as_stale(now);
     return;

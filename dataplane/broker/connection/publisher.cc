@@ -1,5 +1,6 @@
 #include "dataplane/broker/connection/publisher.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/connection/back_pressure/wait_ids.hh"
 #include "dataplane/broker/connection/output/output_trace.hh"
 #include "dataplane/broker/connection/slow_consumers/client_backlog.hh"
@@ -63,10 +64,7 @@ void publisher::stop() {
   flow().inputs.forget(*this);
   barrier_.unlink();
   if (requests_ != nullptr) requests_->stop();
-  if (paced_ != nullptr) {
-    paced_->for_subscriber.forget();
-    paced_->for_window.forget();
-  }
+  if (paced_ != nullptr) forget_waits();
   stop_output();
 }
 
@@ -104,7 +102,10 @@ void publisher::on_memory(instant now) {
     pending_replies_.reset();
     on_output(now);
   }
-  flow().inputs.on_resumed(*this, now);
+  // The transport does not count the input that it is offering, so input_waits reads that amount
+  // from admitted_bytes(). With several workers, the next read admits exactly that input.
+  set_admitted_bytes(flow_.workers == 1 ? connection_->pending().bytes : 0);
+  partial_since = now;
   resume(pause_reason::memory, now);
 }
 
@@ -115,12 +116,12 @@ void publisher::pause_for_rate() noexcept {
 }
 
 void publisher::on_rate_available(instant now) {
-  flow().inputs.on_resumed(*this, now);
+  partial_since = now;
   resume(pause_reason::rate, now);
 }
 
 void publisher::on_unfinished_in_shortage(instant now) {
-  if (is_paused_for(pause_reason::rate)) return;
+  if (is_paused_for(pause_reason::rate) || is_paused_for(pause_reason::subscriber)) return;
   flow_.counts.partial_messages_evicted.add();
   close_with("-ERR 'Stale Connection'\r\n", "Stale Connection", close_reason::stale_connection,
              now);
@@ -145,7 +146,10 @@ void publisher::on_barrier(barrier_wait passed, instant now) {
 }
 
 bool publisher::wait_for(const laggard& behind, std::uint64_t at_peer, instant now) {
-  if (!is_open()) return true;  // it sends nothing more
+  if (!is_open()) {  // it sends nothing more, but others like it may
+    flow_.gates.on_wait(id(), behind, now + behind.wait_max, now);
+    return true;
+  }
   if (at_peer != 0 && pacing() != nullptr) {
     pacing()->stop_publisher(at_peer, behind, now);
     return true;
@@ -153,9 +157,8 @@ bool publisher::wait_for(const laggard& behind, std::uint64_t at_peer, instant n
   const bool is_shared = kind() == subscriber_kind::route || terms_.is_control;
   if (is_shared) return false;  // others wait for its messages, too
   if (drain_ != nullptr && !drain_->may_wait(now)) return true;  // it sends little more
-  if (paced_ == nullptr) paced_ = std::make_unique<paced_publisher>(*this);
   publisher_wait& wait =
-      behind.cause == wait_cause::subscriber ? paced_->for_subscriber : paced_->for_window;
+      behind.cause == wait_cause::subscriber ? paced().for_subscriber : paced().for_window;
   if (has_outgrown(behind)) return true;
   if (wait.is_stopped() && !replaces_wait(behind, wait.waits_for)) return true;
   instant until = now + behind.wait_max;
@@ -165,7 +168,10 @@ bool publisher::wait_for(const laggard& behind, std::uint64_t at_peer, instant n
       (until > now ? flow_.counts.publishers_throttled : flow_.counts.publishers_not_throttled)
           .add();
   }
-  if (until <= now) return wait.is_stopped();
+  if (until <= now) {
+    flow_.gates.on_wait_shortened(id(), behind, now, now);
+    return wait.is_stopped();
+  }
   if (wait.is_stopped()) {
     wait.forget();
     paced_->rule.on_resumed(wait.since, now);
@@ -174,8 +180,39 @@ bool publisher::wait_for(const laggard& behind, std::uint64_t at_peer, instant n
   wait.since = now;
   pause(pause_reason::subscriber);
   flow_.stopped.add(wait, until, flow_.timers);
+  paced_->tried_bytes = 0;
+  flow_.gates.on_wait(id(), behind, until, now);
   if (requests_ != nullptr) requests_->on_wait(now);
   return true;
+}
+
+paced_publisher& publisher::paced() {
+  if (paced_ == nullptr) paced_ = std::make_unique<paced_publisher>(*this);
+  return *paced_;
+}
+
+bool publisher::may_wait_for_turn(instant now) const noexcept {
+  // The subscriber decides about a service whose other callers wait, so its message has to arrive.
+  // The holder of the reserve would keep all other large messages waiting.
+  return !terms_.is_control && (drain_ == nullptr || drain_->may_wait(now)) &&
+         (requests_ == nullptr || requests_->flags() == 0) && !flow().inputs.holds_reserve(*this);
+}
+
+subscriber_wait& publisher::pause_for_turn(const laggard& behind, instant now) {
+  publisher_wait& wait = paced().for_turn;
+  WIREBIRD_ASSERT(!wait.is_stopped());
+  wait.waits_for = behind;
+  wait.since = now;
+  pause(pause_reason::subscriber);
+  flow_.counts.publishers_queued.add();
+  if (requests_ != nullptr) requests_->on_wait(now);
+  return wait;
+}
+
+void publisher::forget_waits() noexcept {
+  for (publisher_wait* const each :
+       {&paced_->for_subscriber, &paced_->for_window, &paced_->for_turn})
+    each->forget();
 }
 
 std::uint8_t publisher::pace_flags() const noexcept {
@@ -213,8 +250,10 @@ std::uint8_t publisher::pace_flags() const noexcept {
 
 const laggard* publisher::awaited() const noexcept {
   if (paced_ == nullptr) return nullptr;
-  if (paced_->for_subscriber.is_stopped()) return &paced_->for_subscriber.waits_for;
-  return paced_->for_window.is_stopped() ? &paced_->for_window.waits_for : nullptr;
+  for (const publisher_wait* const each :
+       {&paced_->for_subscriber, &paced_->for_window, &paced_->for_turn})
+    if (each->is_stopped()) return &each->waits_for;
+  return nullptr;
 }
 
 bool publisher::has_outgrown(const laggard& behind) const noexcept {
@@ -224,21 +263,22 @@ bool publisher::has_outgrown(const laggard& behind) const noexcept {
 
 void publisher::on_backlog(instant now) {
   if (paced_ == nullptr) return;
-  publisher_wait& wait = paced_->for_subscriber;
-  if (wait.is_stopped() && wait.deadline() > now && has_outgrown(wait.waits_for))
-    flow_.timers.arm(wait, now);
+  for (publisher_wait* const each : {&paced_->for_subscriber, &paced_->for_turn})
+    if (each->is_stopped() && (!each->is_armed() || each->deadline() > now) &&
+        has_outgrown(each->waits_for))
+      flow_.timers.arm(*each, now);
 }
 
 void publisher::on_wait_ended(instant now) {
-  if (!paced_->for_subscriber.is_stopped() && !paced_->for_window.is_stopped())
-    resume(pause_reason::subscriber, now);
+  if (awaited() != nullptr) return;
+  partial_since = now;
+  resume(pause_reason::subscriber, now);
 }
 
 void publisher::stop_waiting(instant now) {
   if (!is_paused_for(pause_reason::subscriber)) return;
-  paced_->for_subscriber.forget();
-  paced_->for_window.forget();
-  resume(pause_reason::subscriber, now);
+  forget_waits();
+  on_wait_ended(now);
 }
 
 void publisher::on_delivered_to(std::uint64_t to, std::uint64_t rate, std::uint64_t at_peer,
@@ -249,6 +289,7 @@ void publisher::on_delivered_to(std::uint64_t to, std::uint64_t rate, std::uint6
   // A wait began with the first subscriber of a message, and the others show only now.
   paced_->for_subscriber.reconsider(flow_.timers, now);
   paced_->for_window.reconsider(flow_.timers, now);
+  paced_->for_turn.reconsider(flow_.timers, now);
 }
 
 bool publisher::send_ping(instant now) {

@@ -83,6 +83,13 @@ class publisher : public subscriber,
   /// returns: publisher_ref::pace_flags for a watched message.
   [[nodiscard]] std::uint8_t pace_flags() const noexcept;
 
+  // For admission gates.
+  /// returns: its waits, which are created if necessary.
+  [[nodiscard]] paced_publisher& paced();
+  [[nodiscard]] bool may_wait_for_turn(instant now) const noexcept;
+  /// returns: its place, which the caller has to put into a queue.
+  [[nodiscard]] subscriber_wait& pause_for_turn(const laggard&, instant now);
+
   // For the requests that it serves.
   void on_request(std::string_view reply) final;
   /// returns: the subscriber or the window that it waits for, or null.
@@ -95,7 +102,7 @@ class publisher : public subscriber,
   void on_memory(instant now);
   /// Its unfinished message or line holds memory that others need.
   void on_unfinished_in_shortage(instant now);
-  instant partial_since{};  ///< it has unfinished input, and could read, since then
+  instant partial_since{};  ///< its unfinished input could have grown since then, but has not
 
   // For the lane_reader.
   [[nodiscard]] bool may_read() const noexcept { return is_open() && paused_ == 0; }
@@ -149,7 +156,7 @@ class publisher : public subscriber,
 
   // For its input_drain.
   void end_drain() noexcept { drain_.reset(); }
-  /// A lower bound of the input that its messages have taken.
+  /// A lower bound of the input that its messages have taken. Each message raises it.
   [[nodiscard]] std::uint64_t published_bytes() const noexcept {
     constexpr std::uint64_t framing_bytes_min = 5;
     return traffic_.in_bytes + framing_bytes_min * traffic_.in_msgs;
@@ -201,6 +208,7 @@ class publisher : public subscriber,
  private:
   friend class invariant_checks;
 
+  void forget_waits() noexcept;
   void on_unusual_request(std::string_view reply);
   void note_answer_of_service(std::string_view subject, std::uint32_t count) noexcept;
   void on_backlog(instant now) final;

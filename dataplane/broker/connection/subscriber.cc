@@ -1,5 +1,6 @@
 #include "dataplane/broker/connection/subscriber.hh"
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/base/prefetch.hh"
 #include "dataplane/broker/connection/back_pressure/back_pressure.hh"
 #include "dataplane/broker/connection/output/traffic_counts.hh"
@@ -105,6 +106,8 @@ void subscriber::release_output_charge() noexcept {
 }
 
 void subscriber::on_progress(instant now) {
+  if (!output_->empty() && now - progress_at_ > noted_silence_min && waiting_bytes() != 0)
+    overflow().on_silence_ended(now - progress_at_);
   progress_at_ = now;
   if (charged_bytes_ != 0) charge_output();
   if (has_policy()) [[unlikely]]
@@ -219,6 +222,7 @@ unsigned subscriber::wait_level() const noexcept {
 }
 
 std::optional<duration> subscriber::publisher_wait_setting() const noexcept {
+  if (terms_.link == link_class::gateway) return flow_.rules.max_publisher_wait.value_or(0s);
   if (terms_.account == nullptr || terms_.is_control) return duration::zero();
   if (const auth::flow_rules* const user = flow_rules_of_user(); user && user->max_publisher_wait)
     return user->max_publisher_wait;
@@ -256,19 +260,34 @@ void subscriber::show_pace(const publisher_ref& from, instant now) {
   if (rate == 0) overflow().owe_pace_to(address);
 }
 
+bool subscriber::has_default_deadline() const noexcept {
+  const options& rules = flow_.rules;
+  duration own{};
+  if (terms_.link == link_class::route)
+    own = rules.route.timeouts.write_deadline;
+  else if (terms_.link == link_class::gateway)
+    own = rules.gateway_write_deadline;
+  else if (terms_.link != link_class::none)
+    own = rules.leaf_write_deadline;
+  return own <= duration::zero() && !timeouts().is_deadline_strict &&
+         rules.write_deadline == protocol::broker_client_options{}.write_deadline;
+}
+
+/// A proxy, or a receive buffer that has grown, takes output in steps that are seconds apart.
+duration subscriber::patience() const noexcept {
+  const duration usual = timeouts().write_deadline / stopped_fraction_of_deadline;
+  if (overflow_ == nullptr || overflow_->longest_silence() == duration::zero() ||
+      terms_.link != link_class::none || !has_default_deadline())
+    return usual;
+  return std::clamp(patience_factor * overflow_->longest_silence(), usual, patience_max);
+}
+
 /// A link that closes loses the messages of many clients, so with the default deadline it outlasts
 /// a pause of its peer.
 duration subscriber::silence_max() const noexcept {
-  const options& rules = flow_.rules;
-  const peer_timeouts usual = timeouts();
-  const duration own = terms_.link == link_class::route     ? rules.route.timeouts.write_deadline
-                       : terms_.link == link_class::gateway ? rules.gateway_write_deadline
-                                                            : rules.leaf_write_deadline;
-  const bool is_default = own <= duration::zero() &&
-                          rules.write_deadline == protocol::broker_client_options{}.write_deadline;
-  if (terms_.link == link_class::none || usual.is_deadline_strict || !is_default)
-    return usual.write_deadline;
-  return link_deadline_factor * usual.write_deadline;
+  if (!has_default_deadline()) return timeouts().write_deadline;
+  if (terms_.link == link_class::none) return stopped_fraction_of_deadline * patience();
+  return link_deadline_factor * timeouts().write_deadline;
 }
 
 void subscriber::on_write_watch(instant now) {

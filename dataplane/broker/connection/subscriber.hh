@@ -192,6 +192,10 @@ class subscriber : public stream::handler,
     // A transport may send output before its flush.
     return flushed_to_ - std::min(flushed_to_, output_->begin_position());
   }
+  /// returns: the level of another backlog from which this connection waits as a publisher.
+  [[nodiscard]] unsigned wait_level() const noexcept;
+  /// returns: how long it may take no output before its publishers stop waiting for it.
+  [[nodiscard]] duration patience() const noexcept;
   /// wait_level() may have risen.
   virtual void on_backlog(instant /*now*/) {}
 
@@ -263,8 +267,6 @@ class subscriber : public stream::handler,
   [[nodiscard]] virtual const auth::flow_rules* flow_rules_of_user() const noexcept {
     return nullptr;
   }
-  /// returns: the level of another backlog from which this connection waits as a publisher.
-  [[nodiscard]] unsigned wait_level() const noexcept;
 
   output_context& flow_;
   stream::connection* connection_;
@@ -293,6 +295,8 @@ class subscriber : public stream::handler,
     if (!flow_.flushes.postpones(*this, unflushed_messages_, now)) flush(now);
   }
   void commit_outlet();
+  /// Whether no setting has changed its write deadline, or made that strict.
+  [[nodiscard]] bool has_default_deadline() const noexcept;
   /// returns: how long the peer may take no output at all.
   [[nodiscard]] duration silence_max() const noexcept;
   /// Starts the write deadline if the coming flush is the one that fills the transport's buffer.

@@ -81,6 +81,7 @@ class fanout final : private stream::task {
     const backlog_marks& marks;
     const std::unique_ptr<recent_interest>& recent;
     const bool& is_shut_down;
+    admission_gates& gates;
   };
   /// How far append() has come with a message that the sliced fan-out has to finish.
   struct progress {
@@ -180,6 +181,7 @@ class fanout final : private stream::task {
     link_source source;                    ///< keeps that of `message`
     std::vector<std::vector<char>> names;  ///< keeps the subject, the reply and the groups in `to`
     std::size_t held_bytes = 0;            ///< counted only without a waiter
+    std::uint32_t gated_bytes = 0;         ///< see admission_gates::on_stored()
     std::uint64_t number = 0;              ///< see oldest()
 
     [[nodiscard]] bool needs_time() const noexcept {

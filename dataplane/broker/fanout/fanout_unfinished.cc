@@ -157,6 +157,11 @@ void fanout::unfinished::keep_names(std::size_t own_links, std::size_t elsewhere
   if (at.waits == waiter::connection) {
     if (holds(*message.from.here)) kept->older = last_waiting_;
     last_waiting_ = kept;
+    const auto bytes = static_cast<std::uint32_t>(message.item.bodies_bytes());
+    if (bytes >= protocol::batch_item::large_size && message.from.link == nullptr &&
+        (kept->to.workers != 0 || !kept->to.elsewhere.empty()) &&
+        with_.gates.on_stored(message.from.account->id, message.item.subject, bytes))
+      kept->gated_bytes = bytes;
   } else if (at.waits == waiter::none) {
     kept->older = std::exchange(message.from.account->last_unattended, kept);
     kept->held_bytes =
@@ -254,6 +259,7 @@ void fanout::finish(unfinished& done, instant now) {
   } else if (done.at.waits == waiter::connection && from.here != nullptr) {
     from.here->on_fanout_finished(now);
   }
+  if (done.gated_bytes != 0) with_.gates.on_sent(from.account->id, done.gated_bytes);
   unattended_ -= done.held_bytes;
   from.account->unattended_bytes -= done.held_bytes;
   if (from.trace != nullptr) --from.trace->unfinished_fanouts;

@@ -22,6 +22,8 @@ void worker_links::stop_publisher(const publisher_address& to, const laggard& be
     with_.stopped.on_lag(behind.subscriber);
     if (publisher* const found = with_.connections.find(to.connection))
       static_cast<void>(found->wait_for(behind, to.at_peer, now));
+    else
+      with_.stopped.gates().on_wait(to.connection, behind, now + behind.wait_max, now);
     return;
   }
   worker_link& home = links_[to.worker];

@@ -155,7 +155,7 @@ void accepted_leaf::admit(account_state& account, instant now) {
   if (said->is_hub) terms_.link = link_class::hub;
   protocol::leaf_info info = own_info();
   info.connect_info = true;
-  info.back_pressure = flow_.rules.leaf_back_pressure;
+  info.back_pressure = flow_.rules.leaf_back_pressure.value_or(true);
   info.remote_account = account.name;
   if (const auth::permissions* const may =
           user_ != nullptr && user_->may ? &*user_->may : nullptr) {

@@ -114,7 +114,7 @@ void dialled_leaf::on_first_info(std::string_view json, instant now) {
   said.compress_mode = compression_name(compression_.mode());
   said.remote_account = remote_rules_.account;
   said.protocol = protocol::tracing_route_proto;
-  said.back_pressure = offers_back_pressure_ = flow_.rules.leaf_back_pressure;
+  said.back_pressure = offers_back_pressure_ = flow_.rules.leaf_back_pressure.value_or(true);
   write("CONNECT " + protocol::with_wirebird_keys(protocol::to_json(said)) + "\r\n");
   first_ = std::move(info);
   if (!first_->info_on_connect) return finish_handshake({}, now);

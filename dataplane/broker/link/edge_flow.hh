@@ -20,7 +20,8 @@ class edge_flow final : public paced_link {
     bool is_peers = false;
   };
 
-  /// Accepts the peer's offer. requires: the link is registered; a leaf connection has a mask.
+  /// Accepts the peer's offer with this server's allowance. requires: the link is registered; a
+  /// leaf connection has a mask.
   edge_flow(link_session&, offers, std::unique_ptr<leaf_mask> = nullptr);
 
   void on_line(const protocol::flow_op&, instant now);
@@ -40,10 +41,13 @@ class edge_flow final : public paced_link {
 
  private:
   [[nodiscard]] bool apply(const protocol::flow_op&, instant now);
+  /// The peer has answered this server's offer.
+  void on_accepted(std::uint64_t allowance, instant now);
 
   link_session& link_;
   offers offers_;
-  bool is_accepted_ = false;  ///< the peer has answered this server's offer
+  bool is_answered_ = false;  ///< the peer has answered this server's offer...
+  bool is_accepted_ = false;  ///< ...and this server's publishers wait for it
   std::unique_ptr<leaf_mask> mask_;
   outbound_pacing outbound_;
   inbound_pacing inbound_;

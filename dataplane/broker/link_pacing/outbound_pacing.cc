@@ -7,6 +7,8 @@
 #include "dataplane/broker/link_pacing/flow_output.hh"
 #include "dataplane/broker/link_pacing/leaf_mask.hh"
 
+#include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace wirebird::broker {
@@ -19,6 +21,8 @@ constexpr std::size_t sender_slots = 509;
 constexpr std::size_t source_slots_max = 8 * sender_slots;
 /// The number of the peer's subscribers that publishers can wait for at the same time.
 constexpr std::size_t awaited_subscribers_max = 1024;
+/// The debt for a name and for its withdrawal. Names that were needed leave no more than that.
+constexpr std::int64_t names_debt_bytes_max = 64 * names_fraction;
 
 std::uint64_t source_slot(std::uint64_t name) noexcept {
   return name >> name_source_shift << name_source_shift | name % sender_slots;
@@ -56,9 +60,16 @@ duration outbound_pacing::stopped_after() const noexcept {
          stopped_fraction_of_deadline;
 }
 
+/// A FROM line at each change would double the traffic of a site with many sensors. The messages of
+/// a heavy publisher pay for its name, and a sample of light ones lets the peer ask for a wait.
+bool outbound_pacing::affords_name(const publisher_ref& from) const noexcept {
+  return window_.allowance() == 0 || names_credit_ >= 0 || from.is_watched() ||
+         link_.flow().tasks.now() < names_all_until_;
+}
+
 void outbound_pacing::before_messages(const publisher_ref& from) {
-  std::uint64_t name = name_of(from);
-  if (mask_ != nullptr) [[unlikely]]
+  std::uint64_t name = affords_name(from) ? name_of(from) : 0;
+  if (mask_ != nullptr && name != 0) [[unlikely]]
     name = mask_->publisher_name(name);
   const std::uint64_t flags =
       from.pace_flags | (from.does_not_wait ? protocol::flow_does_not_wait : 0);
@@ -67,6 +78,8 @@ void outbound_pacing::before_messages(const publisher_ref& from) {
   if (!link_.output().append_copy(as_bytes(line.text()))) return;
   named_ = name;
   flags_ = flags;
+  names_credit_ =
+      std::max(names_credit_ - std::ssize(line.text()) * names_fraction, -names_debt_bytes_max);
 }
 
 void outbound_pacing::after_messages(const publisher_ref& from, instant now) {
@@ -74,6 +87,8 @@ void outbound_pacing::after_messages(const publisher_ref& from, instant now) {
   const std::uint64_t bytes = end - counted_to_;
   if (window_.needs_sync(end)) send_sync(now);
   counted_to_ = link_.output().end_position();
+  names_credit_ = std::min(names_credit_ + static_cast<std::int64_t>(bytes),
+                           names_credit_bytes_max * names_fraction);
   if (named_ == 0 || bytes == 0) return;
 
   sender& own = slot_of(named_);
@@ -82,6 +97,7 @@ void outbound_pacing::after_messages(const publisher_ref& from, instant now) {
     if (from.here != nullptr) own.address = {from.here->id(), from.at_peer, worker_};
   }
   own.sent_at = now;
+  if (now < names_all_until_ && own.bytes <= light_burst_bytes) spared_bytes_ += bytes;
   own.bytes += bytes;
   own.is_watched = from.is_watched();
   if (window_.is_full(end)) on_full_window(from, bytes, now);
@@ -89,6 +105,14 @@ void outbound_pacing::after_messages(const publisher_ref& from, instant now) {
 
 bool outbound_pacing::is_leaf() const noexcept {
   return is_leaf_connection(link_.terms().link);
+}
+
+bool outbound_pacing::is_edge() const noexcept {
+  return link_.terms().link != link_class::route;
+}
+
+bool outbound_pacing::has_plain_window() const noexcept {
+  return is_leaf() || window_.allowance() != 0;
 }
 
 std::uint64_t outbound_pacing::under_way() const noexcept {
@@ -122,9 +146,11 @@ bool outbound_pacing::has_delayed_acks(instant now) const noexcept {
 void outbound_pacing::on_full_window(const publisher_ref& from, std::uint64_t bytes, instant now) {
   if (!is_congested(now) && under_way() - bytes < window_.bytes()) congested_since_ = now;
   full_at_ = now;
-  // A publisher behind another link is too far away for a window. It waits when this link lags.
-  if (from.at_peer != 0 || link_.flow().rules.no_fast_producer_stall || has_delayed_acks(now))
-    return;
+  names_all_until_ = std::max(names_all_until_, now + stall_gap_max);
+  // A publisher behind another link is too far away for a window of two round trips. It waits when
+  // this link lags.
+  const bool is_too_far = from.at_peer != 0 && window_.allowance() == 0;
+  if (is_too_far || link_.flow().rules.no_fast_producer_stall || has_delayed_acks(now)) return;
   const std::uint64_t burst = std::max(window_burst_bytes, under_way() / window_burst_fraction);
   const std::uint64_t reserve = std::max(link_.flow().marks.backlog, route_window_bytes_min);
   if (light_.admits(named_, bytes, {window_.credited(), burst, reserve})) return;
@@ -136,8 +162,8 @@ void outbound_pacing::on_full_window(const publisher_ref& from, std::uint64_t by
     full.cause = wait_cause::overdue_window;
     full.rate = 1;
     full.wait_max = std::min(stopped_after() - window_.silence(now), shared_wait_max);
-  } else if (is_leaf() || now - congested_since_ >= pace_period_min) {
-    if (is_leaf() || under_way() < buffer_bytes(now)) {
+  } else if (has_plain_window() || now - congested_since_ >= pace_period_min) {
+    if (has_plain_window() || under_way() < buffer_bytes(now)) {
       full.cause = wait_cause::slow_window;
     } else {
       is_buffer_full_ = true;
@@ -148,12 +174,13 @@ void outbound_pacing::on_full_window(const publisher_ref& from, std::uint64_t by
   }
   if (full.cause != wait_cause::window && !from.is_watched())
     full.wait_max = std::min(full.wait_max, first_wait_max);
-  if (is_leaf()) full.wait_max = link_.overflow().stall().allow(full.wait_max, from, now);
+  if (has_plain_window()) full.wait_max = link_.overflow().stall().allow(full.wait_max, from, now);
   if (full.wait_max <= duration::zero()) return;
   ++window_waits_;
   link_.flow().counts.route_window_waits.add();
   window_workers_ |= stop(named_, full, now);
-  if (is_leaf() && (from.here == nullptr || from.here->is_paused_for(pause_reason::subscriber)))
+  if (has_plain_window() &&
+      (from.here == nullptr || from.here->is_paused_for(pause_reason::subscriber)))
     link_.overflow().stall().on_wait(publisher_wait_meter::cause::window, full.wait_max, now);
 }
 
@@ -186,22 +213,21 @@ bool outbound_pacing::check_leaf_wait(sender& of, laggard& behind, instant now) 
   of.drained_at += elapsed;
   // The cap lets a heavy sender count as light again once one burst has drained.
   of.bytes = std::min(of.bytes - std::min(of.bytes, drained), 2 * light_burst_bytes);
-  if (of.bytes <= light_burst_bytes || link_.flow().rules.no_fast_producer_stall) return false;
+  // The bursts of hundreds of light senders would overrun the peer's subscriber.
+  const bool are_many = spared_bytes_ > std::max(window_.allowance() / 4, gate_bytes_min);
+  if (of.bytes <= (are_many ? window_burst_bytes : light_burst_bytes)) return false;
 
-  publisher_wait_meter& stall = link_.overflow().stall();
-  if (!stall.is_stalling()) leaf_pace_ = {};
+  if (!link_.overflow().stall().is_stalling()) leaf_pace_ = {};
   leaf_pace_.on_backlog(window_.credited(), counted_to_, now);
   leaf_pace_.on_progress(window_.credited(), now);
   const std::uint64_t measured = leaf_pace_.rate(window_.credited(), now);
   // Paced publishers determine the measured rate, so it could never rise without a margin.
   behind.rate = behind.rate == 0 ? measured : std::min(behind.rate, measured + measured / 4);
   behind.offered = backlog_pace::unlimited;
-  behind.wait_max =
-      stall.allow(of.is_watched ? behind.wait_max : std::min(behind.wait_max, first_wait_max), now);
-  if (behind.wait_max <= duration::zero()) return false;
-  stall.on_wait(publisher_wait_meter::cause::peer, behind.wait_max, now);
+  if (of.is_watched) return true;
+  behind.wait_max = std::min(behind.wait_max, first_wait_max);
   // Otherwise repeated requests could chain short waits without a message that shows the others.
-  if (!of.is_watched) of.sent_at = now - stopped_after();
+  of.sent_at = now - stopped_after();
   return true;
 }
 
@@ -220,14 +246,23 @@ void outbound_pacing::on_wait(const protocol::flow_op& op, instant now) {
   if (waiting_workers_.size() >= awaited_subscribers_max) release_subscribers();
   const duration length(std::min(nanoseconds, static_cast<std::uint64_t>(allowed.count())));
   laggard behind{routed_subscriber_id(peer_, subscriber_at_peer), rate, offered, length};
-  if (is_leaf() && !check_leaf_wait(slot_of(name), behind, now)) return;
+  if (is_edge()) {
+    if (link_.flow().rules.no_fast_producer_stall) return;
+    if (now >= names_all_until_) spared_bytes_ = 0;
+    names_all_until_ = now + stopped_after() + stall_gap_max;
+    if (is_leaf() && !check_leaf_wait(slot_of(name), behind, now)) return;
+    publisher_wait_meter& stall = link_.overflow().stall();
+    behind.wait_max = stall.allow(behind.wait_max, now);
+    if (behind.wait_max <= duration::zero()) return;
+    stall.on_wait(publisher_wait_meter::cause::peer, behind.wait_max, now);
+  }
   waiting_workers_[behind.subscriber] |= stop(name, behind, now);
 }
 
 void outbound_pacing::on_go(std::uint64_t subscriber_at_peer) {
   if (const auto found = waiting_workers_.extract(routed_subscriber_id(peer_, subscriber_at_peer)))
     release(found.key(), found.mapped());
-  if (is_leaf() && waiting_workers_.empty())
+  if (is_edge() && waiting_workers_.empty())
     link_.overflow().stall().on_released(publisher_wait_meter::cause::peer);
 }
 
@@ -237,6 +272,8 @@ void outbound_pacing::on_pace(const protocol::flow_op& op, instant now) {
   // buffer of one link for the sake of another that is about as slow.
   std::uint64_t rate = op.numbers[2];
   if (is_congested(now) && window_.rate() != 0) rate = std::min(rate, 1 + window_.rate() / 2);
+  // An allowance may be larger than the backlog at which the link itself makes publishers wait.
+  if (window_.allowance() != 0 && !link_.is_prompt()) rate = 0;
   const publisher_address address = slot_of(op.numbers[0]).address;
   link_.flow().elsewhere->show_pace(address, routed_subscriber_id(peer_, op.numbers[1]), rate, now);
 }
@@ -255,7 +292,7 @@ void outbound_pacing::release(std::uint64_t id, std::uint64_t workers) {
 void outbound_pacing::release_window() {
   if (window_workers_ == 0) return;
   is_buffer_full_ = false;
-  if (is_leaf()) link_.overflow().stall().on_released(publisher_wait_meter::cause::window);
+  if (has_plain_window()) link_.overflow().stall().on_released(publisher_wait_meter::cause::window);
   release(route_window_id(peer_, link_.id()), std::exchange(window_workers_, 0));
 }
 

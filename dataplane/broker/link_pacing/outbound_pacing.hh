@@ -28,6 +28,8 @@ class outbound_pacing {
                   const crossing::recent_requests* requests, leaf_mask* mask = nullptr) noexcept
       : link_(link), worker_(worker), peer_(peer), requests_(requests), mask_(mask) {}
 
+  /// The peer of a leaf connection or gateway takes so many bytes after it has asked for a wait.
+  void set_allowance(std::uint64_t bytes) noexcept { window_.set_allowance(bytes); }
   void before_messages(const publisher_ref&);
   void after_messages(const publisher_ref&, instant now);
   void send_sync(instant now);
@@ -66,6 +68,12 @@ class outbound_pacing {
   [[nodiscard]] duration wait_allowed(std::uint64_t name, instant now);
   [[nodiscard]] duration stopped_after() const noexcept;
   [[nodiscard]] bool is_leaf() const noexcept;
+  /// Whether the link is a leaf connection or a gateway.
+  [[nodiscard]] bool is_edge() const noexcept;
+  /// Whether a full window counts as a lagging subscriber from the start, and has no buffer.
+  [[nodiscard]] bool has_plain_window() const noexcept;
+  /// Whether the next messages are worth the line that names their publisher.
+  [[nodiscard]] bool affords_name(const publisher_ref&) const noexcept;
   [[nodiscard]] std::uint64_t under_way() const noexcept;
   /// returns: the bytes that may be under way for the sake of other subscribers.
   [[nodiscard]] std::uint64_t buffer_bytes(instant now) const noexcept;
@@ -93,6 +101,10 @@ class outbound_pacing {
   std::uint64_t named_ = 0;                                 ///< in the last FROM, like the flags
   std::uint64_t flags_ = 0;
   std::uint64_t counted_to_ = 0;  ///< the output up to this position is attributed to senders
+  /// In bytes of output, of which a FROM line costs names_fraction times its size.
+  std::int64_t names_credit_ = 0;
+  instant names_all_until_{};       ///< the peer has lately had a reason to make publishers wait
+  std::uint64_t spared_bytes_ = 0;  ///< of light senders since then
   light_publishers light_;
   instant congested_since_{};
   instant full_at_{};

@@ -10,6 +10,10 @@ namespace wirebird::broker {
 // The path is unknown at first, so the window starts small, with room to shrink.
 send_window::send_window() noexcept : bytes_(2 * route_window_bytes_min) {}
 
+void send_window::set_allowance(std::uint64_t bytes) noexcept {
+  allowance_ = bytes == 0 ? 0 : std::max(bytes, route_window_bytes_min);
+}
+
 bool send_window::may_sync() const noexcept {
   return open_.size() < open_syncs_max;
 }
@@ -18,7 +22,8 @@ bool send_window::needs_sync(std::uint64_t end) const noexcept {
   const bool is_probe_due = phase_ == phase::closed || phase_ == phase::empty;
   // Four SYNCs for each window return credit before the sender runs out of it. The lower bound
   // limits their overhead in a small window.
-  return (end - synced_ >= std::max(bytes_ / 4, route_window_bytes_min / 2) || is_probe_due) &&
+  const std::uint64_t bytes = allowance_ == 0 ? bytes_ : std::min(bytes_, allowance_);
+  return (end - synced_ >= std::max(bytes / 4, route_window_bytes_min / 2) || is_probe_due) &&
          may_sync();
 }
 

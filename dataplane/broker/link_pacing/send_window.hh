@@ -23,8 +23,13 @@ class send_window {
   /// The shortest recent round trip, or zero before the first ACK.
   [[nodiscard]] duration round_trip() const noexcept { return round_trip_; }
   [[nodiscard]] bool is_full(std::uint64_t end) const noexcept {
+    if (allowance_ != 0) return end - credited_ >= allowance_;
     return end - credited_ >= bytes_ || phase_ == phase::closed || phase_ == phase::draining;
   }
+
+  /// The window is full only at so many bytes, or at the smallest window; 0: by the path.
+  void set_allowance(std::uint64_t bytes) noexcept;
+  [[nodiscard]] std::uint64_t allowance() const noexcept { return allowance_; }
 
   [[nodiscard]] bool may_sync() const noexcept;
   /// Whether enough has been written since the last SYNC to send another one.
@@ -60,6 +65,7 @@ class send_window {
   ring_queue<open_sync> open_;
   std::uint64_t rate_ = 0;
   std::uint64_t bytes_;
+  std::uint64_t allowance_ = 0;
   std::uint64_t credited_ = 0;
   std::uint64_t synced_ = 0;
   std::uint64_t resized_at_ = 0;  ///< only a SYNC beyond this position reflects the present size

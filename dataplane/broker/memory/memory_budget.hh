@@ -22,6 +22,10 @@ namespace wirebird::broker {
 /// A message also leaves a multiple of its own size free, up to an eighth of the share. So large
 /// messages cannot stop a client whose small message happens to arrive in two pieces.
 ///
+/// The more a message lacks, the more it leaves free in addition. So when memory is short, those
+/// that are nearest to their end continue, and many of them at once, whatever the speed of their
+/// lines.
+///
 /// Where there are several client accounts, the clients of one may hold as much of each share as is
 /// still free, as with the heap (heap_rules.hh). One worker.
 class memory_budget {
@@ -40,8 +44,21 @@ class memory_budget {
   [[nodiscard]] bool is_divided() const noexcept { return is_divided_; }
 
   /// Whether an unfinished message may take a block without the reserve. `payer`: null for a link.
-  [[nodiscard]] bool has_room_for_message(const account_state* payer,
+  [[nodiscard]] bool has_room_for_message(const account_state* payer, std::size_t payload_bytes,
+                                          std::size_t missing_bytes) const noexcept;
+  /// The same for a message that overtakes the slow ones, and leaves room only for smaller ones.
+  [[nodiscard]] bool has_room_to_overtake(const account_state* payer,
                                           std::size_t payload_bytes) const noexcept;
+  /// The same for a message that leaves so many bytes free.
+  [[nodiscard]] bool leaves_room(const account_state* payer, std::size_t bytes) const noexcept {
+    const std::size_t held = is_divided_ && payer != nullptr ? payer->message_bytes : 0;
+    return message_bytes_ + held + reserve_bytes_ + bytes < shares_.messages &&
+           memory_.limit_bytes() - memory_.used_bytes() > reserve_bytes_;
+  }
+  /// Whether every message has room, which saves the three functions above.
+  [[nodiscard]] bool has_room_for_all() const noexcept {
+    return memory_.used_bytes() < plentiful_bytes_;
+  }
   [[nodiscard]] std::size_t reserve_bytes() const noexcept { return reserve_bytes_; }
   /// There is so much memory that unfinished messages may hold more than they need.
   [[nodiscard]] bool has_plenty() const noexcept {
@@ -118,9 +135,10 @@ class memory_budget {
   memory_shares shares_;
   std::size_t reserve_bytes_ = 0;
   std::size_t margin_bytes_ = 0;
-  std::size_t message_bytes_ = 0;  ///< of unfinished messages
-  std::size_t line_bytes_ = 0;     ///< of unfinished lines
-  std::size_t pinned_bytes_ = 0;   ///< the sum of on_output()
+  std::size_t plentiful_bytes_ = 0;  ///< see has_room_for_all()
+  std::size_t message_bytes_ = 0;    ///< of unfinished messages
+  std::size_t line_bytes_ = 0;       ///< of unfinished lines
+  std::size_t pinned_bytes_ = 0;     ///< the sum of on_output()
   bool is_divided_ = false;
 };
 

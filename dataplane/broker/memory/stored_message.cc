@@ -88,6 +88,13 @@ void stored_message::finish() noexcept {
   extend(pieces_.back(), line_end);
 }
 
+std::string_view stored_message::payload_front(std::string_view otherwise) const noexcept {
+  if (pieces_.empty()) return otherwise;
+  const std::string_view behind_line = as_text(pieces_.front().bytes()).substr(line_.size());
+  if (!behind_line.empty()) return behind_line;
+  return pieces_.size() > 1 ? as_text(pieces_[1].bytes()) : otherwise;
+}
+
 std::size_t stored_message::block_bytes() const noexcept {
   std::size_t sum = 0;
   for (const slice& piece : pieces_) sum += piece.footprint();

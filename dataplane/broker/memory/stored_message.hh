@@ -2,6 +2,7 @@
 
 #include "dataplane/base/arena.hh"
 #include "dataplane/base/buffer.hh"
+#include "dataplane/base/time.hh"
 #include "dataplane/stream/send_queue.hh"
 #include "protocol/batch_item.hh"
 #include "protocol/ops.hh"
@@ -49,6 +50,10 @@ class stored_message {
   void append(std::string_view bytes) noexcept;
   /// Headers and payload. requires: begin().
   [[nodiscard]] std::uint32_t total_size() const noexcept { return item_.total_size; }
+  /// requires: begin().
+  [[nodiscard]] std::string_view subject() const noexcept { return item_.subject; }
+  /// returns: the first piece of the payload, or `otherwise` if none is stored yet.
+  [[nodiscard]] std::string_view payload_front(std::string_view otherwise) const noexcept;
   /// The text may lie in several pieces.
   [[nodiscard]] bool is_large() const noexcept { return item_.is_large(); }
   /// Bytes of the payload that stay where they are. requires: is_large(), a block before them, and
@@ -76,6 +81,10 @@ class stored_message {
 
   /// Gives the blocks back.
   void clear() noexcept { pieces_.clear(); }
+
+  // For partial_input, while the message arrives.
+  instant begun_at{};
+  std::uint32_t noted_missing = 0;  ///< missing() when its progress was last noted
 
  private:
   protocol::batch_item item_;  ///< points into `line_`

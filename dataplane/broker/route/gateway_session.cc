@@ -87,7 +87,8 @@ void gateway_session::on_info(std::string_view json, instant now) {
 
 void gateway_session::register_peer(const route_peer& peer, instant now) {
   const std::size_t end_of_info = greeting_.rfind('}');
-  offers_.is_own = flow_.rules.gateway_back_pressure && end_of_info != std::string::npos;
+  offers_.is_own =
+      flow_.rules.gateway_back_pressure.value_or(true) && end_of_info != std::string::npos;
   if (offers_.is_own) greeting_.insert(end_of_info, R"(,"wirebird_back_pressure":true)");
   write(std::exchange(greeting_, {}));
   static_cast<void>(register_link(

@@ -340,7 +340,7 @@ TEST(memory, a_peer_that_stops_in_mid_message_cannot_hold_the_reserve) {
   good.on_wire().send("SUB b 1\r\nPUB b 900000\r\n" + std::string(900'000, 'x') + "\r\n");
   around.advance(40s);
   EXPECT_GT(around.counts().partial_messages_evicted.value(), 0U);
-  EXPECT_EQ(good.take().size(), 900'000 + 18U + std::string("PING\r\n").size());
+  EXPECT_EQ(good.take().size(), 900'000 + 18U) << "it gets no PING while it waits";
 }
 
 }  // namespace

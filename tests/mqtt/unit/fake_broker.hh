@@ -193,7 +193,7 @@ struct fake_port final : broker::session_port {
   bool is_paused() const noexcept override { return paused; }
   void pause_for_memory() noexcept override { ADD_FAILURE(); }
   bool is_paused_for_memory() const noexcept override { return false; }
-  bool admits_message() override { return true; }
+  bool admits_message(std::string_view) override { return true; }
   void note_activity() noexcept override {}
   void gather(const slice&, view&, std::uint32_t, std::string&) override { ADD_FAILURE(); }
   void read_kept_input(const continuation& read_it) override { read_it(); }

@@ -3,6 +3,7 @@
 #include "dataplane/broker/connection/back_pressure/wait_ids.hh"
 #include "dataplane/broker/connection/input/publisher_names.hh"
 #include "dataplane/broker/connection/publisher.hh"
+#include "dataplane/broker/types/link_class.hh"
 
 #include <algorithm>
 #include <functional>
@@ -13,12 +14,20 @@ namespace {
 
 /// About what a line needs besides its subject and reply.
 constexpr std::size_t engine_line_bytes = 16;
+/// The messages that the lanes and gates of a sender may add to a full window.
+constexpr std::uint64_t far_messages_max = 12;
 
 /// The API, replication, acknowledgements, and deliveries to mirrors and sources.
 bool is_engine_traffic(const offered_publishes& next) noexcept {
   for (const std::string_view prefix : {"$JS.", "$JSC.", "$NRG.", "$SYS.", "$MQTT.JSA.", "_R_."})
     if (next.subject.starts_with(prefix)) return true;
   return next.reply.starts_with("$JS.");
+}
+
+/// Whether the message has crossed a leaf connection or a gateway.
+bool is_far(const publisher_ref& from) noexcept {
+  return (from.at_peer & relayed_name_bit) != 0 ||
+         (from.at_peer != 0 && from.link != nullptr && from.link->of() != link_class::route);
 }
 
 }  // namespace
@@ -74,7 +83,7 @@ bool back_pressure::drops_instead_of_waiting(const publisher_ref& from) const no
 }
 
 duration back_pressure::alive_for(instant now) const noexcept {
-  const duration most = owner_.timeouts().write_deadline / stopped_fraction_of_deadline;
+  const duration most = owner_.patience();
   return owner_.waiting_bytes() == 0 ? most : owner_.waits_since() + most - now;
 }
 
@@ -84,8 +93,22 @@ bool back_pressure::is_over_limit() const noexcept {
   return output().size() > limit && !owner_.is_engine();
 }
 
+/// A site or a region buffers a burst from afar, so such a backlog may take as much memory as stays
+/// free beside the messages on their way. Publishers nearby then get the same mark, or they would
+/// never have a turn.
+std::uint64_t back_pressure::wait_mark() const noexcept {
+  const std::uint64_t lag = owner_.marks().lag;
+  if (!has_far_publishers_) return lag;
+  const std::uint64_t most = marks_for(with_.rules.max_pending, SIZE_MAX).lag;
+  if (lag >= most) return lag;
+  const std::uint64_t free_bytes = lag * lag_fraction_of_free;
+  const std::uint64_t kept = far_messages_max * owner_.flow().limits.max_payload;
+  return std::clamp(free_bytes - std::min(free_bytes, kept), lag, most);
+}
+
 unsigned back_pressure::level() const noexcept {
-  if (!owner_.lags()) return 0;
+  const std::uint64_t mark = wait_mark();
+  if (!owner_.lags() || output().size() <= mark) return 0;
   const std::uint64_t lag = owner_.marks().lag;
   // The levels leave half of the room up to the subscriber's limit for what is still under way.
   const std::uint64_t room =
@@ -93,7 +116,7 @@ unsigned back_pressure::level() const noexcept {
   const std::uint64_t step =
       1 + std::min({level_bytes_max, lag / 2, room / 2 / (backlog_levels - 1)});
   return static_cast<unsigned>(
-      std::min<std::uint64_t>(1 + (output().size() - lag) / step, backlog_levels));
+      std::min<std::uint64_t>(1 + (output().size() - mark) / step, backlog_levels));
 }
 
 /// A backlog counts before it lags, so that a service takes precedence over the source early.
@@ -121,6 +144,8 @@ void back_pressure::throttle(const publisher_ref& from, std::uint64_t bytes, ins
     is_waited_for_ = true;  // so the message that has made it lag may exceed `max_pending`
     return;
   }
+  has_far_publishers_ = has_far_publishers_ || is_far(from);
+  if (level() == 0) return owner_.check_pending(now);
   pace_.on_lag(output().end_position(), now);
   if (is_light(from, bytes) && (is_waited_for_ || output().size() <= with_.rules.max_pending))
     return owner_.check_pending(now);
@@ -128,12 +153,19 @@ void back_pressure::throttle(const publisher_ref& from, std::uint64_t bytes, ins
   // A link never waits as a publisher, so it is part of no cycle and needs no levels.
   const unsigned from_level =
       owner_.terms().link == link_class::none ? std::min(from.level(), backlog_levels) : 0;
-  const duration allowed = stall_.allow(alive_for(now), from, now);
+  // A gateway carries the traffic of a whole cluster, so no limit on waits lets it overflow.
+  const duration allowed = owner_.terms().link == link_class::gateway
+                               ? alive_for(now)
+                               : stall_.allow(alive_for(now), from, now);
   // Only a watched message shows its publisher which other subscribers a long wait would starve.
-  const laggard self{with_level(owner_.id(), from_level),
-                     pace_.rate(output().begin_position(), now), pace_.offered(),
-                     from.is_watched() ? allowed : std::min(allowed, first_wait_max)};
-  if (allowed <= duration::zero()) {
+  const laggard self{.subscriber = with_level(owner_.id(), from_level),
+                     .rate = pace_.rate(output().begin_position(), now),
+                     .offered = pace_.offered(),
+                     .wait_max = from.is_watched() ? allowed : std::min(allowed, first_wait_max),
+                     .is_here = from.here != nullptr && owner_.terms().link == link_class::none};
+  if (alive_for(now) <= duration::zero()) {
+    release_publishers();  // which also opens their gates
+  } else if (allowed <= duration::zero()) {
     is_waited_for_ = false;
   } else if (level() < from_level && !from.does_not_wait) {
     is_waited_for_ = true;  // from a higher level on
@@ -204,8 +236,10 @@ void back_pressure::on_progress(instant now) {
         if (to.connection != 0)
           with_.elsewhere.show_pace(to, owner_.id(), owner_.shown_rate(), now);
   }
-  if (!owner_.lags()) return release_publishers();
+  if (output().empty()) longest_silence_ = {};
+  if (!owner_.lags()) has_far_publishers_ = false;
   const unsigned own = level();
+  if (own == 0) return release_publishers();
   for (unsigned each = 0; each < groups_.size(); ++each) {
     const bool has_turn = own <= each + 1 && output().begin_position() >= groups_[each].turn_at;
     if (own < each || has_turn) release_group(each);

@@ -54,6 +54,12 @@ class back_pressure {
   void throttle(const publisher_ref&, std::uint64_t bytes, instant now);
   void on_backlog(instant now);
   void on_progress(instant now);
+  /// The subscriber has taken output after so long, and more is waiting.
+  void on_silence_ended(duration length) noexcept {
+    longest_silence_ = std::max(longest_silence_, length);
+  }
+  /// returns: the longest of those since its output was last empty.
+  [[nodiscard]] duration longest_silence() const noexcept { return longest_silence_; }
   void release_publishers();
   /// The subscriber closes.
   void stop();
@@ -81,7 +87,9 @@ class back_pressure {
     std::uint64_t turn_at = 0;  ///< the output position of their next turn; 0: the group is empty
   };
 
-  /// returns: 0 unless the subscriber lags.
+  /// returns: the size of the output above which publishers wait.
+  [[nodiscard]] std::uint64_t wait_mark() const noexcept;
+  /// returns: 0 up to that mark.
   [[nodiscard]] unsigned level() const noexcept;
   [[nodiscard]] bool is_light(const publisher_ref&, std::uint64_t bytes);
   [[nodiscard]] bool has_local_waiters() const noexcept;
@@ -107,6 +115,8 @@ class back_pressure {
   bool is_waited_for_ = false;  ///< the subscriber lags, and its last publisher waits
   bool has_waiters_ = false;
   bool has_paced_link_ = false;
+  bool has_far_publishers_ = false;  ///< behind leaf connections or gateways, since it has lagged
+  duration longest_silence_{};
   /// A few are enough: one publisher that continues takes a stopped subscriber to its limit.
   std::array<publisher_address, 8> uninformed_{};
   bool owes_pace_ = false;

@@ -14,7 +14,7 @@ struct publisher_ref;
 /// `max_publisher_wait`. A stall consists of many short waits, so a timer samples them.
 class publisher_wait_meter final : private timer {
  public:
-  /// Only a leaf connection with back-pressure has the last two causes.
+  /// Only a leaf connection or a gateway has the last two causes.
   enum class cause : std::uint8_t { backlog, window, peer };
 
   publisher_wait_meter(subscriber& owner, timer_wheel& timers) noexcept

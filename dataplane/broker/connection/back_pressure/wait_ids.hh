@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/check.hh"
+#include "dataplane/broker/limits.hh"
 
 #include <cstdint>
 
@@ -30,6 +31,21 @@ inline constexpr std::uint64_t wait_peers_max = std::uint64_t{1}
                                                 << (connection_id_bits - wait_peer_shift);
 inline constexpr std::uint64_t routed_subscriber_bit = std::uint64_t{1} << 62U;
 
+/// returns: the `peer` of a leaf connection or gateway. That of a route is its number.
+[[nodiscard]] constexpr unsigned peer_of_edge(std::uint64_t connection) noexcept {
+  return static_cast<unsigned>(routes_max + connection % (wait_peers_max - routes_max));
+}
+
+/// Whether the id names a subscriber at a peer, or a window.
+[[nodiscard]] constexpr bool is_routed(std::uint64_t id) noexcept {
+  return (id & routed_subscriber_bit) != 0;
+}
+
+/// requires: is_routed().
+[[nodiscard]] constexpr unsigned peer_in(std::uint64_t id) noexcept {
+  return static_cast<unsigned>((id >> wait_peer_shift) % wait_peers_max);
+}
+
 /// The peer's id is hashed, because it may name a subscriber behind a further link.
 /// requires: peer < wait_peers_max, as for the next function.
 [[nodiscard]] constexpr std::uint64_t routed_subscriber_id(unsigned peer,
@@ -48,8 +64,7 @@ inline constexpr std::uint64_t routed_subscriber_bit = std::uint64_t{1} << 62U;
 /// requires: `window` is a result of route_window_id().
 [[nodiscard]] constexpr bool is_behind_window(std::uint64_t subscriber,
                                               std::uint64_t window) noexcept {
-  return (subscriber & routed_subscriber_bit) != 0 &&
-         ((subscriber ^ window) >> wait_peer_shift) % wait_peers_max == 0;
+  return is_routed(subscriber) && peer_in(subscriber) == peer_in(window);
 }
 
 }  // namespace wirebird::broker

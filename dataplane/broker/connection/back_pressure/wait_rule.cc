@@ -74,6 +74,10 @@ bool wait_rule::others_lose(const laggard& behind, instant now) const noexcept {
   if (!knows_prompt_one(now) || prompt_one_ == with_level(behind.subscriber, 0)) return false;
   if (behind.cause != wait_cause::subscriber && is_behind_window(prompt_one_, behind.subscriber))
     return false;
+  // A subscriber behind a leaf connection or gateway that lags gets no more than that link takes.
+  if (is_routed(prompt_one_) && !is_routed(behind.subscriber) &&
+      peer_in(prompt_one_) == peer_of_edge(with_level(behind.subscriber, 0)))
+    return false;
   const std::uint64_t theirs = std::min(prompt_rate_, behind.offered);
   if (behind.rate == 0) return theirs == backlog_pace::unlimited;
   return behind.rate < theirs - theirs / loss_fraction;

@@ -26,6 +26,7 @@ struct laggard {
   std::uint64_t offered = 0;     ///< what publishers sent before any of them waited
   duration wait_max{};           ///< the publisher decides again after this time at the latest
   wait_cause cause = wait_cause::subscriber;
+  bool is_here = false;  ///< it is a client of the publisher's worker
 };
 
 /// Decides whether one publisher waits for a subscriber that lags. It waits as long as the

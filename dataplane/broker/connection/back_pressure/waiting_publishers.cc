@@ -9,16 +9,25 @@ namespace wirebird::broker {
 
 void publisher_wait::resume(instant now) {
   forget();
-  if (waits_for.cause != wait_cause::window) rule_.on_resumed(since, now);
+  ended_at = now;
+  if (paced_publisher& all = owner_.paced(); this == &all.for_turn)
+    all.turn_position = owner_.published_bytes();
+  if (waits_for.cause != wait_cause::window && rule_.is_watching(since))
+    rule_.on_resumed(since, now);
   owner_.on_wait_ended(now);
 }
 
 void publisher_wait::reconsider(timer_wheel& timers, instant now) {
   if (!is_stopped() || waits_for.cause == wait_cause::window) return;
   const instant until = since + rule_.length_of_wait(waits_for, now);
-  if (rule_.gives_up(waits_for, now) || until <= now)
+  const bool is_over = rule_.gives_up(waits_for, now) || (is_armed() && until <= now);
+  if (!is_over && (!is_armed() || until >= deadline())) return;
+  // Only a wait after a message has a deadline, and keeps a gate closed.
+  if (is_armed())
+    owner_.flow().gates.on_wait_shortened(owner_.id(), waits_for, is_over ? now : until, now);
+  if (is_over)
     resume(now);
-  else if (until < deadline())
+  else
     timers.arm(*this, until);
 }
 
@@ -34,6 +43,11 @@ void waiting_publishers::on_lag(std::uint64_t subscriber) noexcept {
 }
 
 void waiting_publishers::on_caught_up(std::uint64_t subscriber) {
+  gates_.on_caught_up(subscriber);
+  resume_soon(subscriber);
+}
+
+void waiting_publishers::resume_soon(std::uint64_t subscriber) {
   if (line_of(subscriber).empty()) return;
   if (std::find(caught_up_.begin(), caught_up_.end(), subscriber) == caught_up_.end())
     caught_up_.push_back(subscriber);
@@ -54,7 +68,7 @@ void waiting_publishers::step(instant now) {
   // A publisher that goes on may close, and then others go on that wait for it as a subscriber.
   going_.swap(caught_up_);
   for (const std::uint64_t subscriber : going_)
-    if (!resume_some(subscriber, now)) on_caught_up(subscriber);
+    if (!resume_some(subscriber, now)) resume_soon(subscriber);
   going_.clear();
 }
 

@@ -12,6 +12,7 @@
 
 namespace wirebird::broker {
 
+class admission_gates;
 class publisher;
 struct stopped_tag;
 
@@ -43,6 +44,7 @@ class publisher_wait final : public subscriber_wait {
   }
 
   instant since{};
+  instant ended_at{};  ///< of the last wait
 
  private:
   publisher& owner_;
@@ -50,14 +52,19 @@ class publisher_wait final : public subscriber_wait {
 };
 
 /// Made when a publisher has to wait for the first time. A peer's request to wait usually finds the
-/// publisher waiting for that peer's window, so the two waits are independent.
+/// publisher waiting for that peer's window, so the waits are independent.
 struct paced_publisher {
   explicit paced_publisher(publisher& owner) noexcept
-      : for_subscriber(owner, rule), for_window(owner, rule) {}
+      : for_subscriber(owner, rule), for_window(owner, rule), for_turn(owner, rule) {}
 
   wait_rule rule;
   publisher_wait for_subscriber;
   publisher_wait for_window;
+  publisher_wait for_turn;  ///< in the queue of an admission_gate, and without a deadline
+  /// The value of publisher::published_bytes() when a gate last resumed it.
+  std::uint64_t turn_position = UINT64_MAX;
+  std::uint32_t tried_bytes = 0;  ///< of its last trial at a gate; 0 if a wait has followed
+  instant tried_at{};
 };
 
 /// Publishers of this worker that read nothing, each because one of its subscribers lags, on any
@@ -65,7 +72,10 @@ struct paced_publisher {
 /// it lags again, so a thousand publishers do not overrun it at once. One worker.
 class waiting_publishers final : private stream::task {
  public:
-  explicit waiting_publishers(stream::scheduler& tasks) noexcept : tasks_(tasks) {}
+  waiting_publishers(stream::scheduler& tasks, admission_gates& gates) noexcept
+      : tasks_(tasks), gates_(gates) {}
+
+  [[nodiscard]] admission_gates& gates() const noexcept { return gates_; }
 
   /// The publisher reads nothing until its subscriber has caught up, at most until `until`.
   /// requires: it is not stopped.
@@ -78,6 +88,7 @@ class waiting_publishers final : private stream::task {
   [[nodiscard]] bool has_any_for(std::uint64_t subscriber) noexcept;
 
  private:
+  void resume_soon(std::uint64_t subscriber);
   void step(instant now) override;
   using line = intrusive_list<subscriber_wait, stopped_tag>;
   [[nodiscard]] line& line_of(std::uint64_t subscriber) noexcept {
@@ -87,6 +98,7 @@ class waiting_publishers final : private stream::task {
   [[nodiscard]] bool resume_some(std::uint64_t subscriber, instant now);
 
   stream::scheduler& tasks_;
+  admission_gates& gates_;
   std::array<line, 64> lines_;            ///< by subscriber
   std::vector<std::uint64_t> caught_up_;  ///< subscribers whose publishers go on
   std::vector<std::uint64_t> going_;      ///< for reuse

@@ -10,6 +10,7 @@ namespace wirebird::broker {
 
 class memory_budget;
 class publisher;
+class stored_message;
 struct account_state;
 struct memory_wait_tag;
 struct partial_input_tag;
@@ -22,11 +23,13 @@ struct partial_input_tag;
 /// memory_budget::retry_time. Replies and control lines that need memory wait the same way, so none
 /// of them is lost.
 ///
-/// While any connection waits, those are closed that have held unfinished input for longer than
-/// unfinished_time_max although they could read, the oldest first.
+/// Links, and one fast message of a client at a time, overtake the messages that wait.
+///
+/// While any connection waits, those are closed whose unfinished input has stalled although they
+/// could read: after stalled_time_max if memory is used up, and otherwise after abandoned_time_max.
 ///
 /// Invariants, which invariant_checks verifies: the timer is armed while a connection waits, and a
-/// closed connection is in neither list and does not hold the reserve.
+/// closed connection is in neither list and neither holds the reserve nor overtakes.
 class input_waits final : public timer {
  public:
   /// lifetime: both arguments outlive this.
@@ -35,7 +38,10 @@ class input_waits final : public timer {
 
   /// returns: whether this connection may take a block for its unfinished message; it may get the
   /// reserve for that.
-  [[nodiscard]] bool may_gather(publisher&, std::size_t payload_bytes) noexcept;
+  [[nodiscard]] bool may_gather(publisher&, const stored_message&, instant now) noexcept;
+  [[nodiscard]] bool holds_reserve(const publisher& one) const noexcept {
+    return reserve_holder_ == &one;
+  }
   /// The connection took a block of `bytes` for a message, or for a line, that has arrived in part.
   void on_grown(publisher&, std::size_t bytes, instant now) noexcept;
   void on_line(publisher&, std::size_t bytes, instant now) noexcept;
@@ -45,8 +51,6 @@ class input_waits final : public timer {
   /// `has_message`: the line announced a message that the connection has not received whole.
   void on_whole_line(publisher&, account_state* payer, std::size_t bytes,
                      bool has_message) noexcept;
-  /// The connection reads again, so its unfinished_time_max starts again.
-  void on_resumed(publisher&, instant now) noexcept;
   /// The connection is closed: it waits for nothing any more.
   void forget(publisher&) noexcept;
   /// Calls publisher::on_memory() soon. requires: the connection has stopped reading.
@@ -55,23 +59,28 @@ class input_waits final : public timer {
  private:
   friend class invariant_checks;
 
-  static constexpr duration unfinished_time_max = std::chrono::seconds(5);
+  static constexpr duration stalled_time_max = std::chrono::seconds(5);
+  /// Long enough for a phone in a tunnel.
+  static constexpr duration abandoned_time_max = std::chrono::seconds(30);
   static constexpr std::size_t retries_per_turn = 64;
   static constexpr std::size_t looked_at_per_turn = 256;  ///< connections with unfinished input
 
   void on_timer(instant now) override;
-  /// Whether memory is short for this connection, and not only for other accounts.
-  [[nodiscard]] bool is_short_for(const publisher&) const noexcept;
-  void close_oldest_unfinished(instant now);
+  /// Whether this is the one fast message that need not leave room for those nearer to their end.
+  [[nodiscard]] bool overtakes(publisher&, const stored_message&, instant now) noexcept;
+  /// Whether its input has stalled, and holds memory that its own account lacks.
+  [[nodiscard]] bool is_stale(const publisher&, instant now) const noexcept;
+  void close_stale(instant now);
   void on_unfinished(publisher&, instant now) noexcept;
   void on_whole(publisher&) noexcept;
 
   memory_budget& budget_;
   timer_wheel& timers_;
   intrusive_list<publisher, memory_wait_tag> waiting_;
-  /// By publisher::partial_since, the oldest first.
-  intrusive_list<publisher, partial_input_tag> partial_inputs_;
+  intrusive_list<publisher, partial_input_tag> partial_inputs_;  ///< looked at in turn
   publisher* reserve_holder_ = nullptr;
+  publisher* overtaker_ = nullptr;
+  instant overtakes_until_{};  ///< unless it takes another block
 };
 
 }  // namespace wirebird::broker

@@ -12,6 +12,9 @@ namespace {
 
 /// The first and the last piece of a long payload are copied if they are a smaller part of a block.
 constexpr std::size_t edge_fraction = 8;
+/// A message that grows by less in the time that input_waits allows counts as stalled. In 5 s that
+/// is 13 kbit/s, which is below any usable line, and a drip of single bytes does not reach it.
+constexpr std::uint32_t progress_bytes_min = 8 * 1024;
 
 }  // namespace
 
@@ -35,12 +38,18 @@ void partial_input::return_line(publisher& owner) noexcept {
 void partial_input::begin(publisher& owner, const protocol::publish_op& op) {
   message_ = owner.flow().messages.take();
   message_->begin(op);
+  message_->begun_at = owner.flow().tasks.now();
+  message_->noted_missing = op.total_size;
 }
 
 partial_input::room partial_input::make_room(publisher& owner, const slice& piece,
                                              std::string_view& input, instant now) {
   flow_control& shared = owner.flow();
   stored_message& message = *message_;
+  if (message.noted_missing - message.missing() >= progress_bytes_min) {
+    message.noted_missing = message.missing();
+    owner.partial_since = now;
+  }
   // Most of a large payload stays where the transport has put it; only its last byte never does. A
   // piece is charged with its whole block, so it must fill more than half of it. A payload that is
   // as long as the block may also begin and end with smaller pieces.
@@ -57,7 +66,7 @@ partial_input::room partial_input::make_room(publisher& owner, const slice& piec
       is_long && size == input.size() ? static_cast<std::uint32_t>(size) : message.missing();
   if (!stays && !message.needs_block()) return room::copied;
   const bool needs_block = !stays || !message.has_block();
-  if (!shared.inputs.may_gather(owner, message.total_size()) ||
+  if (!shared.inputs.may_gather(owner, message, now) ||
       (needs_block && !message.grow(shared.memory, stays ? 0 : copied)))
     return room::none;
   if (needs_block) shared.inputs.on_grown(owner, message.last_block_bytes(), now);

@@ -33,6 +33,8 @@ class partial_input {
   /// Begins a message. No payload is there yet.
   void begin(publisher& owner, const protocol::publish_op&);
   [[nodiscard]] bool has_message() const noexcept { return message_ != nullptr; }
+  /// requires: has_message().
+  [[nodiscard]] const stored_message& message() const noexcept { return *message_; }
   /// Finds memory for payload. `input`: not empty, lies in `piece`; if it is referred to, it is cut
   /// to the bytes that are. requires: has_message().
   [[nodiscard]] room make_room(publisher& owner, const slice& piece, std::string_view& input,

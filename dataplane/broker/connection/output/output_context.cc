@@ -1,5 +1,6 @@
 #include "dataplane/broker/connection/output/output_context.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/connection/back_pressure/back_pressure.hh"
 #include "dataplane/broker/connection/slow_consumers/interval_groups.hh"
 #include "dataplane/broker/connection/subscriber.hh"
@@ -24,6 +25,7 @@ output_context::~output_context() = default;
 void output_context::weigh_output() noexcept {
   memory_use.set_divided(tenants.has_several());
   marks = marks_for(rules.max_pending, memory_use.free_output_bytes());
+  if constexpr (is_checking_build) max_pending_max = std::max(max_pending_max, rules.max_pending);
 }
 
 void output_context::make_room_for_replies(instant now) {
@@ -38,7 +40,11 @@ void output_context::make_room_for_replies(instant now) {
 }
 
 std::uint64_t output_context::under_way_max(bool has_paced_link) const noexcept {
-  const std::uint64_t local = std::uint64_t{limits.max_payload} * resumed_per_turn;
+  // On each worker, the gates of the subscriber and of a lane admit their limits. Each of them may
+  // pass its limit by a message and admit two trials.
+  const std::uint64_t message = limits.max_payload;
+  const std::uint64_t local =
+      std::max(message * resumed_per_turn, workers * 2 * (gates.limit_bytes() + 3 * message));
   const std::uint64_t share = memory_use.shares().output;
   const std::uint64_t on_routes =
       route_in_flight_bytes_max * std::max<std::size_t>(paced_routes, has_paced_link ? 1 : 0);

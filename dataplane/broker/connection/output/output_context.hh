@@ -5,6 +5,7 @@
 #include "dataplane/base/siphash.hh"
 #include "dataplane/base/timer_wheel.hh"
 #include "dataplane/broker/api/reply_store.hh"
+#include "dataplane/broker/connection/back_pressure/admission_gates.hh"
 #include "dataplane/broker/connection/back_pressure/waiting_publishers.hh"
 #include "dataplane/broker/connection/other_workers.hh"
 #include "dataplane/broker/connection/output/eviction.hh"
@@ -68,7 +69,8 @@ struct output_context : flow_collaborators {
   backlog_marks marks;             ///< of this iteration
   bool replies_lack_room = false;  ///< one was written although output had reached its share
   const account_state* over_share = nullptr;  ///< its output holds more than is free; null: none
-  waiting_publishers stopped{tasks};
+  admission_gates gates{*this};
+  waiting_publishers stopped{tasks, gates};
   slow_consumer_eviction eviction{memory, memory_use.shares().output};
   /// Connections with traffic in this window of the traffic insight.
   intrusive_list<subscriber, metered_tag> metered;
@@ -76,6 +78,8 @@ struct output_context : flow_collaborators {
   std::size_t workers = 1;                 ///< likewise
   const std::unique_ptr<reply_store> replies;
   std::unique_ptr<interval_groups> intervals;  ///< null until a client has had an `interval`
+  /// The highest `max_pending` since the start; only builds with assertions keep it.
+  std::uint64_t max_pending_max = 0;
 };
 
 }  // namespace wirebird::broker
