@@ -75,7 +75,7 @@ def test_a_max_pending_above_the_default_applies():
 def test_a_burst_waits_for_a_subscriber_behind_a_link():
     for kind in 'leaf', 'hub', 'gateway':
         near, far = (Server(workers=2, config=SMALL_BUFFERS + each)
-                     for each in linked(kind, 'back_pressure: true'))
+                     for each in linked(kind))
         with near, far:
             subscriber, publisher = far.client().subscribe('burst', 1), near.client()
             settle([publisher], [subscriber])
@@ -86,7 +86,7 @@ def test_a_burst_waits_for_a_subscriber_behind_a_link():
 
 def test_a_service_tells_unnamed_callers_apart_by_their_inboxes():
     near, far = (Server(workers=2, config=SMALL_BUFFERS + each)
-                 for each in linked('leaf', 'back_pressure: true'))
+                 for each in linked('leaf'))
     with near, far:
         service, slow, other = near.client().subscribe('get'), far.client(), far.client()
         settle([slow], [service])
@@ -101,7 +101,7 @@ def test_a_service_tells_unnamed_callers_apart_by_their_inboxes():
 
 def test_nats_server_ignores_the_offer():
     for kind in 'leaf', 'hub', 'gateway':
-        own, other = linked(kind, 'back_pressure: true')
+        own, other = linked(kind)
         with Server(config=own) as near, Server(newest(), config=other) as far:
             subscriber, publisher = far.client().subscribe('burst', 1), near.client()
             settle([publisher], [subscriber])
@@ -146,6 +146,26 @@ def test_the_names_of_a_leaf_node_leave_the_reserve_to_light_clients():
             quiet.publish('x', bytes(2000))
             quiet.flush()
         expect(sum(hub.samples('broker_publishers_throttled_total')), 0)
+
+
+def test_light_publishers_are_named_only_after_a_request_to_wait():
+    port = free_port()
+    with Server(workers=1, config=leaf_listener(port)) as hub:
+        leaf = Connection(port).greeted()
+        leaf.lines_after('CONNECT {"name":"spoke"}\r\nFLOW GO 1000000\r\nLS+ degrees\r\n')
+        sensors = [hub.client() for _ in range(50)]
+
+        def publish_in_turn():
+            for each in sensors * 4:
+                each.publish('degrees', '21.5')
+                each.flush()
+            return [each.split()[2] for each in leaf.lines_after('') if 'FLOW FROM' in each]
+
+        names = publish_in_turn()
+        assert 0 < len(names) < 30, names
+        latest = [each for each in names if each != '0'][-1]
+        leaf.lines_after(f'FLOW WAIT {latest} 9 1 1 1000000\r\n')
+        assert len(publish_in_turn()) >= 50
 
 
 def test_a_leaf_node_cannot_stop_a_light_publisher_or_use_the_lines_of_routes():

@@ -3,8 +3,8 @@
 
     tests/simulator/planted_faults.py BUILD [FAULT...]
 
-BUILD must have random_test and pressure_test of tests/simulator. The script links them again with
-changed copies of a few sources, in which an environment variable switches one fault on.
+BUILD must have random_test, pressure_test and loads_test of tests/simulator. The script links them
+again with changed copies of a few sources, in which an environment variable switches one fault on.
 """
 
 import os
@@ -20,6 +20,10 @@ SEEDS = 300
 PRESSURE_TESTS = 'tests/simulator/pressure_test.p/scenarios_pressure_test.cc.o'
 # These faults need longer backlogs than most random runs have.
 PRESSURE_FAULTS = {'no_light_publishers', 'lost_release'}
+LOAD_TESTS = 'tests/simulator/loads_test.p/scenarios_loads_test.cc.o'
+GATES = 'broker/connection/back_pressure/admission_gates.cc'
+GATE = 'broker/connection/back_pressure/admission_gate.cc'
+INPUT = 'broker/connection/input/input_waits.cc'
 ARRIVALS = 'broker/arrivals/arrived_messages.cc'
 # The file below dataplane/, the function, its new first statement, and the rules that may find it.
 Faults = dict[str, tuple[str, str, str, str]]
@@ -49,6 +53,36 @@ FAULTS: Faults = {
     'ignored_fence': ('broker/route/data_flow.cc', 'data_flow::on_fence_line',
                       'return op.word == protocol::flow_word::after;', 'no loss|publisher order'),
 }
+# These faults need one of the heavy loads, whose test has the first word in its name.
+LOAD_FAULTS: dict[str, Faults] = {
+    'many_publishers': {
+        'no_gates': (GATES, 'admission_gates::admits', 'return true;', 'isolation'),
+        'no_gate_for_lanes': (GATES, 'admission_gates::on_stored', 'return false;',
+                              'isolation|progress|bystanders'),
+        'no_trials': (GATE, 'admission_gate::take_trial', 'return false;', 'bystanders'),
+        'no_allowance': ('broker/link_pacing/send_window.cc', 'send_window::set_allowance',
+                         'bytes = UINT32_MAX;', 'isolation'),
+    },
+    'from_afar': {
+        'early_waits': ('broker/connection/back_pressure/back_pressure.cc',
+                        'back_pressure::wait_mark', 'return owner_.marks().lag;', 'buffered burst'),
+        'short_window': ('broker/link_pacing/send_window.cc', 'send_window::set_allowance',
+                         'return;', 'buffered burst'),
+    },
+    'slow_uploads': {
+        'no_order_of_uploads': ('broker/memory/memory_budget.cc',
+                                'memory_budget::has_room_for_message', 'missing_bytes = 0;',
+                                'progress|isolation'),
+        'no_overtaking': (INPUT, 'input_waits::overtakes', 'return false;', 'bystanders'),
+        'pings_during_uploads': ('broker/connection/keepalive.cc', 'continues_upload',
+                                 'return false;', 'isolation'),
+    },
+    'takes_steps': {
+        'no_patience': ('broker/connection/subscriber.cc', 'subscriber::patience', 'return 5s;',
+                        'isolation'),
+    },
+}
+FAULTS |= {name: fault for each in LOAD_FAULTS.values() for name, fault in each.items()}
 
 
 def with_faults(source: pathlib.Path, faults: Faults) -> str:
@@ -91,6 +125,7 @@ def link_with_faults(build: pathlib.Path, program: str, faults: Faults,
 
 def first_finding(program: pathlib.Path, name: str) -> str | None:
     tests = '*pressure*' if name in PRESSURE_FAULTS else '*.keep_every_guarantee'
+    tests = next((f'*{load}*' for load, each in LOAD_FAULTS.items() if name in each), tests)
     with subprocess.Popen([program, f'--gtest_filter={tests}'],
                           env={**os.environ, name: '1', 'WIREBIRD_SEEDS': f'1-{SEEDS}'},
                           stdout=subprocess.PIPE, text=True, errors='replace') as running:
@@ -106,7 +141,7 @@ def main() -> int:
         sys.exit(__doc__)
     missed = 0
     build = pathlib.Path(sys.argv[1]).resolve()
-    program = link_with_faults(build, PROGRAM, FAULTS, PRESSURE_TESTS)
+    program = link_with_faults(build, PROGRAM, FAULTS, PRESSURE_TESTS, LOAD_TESTS)
     for name in sys.argv[2:] or FAULTS:
         finding = first_finding(program, name)
         print(f'{name}: {finding or "NOT FOUND"}', flush=True)

@@ -121,6 +121,7 @@ TEST_P(back_pressure, every_message_reaches_a_steady_reader) {
   expect_all_arrives({50 * mb, 65536, 1}, 24 * mb);
   expect_all_arrives({1000 * mb, 1024, 1}, 24 * mb);
   expect_all_arrives({1000 * mb, 65536, 10}, 24 * mb);
+  expect_all_arrives({50 * mb, 500'000, 80}, 40 * mb);
 }
 
 WIREBIRD_ON_EVERY_TRANSPORT(back_pressure);

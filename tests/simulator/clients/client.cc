@@ -66,6 +66,7 @@ void client::send(std::string_view bytes) {
 
 void client::stop_reading() {
   reads_since_ = never;
+  has_stopped_reading = true;
 }
 
 void client::resume_reading() {

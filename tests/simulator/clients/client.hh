@@ -67,7 +67,8 @@ class client : protected actor, private stream::handler {
   bool accepts_unrecorded = false;
   /// A later CONNECT has turned headers off, so messages may arrive with or without them.
   bool has_declined_headers = false;
-  std::string input;  ///< read and not parsed yet
+  bool has_stopped_reading = false;  ///< at any time
+  std::string input;                 ///< read and not parsed yet
 
  protected:
   static constexpr std::size_t send_buffer_bytes = std::size_t{128} * 1024;

@@ -3,6 +3,7 @@
 #include "dataplane/broker/options.hh"
 #include "dataplane/mqtt/mqtt.hh"
 #include "tests/simulator/nodes/host.hh"
+#include "tests/simulator/scenarios/random_load.hh"
 #include "tests/simulator/storage/storage_engine.hh"
 
 #include <algorithm>
@@ -54,11 +55,22 @@ class short_iteration_rule final : public rule {
   }
 };
 
+void play_load(choices kind, choices draw) {
+  const auto play_one = kind.among(
+      {&play_many_publishers, &play_burst_from_afar, &play_slow_uploads, &play_stepwise_reader});
+  const modelled_heap heap;
+  play_one(1 + kind.byte(), [&draw](std::size_t count) { return draw.below(count); });
+}
+
 }  // namespace
 
 std::set<std::string> play(std::span<const std::uint8_t> input) {
   std::vector<std::uint64_t> records(std::min<std::size_t>(input.size() / 8, records_max));
   if (!records.empty()) std::memcpy(records.data(), input.data(), records.size() * 8);
+  if (records.size() >= 3 && records[0] == load_marker) {
+    play_load(choices(records[1]), choices(records[2]));
+    return {};
+  }
   fuzzed_run run(records);
   for (std::size_t i = first_operation_record; i < records.size(); ++i) run.perform(records[i]);
   run.finish();
@@ -129,8 +141,8 @@ void fuzzed_run::perform(std::uint64_t record) {
 /// apart from the waivers for single events.
 void fuzzed_run::choose_rules() {
   for (const char* const each :
-       {"short iterations", "isolation", "planned stop", "light publishers", "no standstill",
-        "newest value", "redelivery order", "no loss in a session"})
+       {"short iterations", "planned stop", "light publishers", "no standstill", "newest value",
+        "redelivery order", "no loss in a session"})
     sim_.checks.waive(each);
   sim_.checks.add("short iterations apart from bytes", std::make_unique<short_iteration_rule>());
 }
@@ -218,6 +230,7 @@ void fuzzed_run::finish() {
   if (sim_.checks.has_failed()) return;
   choices none(0);
   settle(none);
+  closes_.verify(all_clients_, sent_bytes_);
   end_shortages();
   while (!run_audit()) {
     if (std::exchange(setup_.has_limits, false)) reload_nodes([](const node&) { return true; });

@@ -2,6 +2,7 @@
 
 #include "tests/simulator/clients/mqtt_client.hh"
 #include "tests/simulator/fuzzer/audit.hh"
+#include "tests/simulator/fuzzer/close_causes.hh"
 #include "tests/simulator/fuzzer/modelled_heap.hh"
 #include "tests/simulator/fuzzer/setup.hh"
 #include "tests/simulator/fuzzer/waivers.hh"
@@ -125,6 +126,7 @@ class fuzzed_run {
   modelled_heap heap_;
   simulation sim_;
   waivers waivers_{sim_, setup_};
+  close_causes closes_{sim_, setup_};
   std::optional<audit> audit_;  ///< while it runs
   storage_engine* engine_ = nullptr;
   std::vector<client*> all_clients_;  ///< without the links of the engine

@@ -22,6 +22,10 @@ enum record_position : std::size_t {
   records_max = first_operation_record + 120,
 };
 
+/// An input with this first record plays one of the loads of scenarios/random_load.hh. The second
+/// record has its kind and its seed, and the third one its choices.
+inline constexpr std::uint64_t load_marker = 0x64616f4c;  // "Load"
+
 /// The bits of the first record. The run leaves out the options and operations of the other
 /// features, so that the remaining ones meet each other often.
 enum class feature : std::uint8_t {

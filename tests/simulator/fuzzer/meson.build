@@ -2,7 +2,7 @@
 fuzzed_run_dep = declare_dependency(
   link_whole: static_library('fuzzed_run', 'fuzzed_run.cc', 'modelled_heap.cc', 'setup.cc',
     'nats_operations.cc', 'special_operations.cc', 'mqtt_operations.cc', 'server_operations.cc',
-    'audit.cc', 'server_view.cc', 'waivers.cc',
+    'audit.cc', 'server_view.cc', 'waivers.cc', 'close_causes.cc',
     cpp_args: simulator_args, dependencies: simulator_deps),
   link_args: ['-Wl,--wrap=_ZN8wirebird10heap_bytesEv',
     '-Wl,--wrap=_ZN8wirebird20committed_heap_bytesEv'],

@@ -159,7 +159,8 @@ void setup::configure(broker::options& rules) const {
   choices draw(records[server_record]);
   rules.route.connections_max = draw.among({1U, 2U, 16U, 0U});
   rules.route.separating_workers_min = 2;
-  rules.leaf_back_pressure = rules.gateway_back_pressure = draw.one_in(2);
+  rules.leaf_back_pressure = rules.gateway_back_pressure =
+      draw.among<std::optional<bool>>({false, true, {}, {}});
   rules.local_queue_groups.has_all = draw.one_in(8);
   rules.trace = draw.one_in(8) && has(feature::monitoring);
   if (has(feature::small_memory)) rules.heap_bytes_max = small_heap_bytes;

@@ -69,6 +69,7 @@ void fuzzed_run::publish_in_parts(choices& draw) {
   const auto front =
       draw.among<std::size_t>({text.size() / 2, 6, text.size() - 1, text.size() - 2});
   waivers_.on_unrecorded("a.y");
+  closes_.on_silent(from);
   from.send(text.substr(0, front));
   if (const auto delay = draw.among<duration>({100us, 5ms, 3s, 0s}); delay != 0s)
     sim_.script.after(delay, [&from, rest = text.substr(front)] { from.send(rest); });
@@ -117,6 +118,7 @@ void fuzzed_run::send_bad_input(choices& draw) {
        "PUB a.x\r\n", "PUB a.x 1\r\nxyz\r\n", "PUB a.x 2000000\r\n",
        "SUB " + std::string(5000, 's') + " bad\r\n", "CONNECT {\r\n", "INFO {\r\n",
        "CONNECT {\"protocol\":7}\r\n", "CONNECT {\"user\":\"unknown\"}\r\n", no_headers});
+  closes_.on_bad_input(from);
   if (text == no_headers) from.has_declined_headers = true;
   from.send(text);
 }

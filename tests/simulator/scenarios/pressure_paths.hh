@@ -12,7 +12,6 @@ namespace wirebird::simulator {
 inline void small_backlogs(broker::options& rules) {
   rules.max_pending = std::uint64_t{2} << 20U;
   rules.route.connections_max = 1;
-  rules.leaf_back_pressure = rules.gateway_back_pressure = true;
 }
 
 /// Publishers use the first node, and subscribers the last one.

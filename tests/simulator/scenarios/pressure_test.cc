@@ -102,12 +102,13 @@ TEST(pressure, max_publisher_wait_ends_a_stall) {
   }
 }
 
-TEST(pressure, a_leaf_node_stalls_publishers_no_more_than_a_client) {
-  for (const std::string reason : {"no option", "limit", "other reader"}) {
+void expect_no_stall_from_afar(const std::string& path) {
+  for (const std::string reason : {"switched off", "no stall", "limit", "other reader"}) {
     SCOPED_TRACE(reason);
-    std::vector<node_options> nodes = nodes_for("leaf");
+    std::vector<node_options> nodes = nodes_for(path);
     nodes[0].configure = [reason](broker::options& rules) {
-      rules.leaf_back_pressure = reason != "no option";
+      if (reason == "switched off") rules.leaf_back_pressure = rules.gateway_back_pressure = false;
+      rules.no_fast_producer_stall = reason == "no stall";
       if (reason == "limit") rules.max_publisher_wait = 400ms;
     };
     simulation sim(1, nodes);
@@ -118,6 +119,14 @@ TEST(pressure, a_leaf_node_stalls_publishers_no_more_than_a_client) {
     feed.flood("feed.bulk", bulk_bytes, 600);
     sim.run_until([&] { return feed.has_sent_all(); }, reason == "limit" ? 700ms : 150ms);
   }
+}
+
+TEST(pressure, a_leaf_node_stalls_publishers_no_more_than_a_client) {
+  expect_no_stall_from_afar("leaf");
+}
+
+TEST(pressure, a_gateway_stalls_publishers_no_more_than_a_client) {
+  expect_no_stall_from_afar("gateway");
 }
 
 TEST(pressure, a_slow_route_is_buffered_for_a_local_reader_and_never_overflows) {

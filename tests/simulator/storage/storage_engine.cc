@@ -98,6 +98,7 @@ void storage_engine::dial(std::size_t node_number) {
   const auto open = [&](const std::string& account) {
     links_.push_back(&world_.connect_as<link>(
         node_number, {.user = account, .worker = 0, .machine = machine_}, *this));
+    links_.back()->may_be_closed = world_.checks.links_may_close;
   };
   open("$SYS");
   for (const auto& [name, streams] : accounts) open(name);

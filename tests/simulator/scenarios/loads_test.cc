@@ -1,0 +1,37 @@
+// Random loads from seeds; WIREBIRD_SEEDS selects them.
+#include "dataplane/base/random.hh"
+#include "tests/simulator/scenarios/random_load.hh"
+#include "tests/support/seeds.hh"
+
+#include <gtest/gtest.h>
+
+namespace wirebird::simulator {
+namespace {
+
+void play_seeds(void (&play)(std::uint64_t, const load_choice&), std::uint64_t usual_count) {
+  const auto [first, last] = support::seeds_up_to(usual_count);
+  for (std::uint64_t seed = first; seed <= last; ++seed) {
+    random choices(seed);
+    play(seed,
+         [&choices](std::size_t count) { return static_cast<unsigned>(choices.below(count)); });
+  }
+}
+
+TEST(random_loads, a_steady_reader_gets_the_burst_of_many_publishers) {
+  play_seeds(play_many_publishers, 12);
+}
+
+TEST(random_loads, a_site_buffers_a_burst_from_afar) {
+  play_seeds(play_burst_from_afar, 4);
+}
+
+TEST(random_loads, slow_uploads_finish_and_delay_nobody) {
+  play_seeds(play_slow_uploads, 4);
+}
+
+TEST(random_loads, a_reader_that_takes_steps_gets_the_burst) {
+  play_seeds(play_stepwise_reader, 4);
+}
+
+}  // namespace
+}  // namespace wirebird::simulator
