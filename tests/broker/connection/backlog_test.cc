@@ -105,7 +105,7 @@ TEST_F(backlog, half_messages_and_lines_have_limits_of_their_own) {
   around.settle();
   const std::size_t messages = around.memory.used_bytes();
   EXPECT_LE(messages, 3 * mib);
-  EXPECT_GT(messages, 2 * mib);
+  EXPECT_GT(messages, 2 * mib - 192 * 1024) << "slow messages leave that much to fast ones";
   const std::uint64_t waits = around.counts().reads_paused_no_memory.value();
   EXPECT_GT(waits, 0U);
   for (int i = 0; i < 300; ++i) {

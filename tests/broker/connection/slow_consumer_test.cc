@@ -103,7 +103,7 @@ TEST(slow_consumers, any_progress_moves_the_write_deadline) {
     around.settle();
     ASSERT_TRUE(slow.is_open()) << i;
   }
-  around.advance(9990ms);
+  around.advance(59'990ms);  // its own pauses have raised the deadline to the limit
   EXPECT_TRUE(slow.is_open());
   around.advance(20ms);
   EXPECT_FALSE(slow.is_open());

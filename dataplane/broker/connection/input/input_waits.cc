@@ -65,8 +65,11 @@ bool input_waits::may_gather(publisher& asking, const stored_message& message,
   const link_class link = asking.terms().link;
   if (link != link_class::none && link != link_class::leaf && budget_.leaves_room(payer, 0))
     return true;
+  // An account with little else that is unfinished does not wait behind other accounts.
+  const bool is_alone = budget_.is_divided() && payer != nullptr &&
+                        payer->message_bytes <= message.block_bytes() + arena::block_bytes_max;
   if (budget_.has_room_to_overtake(payer, message.total_size()) &&
-      (link == link_class::leaf || overtakes(asking, message, now)))
+      (link == link_class::leaf || is_alone || overtakes(asking, message, now)))
     return true;
   if (reserve_holder_ == nullptr) reserve_holder_ = &asking;
   return reserve_holder_ == &asking;
