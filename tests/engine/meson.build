@@ -24,8 +24,7 @@ foreach name : engine_scripts
     env: engine_environment, depends: engine_programs, suite: ['system', 'engine'], timeout: 300)
 endforeach
 foreach name : ['deleted_subjects', 'leaving_statsz', 'push_inboxes', 'server_table',
-  'stream_subjects']
-    'storage_claim']
+    'storage_claim', 'stream_subjects']
   test(name, executable(name + '_test', name + '_test.cc',
     cpp_args: test_args, dependencies: [engine_dep, gtest_dep, gmock_dep]), suite: 'unit')
 endforeach
