@@ -1,14 +1,19 @@
 #include "perf/load/access.hh"
 
 #include "control/commands/connect/options.hh"
+#include "control/common/http_client.hh"
+#include "perf/load/jetstream/api.hh"
 #include "perf/load/wire/tls_client.hh"
 #include "perf/load/wire/wire.hh"
 #include "protocol/credentials/pem.hh"
 
 #include <algorithm>
+#include <chrono>
+#include <exception>
 #include <memory>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <openssl/ssl.h>
 
@@ -54,6 +59,13 @@ void use_server_tls_engine(commands::connect_settings& settings,
   };
 }
 
+/// The TLS files of the command line apply to a monitoring port only if its URL asks for HTTPS.
+control::http_client monitor_client(const std::string& url, const std::vector<std::string>& words) {
+  commands::connect_options given;
+  const tls_files files = url.starts_with("https://") ? resolve(words).tls : tls_files{};
+  return {{given.monitor_endpoint(url)}, files};
+}
+
 }  // namespace
 
 wire::settings_source prepare_access(options& settings) {
@@ -77,11 +89,31 @@ wire::settings_source prepare_access(options& settings) {
   };
 }
 
-void open_access(options& settings) {
+wire::settings_source open_access(options& settings) {
   wire::settings_source source = prepare_access(settings);
   the_wire().configure(
-      std::move(source),
-      settings.nic.empty() ? nullptr : client::open_own_stack({settings.nic, settings.ip}));
+      source, settings.nic.empty() ? nullptr : client::open_own_stack({settings.nic, settings.ip}));
+  return source;
+}
+
+void read_conditions(options& settings) {
+  for (std::size_t i = 0; i < settings.monitors.size(); ++i) {
+    try {
+      control::http_client port = monitor_client(settings.monitors[i], settings.connect_words);
+      const auto get = [&](const char* target) {
+        const std::chrono::milliseconds limit(api_timeout_of(settings) / 1'000'000);
+        return port.ask(control::http_client::verb::get, target, {}, limit);
+      };
+      const auto varz = get("/varz");
+      if (varz.status != 200) throw start_error(commands::monitor_status(varz.status));
+      const auto found = conditions_in(varz.body, get("/jsz").body);
+      if (!found) throw start_error("its /varz is not that of a NATS server");
+      settings.conditions.push_back(*found);
+    } catch (const std::exception& error) {
+      // The URL may have a login.
+      refuse("--monitor", "URL " + std::to_string(i + 1), error.what());
+    }
+  }
 }
 
 }  // namespace wirebird::load

@@ -11,6 +11,9 @@ namespace wirebird::load {
 [[nodiscard]] wire::settings_source prepare_access(options& settings);
 
 /// The same, and opens the wire with the result.
-void open_access(options& settings);
+wire::settings_source open_access(options& settings);
+
+/// Asks each port of --monitor, and stores the conditions. throws: std::runtime_error.
+void read_conditions(options& settings);
 
 }  // namespace wirebird::load

@@ -1,6 +1,8 @@
 // wirebird-bench: loads a server that speaks the NATS protocol, and checks every message.
 #include "perf/load/access.hh"
 #include "perf/load/comparison/compare.hh"
+#include "perf/load/comparison/merging.hh"
+#include "perf/load/figures/csv.hh"
 #include "perf/load/figures/report.hh"
 #include "perf/load/options.hh"
 #include "perf/load/run/interruption.hh"
@@ -31,6 +33,9 @@ wirebird::load::report run_alone(wirebird::load::options& settings) {
       std::_Exit(exit_fault);
     };
     watch.emplace(end_process, true);
+  } else if (settings.side == run_side::receivers) {
+    // These wait for another process, so a signal is an ordinary end.
+    watch.emplace([control = settings.control] { control->interrupt(); }, false);
   }
   if (settings.mode != run_mode::jitter) open_access(settings);
   return run_once(settings);
@@ -46,15 +51,21 @@ int main(int argument_count, char** arguments) {
       std::cout << help_text(argument_count, arguments);
       return 0;
     }
+    if (settings->mode == run_mode::report) return report_saved_runs(*settings) ? 0 : exit_fault;
     pin_first_thread(*settings);
-    if (settings->mode == run_mode::compare)
-      return compare_servers(*settings, prepare_access) ? 0 : exit_fault;
+    read_conditions(*settings);
+    if (settings->has_rounds()) {
+      const auto access = settings->mode == run_mode::compare ? prepare_access : open_access;
+      return compare_servers(*settings, access) ? 0 : exit_fault;
+    }
+    if (!settings->csv.empty()) check_output_file(settings->csv);
     const report out = run_alone(*settings);
     if (settings->json) {
       out.print_json(std::cout);
     } else {
       out.print_text(std::cout);
     }
+    if (!settings->csv.empty()) write_output_file(settings->csv, out.csv());
     return out.failed() ? exit_fault : 0;
   } catch (const std::runtime_error& error) {
     std::cerr << "wirebird-bench: " << error.what() << '\n';

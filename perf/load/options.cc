@@ -1,26 +1,20 @@
 #include "perf/load/options.hh"
 
+#include "perf/load/option_reader.hh"
 #include "perf/load/option_rules.hh"
 #include "perf/load/run/run_control.hh"
 #include "perf/load/usage.hh"
 #include "protocol/hex.hh"
-#include "protocol/spelling.hh"
 
 #include <algorithm>
-#include <cstring>
-#include <functional>
 #include <limits>
 #include <sstream>
 #include <utility>
 #include <vector>
 
-#include <boost/program_options.hpp>
-
 namespace wirebird::load {
 
 namespace {
-
-namespace po = boost::program_options;
 
 constexpr auto connections_max = std::uint32_t{1'000'000};
 constexpr auto endless = std::numeric_limits<std::int64_t>::max();
@@ -30,11 +24,10 @@ bool asks_for_help(std::string_view word) {
 }
 
 // The options, one entry each: name, modes, what it sets, and its line in --help.
-class command_line {
+class command_line : public option_reader {
  public:
-  // `listed`: options that mean nothing in these modes are left out.
-  explicit command_line(options& result, mode_set listed = everywhere)
-      : result_(result), listed_(listed) {
+  explicit command_line(options& result, mode_set listed = ~mode_set{0})
+      : option_reader(result, listed) {
     add_where();
     add_credentials();
     add_what();
@@ -44,108 +37,27 @@ class command_line {
     add_comparison();
   }
 
-  // throws: start_error.
-  bool read(const std::vector<std::string>& words) {
-    using style = po::command_line_style::style_t;
-    po::variables_map found;
-    try {
-      po::command_line_parser parser(words);
-      parser.options(all_).style(style::unix_style & ~style::allow_guessing);
-      const po::positional_options_description none;
-      if (result_.mode != run_mode::compare) parser.positional(none);
-      const po::parsed_options parsed = parser.run();
-      po::store(parsed, found);
-      for (const po::option& each : parsed.options) note_word(each);
-      if (found.count("help") > 0) return false;
-      refuse_what_means_nothing(found);
-      po::notify(found);
-      for (const std::string name : {"replicas", "storage", "domain", "max-bytes"})
-        if (found.count(name) > 0 && !result_.uses_jetstream())
-          refuse("--" + name, "", "has no meaning without --loads jetstream");
-      if (found.count("subject") > 0) result_.jetstream.subject = result_.subject;
-      if (found.count("publisher-subject") == 0) result_.publisher_subject = result_.subject;
-      if (found.count("publisher-login") == 0) result_.publisher_login = result_.login;
-    } catch (const po::unknown_option& error) {
-      refuse_unknown(error.get_option_name());
-    } catch (const po::error& error) {
-      throw start_error(std::string(error.what()) + "; see wirebird-bench --help");
+  // Derives what depends on several options. requires: read(). throws: start_error.
+  void complete() {
+    if (has("subject")) result_.jetstream.subject = result_.subject;
+    if (!has("publisher-subject")) result_.publisher_subject = result_.subject;
+    if (!has("publisher-login")) result_.publisher_login = result_.login;
+    if (has("payload") && has("size")) throw start_error("--payload and --size exclude each other");
+    if (has("dedup-window")) result_.jetstream.deduplicates = true;
+    if (has("rounds") && !result_.has_rounds())
+      refuse("--rounds", "", "has no meaning without --output");
+    assign_process_ids(std::move(pid_lists_), result_);
+    for (const std::string& each : load_texts_) {
+      result_.own_loads.push_back(parse_load(result_, each));
+      result_.shown_options += " --load '" + result_.own_loads.back().shown_load + "'";
     }
-    return true;
+    for (const std::string name : {"replicas", "storage", "domain", "max-bytes"})
+      if (has(name) && !result_.uses_jetstream())
+        refuse("--" + name, "", "has no meaning without --loads jetstream");
+    check_together(result_);
   }
-  void print(std::ostream& out) const { out << all_; }
 
  private:
-  static constexpr unsigned line_length = 100;
-  using setter = std::function<void(std::string_view text, std::string_view option)>;
-
-  void note_word(const po::option& given) {
-    if (given.string_key.empty()) return result_.compared_urls.push_back(given.value.at(0));
-    result_.shown_options += " --" + given.string_key;
-    for (const std::string& value : given.value)
-      result_.shown_options += is_secret_option(given.string_key) ? " REDACTED" : " " + value;
-  }
-  [[nodiscard]] std::string hint_for(const std::string& name) const {
-    const std::string own(own_name_for(name, result_.mode));
-    return own.empty() ? "" : "; for this option of the NATS tools, use --" + own;
-  }
-  [[noreturn]] void refuse_unknown(const std::string& word) const {
-    const std::string token = word.substr(0, word.find('='));  // the value may be a password
-    const std::string name(protocol::option_name_in(token));
-    const std::string text = "unrecognised option '" + token + "'";
-    if (const std::string hint = hint_for(name); !hint.empty()) throw start_error(text + hint);
-    protocol::nearest_name nearest(name);
-    for (const auto& each : all_.options()) nearest.consider(each->long_name());
-    throw start_error(
-        text + (nearest.best().empty() ? "; see wirebird-bench --help" : nearest.hint("--")));
-  }
-
-  void add(const char* name, const char* value, mode_set meaning, const char* help, setter set) {
-    if ((meaning & listed_) == 0) return;
-    const std::string option = "--" + std::string(name, std::strcspn(name, ","));
-    auto* text = po::value<std::string>()->value_name(value)->notifier(
-        [option, set = std::move(set)](const std::string& given) { set(given, option); });
-    group_->add_options()(name, text, help);
-    meaning_.emplace_back(option.substr(2), meaning);
-  }
-  // The code of the other commands interprets these two kinds.
-  void add_shared(const char* name, const char* value, const char* help,
-                  mode_set meaning = with_server) {
-    add(name, value, meaning, help, [this](auto text, auto option) {
-      result_.connect_words.emplace_back(option);
-      result_.connect_words.emplace_back(text);
-    });
-  }
-  void add_shared_switch(const char* name, const char* help) {
-    if ((with_server & listed_) == 0) return;
-    const auto pass_on = [this, name](bool) {
-      result_.connect_words.push_back(std::string("--") + name);
-    };
-    group_->add_options()(
-        name, po::value<bool>()->zero_tokens()->implicit_value(true)->notifier(pass_on), help);
-    meaning_.emplace_back(name, with_server);
-  }
-  void add_switch(const char* name, mode_set meaning, const char* help, bool& target) {
-    if ((meaning & listed_) == 0) return;
-    group_->add_options()(name, po::value<bool>(&target)->zero_tokens()->implicit_value(true),
-                          help);
-    meaning_.emplace_back(name, meaning);
-  }
-  template <typename Number>
-  void add_number(const char* name, mode_set meaning, const char* help, Number& target,
-                  Number least, Number most) {
-    add(name, "N", meaning, help, [&target, least, most](auto text, auto option) {
-      target = parse_bounded(text, option, least, most);
-    });
-  }
-  void add_duration(const char* name, mode_set meaning, const char* help, nanoseconds& target) {
-    add(name, "TIME", meaning, help,
-        [&target](auto text, auto option) { target = parse_duration(text, option); });
-  }
-  void open_group(const char* title) { group_.emplace(title, line_length); }
-  void close_group() {
-    if (!group_->options().empty()) all_.add(*group_);
-  }
-
   void add_where() {
     open_group("where");
     add_shared("server,s", "URL",
@@ -210,8 +122,9 @@ class command_line {
     add_number("subscribers", subscribing | probing | verifying,
                "default 1 (fanout: 1000, verify: 16); one connection each", result_.subscribers, 1U,
                connections_max);
-    add_number("subjects", publishing | probing,
-               "default 1; with more, publisher and subscriber I use subject I modulo N",
+    add_number("subjects", publishing | probing | (storing & ~putting),
+               "default 1; with more, publisher and subscriber I use subject I modulo N. In a "
+               "stream, the messages go through the subjects in turn",
                result_.subjects, 1U, connections_max);
     add_switch("in-turn", publishing | probing,
                "each publisher goes through all subjects, message by message; each subscriber "
@@ -222,8 +135,16 @@ class command_line {
     add_number("requesters", requesting, "default 1000", result_.requesters, 1U, connections_max);
     add_number("responders", requesting, "default 4", result_.responders, 1U, connections_max);
     add_number("size", sending | probing | storing,
-               "payload bytes; default 128, at least 8 (latency: 16); k M and KiB MiB are known",
-               result_.size_bytes, std::size_t{8}, std::size_t{64} << 20U);
+               "payload bytes; default 128 (object: 1MiB), at least 8 (latency: 16); k M and KiB "
+               "MiB are known",
+               result_.size_bytes, std::size_t{8}, payload_bytes_max);
+    add("payload", "FILE", sending | probing | storing,
+        "send this file as the payload. The message's number replaces its first 8 bytes (latency: "
+        "16), and a shorter file is padded to that size",
+        [this](auto text, auto option) { read_payload(text, option, result_); });
+    add_repeated("header,H", "NAME:VALUE", sending | probing | (storing & ~bit(run_mode::object)),
+                 "a header of each message; may be repeated",
+                 [this](auto text, auto option) { add_header(text, option, result_); });
     add_number(
         "max-size", verifying,
         "the largest payload of verify; default 1MiB, or the server's max_payload if that is less",
@@ -232,8 +153,9 @@ class command_line {
                result_.connections, 2U, 10'000U);
     add_number("mtu", verifying, "verify covers this MTU besides the usual ones; default 9216",
                result_.mtu, std::size_t{576}, std::size_t{65'535});
-    add("rate", "N", bit(run_mode::latency) | (storing & ~consuming),
-        "messages per second over all publishers; default 100k (stream, kv: closed loop)",
+    add("rate", "N", pacing,
+        "messages, requests or calls per second of all clients. Latency then counts from the "
+        "moment at which each was due. Default: a closed loop (latency: 100k)",
         [this](auto text, auto option) {
           result_.jetstream.rate = result_.rate = parse_bounded(text, option, 1, 100'000'000);
         });
@@ -285,16 +207,30 @@ class command_line {
                "poll without ever sleeping: takes wake-up time out of the figures, and a whole "
                "CPU. Always on in the modes latency and quiet. Use it with --pin",
                result_.spin);
-    add("server-pid", "PID", with_one_server & ~verifying,
+    add("only", "CLIENTS", sending,
+        "run only the publishers or the subscribers (request: requesters or responders), and the "
+        "others in another process. Start the receiving side first",
+        [this](auto text, auto option) { choose_side(text, option, result_); });
+    add_repeated(
+        "server-pid", "PID", with_server & ~verifying,
         "also report the server's CPU time and, where the kernel permits perf events, its cycles "
-        "and instructions per delivered message. Commas join several processes. In stream, consume "
-        "and kv, child processes count too",
-        [this](auto text, auto option) { result_.server_pids = read_process_ids(text, option); });
+        "and instructions per delivered message. Commas join several processes. In compare, give "
+        "it once for each server. With JetStream, compare and --output, child processes count too",
+        [this](auto text, auto option) { pid_lists_.push_back(read_process_ids(text, option)); });
+    add_repeated("monitor", "URLS", with_server,
+                 "monitoring ports, as [https://][USER:PASSWORD@]HOST:PORT with commas, in any "
+                 "order: records each server's version, workers, idle mode and durability",
+                 [this](auto text, auto) {
+                   for (const std::string& each : split_at_commas(text))
+                     result_.monitors.push_back(each);
+                 });
     add_switch("histogram", bit(run_mode::latency),
                "also report all latencies as NANOSECONDS:COUNT, so that runs can be merged",
                result_.shows_histogram);
-    add_switch("json", everywhere, "one JSON object instead of a table", result_.json);
-    group_->add_options()("help,h", "this text");
+    add_switch("json", everywhere | reporting, "one JSON object instead of a table", result_.json);
+    add("csv", "FILE", everywhere | reporting, "also write the figures to this file as CSV",
+        [this](auto text, auto option) { result_.csv = checked_path(text, option); });
+    add_help();
     close_group();
   }
 
@@ -303,7 +239,8 @@ class command_line {
     open_group("JetStream");
     add_number("clients", storing, "default 1; one connection each", wanted.clients, 1U, 65'535U);
     add_number("pending", storing,
-               "calls that each client has under way; default 1 (with --rate: 4000 in all)",
+               "calls that each client has under way; default 1 (with --rate: 4000 in all, or 2 "
+               "fetches each). In object: chunks; default 16",
                wanted.pending, 1U, 1'000'000U);
     add_number("consumers", consuming,
                "default 1; each gets all messages, and its clients share them", wanted.consumers,
@@ -312,7 +249,13 @@ class command_line {
                wanted.batch, 1U, 100'000U);
     add_number("puts", putting, "percentage of puts among the calls, the rest are gets; default 50",
                wanted.puts_percent, 0U, 100U);
-    add_number("keys", putting, "default 10k, or as many as fit", wanted.keys, 1U, 1'000'000U);
+    add_number("keys", putting, "default 10k (object: 16 objects to get), or as many as fit",
+               wanted.keys, 1U, 1'000'000U);
+    add_switch("dedup", bit(run_mode::stream), "give each message a Nats-Msg-Id of its own",
+               wanted.deduplicates);
+    add_duration("dedup-window", bit(run_mode::stream),
+                 "the stream's duplicate_window, at most 10m; implies --dedup",
+                 wanted.duplicate_window);
     add_switch("on-leader", storing, "all clients connect to that --server which is the leader",
                wanted.is_on_leader);
     add_number("replicas", storing | comparing, "default 1", wanted.replicas, 1U, 5U);
@@ -332,37 +275,33 @@ class command_line {
 
   void add_comparison() {
     open_group("compare");
-    add_number("rounds", comparing, "default 5; fewer than 3 rank no server", result_.rounds, 1U,
-               1000U);
+    add_repeated("load", "'MODE OPTIONS'", comparing,
+                 "a load of your own in place of the built-in ones, such as 'request --rate 50k "
+                 "--size 512'; may be repeated",
+                 [this](auto text, auto) { load_texts_.emplace_back(text); });
     add("loads", "NAMES", comparing,
-        "some of mixed,request,payload,latency,fanout,jetstream; default: all but jetstream",
+        "built-in loads: some of mixed,request,payload,latency,fanout,jetstream; default: all but "
+        "jetstream",
         [this](auto text, auto option) { result_.loads = read_load_groups(text, option); });
-    add("output", "DIRECTORY", comparing, "for the page and the data; default bench-DATE-TIME",
+    add_number("rounds", everywhere,
+               "of compare, or of a run with --output; default 5; fewer than 3 rank no server",
+               result_.rounds, 1U, 1000U);
+    add("output", "DIRECTORY", everywhere | reporting,
+        "for the page and the data, which replace those of an earlier run; default "
+        "bench-DATE-TIME. It makes a single load run in rounds, and saves them for report",
         [this](auto text, auto) { result_.output = text; });
     close_group();
   }
 
-  // An option that would be ignored is refused: the user expects something of it.
-  void refuse_what_means_nothing(const po::variables_map& found) const {
-    for (const auto& [name, meaning] : meaning_) {
-      if (found.count(name) > 0 && (meaning & bit(result_.mode)) == 0) {
-        refuse("--" + name, "",
-               "has no meaning in mode " + std::string(name_of(result_.mode)) + hint_for(name));
-      }
-    }
-  }
-
-  options& result_;
-  mode_set listed_;
-  std::optional<po::options_description> group_;  // that is being filled
-  po::options_description all_{line_length};
-  std::vector<std::pair<std::string, mode_set>> meaning_;
+  std::vector<std::string> load_texts_;
+  std::vector<std::vector<int>> pid_lists_;
 };
 
 }  // namespace
 
 bool options::uses_jetstream() const {
-  return (bit(mode) & storing) != 0 || std::ranges::count(loads, "jetstream") > 0;
+  return (bit(mode) & storing) != 0 || std::ranges::count(loads, "jetstream") > 0 ||
+         std::ranges::any_of(own_loads, &options::uses_jetstream);
 }
 
 std::string options::run_tag() const {
@@ -378,7 +317,7 @@ std::string help_text(int argument_count, char** arguments) {
   options unused;
   std::ostringstream text;
   text << help_before_options(only);
-  command_line(unused, only != nullptr ? bit(mode_named(only->name)) : everywhere).print(text);
+  command_line(unused, only != nullptr ? bit(mode_named(only->name)) : ~mode_set{0}).print(text);
   text << help_after_options(only);
   return text.str();
 }
@@ -389,11 +328,28 @@ std::optional<options> parse_options(int argument_count, char** arguments) {
   if (asks_for_help(words[0])) return std::nullopt;
   refuse_nats_bench_command(words);
   options result = defaults_of(mode_named(words[0]));
-  if (!command_line(result).read({words.begin() + 1, words.end()})) return std::nullopt;
-  check_together(result);
-  if (result.uses_jetstream())
-    result.control = std::make_shared<run_control>(result.mode != run_mode::compare);
+  command_line line(result);
+  if (!line.read({words.begin() + 1, words.end()}, false)) return std::nullopt;
+  line.complete();
+  result.control = std::make_shared<run_control>(!result.has_rounds());
   return result;
+}
+
+options parse_load(const options& comparison, const std::string& text) {
+  try {
+    const std::vector<std::string> words = boost::program_options::split_unix(text);
+    // The first word may be an option with a password, which no error may repeat.
+    if (words.empty() || words[0].starts_with('-')) throw start_error("it must begin with a mode");
+    refuse_nats_bench_command(words);
+    options result = defaults_of_load(mode_named(words[0]), comparison);
+    command_line line(result);
+    if (!line.read({words.begin() + 1, words.end()}, true))
+      throw start_error("for help, run wirebird-bench " + words[0] + " --help");
+    line.complete();
+    return result;
+  } catch (const std::runtime_error& error) {
+    refuse("--load", std::to_string(comparison.own_loads.size() + 1), error.what());
+  }
 }
 
 }  // namespace wirebird::load

@@ -3,6 +3,7 @@
 
 #include "perf/load/figures/clock.hh"
 #include "perf/load/quantity.hh"
+#include "perf/load/run/conditions.hh"
 
 #include <cstdint>
 #include <memory>
@@ -28,12 +29,17 @@ enum class run_mode : std::uint8_t {
   compare,
   stream,
   consume,
-  kv
+  kv,
+  object,
+  report
 };
+
+// Which clients this process has, by --only. Senders are publishers or requesters.
+enum class run_side : std::uint8_t { both, senders, receivers };
 
 class run_control;
 
-// Of the modes stream, consume and kv. Where a number is 0, the run chooses one that fits.
+// Of the JetStream modes. Where a number is 0, the run chooses one that fits.
 struct jetstream_options {
   std::uint32_t clients = 1;
   std::uint32_t pending = 0;  // calls that each client has under way
@@ -48,6 +54,8 @@ struct jetstream_options {
   std::uint32_t batch = 0;
   std::uint32_t keys = 0;
   std::uint32_t puts_percent = 50;
+  bool deduplicates = false;
+  nanoseconds duplicate_window = 0;  // 0: the server's default
 
   [[nodiscard]] std::string_view storage() const { return is_in_memory ? "memory" : "file"; }
 };
@@ -59,6 +67,11 @@ struct server_address {
   [[nodiscard]] std::string text() const { return port.empty() ? host : host + ":" + port; }
   [[nodiscard]] bool operator==(const server_address&) const = default;
 };
+
+// `lines`: each with its CR LF. returns: the block as HPUB carries it; empty without lines.
+[[nodiscard]] inline std::string header_block_of(const std::string& lines) {
+  return lines.empty() ? "" : "NATS/1.0\r\n" + lines + "\r\n";
+}
 
 struct options {
   run_mode mode = run_mode::throughput;
@@ -88,7 +101,10 @@ struct options {
   bool in_groups = false;  // each subscriber is the only member of a queue group
   std::uint32_t requesters = 1000;
   std::uint32_t responders = 4;
+  run_side side = run_side::both;
   std::size_t size_bytes = 128;
+  std::string payload;       // of --payload, with `size_bytes` bytes; empty: letters
+  std::string header_lines;  // of --header, each with its CR LF
   // Of verify.
   std::uint32_t connections = 512;
   std::size_t size_max = 1024 * 1024;
@@ -100,7 +116,7 @@ struct options {
   nanoseconds drain = 10 * nanoseconds_per_second;
   // Messages (requests) in all; 0 means: for `duration`.
   std::uint64_t count = 0;
-  double rate = 100'000;    // latency: messages per second over all publishers
+  double rate = 0;          // messages or requests per second of all clients; 0: closed loop
   std::uint64_t ahead = 0;  // 0 means: chosen from size and subscribers
   double churn = 0;         // SUB and UNSUB of other subjects per second, beside the messages
 
@@ -110,12 +126,18 @@ struct options {
 
   // Of compare, which chooses `duration` if that is 0, and `warm_up` if that is negative.
   std::vector<std::string> compared_urls;
-  std::vector<std::string> loads;  // names of groups; empty: all but jetstream
+  std::vector<std::string> saved_runs;  // of report: the directories
+  std::vector<std::string> loads;       // names of built-in groups
+  std::vector<options> own_loads;       // of --load
   std::uint32_t rounds = 5;
   std::string output;         // a directory; empty: a new one below the current directory
   std::string shown_options;  // those of the command line, without secrets
-  // A run of latency keeps a window, so that too high a rate loses nothing, and ends on time.
-  bool may_saturate = false;
+  std::string shown_load;     // the mode and those of them that describe the load
+  // The run is one round of several. Too high a rate then loses nothing and is no fault, and child
+  // processes count for the server's CPU time.
+  bool is_round = false;
+  // A run of latency ends on time, without sending what is overdue.
+  bool is_ladder_step = false;
   // A run of fanout sends one message at a time, and times its arrivals.
   bool times_arrivals = false;
 
@@ -126,13 +148,24 @@ struct options {
   std::uint32_t threads = 1;
   std::optional<int> pin_cpu;  // of the first thread
   std::vector<int> server_pids;
+  std::vector<std::vector<int>> compared_pids;  // none, or a list for each of `compared_urls`
+  std::vector<std::string> monitors;            // URLs of monitoring ports
+  std::vector<server_conditions> conditions;    // what they have told
+  std::string csv;                              // a file; empty: none
   bool spin = false;
   bool json = false;
   bool shows_histogram = false;
-  // All runs of the process share it. Null unless uses_jetstream().
+  // All runs of the process share it.
   std::shared_ptr<run_control> control;
 
   [[nodiscard]] bool uses_jetstream() const;
+  // Whether the command measures in rounds, and saves them.
+  [[nodiscard]] bool has_rounds() const { return mode == run_mode::compare || !output.empty(); }
+  [[nodiscard]] std::string header_block() const { return header_block_of(header_lines); }
+  // What a message counts against max_payload. An object is cut into chunks that fit.
+  [[nodiscard]] std::size_t message_bytes() const {
+    return mode == run_mode::object ? 0 : size_bytes + header_block().size();
+  }
   // Seven characters from `run_key`, for names and payloads.
   [[nodiscard]] std::string run_tag() const;
   // In a queue group that another copy of the tool shares, that copy would get our messages.
@@ -155,6 +188,10 @@ inline constexpr std::uint32_t publishers_max = 65'535;
 // returns: nothing when help was asked for.
 // throws: start_error that names the argument and what it may be.
 [[nodiscard]] std::optional<options> parse_options(int argument_count, char** arguments);
+
+// `text`: a mode and its options, as --load takes them. returns: the options of that load, which
+// inherit from those of the comparison. throws: start_error.
+[[nodiscard]] options parse_load(const options& comparison, const std::string& text);
 
 // What --help prints. If the first word that asks for no help is a mode, only that mode's part.
 [[nodiscard]] std::string help_text(int argument_count, char** arguments);

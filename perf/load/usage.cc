@@ -10,12 +10,17 @@ namespace {
 
 constexpr mode_help mode_helps[] = {
     {"compare",
-     "compare URL URL... measures running servers in alternating rounds for about three\n"
-     "minutes, prints a table with verdicts, and writes a page with charts. Commas join\n"
-     "the nodes of a cluster\n",
+     "compare URL URL... measures running servers in alternating rounds, under your own\n"
+     "--load or for three minutes under built-in ones, prints a table with verdicts, and\n"
+     "writes a page with charts. Commas join the nodes of a cluster\n",
+     "old:4222 new:4222 --load 'request --rate 50k --size 512'\n"
      "old:4222 new:4222 --threads 4\n"
      "old1,old2,old3 new1,new2,new3\n"
      "old:4222 new:4222 --loads jetstream\n"},
+    {"report",
+     "report BEFORE AFTER... compares runs that compare or --output has saved in these\n"
+     "directories, with the same table and page. It needs no server\n",
+     "before after\n"},
     {"ticks",
      "8 publishers -> 32 subscribers with wildcards and literals; subject, size and headers\n"
      "change with every message (5,000 subjects, 32 to 224 bytes, 2.3 deliveries each)\n",
@@ -34,7 +39,8 @@ constexpr mode_help mode_helps[] = {
     {"fanout", "throughput with 1 publisher -> 1000 subscribers unless told otherwise\n",
      "--subscribers 1000\n"},
     {"request", "N requesters, each with one request outstanding, R responders in a queue group\n",
-     "--requesters 100 --responders 1 --size 64\n"},
+     "--requesters 100 --responders 1 --size 64\n"
+     "--rate 50k --output before\n"},
     {"latency",
      "open loop: messages at a fixed rate, however slow the server is. Latency counts from\n"
      "the moment a message was due, so a stalled server cannot hide the wait (no\n"
@@ -47,10 +53,12 @@ constexpr mode_help mode_helps[] = {
      "--pending 4000 --size 1KiB --storage memory\n"},
     {"consume",
      "JetStream: pull consumers fetch batches from a stream of its own, and acknowledge\n"
-     "each message. A message's latency counts from its fetch\n",
+     "each message. A message's time counts from its fetch\n",
      "--clients 4 --batch 100\n"},
     {"kv", "JetStream: puts and direct gets on a key-value bucket of its own\n",
      "--clients 16 --puts 10\n"},
+    {"object", "JetStream: puts and gets of whole objects in an object store of its own\n",
+     "--size 4MiB --clients 4 --puts 20\n"},
     {"idle", "publishers and subscribers that say nothing: what a quiet server takes of its CPU\n"},
     {"jitter",
      "no server: how long this machine takes the CPU away from a busy loop. No latency\n"
@@ -65,6 +73,9 @@ A WARNING says that the figures are invalid: the generator was the limit or lack
 another copy used the same --subject. Percentiles of too few samples appear only with --json.
 exit code: 0 all well, 1 a fault (compare: or a row not measured), 2 wrong usage or no server.
 
+Without --rate, a load is a closed loop, and its percentiles are service times: a stall of the server
+delays only the calls that are under way.
+
 units: rates are messages per second; bytes are payload bytes unless the key says wire; latencies
 are microseconds, upper edges of buckets at most 0.8 % wide; cpu_percent 100 is one whole CPU.
 )";
@@ -73,6 +84,7 @@ constexpr std::string_view jetstream_remarks = R"(
 The run creates a stream with a random name, and deletes it at the end, also after Ctrl-C. A message
 that is lost, duplicated, reordered or changed is a FAULT. A WARNING says that the figures are
 invalid, because the generator was the limit or lacked CPU time. Latencies are in microseconds.
+Without --rate they are service times: a stall of the server delays only the calls under way.
 exit code: 0 all well; 1 a fault or Ctrl-C; 2 wrong usage, no server, or an obstacle before the
 load, such as a missing permission or a limit of the account.
 )";
@@ -81,6 +93,11 @@ constexpr std::string_view comparison_remarks = R"(
 The command saturates each server in turn, so do not point it at servers that are in production.
 exit code: 0 all rows measured without a fault; 1 a fault, a server that cannot be measured, or
 Ctrl-C; 2 wrong usage, fewer than two servers answer, or none can be measured.
+)";
+
+constexpr std::string_view report_remarks = R"(
+exit code: 0 all rows were measured without a fault; 1 a run had a fault or was interrupted; 2 wrong
+usage, or a directory has no saved run.
 )";
 
 /// Puts `first` in front of the first line, and `others` in front of the rest.
@@ -105,8 +122,10 @@ const mode_help* help_of_mode(std::string_view name) {
 std::string help_before_options(const mode_help* only) {
   if (only != nullptr)
     return "usage: wirebird-bench " + std::string(only->name) +
-           (only->name == "compare" ? " URL URL..." : "") + " [options]\n\n" +
-           std::string(only->description);
+           (only->name == "compare"  ? " URL URL..."
+            : only->name == "report" ? " BEFORE AFTER..."
+                                     : "") +
+           " [options]\n\n" + std::string(only->description);
   std::string text =
       "wirebird-bench - load a server that speaks the NATS protocol, and check every message\n\n"
       "usage: wirebird-bench MODE [options]\n"
@@ -129,6 +148,7 @@ std::string help_after_options(const mode_help* only) {
   }
   const mode_set mode = only != nullptr ? bit(mode_named(only->name)) : 0;
   return std::string(mode == comparing       ? comparison_remarks
+                     : mode == reporting     ? report_remarks
                      : (mode & storing) != 0 ? jetstream_remarks
                                              : general_remarks) +
          (examples.empty() ? "" : "\nexamples\n") + examples;

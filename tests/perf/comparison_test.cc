@@ -180,6 +180,18 @@ TEST(comparison_output, the_page_has_no_markup_of_a_server_and_no_broken_number)
   EXPECT_NE(page.find("&#60;script&#62;"), page.npos);
 }
 
+TEST(comparison_output, a_caption_names_only_what_the_chart_has) {
+  given_comparison given(ladder_load);
+  given.add_latency(0, 10);
+  const auto page = [&given] {
+    const auto rows = rows_of(given.all);
+    return page_of(given.all, rows, texts_of(given.all, rows));
+  };
+  for (const char* const part : {"band", "Hollow", "Open bar"}) EXPECT_FALSE(page().contains(part));
+  given.add_rates(1, {60'000});
+  EXPECT_TRUE(page().contains("Vertical band"));
+}
+
 TEST(comparison_output, the_percentile_file_has_the_format_of_hdr_histogram) {
   histogram spans;
   for (int i = 0; i < 9; ++i) spans.record(100);
@@ -197,10 +209,11 @@ TEST(comparison_output, the_percentile_file_has_the_format_of_hdr_histogram) {
 TEST(comparison_plan, takes_about_three_minutes_by_default) {
   for (const std::size_t servers : {2U, 3U}) {
     options settings;
+    settings.mode = run_mode::compare;
     settings.compared_urls.resize(servers);
     settings.duration = 0;
     settings.warm_up = -1;
-    EXPECT_NEAR(plan_times(settings, plan_loads(settings)).total_seconds, 180, 5);
+    EXPECT_NEAR(plan_times(settings, plan_loads(settings, 1)).total_seconds, 180, 5);
   }
 }
 

@@ -11,8 +11,11 @@
 
 namespace wirebird::load {
 
-inline const planned_load ticks_load{"ticks", "ticks", run_mode::ticks};
-inline const planned_load ladder_load{"latency-100000", "latency", run_mode::latency, 128, 100'000};
+inline planned_load given_load(const std::string& title, const std::string& command) {
+  return built_in_load({}, title, title, command);
+}
+inline const planned_load ticks_load = given_load("ticks", "ticks");
+inline const planned_load ladder_load = given_load("latency", "latency");
 
 struct given_comparison {
   explicit given_comparison(const planned_load& load, std::size_t servers = 2) {

@@ -1,7 +1,7 @@
 test('load', executable('load_test',
   'histogram_test.cc', 'message_reader_test.cc', 'options_test.cc', 'sequence_check_test.cc',
   'mixed_ledger_test.cc', 'boundary_sizes_test.cc', 'comparison_test.cc', 'validity_test.cc',
-  'ranking_test.cc', 'jetstream_test.cc', 'frame_test.cc',
+  'ranking_test.cc', 'jetstream_test.cc', 'frame_test.cc', 'saved_run_test.cc',
   cpp_args: test_args, dependencies: [load_dep, gtest_dep],
   override_options: in_test_groups))
 

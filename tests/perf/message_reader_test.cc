@@ -28,6 +28,7 @@ class message_reader_test : public testing::Test {
     const std::size_t shown = std::min<std::size_t>(arrived.size, 8);
     told_ += "M(" + std::string(arrived.subject) + "," + std::string(arrived.reply) + "," +
              std::to_string(arrived.size) + "," + std::string(arrived.head, shown) + ")";
+    told_ += arrived.headers;
   }
   void on_ping() { told_ += "P"; }
 
@@ -56,6 +57,21 @@ TEST_F(message_reader_test, tells_messages_and_pings_in_order) {
   reader_.expect("bench", "1", 10);
   EXPECT_EQ(feed(stream), read_outcome::drained);
   EXPECT_EQ(told_, stream_told);
+}
+
+TEST_F(message_reader_test, headers_may_be_split_anywhere_also_before_a_long_payload) {
+  const std::string block = "NATS/1.0\r\nA: b\r\n\r\n";
+  reader_.expect("bench", "1", 8, 0, block);
+  const std::string bytes = "HMSG bench 1 18 26\r\n" + block + "abcdefgh\r\n" +
+                            "HMSG long 1 to 18 40018\r\n" + block + std::string(40'000, 'x') +
+                            "\r\n";
+  for (std::size_t cut = 1; cut < 130; ++cut) {
+    told_.clear();
+    EXPECT_EQ(feed(bytes.substr(0, cut)), read_outcome::drained);
+    EXPECT_EQ(feed(bytes.substr(cut)), read_outcome::drained);
+    EXPECT_EQ(told_, "E(abcdefgh)M(long,to,40000,xxxxxxxx)" + block) << "cut at " << cut;
+  }
+  EXPECT_EQ(feed("HMSG bench 1 9 8\r\n"), read_outcome::malformed);
 }
 
 TEST_F(message_reader_test, any_split_in_two_gives_the_same) {

@@ -147,6 +147,54 @@ TEST(load_options, a_comparison_shows_its_options_without_secrets) {
   EXPECT_NE(refusal_of({"compare", "a", "b", "--server", "c"}), "accepted");
 }
 
+TEST(load_options, a_load_inherits_from_the_comparison_and_has_the_defaults_of_its_mode) {
+  const auto given = parse({"compare", "a", "b", "--replicas", "3", "--seconds", "2", "--load",
+                            "fanout --seconds 1 -H 'Token: open sesame'", "--load", "stream"});
+  const options& fanout = given->own_loads.at(0);
+  EXPECT_EQ(fanout.subscribers, 1000U);
+  EXPECT_EQ(fanout.duration, nanoseconds_per_second);
+  EXPECT_EQ(fanout.header_lines, "Token: open sesame\r\n");
+  EXPECT_EQ(given->own_loads.at(1).jetstream.replicas, 3U);
+  EXPECT_EQ(given->own_loads.at(1).duration, 2 * nanoseconds_per_second);
+  EXPECT_EQ(given->shown_options,
+            " --replicas 3 --seconds 2 --load 'fanout --seconds 1 --header Token:REDACTED'"
+            " --load 'stream'");
+}
+
+TEST(load_options, a_wrong_load_is_refused_by_its_number_and_without_its_secrets) {
+  for (const char* const load :
+       {"", "compare a b", "report a b", "jitter", "verify", "idle", "tiks", "ticks --rate 5",
+        "request -s other", "request --password sesame", "request --login a:sesame",
+        "--token=sesame", "request --output a", "request --only responders", "request --help",
+        "request extra", "request \\q", "request --load ticks"}) {
+    const std::string text = refusal_of({"compare", "a", "b", "--load", "ticks", "--load", load});
+    EXPECT_TRUE(text.starts_with("--load 2: ") || text.contains("needs --server-pid")) << text;
+    EXPECT_FALSE(text.contains("sesame")) << text;
+  }
+  EXPECT_TRUE(refusal_of({"compare", "a", "b", "--rate", "5"}).ends_with("inside --load"));
+}
+
+TEST(load_options, each_compared_server_gets_its_processes) {
+  using lists = std::vector<std::vector<int>>;
+  EXPECT_EQ(parse({"compare", "a", "b", "--server-pid", "1,2"})->compared_pids, (lists{{1}, {2}}));
+  EXPECT_EQ(parse({"compare", "a", "b", "--server-pid", "1,2", "--server-pid", "3"})->compared_pids,
+            (lists{{1, 2}, {3}}));
+  EXPECT_NE(refusal_of({"compare", "a", "b", "--server-pid", "1"}), "accepted");
+}
+
+TEST(load_options, headers_payloads_and_sides_are_checked) {
+  for (const std::string& header : std::vector<std::string>{
+           "", "name", ":value", "a b:c", "a:b\r\nPUB x 0", "a:" + std::string(9000, 'x')})
+    EXPECT_NE(refusal_of({"stream", "--header", header}), "accepted") << header;
+  EXPECT_EQ(parse({"latency", "--payload", "/dev/null"})->size_bytes, 16U);
+  for (const char* const file : {"/", "/no/such/file", "/dev/zero", ""})
+    EXPECT_NE(refusal_of({"request", "--payload", file}), "accepted") << file;
+  EXPECT_NE(refusal_of({"request", "--payload", "/dev/null", "--size", "9"}), "accepted");
+  EXPECT_NE(refusal_of({"request", "--only", "publishers"}), "accepted");
+  EXPECT_NE(refusal_of({"latency", "--only", "subscribers", "--output", "a"}), "accepted");
+  EXPECT_NE(refusal_of({"request", "--rounds", "3"}), "accepted");
+}
+
 TEST(load_options, threads_are_for_sockets) {
   EXPECT_EQ(refusal_of({"ticks", "--threads", "2", "--nic", "tap:a", "--ip", "10.0.0.1/8"}),
             "--threads is for sockets, not for --nic");
@@ -155,7 +203,7 @@ TEST(load_options, threads_are_for_sockets) {
 TEST(load_options, nonsense_is_refused_with_its_name) {
   EXPECT_EQ(refusal_of({"through"}),
             "mode through: compare, ticks, jobs, replies, quiet, verify, throughput, fanout, "
-            "request, latency, stream, consume, kv, idle or jitter; see --help");
+            "request, latency, stream, consume, kv, object, idle, jitter or report; see --help");
   EXPECT_EQ(refusal_of({"throughput", "--size", "7"}), "--size 7: between 8 and 67108864");
   EXPECT_EQ(refusal_of({"throughput", "--subject", "a.*"}),
             "--subject a.*: a subject without blanks and wildcards is wanted");

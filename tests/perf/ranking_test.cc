@@ -96,7 +96,7 @@ TEST(comparison_ranking, keeping_up_wins_only_in_all_rounds_and_against_a_true_s
     given.all.servers[0].series[0] = {};
     if (keeps_up_once) given.add_latency(1, 50);
     for (int round = 0; round < 3; ++round) given.add_latency(0, 50);
-    given.add_load({"higher", "higher", run_mode::latency, 128, 300'000});
+    given.add_load(given_load("higher", "latency --rate 300k"));
     for (int round = 0; round < 3; ++round) given.add_latency(0, 50);
     given.all.servers[1].series[1].rounds_left_out = 3;
     return text_list{given.verdict_of(0), given.verdict_of(2)};
@@ -152,7 +152,7 @@ TEST(comparison_summary, is_the_same_with_the_servers_swapped) {
   add_rounds(given, {{300}, {100}});
   for (const auto& servers : std::vector<std::vector<given_rate>>{
            {{100}, {200}}, {{100}, {3600, limited}}, {{100}, {100}}, {{100, limited}, {900}}}) {
-    given.add_load({"other", "other", run_mode::throughput});
+    given.add_load(given_load("other", "throughput"));
     add_rounds(given, servers);
   }
   EXPECT_EQ(summary_on(given),
@@ -171,7 +171,7 @@ TEST(comparison_summary, a_row_that_is_not_ranked_is_no_tie) {
   given_comparison given(ticks_load);
   add_rounds(given, {{1'700'000, flaw::generator_starved}, {230'000}});
   EXPECT_EQ(summary_on(given).front(), "Throughput: 1 load not ranked.");
-  given.add_load({"other", "other", run_mode::throughput});
+  given.add_load(given_load("other", "throughput"));
   add_rounds(given, {{100}, {100}});
   EXPECT_EQ(summary_on(given).front(), "Throughput: no winner in 1 load; 1 not ranked.");
 }
@@ -182,7 +182,7 @@ TEST(comparison_summary, has_a_line_for_each_kind_of_row_and_names_what_is_missi
   given.all.servers[2].series[0].failure = "7 messages lost";
   given.add_load(ladder_load);
   for (std::size_t server = 0; server < 9; ++server) given.add_latency(server % 3, 50);
-  given.add_load({"fanout", "fan-out", run_mode::fanout});
+  given.add_load(given_load("fan-out", "fanout"));
   for (compared_server& each : given.all.servers) {
     each.series.back().skipped = "maximum connections exceeded";
     each.nodes.push_back({"url", "program"});
@@ -199,19 +199,17 @@ TEST(comparison_summary, has_a_line_for_each_kind_of_row_and_names_what_is_missi
 }
 
 TEST(comparison_summary, names_the_winner_of_jetstream_rates_and_latencies) {
-  given_comparison given(
-      {.id = "publish-16", .title = "publishes", .mode = run_mode::stream, .waiting_clients = 16});
+  given_comparison given(given_load("publishes", "stream --clients 16"));
   given.all.servers[1].program = "nats-server 2.15.1";
   for (std::size_t turn = 0; turn < 6; ++turn) {
-    const bool is_second = turn % 2 == 1;
-    histogram spans;
-    for (int i = 0; i < 1000; ++i) spans.record(is_second ? 50'000 : 100'000);
     report run;
-    run.add("messages_per_second", is_second ? 2000.0 : 1000.0);
+    run.add("messages_per_second", turn % 2 == 1 ? 2000.0 : 1000.0);
     run.add("clients_on_leader", std::uint64_t{6});
-    run.keep_latency(spans);
     given.add(turn % 2, run);
   }
+  given.add_load(given_load("publishes", "stream --clients 16 --rate 1k"));
+  for (std::size_t turn = 0; turn < 6; ++turn)
+    given.add_latency(turn % 2, turn % 2 == 1 ? 50 : 100);
   for (std::size_t row = 0; row < 3; ++row) EXPECT_EQ(given.verdict_of(row), "B is 2 times faster");
   const text_list lines = summary_on(given);
   ASSERT_EQ(lines.size(), 3U);
@@ -219,7 +217,7 @@ TEST(comparison_summary, names_the_winner_of_jetstream_rates_and_latencies) {
             "JetStream throughput: B (nats-server 2.15.1) wins 1 of 1 load, by a factor of 2.");
   EXPECT_EQ(lines[1],
             "JetStream latency: B (nats-server 2.15.1) wins 2 of 2 rows, by a factor of 2.");
-  EXPECT_NE(lines[2].find("sync_interval"), std::string::npos);
+  EXPECT_TRUE(lines[2].contains("equal disks"));
   EXPECT_NE(
       terminal_text_of(texts_of(given.all, rows_of(given.all))).find("Leader B   6 of 16 clients"),
       std::string::npos);
@@ -227,9 +225,11 @@ TEST(comparison_summary, names_the_winner_of_jetstream_rates_and_latencies) {
 
 TEST(comparison_plan, all_contenders_get_the_clients_of_the_longest_list_across_routes) {
   options settings;
+  settings.mode = run_mode::compare;
+  settings.loads = {"latency"};
   settings.spread = true;
   settings.servers = {{"a", "1"}, {"b", "1"}};
-  const options run = options_for(ladder_load, {}, settings, 3);
+  const options run = options_for(plan_loads(settings, 3).front(), {}, settings);
   EXPECT_EQ(run.publishers, 3U);
   EXPECT_EQ(run.subscribers, 3U);
   for (std::size_t i = 0; i < 3; ++i) EXPECT_NE(run.publishers_server(i), run.server_of(i));

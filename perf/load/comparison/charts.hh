@@ -56,6 +56,8 @@ struct bar_group {
   std::vector<chart_bar> bars;  ///< one for each server
 };
 
+/// These two return a chart twice: with the class `broad`, and with the class `narrow` in a layout
+/// for a phone. The style of the page shows one of them.
 [[nodiscard]] std::string latency_chart(const chart_frame&, int width, const chart_axis&,
                                         const std::vector<chart_curve>&,
                                         const std::vector<chart_limit>& = {});

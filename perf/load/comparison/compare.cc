@@ -4,6 +4,7 @@
 #include "perf/load/comparison/contender.hh"
 #include "perf/load/comparison/output.hh"
 #include "perf/load/comparison/texts.hh"
+#include "perf/load/figures/server_usage.hh"
 #include "perf/load/run/interruption.hh"
 #include "perf/load/run/run.hh"
 #include "perf/load/run/run_control.hh"
@@ -29,44 +30,51 @@ class comparer {
  public:
   comparer(const options& settings, const contender::access_function& prepare)
       : settings_(settings) {
-    all_.loads = plan_loads(settings);
+    add_contenders(prepare);
+    std::size_t addresses_max = 1;
+    std::string command = "wirebird bench " + std::string(name_of(settings.mode));
+    for (const target& each : targets_) {
+      collect_secrets(each.access.connect_settings(), secrets_);
+      addresses_max = std::max(addresses_max, each.access.urls().size());
+      compared_server& server = all_.servers.emplace_back();
+      server.letter = static_cast<char>('A' + all_.servers.size() - 1);
+      server.url = joined_text(each.access.urls(), ",");
+      if (!is_alone()) command.append(" ").append(server.url);
+    }
+    for (const std::string& login : {settings.login, settings.publisher_login})
+      collect_secrets({.login = {.password = login.substr(login.find(':') + 1)}}, secrets_);
+    all_.mode = settings.mode;
+    all_.command = command + safe_text(settings.shown_options, {}, command_bytes_max);
+    all_.loads = plan_loads(settings, addresses_max);
+    for (compared_server& each : all_.servers) each.series.resize(all_.loads.size());
     all_.times = plan_times(settings, all_.loads);
     all_.rounds = settings.rounds;
     all_.threads = settings.threads;
-    all_.jetstream = settings.jetstream;
-    all_.jetstream.domain = safe_text(settings.jetstream.domain, {});
+    if (!is_alone()) all_.jetstream = settings.jetstream;
+    all_.jetstream.domain = safe_text(all_.jetstream.domain, {});
     all_.date = date_text();
     all_.machine = machine_text();
-    std::string command = "wirebird bench compare";
-    for (const std::string& urls : settings.compared_urls) {
-      const contender& added = targets_.emplace_back(target{{settings, urls, prepare}}).access;
-      collect_secrets(added.connect_settings(), secrets_);
-      addresses_max_ = std::max(addresses_max_, added.urls().size());
-      compared_server& server = all_.servers.emplace_back();
-      server.letter = static_cast<char>('A' + all_.servers.size() - 1);
-      server.url = joined_text(added.urls(), ",");
-      server.series.resize(all_.loads.size());
-      command.append(" ").append(server.url);
-    }
-    all_.command = command + safe_text(settings.shown_options, {});
   }
 
-  /// Asks each server what it is, and creates the directory. throws: start_error.
+  /// Asks each server what it is, and takes the directory. throws: start_error.
   void begin() {
     for (std::size_t server = 0; server < targets_.size(); ++server) identify(server);
     if (std::ranges::count(all_.servers, std::string(), &compared_server::outage) == 0)
       throw start_error("none of the servers can be measured");
-    require_two_servers();
+    if (!is_alone()) require_two_servers();
+    warn_of_unused_monitors();
     warn_of_few_cpus();
     for (const std::string& each : all_.inequalities())
       std::cerr << "Warning: the comparison is not like for like: " << each << ".\n";
-    directory_ = create_output_directory(settings_);
+    directory_.emplace(settings_);
   }
 
   void measure() {
-    std::cerr << "This saturates the servers, one at a time, for about " +
-                     std::to_string(std::lround(all_.times.total_seconds)) +
-                     " s, and slows their other clients.\nCtrl-C reports what has been measured.\n";
+    const std::string seconds = std::to_string(std::lround(all_.times.total_seconds));
+    std::cerr << (is_alone() ? "The rounds take about " + seconds + " s"
+                             : "This saturates the servers, one at a time, for about " + seconds +
+                                   " s, and slows their other clients") +
+                     ".\nCtrl-C reports what has been measured.\n";
     measure_jitter();
     for (std::size_t round = 0; round < all_.rounds; ++round) {
       begin_round(round);
@@ -84,7 +92,7 @@ class comparer {
     all_.was_interrupted = is_interrupted;
     is_presented_ = true;
     std::cerr << (is_terminal_ ? "\r\033[K\n" : "\n");
-    present(all_, directory_, settings_.json);
+    present(all_, *directory_, settings_);
     return all_.is_complete();
   }
 
@@ -94,13 +102,26 @@ class comparer {
     bool is_at_limit = false;  ///< of the ladder, in this round
   };
 
+  [[nodiscard]] bool is_alone() const { return settings_.mode != run_mode::compare; }
+
+  void add_contenders(const contender::access_function& prepare) {
+    if (is_alone()) targets_.push_back({{settings_, prepare}});
+    for (std::size_t i = 0; i < settings_.compared_urls.size(); ++i) {
+      options own = settings_;
+      if (!settings_.compared_pids.empty()) own.server_pids = settings_.compared_pids[i];
+      targets_.push_back({{std::move(own), settings_.compared_urls[i], prepare}});
+    }
+    // This refuses an unknown process before any load.
+    for (const target& each : targets_) static_cast<void>(usage_meter(each.access.settings()));
+  }
+
   void identify(std::size_t index) {
     compared_server& server = all_.servers[index];
     targets_[index].access.identify(server, secrets_);
     for (load_series& each : server.series) each.failure = server.outage;
     if (!server.outage.empty())
       std::cerr << server.label() << " cannot be measured: " << server.outage << '\n';
-    else
+    else if (!server.url.empty())
       std::cerr << server.label() << " at " << server.url << '\n';
   }
 
@@ -112,6 +133,18 @@ class comparer {
     if (targets_.size() - absent.size() < 2)
       throw start_error("there is nothing to compare, because no NATS server answers at " +
                         list_text(absent));
+  }
+
+  void warn_of_unused_monitors() const {
+    for (std::size_t i = 0; i < settings_.conditions.size(); ++i) {
+      const auto has_it = [&](const compared_server& server) {
+        return std::ranges::any_of(server.nodes, [&](const compared_node& node) {
+          return node.conditions.server_id == settings_.conditions[i].server_id;
+        });
+      };
+      if (std::ranges::none_of(all_.servers, has_it))
+        std::cerr << "Warning: URL " << i + 1 << " of --monitor belongs to none of the servers.\n";
+    }
   }
 
   void warn_of_few_cpus() const {
@@ -164,13 +197,14 @@ class comparer {
     if (series.failure.empty()) series.failure = server.outage;
     if (series.failure.empty()) {
       if (is_terminal_)
-        std::cerr << "\r\033[K" << round_text(round) << ", " << server.letter << ": " << what.title;
+        std::cerr << "\r\033[K" << round_text(round) << ", " << server.letter << ": " << what.title
+                  << what.pace;
       guard.unlock();
       const auto [found, has_too_many_clients] = run(to.access, what);
       // Without this, a silent server would cost a timeout in each of its remaining runs.
       const auto outage = found.failed() ? to.access.outage() : std::nullopt;
       guard.lock();
-      if (settings_.control && settings_.control->is_interrupted()) return;
+      if (settings_.control->is_interrupted()) return;
       if (what.is_fanout() && has_too_many_clients && !outage)
         series.skipped = safe_text(found.faults().front(), secrets_);
       else
@@ -186,13 +220,13 @@ class comparer {
   /// returns: also whether that error is too_many_clients.
   std::pair<report, bool> run(const contender& to, const planned_load& what) const {
     report failed;
-    if (to.max_payload() > 0 && std::cmp_less(to.max_payload(), what.size_bytes)) {
+    if (to.max_payload() > 0 && std::cmp_less(to.max_payload(), what.settings->message_bytes())) {
       failed.fault("its max_payload is only " + std::to_string(to.max_payload()) + " bytes");
       return {failed, false};
     }
     try {
       to.select();
-      return {run_once(options_for(what, all_.times, to.settings(), addresses_max_)), false};
+      return {run_once(options_for(what, all_.times, to.settings())), false};
     } catch (const std::runtime_error& error) {
       failed.fault(error.what());
       return {failed, dynamic_cast<const too_many_clients*>(&error) != nullptr};
@@ -201,9 +235,8 @@ class comparer {
 
   const options& settings_;
   std::vector<target> targets_;
-  std::size_t addresses_max_ = 1;
   std::vector<std::string> secrets_;
-  std::string directory_;
+  std::optional<output_directory> directory_;
   bool is_terminal_ = isatty(STDERR_FILENO) == 1;
   std::mutex lock_;  ///< for writing the next two, and for the terminal
   comparison all_;
@@ -216,17 +249,20 @@ bool compare_servers(const options& settings,
                      const std::function<wire::settings_source(options&)>& prepare) {
   // Ctrl-C also ends the reader of a pipe, such as tee, and the files must still be written.
   std::signal(SIGPIPE, SIG_IGN);
+  // This leaves the signals blocked, which the threads of DPDK inherit.
+  if (!settings.nic.empty())
+    static_cast<void>(interruption_watch([] {}, settings.uses_jetstream()));
   comparer work(settings, prepare);
   work.begin();
   {
     const auto end_process = [&work, control = settings.control] {
-      if (control) control->interrupt();
+      control->interrupt();
       try {
         static_cast<void>(work.present_now(true));
       } catch (const start_error& error) {
         std::cerr << "wirebird-bench: " << error.what() << '\n';
       }
-      const auto idle = control ? control->delay_exit() : std::unique_lock<std::mutex>();
+      const auto idle = control->delay_exit();
       std::_Exit(1);
     };
     const interruption_watch watch(end_process, settings.uses_jetstream());

@@ -45,14 +45,20 @@ bool has_server_at(const server_address& address) {
   return true;
 }
 
-compared_node node_of(const found_node& found, const std::string& url,
+compared_node node_of(const found_node& found, const std::string& url, const options& settings,
                       std::span<const std::string> secrets) {
-  protocol::server_info info = found.info;
-  for (std::string* const text : {&info.version, &info.wirebird_version})
+  const protocol::server_info& info = found.info;
+  const server_conditions* const told = conditions_of(info.server_id, settings.conditions);
+  server_conditions conditions = told != nullptr ? *told : server_conditions{};
+  for (std::string* const text : {&conditions.wirebird_version, &conditions.idle})
     *text = safe_text(*text, secrets);
-  return {url, program_of(info),
+  return {url,
+          safe_text(program_of(info, told), secrets),
           info.server_name == info.server_id ? "" : safe_text(info.server_name, secrets),
-          safe_text(info.cluster, secrets), found.is_secure};
+          safe_text(info.cluster, secrets),
+          found.is_secure,
+          false,
+          conditions};
 }
 
 }  // namespace
@@ -66,7 +72,37 @@ contender::contender(options settings, const std::string& urls, const access_fun
     urls_.push_back(safe_text(shown_url(each), {}));
 }
 
+contender::contender(options settings, const access_function& open)
+    : settings_(std::move(settings)) {
+  if (settings_.mode == run_mode::jitter) return;
+  source_ = open(settings_);
+  for (const client::server_url& each : source_().servers)
+    if (urls_.empty() || settings_.spread || settings_.jetstream.is_on_leader)
+      urls_.push_back(safe_text(shown_url(each), {}));
+}
+
 void contender::identify(compared_server& into, std::span<const std::string> secrets) {
+  if (is_alone())
+    find_named_nodes(into, secrets);
+  else
+    identify_compared(into, secrets);
+  std::vector<std::string> programs;
+  for (const compared_node& each : into.nodes)
+    if (std::ranges::count(programs, each.program) == 0) programs.push_back(each.program);
+  into.program = settings_.mode == run_mode::jitter ? "this machine" : list_text(programs);
+  if (!into.nodes.empty()) into.name = into.nodes.front().name;
+}
+
+void contender::find_named_nodes(compared_server& into,
+                                 std::span<const std::string> secrets) const {
+  for (std::size_t i = 0; i < urls_.size(); ++i) {
+    connection(settings_.servers[i].host, settings_.servers[i].port).set_up("", settings_.login);
+    into.nodes.push_back(node_of({the_wire().latest_info(), the_wire().is_latest_secure()},
+                                 urls_[i], settings_, secrets));
+  }
+}
+
+void contender::identify_compared(compared_server& into, std::span<const std::string> secrets) {
   try {
     try {
       find_all_nodes(into, secrets);
@@ -88,11 +124,6 @@ void contender::identify(compared_server& into, std::span<const std::string> sec
       if (urls_.size() > 1) into.outage.insert(0, urls_[done] + ": ");
     }
   }
-  std::vector<std::string> programs;
-  for (const compared_node& each : into.nodes)
-    if (std::ranges::count(programs, each.program) == 0) programs.push_back(each.program);
-  into.program = list_text(programs);
-  if (!into.nodes.empty()) into.name = into.nodes.front().name;
 }
 
 void contender::find_all_nodes(compared_server& into, std::span<const std::string> secrets) {
@@ -105,7 +136,7 @@ void contender::find_all_nodes(compared_server& into, std::span<const std::strin
     for (const found_node& each : found) {
       const auto [place, is_new] = places.emplace(each.info.server_id, into.nodes.size());
       if (is_new) {
-        into.nodes.push_back(node_of(each, urls_[i], secrets));
+        into.nodes.push_back(node_of(each, urls_[i], settings_, secrets));
         into.nodes.back().is_balanced = found.size() > 1;
       } else if (found.size() == 1 && !into.nodes[place->second].is_balanced) {
         throw start_error("it is the same node as " + into.nodes[place->second].url);

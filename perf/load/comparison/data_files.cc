@@ -2,6 +2,7 @@
 
 #include "perf/load/comparison/ranking.hh"
 #include "perf/load/comparison/summary.hh"
+#include "perf/load/figures/csv.hh"
 #include "perf/load/figures/percentiles.hh"
 #include "protocol/json_writer.hh"
 
@@ -36,7 +37,7 @@ void add_cell(protocol::json_text& json, const table_cell& cell, const compared_
     std::string counts;
     for (const round_result& each : series.rounds)
       counts.append(counts.empty() ? "" : ", ").append(std::to_string(each.clients_on_leader));
-    json.add("clients", load.jetstream_clients());
+    json.add("clients", load.jetstream_clients);
     json.add_json("clients_on_leader", "[" + counts + "]");
   }
   if (cell.ratio) json.add("ratio", *cell.ratio);
@@ -54,6 +55,7 @@ void add_ranking(protocol::json_text& json, const table_row& row) {
   json.add("outcome", outcomes.at(static_cast<std::size_t>(ranked.result)));
   json.add("text", verdict_text(row, ranked));
   if (ranked.result == outcome::unranked) json.add("reason", ranked.reason);
+  if (ranked.result != outcome::unranked) json.add_unless_empty("caveat", row.caveat);
   if (ranked.result == outcome::won) {
     if (ranked.leaders.size() == 1) json.add("winner", letters_of(ranked.leaders));
     json.begin_array("leaders");
@@ -68,32 +70,13 @@ void add_ranking(protocol::json_text& json, const table_row& row) {
   json.end_object();
 }
 
-void add_nodes(protocol::json_text& json, const compared_server& server) {
-  if (!server.nodes.empty()) {
-    json.add("tls", std::ranges::all_of(server.nodes, &compared_node::is_secure));
-    json.add("measured_alone", server.is_measured_alone());
-  }
-  json.begin_array("nodes");
-  for (const compared_node& each : server.nodes) {
-    json.begin_object();
-    json.add("url", each.url);
-    json.add("program", each.program);
-    json.add("name", each.name);
-    json.add("cluster", each.cluster);
-    json.add("tls", each.is_secure);
-    json.add("behind_balancer", each.is_balanced);
-    json.end_object();
-  }
-  json.end_array();
-}
-
 void add_row(protocol::json_text& json, const comparison& all, const table_row& row) {
-  constexpr std::array figures{"per_second",       "latency_p50_us",    "latency_p99_us",
-                               "first_arrival_us", "median_arrival_us", "last_arrival_us"};
   json.begin_object();
   json.add("load", all.loads[row.load].id);
   json.add("title", row.title);
-  json.add("figure", figures.at(static_cast<std::size_t>(row.figure)));
+  json.add("figure", names_of(row.figure).key);
+  json.add("command", all.loads[row.load].command);
+  if (const double rate = all.loads[row.load].rate; rate > 0) json.add("wanted_per_second", rate);
   json.add("reference", std::string(1, all.servers[row.reference].letter));
   json.begin_array("results");
   for (std::size_t i = 0; i < row.cells.size(); ++i)
@@ -104,16 +87,7 @@ void add_row(protocol::json_text& json, const comparison& all, const table_row& 
   json.end_object();
 }
 
-}  // namespace
-
-std::string json_of(const comparison& all, const std::vector<table_row>& rows) {
-  protocol::json_text json;
-  json.begin_object();
-  json.add("mode", "compare");
-  json.add("command", all.command);
-  json.add("date", all.date);
-  json.add("complete", all.is_complete());
-  json.add("interrupted", all.was_interrupted);
+void add_set_up(protocol::json_text& json, const comparison& all) {
   json.add("rounds", all.rounds);
   json.add("seconds", seconds_of(all.times.duration));
   json.begin_object("generator");
@@ -122,13 +96,49 @@ std::string json_of(const comparison& all, const std::vector<table_row>& rows) {
   json.add("jitter_max_us", all.jitter_max_us);
   json.add("jitter_taken_percent", all.jitter_percent);
   json.end_object();
-  if (all.has_jetstream()) {
+  if (all.has_built_in_jetstream()) {
     json.begin_object("jetstream");
     json.add("replicas", all.jetstream.replicas);
     json.add("storage", all.jetstream.storage());
     json.add("domain", all.jetstream.domain);
     json.end_object();
   }
+}
+
+}  // namespace
+
+void add_nodes(protocol::json_text& json, const compared_server& server) {
+  json.begin_array("nodes");
+  for (const compared_node& each : server.nodes) {
+    json.begin_object();
+    json.add("url", each.url);
+    json.add("program", each.program);
+    json.add("name", each.name);
+    json.add("cluster", each.cluster);
+    json.add("tls", each.is_secure);
+    json.add("behind_balancer", each.is_balanced);
+    json.add_unless_empty("wirebird_version", each.conditions.wirebird_version);
+    json.add_unless_zero("workers", each.conditions.workers);
+    json.add_unless_empty("idle", each.conditions.idle);
+    json.add_unless_empty("sync_interval", each.conditions.sync_interval);
+    if (each.conditions.is_durable) json.add("durable", *each.conditions.is_durable);
+    json.end_object();
+  }
+  json.end_array();
+}
+
+std::string json_of(const comparison& all, const std::vector<table_row>& rows) {
+  protocol::json_text json;
+  json.begin_object();
+  json.add("mode", name_of(all.mode));
+  json.add("command", all.command);
+  json.add("date", all.date);
+  json.add("complete", all.is_complete());
+  json.add("interrupted", all.was_interrupted);
+  if (all.mode == run_mode::report)
+    json.add("runs", all.saved_runs);
+  else
+    add_set_up(json, all);
   json.begin_array("servers");
   for (const compared_server& each : all.servers) {
     json.begin_object();
@@ -137,6 +147,11 @@ std::string json_of(const comparison& all, const std::vector<table_row>& rows) {
     json.add("program", each.program);
     json.add("name", each.name);
     json.add_unless_empty("failure", each.outage);
+    json.add_unless_empty("saved_in", each.saved_in);
+    if (!each.nodes.empty()) {
+      json.add("tls", std::ranges::all_of(each.nodes, &compared_node::is_secure));
+      json.add("measured_alone", each.is_measured_alone());
+    }
     add_nodes(json, each);
     json.end_object();
   }
@@ -148,6 +163,26 @@ std::string json_of(const comparison& all, const std::vector<table_row>& rows) {
   json.add("warnings", all.inequalities());
   json.end_object();
   return std::move(json).take() + "\n";
+}
+
+std::string csv_of(const comparison& all, const std::vector<table_row>& rows) {
+  std::string text = csv_line(std::to_array<std::string>(
+      {"load", "title", "figure", "server", "program", "state", "value", "min", "max", "verdict"}));
+  for (const table_row& row : rows) {
+    for (std::size_t i = 0; i < row.cells.size(); ++i) {
+      const table_cell& cell = row.cells[i];
+      // The figures of a saturated server are rates, whatever the row measures.
+      const auto number = [&cell](double value) {
+        return cell.state == cell_state::measured ? protocol::json_number(value) : "";
+      };
+      text += csv_line(std::to_array<std::string>(
+          {all.loads[row.load].id, row.title, std::string(names_of(row.figure).key),
+           std::string(1, all.servers[i].letter), all.servers[i].program,
+           std::string(name_of(cell.state)), number(cell.value), number(cell.least),
+           number(cell.most), verdict_text(row, ranking_of(row))}));
+    }
+  }
+  return text;
 }
 
 std::string percentile_file_of(const histogram& spans) {

@@ -27,6 +27,9 @@ h2 { margin-top: 1.6em; font-size: 1.2em }
 dl { display: grid; grid-template-columns: max-content 1fr; gap: .15em 1.2em }
 dt { color: #555 } dd { margin: 0 }
 svg { max-width: 100%; vertical-align: top }
+.narrow { display: none }
+@media (max-width: 760px) {
+  .broad { display: none } .narrow { display: inline } dl { display: block } dd { margin-left: 1em } }
 .wide { overflow-x: auto }
 table { border-collapse: collapse; width: 100%; overflow-wrap: normal; font-size: 14px }
 @media (min-width: 940px) {
@@ -45,21 +48,27 @@ tbody th { font-weight: normal }
 )";
 
 constexpr std::string_view page_method = R"(<h2>Method</h2>
-<p>The servers took turns, and each message was checked for loss, duplication and order. A rate is
-the median of the rounds. A latency is a percentile of all rounds' messages, which have 128 bytes.
-It counts from the moment at which a message was due, so a stalled server cannot hide the wait. A
-range spans the rounds. A server wins only if its range is at least 5 % apart from the other's.
-Where the generator was the limit, the server is at least as fast as its figure, so it can win but
-not lose. The fan-out sends one message at a time to 1,000 subscribers, and times the first, the
-median and the last arrival.</p>
+<p>Each message was checked for loss, duplication and order. In a comparison, the servers take
+turns. A latency is a percentile of all rounds' messages at a fixed rate. It counts from the moment
+at which a message was due, so a stalled server cannot hide the wait. A service time comes from a
+closed loop, which sends nothing during a stall, and so is not ranked. Other figures are the median
+of the rounds. A range spans the rounds. A server wins only if its range is at least 5 % apart from
+the other's. Where the generator was the limit, the server is at least as fast as its figure, so it
+can win but not lose. Messages have 128 bytes unless the load says otherwise.</p>
+)";
+
+constexpr std::string_view fanout_method = R"(<p>The fan-out sends 25 messages a second to 1,000
+subscribers, one at a time. Its figures are the medians of the times from a message's due time to
+its first, its median and its last arrival.</p>
 )";
 
 constexpr std::string_view jetstream_method = R"(<p>Each JetStream run had a new stream, and every
-message was verified while the clock was stopped. A latency there is the time from a call to its
-response, or from a fetch to each message. Bulk publishes come from one client with 4,000 under
-way. Bulk pulls come from one client with two fetches of 500 messages under way, which acknowledges
-each message. In the other rows, each client waits for its response. Gets are direct gets from a
-bucket of 1,000 keys. Clients go to the nodes in turn, beginning with the leader's node.</p>
+message was verified while the clock was stopped. Each built-in load ran twice. For its rate, each
+client waited for its response, except that bulk publishes had 4,000 under way, and bulk pulls two
+fetches of 500 messages. For its latency, the same clients made their calls at a fixed rate, without
+waiting for responses. A pulled message counts from the due time of its fetch, and is acknowledged.
+Gets are direct gets from a bucket of 1,000 keys. Clients go to the nodes in turn, beginning with the
+leader's node.</p>
 )";
 
 std::string element(const std::string& tag, std::string_view text, std::string_view style = {}) {
@@ -82,8 +91,8 @@ std::string table_html(const std::vector<table_row>& rows, const table_texts& te
       const char* const style = cell.state == cell_state::failed ? "failed" : "";
       html += element("td", *text++, cell.defect && !cell.is_bound() ? "invalid" : style);
     }
-    html += element("td", texts.lines[i].back(),
-                    ranking_of(rows[i]).result == outcome::won ? "ranked" : "");
+    if (text != texts.lines[i].end())
+      html += element("td", *text, ranking_of(rows[i]).result == outcome::won ? "ranked" : "");
     html += "</tr>\n";
   }
   html += "</tbody></table></div>\n";
@@ -101,49 +110,53 @@ chart_bar bar_of(const table_row& row, const table_cell& cell) {
           is_open};
 }
 
-std::string bars_of(const std::vector<table_row>& rows, const chart_frame& frame,
-                    const auto& is_wanted, const comparison& all) {
+std::string bars_of(const comparison& all, const std::vector<table_row>& rows, chart_frame frame,
+                    const auto& is_wanted) {
   std::vector<bar_group> groups;
+  bool has_open_bar = false;
   for (const table_row& row : rows) {
-    if (!is_wanted(row)) continue;
-    // The title of a JetStream row is too long for the chart, whose own title names the figure.
     const planned_load& load = all.loads[row.load];
-    bar_group& group =
-        groups.emplace_back(bar_group{load.is_jetstream() ? load.title : row.title, {}});
+    if (!is_wanted(load, row.figure)) continue;
+    bar_group& group = groups.emplace_back(
+        bar_group{row.figure == row_figure::cpu_time ? load.title + load.pace : row.title, {}});
     for (const table_cell& cell : row.cells) group.bars.push_back(bar_of(row, cell));
+    has_open_bar |= std::ranges::any_of(group.bars, &chart_bar::is_open);
   }
+  frame.footnote += " is better. Each group has its own scale, and a line spans the rounds.";
+  if (has_open_bar) frame.footnote += " Open bar: the generator was the limit.";
   return groups.empty() ? "" : bar_chart(frame, groups);
 }
 
 std::string throughput_chart(const comparison& all, const std::vector<table_row>& rows,
-                             std::vector<std::string> labels) {
+                             const std::vector<std::string>& labels) {
   return bars_of(
-      rows,
-      {"throughput", "Deliveries or requests per second", std::move(labels),
-       "Longer is better. Each load has its own scale, and a line spans the rounds. "
-       "Open bar: the generator was the limit."},
-      [](const table_row& row) { return row.figure == row_figure::per_second; }, all);
+      all, rows, {"throughput", "Deliveries or requests per second", labels, "Longer"},
+      [](const planned_load&, row_figure figure) { return figure == row_figure::per_second; });
 }
 
-std::string fanout_chart(const comparison& all, const std::vector<table_row>& rows,
-                         std::vector<std::string> labels) {
-  return bars_of(
-      rows,
-      {"fanout", "Time until a subscriber has the message", std::move(labels),
-       "Shorter is better. Each group has its own scale, and a line spans the rounds."},
-      [&all](const table_row& row) { return all.loads[row.load].is_fanout(); }, all);
-}
-
-std::string jetstream_chart(const comparison& all, const std::vector<table_row>& rows,
-                            std::vector<std::string> labels) {
-  return bars_of(
-      rows,
-      {"jetstream-latency", "Median latency of JetStream calls", std::move(labels),
-       "Shorter is better. Each load has its own scale, and a line spans the rounds."},
-      [&all](const table_row& row) {
-        return all.loads[row.load].is_jetstream() && row.figure == row_figure::median;
-      },
-      all);
+std::string time_charts(const comparison& all, const std::vector<table_row>& rows,
+                        const std::vector<std::string>& labels) {
+  const auto chart = [&](const char* id, const char* title, const auto& is_wanted) {
+    return bars_of(all, rows, {id, title, labels, "Shorter"}, is_wanted);
+  };
+  const auto is_latency = [](row_figure figure) {
+    return figure == row_figure::median || figure == row_figure::p99;
+  };
+  return chart("own-latency", "Latency of your loads",
+               [&](const planned_load& load, row_figure figure) {
+                 return load.is_own && is_latency(figure);
+               }) +
+         chart("fanout", "Time until a subscriber has the message",
+               [](const planned_load& load, row_figure figure) {
+                 return load.is_fanout() && figure != row_figure::cpu_time;
+               }) +
+         chart("jetstream-latency", "Latency of JetStream calls",
+               [&](const planned_load& load, row_figure figure) {
+                 return !load.is_own && load.is_jetstream() && is_latency(figure);
+               }) +
+         chart(
+             "cpu-time", "CPU time of each operation",
+             [](const planned_load&, row_figure figure) { return figure == row_figure::cpu_time; });
 }
 
 std::string rate_chart(const comparison& all, const std::vector<table_row>& rows,
@@ -151,26 +164,30 @@ std::string rate_chart(const comparison& all, const std::vector<table_row>& rows
   if (std::ranges::none_of(all.loads, &planned_load::is_ladder_step)) return {};
   std::vector<chart_curve> curves;
   std::vector<chart_limit> limits;
+  bool has_hollow_marker = false;
   for (std::size_t server = 0; server < all.servers.size(); ++server) {
     chart_curve median{server, false, true};
     chart_curve p99{server, true, true};
     for (const table_row& row : rows) {
+      if (!all.loads[row.load].is_ladder_step() || !percentile_of(row.figure)) continue;
       const table_cell& cell = row.cells[server];
       if (cell.state == cell_state::saturated) {
         if (!cell.defect) limits.push_back({server, cell.value});
         break;
       }
-      if (!all.loads[row.load].is_ladder_step() || cell.state != cell_state::measured) continue;
+      if (cell.state != cell_state::measured) continue;
+      has_hollow_marker |= cell.defect.has_value();
       (row.figure == row_figure::median ? median : p99)
           .points.push_back({all.loads[row.load].rate, cell.value, cell.defect.has_value()});
     }
     curves.insert(curves.end(), {median, p99});
   }
   const auto tick_text = [](double rate) { return rounded_text(rate, quantity_kind::rate); };
-  return latency_chart({"latency-by-rate", "Latency against rate", std::move(labels),
-                        "Lower is better. Solid: median. Dashed: 99th percentile. Vertical band: "
-                        "the server is saturated. Hollow: limited or invalid."},
-                       900, {"messages per second", tick_text}, curves, limits);
+  std::string caption = "Lower is better. Solid: median. Dashed: 99th percentile.";
+  if (!limits.empty()) caption += " Vertical band: the server is saturated.";
+  if (has_hollow_marker) caption += " Hollow: limited or invalid.";
+  return latency_chart({"latency-by-rate", "Latency against rate", std::move(labels), caption}, 900,
+                       {"messages per second", tick_text}, curves, limits);
 }
 
 /// x is 1 / (1 - the percentile), so each further nine takes the same width.
@@ -195,9 +212,12 @@ std::string percentile_charts(const comparison& all, const std::vector<table_row
   std::string html;
   for (const table_row& row : rows) {
     const planned_load& load = all.loads[row.load];
-    if (row.figure == row_figure::p99 || (load.is_jetstream() && row.figure == row_figure::median))
-      continue;
-    chart_frame frame{"percentiles-" + load.id, load.title, labels};
+    if (row.figure != load.figures.front()) continue;
+    chart_frame frame{"percentiles-" + load.id, load.title + load.pace, labels};
+    if (load.rate == 0) {
+      frame.id += "-service-time";
+      frame.title += ", service time";
+    }
     std::vector<chart_curve> curves;
     for (std::size_t server = 0; server < row.cells.size(); ++server) {
       const table_cell& cell = row.cells[server];
@@ -208,7 +228,7 @@ std::string percentile_charts(const comparison& all, const std::vector<table_row
     }
     if (!curves.empty()) html += latency_chart(frame, 450, {"percentile", tick_text}, curves);
   }
-  return html.empty() ? html : "<h2>Latency by percentile</h2>\n" + html;
+  return html.empty() ? html : "<h2>Times by percentile</h2>\n" + html;
 }
 
 }  // namespace
@@ -226,12 +246,12 @@ std::string page_of(const comparison& all, const std::vector<table_row>& rows,
   html += "</dl>\n";
   html += throughput_chart(all, rows, labels);
   html += rate_chart(all, rows, labels);
-  html += fanout_chart(all, rows, labels);
-  html += jetstream_chart(all, rows, labels);
+  html += time_charts(all, rows, labels);
   html += "<h2>Figures</h2>\n" + table_html(rows, texts);
   html += percentile_charts(all, rows, labels);
   html += page_method;
-  if (all.has_jetstream()) html += jetstream_method;
+  if (std::ranges::any_of(all.loads, &planned_load::is_fanout)) html += fanout_method;
+  if (all.has_built_in_jetstream()) html += jetstream_method;
   return html.append("</body>\n</html>\n");
 }
 

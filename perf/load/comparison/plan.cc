@@ -3,64 +3,132 @@
 #include "perf/load/comparison/texts.hh"
 
 #include <algorithm>
+#include <format>
+#include <utility>
 
 namespace wirebird::load {
 
 namespace {
 
-void add_jetstream_loads(std::vector<planned_load>& loads) {
-  const auto add_waiting = [&loads](const std::string& id, const std::string& calls, run_mode mode,
-                                    std::uint32_t clients) {
-    loads.push_back({.id = id + "-" + std::to_string(clients),
-                     .title = calls + " by " + counted_text(clients, "client"),
-                     .mode = mode,
-                     .waiting_clients = clients});
-  };
-  for (const std::uint32_t clients : {1U, 16U, 100U})
-    add_waiting("publish", "publishes", run_mode::stream, clients);
-  loads.push_back({"publish-bulk", "bulk publishes", run_mode::stream});
-  loads.push_back({"pull-bulk", "bulk pulls", run_mode::consume});
-  for (const std::uint32_t clients : {1U, 100U}) add_waiting("get", "gets", run_mode::kv, clients);
+/// The built-in loads in a closed loop show no service times, which would never be ranked.
+std::vector<row_figure> figures_of(const planned_load& load, const options& run) {
+  using enum row_figure;
+  if (load.mode == run_mode::jitter) return {longest_pause};
+  if (load.mode == run_mode::verify) return {run_time};
+  if (load.mode == run_mode::idle) return {};
+  if (load.is_fanout()) return {first_arrival, median_arrival, last_arrival};
+  std::vector<row_figure> figures;
+  if (load.mode == run_mode::quiet ? run.publishers > 0 : load.rate == 0)
+    figures.push_back(per_second);
+  if (load.rate > 0)
+    figures.insert(figures.end(), {median, p99});
+  else if (load.is_own && (bit(load.mode) & pacing) != 0)
+    figures.insert(figures.end(), {service_median, service_p99});
+  return figures;
 }
 
-void set_jetstream_clients(const planned_load& load, jetstream_options& into) {
-  into.clients = load.jetstream_clients();
+planned_load completed(planned_load load, options run, const options& comparison) {
+  load.command = safe_text(run.shown_load, {});
+  load.mode = run.mode;
+  run.is_round = true;
+  run.is_ladder_step = load.is_ladder_step();
+  if (load.is_fanout()) {
+    run.times_arrivals = true;
+    // A message to 1,000 subscribers takes a slow server 10 ms, and the generator as long to read.
+    run.rate = 25;
+  }
+  load.rate = run.rate;
+  load.figures = figures_of(load, run);
+  if (!comparison.server_pids.empty() || !comparison.compared_pids.empty())
+    load.figures.push_back(row_figure::cpu_time);
+  if (load.is_jetstream()) {
+    const bool only_gets = (bit(load.mode) & putting) != 0 && run.jetstream.puts_percent == 0;
+    load.jetstream_clients = run.jetstream.clients;
+    load.writes_to_disk = !run.jetstream.is_in_memory && !only_gets;
+  }
+  load.settings = std::make_shared<const options>(std::move(run));
+  return load;
+}
+
+planned_load own_load(const options& run, std::size_t number, const options& comparison) {
+  return completed({.id = "own-" + std::to_string(number),
+                    .title = safe_text(run.shown_load, {}),
+                    .is_own = true},
+                   run, comparison);
+}
+
+/// Each has a closed loop for its rate, and a fixed rate for its latency. A disk that syncs every
+/// acknowledged message sustains these rates, because calls that wait together share a sync.
+void add_jetstream_loads(const options& settings, std::vector<planned_load>& loads) {
+  const auto add = [&](const std::string& id, const std::string& title, const std::string& command,
+                       const char* closed_loop_options, int rate) {
+    loads.push_back(built_in_load(settings, id, title, command + closed_loop_options));
+    loads.push_back(built_in_load(settings, id, title, std::format("{} --rate {}", command, rate)));
+    loads.back().pace = " at " + rounded_text(rate, quantity_kind::rate) + "/s";
+  };
+  const auto add_waiting = [&](const char* id, const char* calls, const char* command,
+                               std::uint32_t clients, int rate) {
+    add(std::format("{}-{}", id, clients),
+        std::format("{} by {}", calls, counted_text(clients, "client")),
+        std::format("{} --clients {}", command, clients), "", rate);
+  };
+  add_waiting("publish", "publishes", "stream", 1, 1000);
+  add_waiting("publish", "publishes", "stream", 16, 4000);
+  add_waiting("publish", "publishes", "stream", 100, 10'000);
   // nats.go allows 4,000 asynchronous publishes, and its Consume() overlaps two fetches.
-  into.pending = load.waiting_clients > 0 ? 1 : load.mode == run_mode::stream ? 4000 : 2;
-  into.puts_percent = 0;
-  into.keys = 1000;
+  add("publish-bulk", "bulk publishes", "stream", " --pending 4000", 20'000);
+  add("pull-bulk", "bulk pulls", "consume", " --pending 2", 20'000);
+  add_waiting("get", "gets", "kv --puts 0 --keys 1000", 1, 1000);
+  add_waiting("get", "gets", "kv --puts 0 --keys 1000", 100, 10'000);
 }
 
 }  // namespace
 
-std::vector<planned_load> plan_loads(const options& settings) {
-  const auto includes = [&settings](const char* group) {
-    return settings.loads.empty() || std::ranges::count(settings.loads, group) > 0;
-  };
+planned_load built_in_load(const options& comparison, const std::string& id,
+                           const std::string& title, const std::string& command) {
+  return completed({.id = id, .title = title}, parse_load(comparison, command), comparison);
+}
+
+std::vector<planned_load> plan_loads(const options& settings, std::size_t addresses_max) {
+  if (settings.mode != run_mode::compare) return {own_load(settings, 1, settings)};
   std::vector<planned_load> loads;
+  loads.reserve(settings.own_loads.size());
+  for (const options& each : settings.own_loads)
+    loads.push_back(own_load(each, loads.size() + 1, settings));
+  const auto includes = [&settings](const char* group) {
+    return (settings.loads.empty() && settings.own_loads.empty()) ||
+           std::ranges::count(settings.loads, group) > 0;
+  };
+  const auto add = [&](const std::string& id, const std::string& title,
+                       const std::string& command) {
+    loads.push_back(built_in_load(settings, id, title, command));
+  };
+  const std::size_t clients = std::max<std::size_t>(settings.threads, addresses_max);
+  const std::string pairs =
+      clients > 1 ? std::format(" --publishers {0} --subscribers {0} --subjects {0}", clients) : "";
   if (includes("mixed")) {
-    loads.push_back({"ticks", "ticks: 5,000 subjects", run_mode::ticks});
-    loads.push_back({"jobs", "jobs: queue groups", run_mode::jobs});
-    loads.push_back({"replies", "replies: new subjects", run_mode::replies});
+    const std::string publishers = clients > 8 ? std::format(" --publishers {}", clients) : "";
+    add("ticks", "ticks: 5,000 subjects", "ticks" + publishers);
+    add("jobs", "jobs: queue groups", "jobs" + publishers);
+    add("replies", "replies: new subjects", "replies" + publishers);
   }
-  if (includes("request"))
-    loads.push_back({"request", "requests of 100 clients", run_mode::request});
-  for (const std::size_t size : {16U, 128U, 1024U, 8192U, 65'536U}) {
+  if (includes("request")) add("request", "requests of 100 clients", "request --requesters 100");
+  for (const int size : {16, 128, 1024, 8192, 65'536}) {
     if (!includes("payload")) break;
-    const std::string text =
-        size < 1024 ? std::to_string(size) + " B" : std::to_string(size / 1024) + " KiB";
-    loads.push_back(
-        {"payload-" + std::to_string(size), "payload of " + text, run_mode::throughput, size});
+    add(std::format("payload-{}", size),
+        size < 1024 ? std::format("payload of {} B", size)
+                    : std::format("payload of {} KiB", size / 1024),
+        std::format("throughput --size {}{}", size, pairs));
   }
   for (const int thousands : {1, 10, 30, 100, 300, 1000, 3000, 10'000, 30'000, 100'000}) {
     if (!includes("latency")) break;
-    const double rate = 1000.0 * thousands;
-    loads.push_back({"latency-" + std::to_string(1000 * thousands),
-                     "latency at " + rounded_text(rate, quantity_kind::rate) + "/s",
-                     run_mode::latency, 128, rate});
+    const int rate = 1000 * thousands;
+    add(std::format("latency-{}", rate),
+        "latency at " + rounded_text(rate, quantity_kind::rate) + "/s",
+        std::format("latency --rate {}{}", rate, pairs));
   }
-  if (includes("fanout")) loads.push_back({"fanout-1000", "fan-out to 1,000", run_mode::fanout});
-  if (settings.uses_jetstream()) add_jetstream_loads(loads);
+  if (includes("fanout")) add("fanout-1000", "fan-out to 1,000", "fanout");
+  if (std::ranges::count(settings.loads, "jetstream") > 0) add_jetstream_loads(settings, loads);
   return loads;
 }
 
@@ -74,13 +142,14 @@ run_times plan_times(const options& settings, const std::vector<planned_load>& l
   // The 99th percentile of the ladder's first step needs 300 messages.
   constexpr double shortest_seconds = 0.32;
   // A JetStream load takes about as long again to fill its stream, or to read it back.
-  const auto steps =
-      std::ranges::count_if(loads,
-                            [](const planned_load& each) { return each.rate <= usual_top_rate; }) +
-      std::ranges::count_if(loads, &planned_load::is_jetstream);
+  const auto steps_of = [](const planned_load& each) {
+    return each.is_jetstream() ? 2 : each.is_ladder_step() && each.rate > usual_top_rate ? 0 : 1;
+  };
+  const auto servers = static_cast<double>(std::max<std::size_t>(settings.compared_urls.size(), 1));
+  const double turns = settings.rounds * servers;
+  double runs = 0;
+  for (const planned_load& each : loads) runs += steps_of(each) * turns;
   const bool has_fanout = std::ranges::any_of(loads, &planned_load::is_fanout);
-  const double turns = settings.rounds * static_cast<double>(settings.compared_urls.size());
-  const double runs = static_cast<double>(steps) * turns;
   const double set_up = runs * set_up_seconds + (has_fanout ? turns * fanout_logins_seconds : 0);
   double duration = seconds_of(settings.duration);
   if (settings.duration == 0)
@@ -88,34 +157,28 @@ run_times plan_times(const options& settings, const std::vector<planned_load>& l
         std::clamp((wanted_seconds - set_up) / runs - warm_up_seconds, shortest_seconds, 2.0);
   const double warm_up =
       settings.warm_up < 0 ? std::min(warm_up_seconds, duration) : seconds_of(settings.warm_up);
-  return {static_cast<nanoseconds>(warm_up * 1e9), static_cast<nanoseconds>(duration * 1e9),
-          set_up + runs * (warm_up + duration)};
+  run_times times{static_cast<nanoseconds>(warm_up * 1e9), static_cast<nanoseconds>(duration * 1e9),
+                  set_up};
+  for (const planned_load& each : loads) {
+    const options run = options_for(each, times, settings);
+    times.total_seconds += steps_of(each) * turns * seconds_of(run.warm_up + run.duration);
+  }
+  return times;
 }
 
-options options_for(const planned_load& load, const run_times& times, options server,
-                    std::size_t addresses_max) {
-  const std::uint32_t clients = std::max(server.threads, static_cast<std::uint32_t>(addresses_max));
-  server.mode = load.mode;
-  server.size_bytes = load.size_bytes;
-  server.warm_up = times.warm_up;
-  server.duration = times.duration;
-  if (load.is_jetstream()) {
-    set_jetstream_clients(load, server.jetstream);
-  } else if (load.mode == run_mode::request) {
-    server.requesters = 100;
-  } else if (load.is_fanout()) {
-    server.subscribers = 1000;
-    server.times_arrivals = true;
-  } else if (load.mode == run_mode::throughput || load.is_ladder_step()) {
-    server.publishers = server.subscribers = server.subjects = clients;
-  } else {
-    server.publishers = std::max(8U, clients);
-  }
-  if (load.is_ladder_step()) {
-    server.rate = load.rate;
-    server.may_saturate = true;
-  }
-  return server;
+options options_for(const planned_load& load, const run_times& times, const options& server) {
+  options run = *load.settings;
+  if (run.duration == 0) run.duration = times.duration;
+  if (run.warm_up < 0) run.warm_up = times.warm_up;
+  run.servers = server.servers;
+  run.inbox_prefix = server.inbox_prefix;
+  run.spread = server.spread;
+  run.node_counts = server.node_counts;
+  run.server_pids = server.server_pids;
+  run.control = server.control;
+  // With --on-leader, the clients of a comparison go to one of the nodes.
+  if (run.jetstream.is_on_leader) run.spread = false;
+  return run;
 }
 
 }  // namespace wirebird::load

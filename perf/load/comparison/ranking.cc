@@ -46,6 +46,7 @@ std::string absence_text(const table_row& row) {
   add(cell_state::skipped, "too many clients for ", "");
   add(cell_state::too_few_samples, "too few samples of ", "");
   add(cell_state::not_measured, "interrupted before the turn of ", "");
+  add(cell_state::not_recorded, "no record of ", "");
   return list_text(parts);
 }
 
@@ -100,9 +101,39 @@ void name_leaders(const table_row& row, std::span<const std::size_t> order, std:
   }
 }
 
+std::string lead_text(const table_row& row, const ranking& ranked) {
+  const bool is_one = ranked.leaders.size() == 1;
+  const bool is_cpu_time = row.figure == row_figure::cpu_time;
+  std::vector<std::string> leads;
+  server_list overloaded;
+  for (const auto& [server, factor] : ranked.losers) {
+    if (is_overloaded(row.cells[server])) {
+      overloaded.push_back(server);
+      continue;
+    }
+    std::string lead = factor ? factor_text(*factor, ranked.is_lower_bound) + " times " : "";
+    lead += is_cpu_time ? "less CPU time" : "faster";
+    if (row.cells.size() > 2) lead.append(" than ").append(letters_of({&server, 1}));
+    leads.push_back(lead);
+  }
+  std::string text = letters_of(ranked.leaders);
+  if (leads.empty())
+    text += is_one ? " keeps up" : " keep up";
+  else if (is_cpu_time)
+    text.append(is_one ? " needs " : " need ").append(joined_text(leads, ", "));
+  else
+    text.append(is_one ? " is " : " are ").append(joined_text(leads, ", "));
+  if (overloaded.empty()) return text;
+  std::ranges::sort(overloaded);
+  return text + "; " + letters_of(overloaded) + (overloaded.size() == 1 ? " is" : " are") +
+         " saturated";
+}
+
 }  // namespace
 
 ranking ranking_of(const table_row& row) {
+  if (row.cells.size() < 2) return {.reason = "there is only one server"};
+  if (is_service_time(row.figure)) return {.reason = "a closed loop hides stalls; add --rate"};
   server_list order = servers_with(row, takes_part);
   if (order.size() < 2) return {.reason = absence_text(row)};
   if (const std::string why = obstacle_text(row, order); !why.empty()) return {.reason = why};
@@ -126,29 +157,8 @@ ranking ranking_of(const table_row& row) {
 
 std::string verdict_text(const table_row& row, const ranking& ranked) {
   if (ranked.result == outcome::unranked) return "not ranked: " + ranked.reason;
-  if (ranked.result == outcome::tied) return "no clear winner";
-  const bool is_one = ranked.leaders.size() == 1;
-  std::vector<std::string> leads;
-  server_list overloaded;
-  for (const auto& [server, factor] : ranked.losers) {
-    if (is_overloaded(row.cells[server])) {
-      overloaded.push_back(server);
-      continue;
-    }
-    std::string lead = factor ? factor_text(*factor, ranked.is_lower_bound) + " times " : "";
-    lead += "faster";
-    if (row.cells.size() > 2) lead.append(" than ").append(letters_of({&server, 1}));
-    leads.push_back(lead);
-  }
-  std::string text = letters_of(ranked.leaders);
-  if (leads.empty())
-    text += is_one ? " keeps up" : " keep up";
-  else
-    text.append(is_one ? " is " : " are ").append(joined_text(leads, ", "));
-  if (overloaded.empty()) return text;
-  std::ranges::sort(overloaded);
-  return text + "; " + letters_of(overloaded) + (overloaded.size() == 1 ? " is" : " are") +
-         " saturated";
+  return (ranked.result == outcome::tied ? "no clear winner" : lead_text(row, ranked)) +
+         (row.caveat.empty() ? "" : " (" + row.caveat + ")");
 }
 
 std::string letters_of(std::span<const std::size_t> servers) {

@@ -24,19 +24,8 @@ std::optional<flaw> usual_defect(const std::vector<round_result>& rounds) {
   return std::ranges::max(found, {}, [&](flaw kind) { return std::ranges::count(found, kind); });
 }
 
-std::optional<double> figure_of(const round_result& round, row_figure figure) {
-  switch (figure) {
-    case row_figure::per_second: return round.per_second;
-    case row_figure::median: return round.median_us;
-    case row_figure::p99: return round.p99_us;
-    case row_figure::first_arrival: return round.arrivals_us[0];
-    case row_figure::median_arrival: return round.arrivals_us[1];
-    case row_figure::last_arrival: return round.arrivals_us[2];
-  }
-  return std::nullopt;
-}
-
 table_cell cell_of(const load_series& series, row_figure figure) {
+  if (!series.is_recorded) return {.state = cell_state::not_recorded};
   if (!series.failure.empty()) return {.state = cell_state::failed, .failure = series.failure};
   if (!series.skipped.empty()) return {.state = cell_state::skipped, .failure = series.skipped};
   if (series.rounds.empty())
@@ -51,22 +40,26 @@ table_cell cell_of(const load_series& series, row_figure figure) {
   }
   for (const round_result& each : series.rounds) {
     if (cell.state == cell_state::saturated && !each.is_saturated) continue;
-    const std::optional<double> value = figure_of(each, figure);
-    if (!value) return {.state = cell_state::too_few_samples, .defect = cell.defect};
-    cell.rounds.push_back(*value);
+    const auto value = each.figures.find(figure);
+    if (value == each.figures.end())
+      return {
+          .state = percentile_of(figure) ? cell_state::too_few_samples : cell_state::not_recorded,
+          .defect = cell.defect};
+    cell.rounds.push_back(value->second);
   }
   cell.least = std::ranges::min(cell.rounds);
   cell.most = std::ranges::max(cell.rounds);
+  const std::optional<double> percent = percentile_of(figure);
   cell.value =
-      figure == row_figure::median || figure == row_figure::p99
-          ? microseconds_of(series.latency.percentile_ns(figure == row_figure::median ? 50 : 99))
-          : median_of(cell.rounds);
+      percent ? microseconds_of(series.latency.percentile_ns(*percent)) : median_of(cell.rounds);
   return cell;
 }
 
-void count_saturation(const compared_server& server, std::size_t step, table_cell& cell) {
+/// `first_step`: the lowest one of a ladder, or else the same load.
+void count_saturation(const compared_server& server, std::size_t first_step, std::size_t step,
+                      table_cell& cell) {
   std::vector<round_result> saturated;
-  for (std::size_t load = 0; load <= step; ++load)
+  for (std::size_t load = first_step; load <= step; ++load)
     std::ranges::copy_if(server.series[load].rounds, std::back_inserter(saturated),
                          &round_result::is_saturated);
   cell.rounds_kept_up = static_cast<std::size_t>(
@@ -80,6 +73,7 @@ void rank_cells(table_row& row) {
   const auto first = std::ranges::find(row.cells, cell_state::measured, &table_cell::state);
   if (first == row.cells.end()) return;
   row.reference = static_cast<std::size_t>(first - row.cells.begin());
+  if (is_service_time(row.figure)) return;
   const bool is_invalid = std::ranges::any_of(row.cells, [](const table_cell& each) {
     return each.state == cell_state::measured && each.defect;
   });
@@ -108,47 +102,36 @@ void rank_cells(table_row& row) {
 
 std::vector<table_row> rows_of(const comparison& all) {
   std::vector<table_row> rows;
+  std::size_t first_step = 0;
   for (std::size_t load = 0; load < all.loads.size(); ++load) {
-    const bool is_step = all.loads[load].is_ladder_step();
-    const auto add = [&](row_figure figure, const char* suffix) {
-      table_row row{load, figure, all.loads[load].title + suffix};
+    const planned_load& what = all.loads[load];
+    // The first step stays, so that it can say why there is no ladder.
+    const bool is_later_step =
+        what.is_ladder_step() && load > 0 && all.loads[load - 1].is_ladder_step();
+    if (!is_later_step) first_step = load;
+    const auto has_something = [load](const compared_server& server) {
+      const load_series& series = server.series[load];
+      return !series.rounds.empty() ||
+             (!series.failure.empty() && server.series[load - 1].failure.empty());
+    };
+    if (is_later_step && std::ranges::none_of(all.servers, has_something)) continue;
+    for (const row_figure figure : what.figures) {
+      table_row row{load, figure, what.title + std::string(names_of(figure).suffix) + what.pace};
+      if (what.writes_to_disk) row.caveat = all.durability_caveat();
       for (const compared_server& server : all.servers) {
         row.cells.push_back(cell_of(server.series[load], figure));
-        if (is_step) count_saturation(server, load, row.cells.back());
+        if (what.rate > 0) count_saturation(server, first_step, load, row.cells.back());
       }
       rank_cells(row);
-      // The first step stays, so that it can say why there is no ladder.
-      const bool is_later_step = is_step && load > 0 && all.loads[load - 1].is_ladder_step();
-      const auto has_something = [load](const compared_server& server) {
-        const load_series& series = server.series[load];
-        return !series.rounds.empty() ||
-               (!series.failure.empty() && server.series[load - 1].failure.empty());
-      };
-      if (!is_later_step || std::ranges::any_of(all.servers, has_something))
-        rows.push_back(std::move(row));
-    };
-    if (is_step) {
-      add(row_figure::median, ", median");
-      add(row_figure::p99, ", p99");
-    } else if (all.loads[load].is_fanout()) {
-      add(row_figure::first_arrival, ", first");
-      add(row_figure::median_arrival, ", median");
-      add(row_figure::last_arrival, ", last");
-    } else {
-      add(row_figure::per_second, "");
-    }
-    if (all.loads[load].is_jetstream()) {
-      add(row_figure::median, ", median");
-      add(row_figure::p99, ", p99");
+      rows.push_back(std::move(row));
     }
   }
   return rows;
 }
 
 std::string_view name_of(cell_state state) {
-  constexpr std::array names{"measured",        "saturated", "beyond saturation",
-                             "too few samples", "failed",    "not measured",
-                             "skipped"};
+  constexpr std::array names{"measured", "saturated",    "beyond saturation", "too few samples",
+                             "failed",   "not measured", "skipped",           "not recorded"};
   return names.at(static_cast<std::size_t>(state));
 }
 

@@ -21,6 +21,7 @@ enum class cell_state : std::uint8_t {
   failed,
   not_measured,  ///< before the interruption
   skipped,
+  not_recorded,  ///< a saved run lacks the load, or its CPU time
 };
 
 /// Relative to the reference, between exact figures. ranking.hh names the winner of a row.
@@ -43,7 +44,7 @@ struct table_cell {
   std::optional<flaw> defect{};  ///< that of at least half of the rounds
   std::string failure{};         ///< or why it was skipped
 
-  // Of a step of the ladder.
+  // Of a load at a fixed rate.
   std::size_t rounds_kept_up = 0;
   std::size_t rounds_saturated = 0;         ///< at this rate or a lower one
   std::optional<flaw> saturation_defect{};  ///< that of at least half of those rounds
@@ -65,21 +66,13 @@ struct table_cell {
 }
 inline constexpr std::size_t ranked_rounds_min = 3;
 
-enum class row_figure : std::uint8_t {
-  per_second,
-  median,
-  p99,
-  first_arrival,
-  median_arrival,
-  last_arrival
-};
-
 struct table_row {
   std::size_t load = 0;
   row_figure figure = row_figure::per_second;
   std::string title{};
   std::vector<table_cell> cells{};  ///< one for each server
   std::size_t reference = 0;        ///< the first server that has a figure
+  std::string caveat{};             ///< that a verdict must add
 
   [[nodiscard]] quantity_kind kind() const {
     return figure == row_figure::per_second ? quantity_kind::rate : quantity_kind::microseconds;

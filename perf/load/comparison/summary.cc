@@ -11,6 +11,16 @@ namespace wirebird::load {
 
 namespace {
 
+/// The lines of the summary, and what each counts.
+constexpr std::pair<std::string_view, std::string_view> topics[] = {
+    {"Throughput", "load"},
+    {"Latency", "row"},
+    {"Fan-out", "row"},
+    {"JetStream throughput", "load"},
+    {"JetStream latency", "row"},
+    {"CPU time", "row"},
+    {"Time", "row"}};
+
 /// The rows that the same servers lead.
 struct lead_record {
   std::vector<std::size_t> leaders;
@@ -93,43 +103,56 @@ std::string unranked_text(const comparison& all, const std::vector<table_row>& r
   std::vector<std::string> parts;
   for (const auto& [servers, reason, members] : groups) {
     std::string what = counted_text(members.size(), "row");
-    if (members.front()->load == members.back()->load)
-      what = members.size() == 1 ? members.front()->title : all.loads[members.front()->load].title;
+    const planned_load& load = all.loads[members.front()->load];
+    if (members.size() == 1)
+      what = members.front()->title;
+    else if (members.front()->load == members.back()->load && members.size() == load.figures.size())
+      what = load.title + load.pace;
     std::string& part = parts.emplace_back(servers);
     part.append(servers.empty() ? "" : " in ").append(what).append(" (").append(reason).append(")");
   }
   return joined_text(parts, "; ");
 }
 
+/// returns: the line of the summary that counts a row; nothing for a service time.
+std::string_view topic_of(const planned_load& load, row_figure figure) {
+  if (is_service_time(figure)) return {};
+  if (figure == row_figure::cpu_time) return "CPU time";
+  if (figure == row_figure::per_second)
+    return load.is_jetstream() ? "JetStream throughput" : "Throughput";
+  if (percentile_of(figure)) return load.is_jetstream() ? "JetStream latency" : "Latency";
+  return load.is_fanout() ? "Fan-out" : "Time";
+}
+
 }  // namespace
 
 std::vector<std::string> summary_of(const comparison& all, const std::vector<table_row>& rows) {
-  std::vector<ranking> throughput, latency, fanout, stored_rates, stored_latency;
-  for (const table_row& row : rows) {
-    const planned_load& load = all.loads[row.load];
-    (load.is_jetstream() ? (row.figure == row_figure::per_second ? stored_rates : stored_latency)
-     : load.is_ladder_step() ? latency
-     : load.is_fanout()      ? fanout
-                             : throughput)
-        .push_back(ranking_of(row));
-  }
+  if (all.servers.size() == 1)
+    return {"To compare this run with another, give both directories to wirebird bench report."};
   std::vector<std::string> lines;
-  const auto add = [&lines](const char* title, const std::string& text) {
-    if (!text.empty()) lines.push_back(title + text + ".");
+  const auto add = [&lines](std::string_view title, const std::string& text) {
+    if (!text.empty()) lines.push_back(std::string(title) + ": " + text + ".");
   };
-  if (!throughput.empty()) add("Throughput: ", winners_text(all, throughput, "load"));
-  if (!latency.empty()) add("Latency: ", winners_text(all, latency, "row"));
-  if (!fanout.empty()) add("Fan-out: ", winners_text(all, fanout, "row"));
-  if (all.has_jetstream()) {
-    add("JetStream throughput: ", winners_text(all, stored_rates, "load"));
-    add("JetStream latency: ", winners_text(all, stored_latency, "row"));
+  for (const auto& [topic, noun] : topics) {
+    std::vector<ranking> ranked;
+    for (const table_row& row : rows)
+      if (topic_of(all.loads[row.load], row.figure) == topic) ranked.push_back(ranking_of(row));
+    if (!ranked.empty()) add(topic, winners_text(all, ranked, noun));
   }
-  add("Not ranked: ", unranked_text(all, rows));
-  add("Warning: the comparison is not like for like: ", joined_text(all.inequalities(), "; "));
-  lines.emplace_back(all.has_jetstream()
-                         ? "The JetStream rows are fair only if the servers have equal disks and "
-                           "an equal sync_interval, which this tool cannot see."
-                         : "JetStream was not measured; --loads jetstream measures it.");
+  add("Not ranked", unranked_text(all, rows));
+  add("Warning: the comparison is not like for like", joined_text(all.inequalities(), "; "));
+  if (all.mode == run_mode::report)
+    lines.emplace_back("The runs did not take turns, so a change of the machine counts too.");
+  if (std::ranges::any_of(all.loads, &planned_load::writes_to_disk)) {
+    const bool is_known = std::ranges::all_of(all.servers, [](const compared_server& each) {
+      return each.nodes.empty() || each.is_durable().has_value();
+    });
+    lines.push_back(
+        std::string("The JetStream rows are fair only if the servers have equal disks") +
+        (is_known ? "." : " and an equal sync_interval. Give --monitor to record it."));
+  } else if (!all.has_jetstream() && std::ranges::none_of(all.loads, &planned_load::is_own)) {
+    lines.emplace_back("JetStream was not measured; --loads jetstream measures it.");
+  }
   return lines;
 }
 

@@ -54,21 +54,29 @@ std::string ratio_text(const table_cell& cell, char reference, const ranking& ra
   return text;
 }
 
+std::string conditions_text(const server_conditions& told) {
+  std::string text;
+  if (told.workers > 0)
+    text += ", " + counted_text(told.workers, told.wirebird_version.empty() ? "thread" : "worker");
+  if (!told.idle.empty()) text += ", idle: " + told.idle;
+  if (told.is_durable) text += *told.is_durable ? ", durable" : ", not durable";
+  if (!told.sync_interval.empty()) text += ", sync_interval: " + told.sync_interval;
+  return text;
+}
+
 std::string node_text(const compared_node& node) {
   return node.program + (node.is_balanced ? " behind " : " at ") + node.url +
          (node.name.empty() ? "" : ", named " + node.name) +
-         (node.is_secure ? ", with TLS" : ", without TLS");
+         (node.is_secure ? ", with TLS" : ", without TLS") + conditions_text(node.conditions);
 }
 
 /// The label, with the address if the server has no name. It is cut to the width of a column.
 std::string heading_of(const compared_server& server) {
   constexpr std::size_t width_max = 44;
   std::string text = server.label();
-  if (server.nodes.size() == 1 && server.name.empty()) text += " (" + server.url + ")";
-  if (width_of(text) <= width_max) return text;
-  // Only the first byte of a character adds to the width, so no character is split.
-  while (width_of(text) >= width_max) text.pop_back();
-  return text + "…";
+  if (server.nodes.size() == 1 && server.name.empty() && server.saved_in.empty())
+    text += " (" + server.url + ")";
+  return cut_text(text, width_max);
 }
 
 void add_server_facts(const compared_server& server,
@@ -97,7 +105,7 @@ std::string leader_text(const comparison& all, const compared_server& server) {
     if (!all.loads[load].is_jetstream()) continue;
     for (const round_result& round : server.series[load].rounds) {
       const std::string share = std::to_string(round.clients_on_leader) + " of " +
-                                std::to_string(all.loads[load].jetstream_clients());
+                                std::to_string(all.loads[load].jetstream_clients);
       if (std::ranges::count(shares, share) == 0) shares.push_back(share);
     }
   }
@@ -106,10 +114,8 @@ std::string leader_text(const comparison& all, const compared_server& server) {
 
 void add_jetstream_facts(const comparison& all,
                          std::vector<std::pair<std::string, std::string>>& facts) {
-  const jetstream_options& used = all.jetstream;
-  facts.emplace_back("JetStream", counted_text(used.replicas, "replica") + ", " +
-                                      std::string(used.storage()) + " storage, messages of 128 B" +
-                                      (used.domain.empty() ? "" : ", domain " + used.domain));
+  if (all.has_built_in_jetstream() && all.mode != run_mode::report)
+    facts.emplace_back("JetStream", jetstream_text(all) + ", messages of 128 B in built-in loads");
   for (const compared_server& each : all.servers)
     if (const std::string shares = leader_text(all, each); !shares.empty())
       facts.emplace_back(std::string("Leader ") + each.letter,
@@ -117,34 +123,64 @@ void add_jetstream_facts(const comparison& all,
 }
 
 std::vector<std::pair<std::string, std::string>> facts_of(const comparison& all) {
-  const auto plain = [](double value) { return rounded_text(value, quantity_kind::plain); };
   std::vector<std::pair<std::string, std::string>> facts{{"Command", all.command},
                                                          {"Date", all.date}};
-  for (const compared_server& each : all.servers) add_server_facts(each, facts);
+  for (const compared_server& each : all.servers)
+    if (!each.url.empty()) add_server_facts(each, facts);
   if (all.has_jetstream()) add_jetstream_facts(all, facts);
-  facts.emplace_back("Generator", std::to_string(all.threads) +
-                                      (all.threads == 1 ? " thread on " : " threads on ") +
-                                      all.machine);
-  facts.emplace_back("Jitter", "the generator's longest pause was " +
-                                   rounded_text(all.jitter_max_us, quantity_kind::microseconds) +
-                                   ", and other work took " + plain(all.jitter_percent) +
-                                   " % of its CPU");
-  facts.emplace_back("Rounds", std::to_string(all.rounds) + " of " +
-                                   plain(seconds_of(all.times.duration)) + " s for each load" +
-                                   (all.was_interrupted ? ", but interrupted before the end" : ""));
-  facts.emplace_back("Figures", "the median of the rounds, and their range in parentheses");
+  for (const std::string& each : all.saved_runs) facts.emplace_back("Run", each);
+  if (all.mode != run_mode::report) {
+    facts.emplace_back("Generator", generator_text(all));
+    facts.emplace_back("Jitter", "the generator's longest pause was " +
+                                     rounded_text(all.jitter_max_us, quantity_kind::microseconds) +
+                                     ", and other work took " +
+                                     rounded_text(all.jitter_percent, quantity_kind::plain) +
+                                     " % of its CPU");
+    facts.emplace_back("Rounds", rounds_text(all));
+  }
+  facts.emplace_back("Figures",
+                     "percentiles are of all rounds' messages, other figures the median of the "
+                     "rounds; parentheses have the range of the rounds");
+  const auto has_cpu_time = [](const planned_load& each) {
+    return std::ranges::contains(each.figures, row_figure::cpu_time);
+  };
+  if (std::ranges::any_of(all.loads, has_cpu_time))
+    facts.emplace_back("CPU time",
+                       "of the server and its child processes, for each delivery, request or call "
+                       "(idle: for each second)");
   return facts;
 }
 
 }  // namespace
 
+std::string generator_text(const comparison& all) {
+  return counted_text(all.threads, "thread") + " on " + all.machine;
+}
+
+std::string rounds_text(const comparison& all) {
+  const auto has_own_length = [](const planned_load& each) {
+    return each.command.contains(" --count ") || each.command.contains(" --seconds ");
+  };
+  const bool is_usual = std::ranges::none_of(all.loads, has_own_length);
+  return std::to_string(all.rounds) + " of " +
+         rounded_text(seconds_of(all.times.duration), quantity_kind::plain) + " s for each load" +
+         (is_usual ? "" : " that names no other length") +
+         (all.was_interrupted ? ", but interrupted before the end" : "");
+}
+
+std::string jetstream_text(const comparison& all) {
+  const jetstream_options& used = all.jetstream;
+  return counted_text(used.replicas, "replica") + ", " + std::string(used.storage()) + " storage" +
+         (used.domain.empty() ? "" : ", domain " + used.domain);
+}
+
 table_texts texts_of(const comparison& all, const std::vector<table_row>& rows, bool with_ratios) {
-  table_texts texts{
-      facts_of(all), {"Messages per second, or latency"}, {}, {}, summary_of(all, rows)};
+  table_texts texts{facts_of(all), {"Messages per second, or time"}, {}, {}, summary_of(all, rows)};
   for (const compared_server& each : all.servers) texts.header.push_back(heading_of(each));
   for (std::size_t i = 1; with_ratios && i < all.servers.size(); ++i)
     texts.header.push_back(std::string(1, all.servers[i].letter) + " relative to A");
-  texts.header.emplace_back("Verdict");
+  const bool has_verdicts = all.servers.size() > 1;
+  if (has_verdicts) texts.header.emplace_back("Verdict");
   for (const table_row& row : rows) {
     std::vector<std::string>& line = texts.lines.emplace_back(1, row.title);
     for (std::size_t i = 0; i < row.cells.size(); ++i)
@@ -152,7 +188,7 @@ table_texts texts_of(const comparison& all, const std::vector<table_row>& rows, 
     const ranking ranked = ranking_of(row);
     for (std::size_t i = 1; with_ratios && i < row.cells.size(); ++i)
       line.push_back(ratio_text(row.cells[i], all.servers[row.reference].letter, ranked));
-    line.push_back(verdict_text(row, ranked));
+    if (has_verdicts) line.push_back(verdict_text(row, ranked));
   }
   for (std::size_t i = 0; i < texts.notes.size(); ++i)
     texts.notes[i].insert(0, std::string("[").append(std::to_string(i + 1)).append("] "));

@@ -92,8 +92,8 @@ std::string joined_text(std::span<const std::string> parts, std::string_view sep
   return text;
 }
 
-std::string safe_text(std::string_view text, std::span<const std::string> secrets) {
-  constexpr std::size_t bytes_max = 300;
+std::string safe_text(std::string_view text, std::span<const std::string> secrets,
+                      std::size_t bytes_max) {
   // A fault quotes the server's line, which may have been cut and escaped on the way here.
   std::vector<std::string> forms(secrets.begin(), secrets.end());
   for (const std::string& each : secrets) forms.push_back(excerpt_of(each, each.size()));
@@ -129,6 +129,13 @@ std::string html_text(std::string_view text) {
 std::size_t width_of(std::string_view text) {
   return static_cast<std::size_t>(std::ranges::count_if(
       text, [](char each) { return (static_cast<unsigned char>(each) & 0xc0U) != 0x80; }));
+}
+
+std::string cut_text(std::string text, std::size_t width) {
+  if (width_of(text) <= width) return text;
+  // Only the first byte of a character adds to the width, so no character is split.
+  while (width_of(text) >= width) text.pop_back();
+  return text + "…";
 }
 
 }  // namespace wirebird::load

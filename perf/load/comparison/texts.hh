@@ -23,13 +23,18 @@ enum class quantity_kind : std::uint8_t { rate, microseconds, plain };
 [[nodiscard]] std::string list_text(std::span<const std::string>);
 [[nodiscard]] std::string joined_text(std::span<const std::string>, std::string_view separator);
 
-/// For a text that a server has a part in. returns: at most 300 bytes of valid UTF-8, without
+/// For a text that a server has a part in. returns: at most `bytes_max` of valid UTF-8, without
 /// control characters and without the secrets, their escaped forms, or 8 or more of their first
 /// bytes.
-[[nodiscard]] std::string safe_text(std::string_view, std::span<const std::string> secrets);
+[[nodiscard]] std::string safe_text(std::string_view, std::span<const std::string> secrets,
+                                    std::size_t bytes_max = 300);
+/// A command line may have 64 loads.
+inline constexpr std::size_t command_bytes_max = 20'000;
 /// For the content of an element, or an attribute in quotes.
 [[nodiscard]] std::string html_text(std::string_view);
 /// returns: the number of characters in UTF-8.
 [[nodiscard]] std::size_t width_of(std::string_view);
+/// returns: at most `width` characters, of which the last is an ellipsis if some are missing.
+[[nodiscard]] std::string cut_text(std::string text, std::size_t width);
 
 }  // namespace wirebird::load

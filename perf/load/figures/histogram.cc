@@ -21,10 +21,15 @@ std::int64_t histogram::upper_edge(std::size_t bucket) {
 }
 
 void histogram::record(std::int64_t value_ns) {
+  record(value_ns, 1);
+}
+
+void histogram::record(std::int64_t value_ns, std::uint64_t count) {
+  if (count == 0) return;
   const std::int64_t value = std::max<std::int64_t>(value_ns, 0);
-  ++buckets_[bucket_of(value)];
-  ++count_;
-  sum_ns_ += static_cast<double>(value);
+  buckets_[bucket_of(value)] += count;
+  count_ += count;
+  sum_ns_ += static_cast<double>(value) * static_cast<double>(count);
   max_ns_ = std::max(max_ns_, value);
 }
 

@@ -15,6 +15,8 @@ class histogram {
  public:
   // Negative durations (a clock that runs backwards) are recorded as 0.
   void record(std::int64_t value_ns);
+  // As `count` calls of the above.
+  void record(std::int64_t value_ns, std::uint64_t count);
   void clear() { *this = histogram(); }
   // Afterwards, it is as if the other's values had been recorded here too.
   void merge(const histogram& other);

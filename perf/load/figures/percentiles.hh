@@ -34,4 +34,13 @@ inline void add_percentiles(report& out, const std::string& name, const histogra
   if (spans.count() == 0) out.hide_last_from_text();
 }
 
+// Adds the run's own distribution, and says what it measures. A closed loop makes no calls while
+// the server stalls, so its figures are only the service times of the calls that it did make.
+inline void add_latency(report& out, const std::string& name, const histogram& spans,
+                        bool has_fixed_rate) {
+  out.add("latency_kind", has_fixed_rate ? "from the due time" : "service time");
+  add_percentiles(out, name, spans);
+  out.keep_latency(spans);
+}
+
 }  // namespace wirebird::load

@@ -1,5 +1,7 @@
 #include "perf/load/figures/report.hh"
 
+#include "perf/load/figures/csv.hh"
+
 #include <algorithm>
 #include <array>
 #include <cstdio>
@@ -108,6 +110,21 @@ void report::print_json(std::ostream& out) const {
   for (std::size_t i = 0; i < faults_.size(); ++i)
     out << (i > 0 ? ", " : "") << json_string(faults_[i]);
   out << "]}\n";
+}
+
+std::string report::csv() const {
+  std::vector<std::string> keys, values;
+  for (const figure& entry : figures_) {
+    keys.push_back(entry.key);
+    const auto* const text = std::get_if<std::string>(&entry.value);
+    values.push_back(text != nullptr ? *text : for_json(entry.value));
+  }
+  std::string warnings, faults;
+  for (const warning& each : warnings_) warnings += (warnings.empty() ? "" : "; ") + each.text;
+  for (const std::string& each : faults_) faults += (faults.empty() ? "" : "; ") + each;
+  keys.insert(keys.end(), {"warnings", "faults"});
+  values.insert(values.end(), {warnings, faults});
+  return csv_line(keys) + csv_line(values);
 }
 
 }  // namespace wirebird::load

@@ -49,6 +49,8 @@ class report {
 
   void print_text(std::ostream& out) const;
   void print_json(std::ostream& out) const;
+  // A line with the keys of the JSON, and one with their values.
+  [[nodiscard]] std::string csv() const;
 
  private:
   struct figure {

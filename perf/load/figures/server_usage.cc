@@ -30,6 +30,21 @@ std::optional<double> read_cpu_clock(int pid) {
   return static_cast<double>(total.tv_sec) + static_cast<double>(total.tv_nsec) * 1e-9;
 }
 
+// returns: these processes and all their descendants, each once.
+std::vector<int> with_descendants(std::vector<int> pids) {
+  for (std::size_t i = 0; i < pids.size(); ++i) {
+    std::error_code error;
+    std::filesystem::directory_iterator task("/proc/" + std::to_string(pids[i]) + "/task", error);
+    for (; task != std::filesystem::directory_iterator(); task.increment(error)) {
+      std::ifstream children(task->path() / "children");
+      // The load tool itself may be a child of a given process.
+      for (int child = 0; children >> child;)
+        if (child != getpid() && std::ranges::count(pids, child) == 0) pids.push_back(child);
+    }
+  }
+  return pids;
+}
+
 }  // namespace
 
 std::optional<cpu_time> cpu_time_of(int pid) {
@@ -100,26 +115,14 @@ std::optional<std::uint64_t> event_counter::read() const {
   return sum;
 }
 
-std::vector<int> with_descendants(std::vector<int> pids) {
-  for (std::size_t i = 0; i < pids.size(); ++i) {
-    std::error_code error;
-    std::filesystem::directory_iterator task("/proc/" + std::to_string(pids[i]) + "/task", error);
-    for (; task != std::filesystem::directory_iterator(); task.increment(error)) {
-      std::ifstream children(task->path() / "children");
-      // The load tool itself may be a child of a given process.
-      for (int child = 0; children >> child;)
-        if (child != getpid() && std::ranges::count(pids, child) == 0) pids.push_back(child);
-    }
-  }
-  return pids;
-}
-
-usage_meter::usage_meter(const std::vector<int>& server_pids) {
-  for (const int pid : server_pids) {
+usage_meter::usage_meter(const options& settings) {
+  const std::vector<int>& given = settings.server_pids;
+  for (const int pid : given)
     if (!cpu_time_of(pid))
       throw start_error("--server-pid " + std::to_string(pid) + ": no such process");
+  const bool counts_children = settings.is_round || settings.uses_jetstream();
+  for (const int pid : counts_children ? with_descendants(given) : given)
     servers_.push_back({pid, {pid, PERF_COUNT_HW_CPU_CYCLES}, {pid, PERF_COUNT_HW_INSTRUCTIONS}});
-  }
 }
 
 void usage_meter::take(double sign) {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "perf/load/figures/report.hh"
+#include "perf/load/options.hh"
 #include "perf/load/wire/open_files.hh"
 
 #include <cstdint>
@@ -41,14 +42,12 @@ class event_counter {
   std::string reason_;
 };
 
-// returns: these processes and all their descendants, each once.
-[[nodiscard]] std::vector<int> with_descendants(std::vector<int> pids);
-
 // Takes the two ends of each measured span and reports the sum of the differences.
 class usage_meter {
  public:
-  // Without pids only the load tool itself is watched. throws: start_error for an unknown pid.
-  explicit usage_meter(const std::vector<int>& server_pids);
+  // Without --server-pid only the load tool itself is watched. With JetStream and in rounds, the
+  // descendants of the server count too. throws: start_error for an unknown pid.
+  explicit usage_meter(const options& settings);
 
   // These two read /proc, which is slow. They enclose begin() and end(), and give the share of the
   // server's CPU time that it has spent in user space.

@@ -3,6 +3,7 @@
 #include "dataplane/base/check.hh"
 #include "perf/load/jetstream/api.hh"
 #include "perf/load/jetstream/errors.hh"
+#include "perf/load/run/schedule.hh"
 #include "perf/load/wire/client_set.hh"
 
 #include <algorithm>
@@ -113,7 +114,8 @@ bool call_loop::take_turn(caller& client, nanoseconds now) {
   std::size_t count = limits_->pending - client.calls.size();
   if (is_paced()) {
     // The ready clients share the overdue calls.
-    const double overdue = static_cast<double>(now - next_due_at()) / limits_->interval_ns;
+    const double overdue =
+        static_cast<double>(now - next_due_at()) / limits_->interval_ns / source_->batch();
     count = std::min(count, 1 + static_cast<std::size_t>(overdue) / (ready_.size() + 1));
   }
   bool has_more = true;
@@ -137,19 +139,15 @@ bool call_loop::start_call(caller& client, nanoseconds due_at) {
   call->due_at = due_at;
   client.calls.push_back(*call);
   ++client.next_number;
-  ++started_;
+  started_ += call->missing;
   if (open_++ == 0) progress_at_ = now_ns();
   return true;
 }
 
 nanoseconds call_loop::poll_timeout() const {
-  // A sleep can end this much too late, so the loop polls during the last part of a pause.
-  constexpr nanoseconds wake_up_time = 200'000;
-  // The wire rounds a longer wait up to whole milliseconds.
-  constexpr nanoseconds exact_wait_max = 900'000;
   if (settings_.spin) return 0;
   if (!is_paced() || ready_.empty()) return loop_poll_interval;
-  return std::clamp<nanoseconds>(next_due_at() - now_ns() - wake_up_time, 0, exact_wait_max);
+  return sleep_before(next_due_at() - now_ns());
 }
 
 open_call* call_loop::call_for(caller& client, const received_message& message) const {
@@ -174,8 +172,9 @@ void call_loop::on_message(caller& client, const received_message& message) {
     throw run_fault("a message came that no call waited for, on " + excerpt_of(message.subject));
   }
   source_->check(client, *call, message);
-  ++messages_;
   progress_at_ = now_ns();
+  if (source_->goes_on(client)) return;
+  ++messages_;
   if (limits_->measured != nullptr) {
     limits_->measured->latency.record(progress_at_ - call->due_at);
     source_->on_measured(call->kind, progress_at_ - call->due_at);

@@ -68,6 +68,9 @@ class call_source {
                                                        std::uint32_t messages) = 0;
   /// Counts a wrong message, or throws if the run cannot go on.
   virtual void check(caller&, const open_call&, const received_message&) = 0;
+  /// Whether check() has gone on with the client's call in a further request, so that the message
+  /// does not count yet.
+  [[nodiscard]] virtual bool goes_on(const caller&) const { return false; }
   /// Gets the time from a measured call to each message that answers it.
   virtual void on_measured(call_kind, nanoseconds) {}
 };
@@ -77,7 +80,7 @@ struct call_limits {
   std::uint32_t pending = 1;  ///< calls of each client
   /// No call starts after this time, except for the first ones of a closed loop.
   nanoseconds end = std::numeric_limits<nanoseconds>::max();
-  /// Between this thread's calls at a fixed rate; 0: closed loop.
+  /// Between this thread's messages at a fixed rate; 0: closed loop.
   double interval_ns = 0;
   /// From the start to the first call. It is negative if calls are overdue.
   nanoseconds first_due_in = 0;
@@ -129,7 +132,7 @@ class call_loop {
   const call_limits* limits_ = nullptr;
   std::deque<caller*> ready_;     ///< these may start a call
   std::vector<caller*> blocked_;  ///< these too, once the server has read their output
-  std::uint64_t started_ = 0;
+  std::uint64_t started_ = 0;     ///< the messages of all calls so far
   std::uint64_t open_ = 0;
   std::uint64_t messages_ = 0;
   nanoseconds first_due_at_ = 0;

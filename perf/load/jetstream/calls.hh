@@ -13,7 +13,8 @@ namespace wirebird::load {
 /// The body of a fetch that a consumer answers with an error, and that takes no message.
 inline constexpr std::string_view invalid_fetch = "{";
 
-/// In a bucket, the message with an id has the key `id % keys`, which ends its subject.
+/// In a bucket or with --subjects, the message with an id has the key `id % keys`, which ends its
+/// subject.
 struct subject_rule {
   std::string prefix;
   std::uint64_t keys = 0;  ///< 0: the prefix is the whole subject
@@ -24,24 +25,55 @@ struct subject_rule {
   }
 };
 
+/// returns: the body of a request for this many messages.
+[[nodiscard]] std::string fetch_body(std::size_t count);
 /// throws: an error with the cause if the message has a status instead of a result.
 void throw_if_status(const received_message&, std::string_view call);
 
 /// Publishes the next messages of a ledger, and enters their acknowledgements.
 class publish_calls : public call_source {
  public:
-  publish_calls(message_ledger& ledger, const own_stream& stream, std::uint64_t keys = 0)
-      : ledger_(ledger), stream_name_(stream.name()), subjects_{stream.publish_subject(), keys} {}
+  publish_calls(const options&, message_ledger&, const own_stream&, std::uint64_t keys);
 
   std::optional<open_call> start(caller&, std::string_view token, std::uint32_t) override;
   void check(caller&, const open_call&, const received_message&) override;
 
- private:
+ protected:
+  [[nodiscard]] open_call publish(caller&, std::string_view token, std::uint64_t id);
+
   message_ledger& ledger_;
+
+ private:
   std::string stream_name_;
   subject_rule subjects_;
+  std::string headers_;        ///< the block of the latest message
+  std::size_t id_offset_ = 0;  ///< where its Nats-Msg-Id continues with the id; 0: it has none
   std::string buffer_;
 };
+
+/// Publishes in bulk outside the measured time. A server drops what exceeds its queue for the
+/// stream. No further message is started then, until the caller has chosen a smaller window.
+class filling_calls final : public publish_calls {
+ public:
+  /// No new message starts after `end`, except for the first.
+  filling_calls(publish_calls publishes, nanoseconds end, std::uint64_t messages)
+      : publish_calls(std::move(publishes)), end_(end), left_(messages) {}
+
+  std::optional<open_call> start(caller&, std::string_view token, std::uint32_t) override;
+  void check(caller&, const open_call&, const received_message&) override;
+  /// returns: whether the server has dropped messages since the last call. They are sent first.
+  [[nodiscard]] bool take_overflow() { return std::exchange(has_overflowed_, false); }
+
+ private:
+  nanoseconds end_;
+  std::uint64_t left_;
+  std::deque<std::uint64_t> dropped_;
+  bool has_overflowed_ = false;
+};
+
+/// returns: the sequence number in the response to a publish. throws: an error with the cause.
+[[nodiscard]] std::uint64_t acknowledged_sequence(const received_message&,
+                                                  const std::string& stream, std::string& buffer);
 
 /// One consumer's way through the messages of a ledger. The threads of its clients share it.
 struct consumer_progress {
@@ -61,6 +93,7 @@ struct fetch_rules {
   bool acknowledges = false;
   /// A reader on a replica that lags behind may begin before this message.
   std::uint64_t first_sequence = 0;
+  std::string_view header_lines{};  ///< that each message must have
 };
 
 /// A client fetches from the consumer whose index is its number modulo the number of consumers.

@@ -57,9 +57,11 @@ client_connection::client_connection(connection_poller& poller, const options& s
 }
 
 std::string& client_connection::begin_request(std::string_view subject, std::string_view token,
-                                              std::size_t size) {
-  output_.append("PUB ").append(subject).append(" ").append(inbox_).append(token);
-  return output_.append(" ").append(std::to_string(size)).append("\r\n");
+                                              std::size_t size, std::string_view headers) {
+  output_.append(headers.empty() ? "PUB " : "HPUB ").append(subject).append(" ");
+  output_.append(inbox_).append(token).append(" ");
+  if (!headers.empty()) output_.append(std::to_string(headers.size())).append(" ");
+  return output_.append(std::to_string(headers.size() + size)).append("\r\n").append(headers);
 }
 
 void client_connection::flush() {
@@ -124,7 +126,8 @@ std::size_t client_connection::take_message(std::string_view line, std::string_v
   if (!frame) throw run_fault(std::string(frame.error()) + ": " + excerpt_of(line));
   if (frame->size > 0 && on_message) {
     const protocol::headers block(frame->headers);
-    on_message({frame->subject, frame->reply, block.status(), block.description(), frame->payload});
+    on_message({frame->subject, frame->reply, block.status(), block.description(), frame->payload,
+                frame->headers});
   }
   return frame->size;
 }

@@ -21,6 +21,7 @@ struct received_message {
   std::string_view status;       ///< from the headers, such as 503; usually empty
   std::string_view description;  ///< of the status
   std::string_view payload;
+  std::string_view headers{};  ///< the whole block
 };
 
 class client_connection;
@@ -59,11 +60,13 @@ class client_connection {
   client_connection& operator=(const client_connection&) = delete;
   ~client_connection() { poller_.members_[index_] = nullptr; }
 
-  /// Queues the first line of a PUB. The caller appends `size` bytes and CR LF to the result.
+  /// Queues the first line of a PUB, or of an HPUB and its block of `headers`. The caller appends
+  /// `size` bytes and CR LF to the result.
   [[nodiscard]] std::string& begin_request(std::string_view subject, std::string_view token,
-                                           std::size_t size);
-  void request(std::string_view subject, std::string_view token, std::string_view body) {
-    begin_request(subject, token, body.size()).append(body).append("\r\n");
+                                           std::size_t size, std::string_view headers = {});
+  void request(std::string_view subject, std::string_view token, std::string_view body,
+               std::string_view headers = {}) {
+    begin_request(subject, token, body.size(), headers).append(body).append("\r\n");
   }
   /// Queues the acknowledgement of a consumer's message.
   void acknowledge(std::string_view reply) {

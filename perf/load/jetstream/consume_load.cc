@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <limits>
 #include <vector>
 
 namespace wirebird::load {
@@ -25,7 +26,7 @@ class consume_load final : public workload {
     for (std::uint32_t i = 0; i < wanted.consumers; ++i)
       consumers_.push_back(stream_.add_consumer(api_, fetches, fetches * batch));
     const std::uint32_t batch_max = consumers_.front().batch_max;
-    if (batch_ == 0) batch_ = usual_batch(consumers_.front());
+    if (batch_ == 0) batch_ = std::min(usual_batch(consumers_.front()), batch_for_rate());
     if (batch_max != 0 && batch_ > batch_max)
       refuse("--batch", std::to_string(batch_),
              "the server limits a fetch to " + std::to_string(batch_max) + " messages");
@@ -82,8 +83,14 @@ class consume_load final : public workload {
   }
 
  private:
+  /// With a hundred fetches a second, a run meets every stall that is longer than 10 ms.
+  [[nodiscard]] std::uint32_t batch_for_rate() const {
+    const double rate = settings_.jetstream.rate;
+    return rate > 0 ? std::max(static_cast<std::uint32_t>(rate / 100), 1U)
+                    : std::numeric_limits<std::uint32_t>::max();
+  }
   [[nodiscard]] fetch_rules rules_for(std::uint32_t batch) const {
-    return {{stream_.subject()}, batch, true, last_sequence_ + 1};
+    return {{stream_.subject(), keys_}, batch, true, last_sequence_ + 1, settings_.header_lines};
   }
 
   /// Acknowledgements have no response, so only the consumer's state shows that they have arrived.

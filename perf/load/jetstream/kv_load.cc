@@ -2,27 +2,18 @@
 //
 // Invariant: the ledger holds as many puts as the bucket keeps values. So the clock stops and each
 // put is read back before a later one removes it.
-#include "perf/load/figures/percentiles.hh"
+#include "perf/load/jetstream/call_mix.hh"
 #include "perf/load/jetstream/errors.hh"
 #include "perf/load/jetstream/workload.hh"
 
 #include <algorithm>
+#include <atomic>
 #include <deque>
-#include <random>
 #include <vector>
 
 namespace wirebird::load {
 
 namespace {
-
-/// What the calls of one thread keep from one verification to the next.
-struct kv_thread_state {
-  histogram puts;
-  histogram gets;
-  std::uint64_t stale_misses = 0;
-  std::uint32_t put_credit = 0;  ///< in percent; a put is due at 100
-  std::minstd_rand random;
-};
 
 /// Direct gets. A replica may answer before it has applied the latest puts.
 class key_reader {
@@ -55,40 +46,36 @@ class key_reader {
 
 class mixed_calls final : public call_source {
  public:
-  mixed_calls(publish_calls puts, key_reader gets, const jetstream_options& wanted,
-              kv_thread_state& state, fault_counts& faults)
+  mixed_calls(publish_calls puts, key_reader gets, const jetstream_options& wanted, call_mix& mix,
+              std::atomic<std::uint64_t>& stale_misses, fault_counts& faults)
       : puts_(std::move(puts)),
         gets_(std::move(gets)),
         wanted_(wanted),
-        state_(state),
+        mix_(mix),
+        stale_misses_(stale_misses),
         faults_(faults) {}
 
   std::optional<open_call> start(caller& client, std::string_view token, std::uint32_t) override {
-    const std::uint32_t credit = state_.put_credit + wanted_.puts_percent;
-    // While a put is due and the ledger is full, no get starts either, which keeps the mix.
-    const std::optional<open_call> call =
-        credit >= 100 ? puts_.start(client, token, 1)
-                      : gets_.start(client, token, state_.random() % gets_.keys());
-    if (call) state_.put_credit = credit % 100;
-    return call;
+    return mix_.start([&] { return puts_.start(client, token, 1); },
+                      [&](std::uint64_t key) { return gets_.start(client, token, key); },
+                      gets_.keys());
   }
   void check(caller& client, const open_call& call, const received_message& response) override {
     if (call.kind == call_kind::publish) return puts_.check(client, call, response);
     if (gets_.value_in(call, response)) return;
     if (wanted_.replicas > 1)
-      ++state_.stale_misses;
+      ++stale_misses_;
     else
       ++faults_.lost;
   }
-  void on_measured(call_kind kind, nanoseconds latency) override {
-    (kind == call_kind::publish ? state_.puts : state_.gets).record(latency);
-  }
+  void on_measured(call_kind kind, nanoseconds latency) override { mix_.record(kind, latency); }
 
  private:
   publish_calls puts_;
   key_reader gets_;
   const jetstream_options& wanted_;
-  kv_thread_state& state_;
+  call_mix& mix_;
+  std::atomic<std::uint64_t>& stale_misses_;
   fault_counts& faults_;
 };
 
@@ -120,9 +107,7 @@ class last_value_calls final : public call_source {
 class kv_load final : public workload {
  public:
   explicit kv_load(const workload_context& context)
-      : workload(context), threads_(std::min(settings_.threads, settings_.jetstream.clients)) {
-    for (std::size_t i = 0; i < threads_.size(); ++i) threads_[i].random.seed(i + 1);
-  }
+      : workload(context), threads_(call_mix::for_threads(settings_)) {}
 
   void create() override {
     constexpr std::uint64_t usual_keys = 10'000;
@@ -139,7 +124,7 @@ class kv_load final : public workload {
   }
   void reach(client_connection& link) const override {
     workload::reach(link);
-    api_client(settings_, link).reach(stream_.get_subject() + probe_key, "");
+    api_client(settings_, link).reach(stream_.get_subject() + stream_.probe_key(), "");
   }
   void begin() override {
     reach(admin_.link);
@@ -154,8 +139,9 @@ class kv_load final : public workload {
     verify();
   }
   std::unique_ptr<call_source> new_source(std::size_t thread) override {
-    return std::make_unique<mixed_calls>(publish_calls(*ledger_, stream_, keys_), reader(),
-                                         settings_.jetstream, threads_[thread], faults_);
+    return std::make_unique<mixed_calls>(publish_calls(settings_, *ledger_, stream_, keys_),
+                                         reader(), settings_.jetstream, threads_[thread],
+                                         stale_misses_, faults_);
   }
   void verify() override {
     if (ledger_->size() == 0) return;
@@ -191,18 +177,9 @@ class kv_load final : public workload {
     out.add("history", std::uint64_t{history_});
   }
   void add_results(report& out) const override {
-    const auto sum = std::make_unique<kv_thread_state>();
-    for (const kv_thread_state& each : threads_) {
-      sum->puts.merge(each.puts);
-      sum->gets.merge(each.gets);
-      sum->stale_misses += each.stale_misses;
-    }
-    out.add("measured_puts", sum->puts.count());
-    add_percentiles(out, "put_latency", sum->puts);
-    out.add("measured_gets", sum->gets.count());
-    add_percentiles(out, "get_latency", sum->gets);
-    out.add("gets_not_found_on_a_replica", sum->stale_misses);
-    if (sum->stale_misses == 0) out.hide_last_from_text();
+    call_mix::add_sums(threads_, out);
+    out.add("gets_not_found_on_a_replica", stale_misses_.load());
+    if (stale_misses_ == 0) out.hide_last_from_text();
   }
 
  private:
@@ -218,7 +195,8 @@ class kv_load final : public workload {
   }
   [[nodiscard]] key_reader reader() { return {stream_, *ledger_, keys_, faults_}; }
 
-  std::deque<kv_thread_state> threads_;
+  std::deque<call_mix> threads_;
+  std::atomic<std::uint64_t> stale_misses_{0};
   std::uint32_t history_ = 1;
   std::vector<std::uint64_t> last_ids_;  ///< by key
   std::optional<nanoseconds> filled_at_;

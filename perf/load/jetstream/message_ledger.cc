@@ -25,13 +25,19 @@ constexpr std::size_t filler_count = 4093;
 }  // namespace
 
 message_ledger::message_ledger(std::uint64_t run_key, std::size_t payload_size,
-                               std::uint64_t capacity)
+                               std::uint64_t capacity, std::string_view content)
     : run_key_(run_key),
       payload_size_(payload_size),
       capacity_(capacity),
-      letters_(payload_size + filler_count, 'a'),
+      filler_count_(content.empty() ? filler_count : 1),
       entries_(std::make_unique_for_overwrite<entry[]>(capacity)) {
-  WIREBIRD_ASSERT(payload_size >= stamp_size);
+  WIREBIRD_ASSERT(payload_size >= stamp_size &&
+                  (content.empty() || content.size() == payload_size));
+  if (!content.empty()) {
+    letters_ = content.substr(stamp_size);
+    return;
+  }
+  letters_.resize(payload_size + filler_count);
   std::mt19937_64 random(run_key);
   for (char& each : letters_) each = static_cast<char>('a' + random() % 26);
 }
@@ -39,13 +45,18 @@ message_ledger::message_ledger(std::uint64_t run_key, std::size_t payload_size,
 std::optional<std::uint64_t> message_ledger::claim(std::uint32_t client) {
   const std::uint64_t id = next_id_++;
   if (id - first_id_ >= capacity_) return std::nullopt;
-  entries_[id - first_id_] = {0, client};
+  entries_[id - first_id_] = {0, client, true};
   return id;
 }
 
 void message_ledger::acknowledge(std::uint64_t id, std::uint64_t sequence) {
   WIREBIRD_ASSERT(id >= first_id_ && id < end_id());
   entries_[id - first_id_].sequence = sequence;
+}
+
+void message_ledger::waive_order(std::uint64_t id) {
+  WIREBIRD_ASSERT(id >= first_id_ && id < end_id());
+  entries_[id - first_id_].has_order = false;
 }
 
 void message_ledger::clear() {
@@ -62,7 +73,7 @@ std::uint64_t message_ledger::sequence_of(std::uint64_t id) const {
 }
 
 std::string_view message_ledger::filler_of(std::uint64_t stamp) const {
-  return std::string_view(letters_).substr(stamp % filler_count, payload_size_ - stamp_size);
+  return std::string_view(letters_).substr(stamp % filler_count_, payload_size_ - stamp_size);
 }
 
 void message_ledger::append_payload(std::uint64_t id, std::string& out) const {
@@ -84,7 +95,8 @@ std::uint64_t message_ledger::count_reordered() const {
   std::uint64_t count = 0;
   std::vector<std::uint64_t> latest;  // by client
   for (std::uint64_t i = 0, end = size(); i < end; ++i) {
-    const auto [sequence, client] = entries_[i];
+    const auto [sequence, client, has_order] = entries_[i];
+    if (!has_order) continue;
     if (client >= latest.size()) latest.resize(client + std::size_t{1});
     if (sequence < latest[client]) ++count;
     latest[client] = sequence;

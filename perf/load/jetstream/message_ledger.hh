@@ -32,13 +32,17 @@ struct fault_counts {
 /// read entries, and clear(), require that no publish is under way.
 class message_ledger {
  public:
-  /// requires: `payload_size` is at least 8.
-  message_ledger(std::uint64_t run_key, std::size_t payload_size, std::uint64_t capacity);
+  /// `content`: what each payload has behind its first 8 bytes; empty: random letters.
+  /// requires: `payload_size` is at least 8, and that of `content` if there is one.
+  message_ledger(std::uint64_t run_key, std::size_t payload_size, std::uint64_t capacity,
+                 std::string_view content = {});
 
   /// returns: the id of the client's next message, or nothing if the ledger is full.
   [[nodiscard]] std::optional<std::uint64_t> claim(std::uint32_t client);
   /// `sequence`: where the stream has stored the message.
   void acknowledge(std::uint64_t id, std::uint64_t sequence);
+  /// For a message that is sent again, and so may follow later ones of its client.
+  void waive_order(std::uint64_t id);
   /// Drops the entries. The ids go on.
   void clear();
 
@@ -59,6 +63,7 @@ class message_ledger {
   struct entry {
     std::uint64_t sequence;
     std::uint32_t client;
+    bool has_order;
   };
 
   [[nodiscard]] std::string_view filler_of(std::uint64_t stamp) const;
@@ -66,6 +71,7 @@ class message_ledger {
   std::uint64_t run_key_;
   std::size_t payload_size_;
   std::uint64_t capacity_;
+  std::size_t filler_count_;
   std::string letters_;               ///< each payload continues with a part of these
   std::unique_ptr<entry[]> entries_;  ///< a short run touches only the first pages
   std::uint64_t first_id_ = 0;

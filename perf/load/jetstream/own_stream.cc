@@ -21,7 +21,7 @@ constexpr std::chrono::milliseconds retry_interval(100);
 
 /// The text of a note is then safe for a terminal and a shell.
 bool is_name_of_a_run(std::string_view name) {
-  if (name.starts_with("KV_")) name.remove_prefix(3);
+  if (name.starts_with("KV_") || name.starts_with("OBJ_")) name.remove_prefix(name.find('_') + 1);
   return name.starts_with(stream_name_prefix) &&
          name.size() == stream_name_prefix.size() + stream_id_size &&
          std::ranges::all_of(name.substr(stream_name_prefix.size()),
@@ -64,11 +64,23 @@ std::uint64_t listed_reservations(api_client& api, std::string_view storage) {
 }  // namespace
 
 own_stream::own_stream(const options& settings)
-    : settings_(settings), is_bucket_(settings.mode == run_mode::kv) {
+    : settings_(settings),
+      is_bucket_(settings.mode == run_mode::kv),
+      has_objects_(settings.mode == run_mode::object) {
   const std::string id = client::new_id().substr(0, stream_id_size);
   const std::string plain_name = std::string(stream_name_prefix) + id;
-  name_ = is_bucket_ ? "KV_" + plain_name : plain_name;
-  subject_ = is_bucket_ ? "$KV." + plain_name + "." : settings.jetstream.subject + "." + id;
+  if (is_bucket_ || has_objects_) {
+    name_ = (is_bucket_ ? "KV_" : "OBJ_") + plain_name;
+    subject_ = (is_bucket_ ? "$KV." : "$O.") + plain_name + ".";
+  } else {
+    name_ = plain_name;
+    subject_ = settings.jetstream.subject + "." + id + (settings.subjects > 1 ? "." : "");
+  }
+}
+
+std::string own_stream::probe_key() const {
+  // The keys of a load are numbers.
+  return has_objects_ ? "C.probe" : subject_.ends_with('.') ? "probe" : "";
 }
 
 std::string own_stream::publish_subject() const {
@@ -96,14 +108,14 @@ bool own_stream::request_deletion(api_client& api) const {
 
 bool own_stream::is_listed(api_client& api) const {
   protocol::json_object_writer filter;
-  filter.add("subject", is_bucket_ ? subject_ + probe_key : subject_);
+  filter.add("subject", subject_ + probe_key());
   const auto response = ask_if_permitted(api, "STREAM.NAMES", std::move(filter).finish());
   if (response) response->throw_if_error("cannot list the streams");
   return response && std::ranges::count(response->texts("/streams"), name_) > 0;
 }
 
 void own_stream::probe(api_client& api) const {
-  api_response(api.reach(publish_subject() + (is_bucket_ ? probe_key : ""), ""))
+  api_response(api.reach(publish_subject() + probe_key(), ""))
       .throw_if_error("a publish was refused");
 }
 
@@ -133,16 +145,21 @@ std::string own_stream::configuration(std::uint64_t max_bytes, std::uint32_t his
   protocol::json_object_writer config;
   config.add("name", name_);
   config.add("description", "A load test of wirebird bench. Delete it if no run is going on.");
-  config.add("subjects", std::vector{is_bucket_ ? subject_ + ">" : subject_});
+  config.add("subjects", has_objects_
+                             ? std::vector{subject_ + "C.>", subject_ + "M.>"}
+                             : std::vector{subject_ + (subject_.ends_with('.') ? ">" : "")});
   config.add("storage", settings_.jetstream.storage());
   config.add("num_replicas", settings_.jetstream.replicas);
   config.add("max_bytes", max_bytes);
   config.add("max_age", message_lifetime);
+  config.add_unless_zero("duplicate_window", settings_.jetstream.duplicate_window);
   if (is_bucket_) {
     config.add("max_msgs_per_subject", history);
+    config.add("deny_delete", true);
+  }
+  if (is_bucket_ || has_objects_) {
     config.add("discard", "new");
-    for (const char* const flag : {"allow_rollup_hdrs", "deny_delete", "allow_direct"})
-      config.add(flag, true);
+    for (const char* const flag : {"allow_rollup_hdrs", "allow_direct"}) config.add(flag, true);
   }
   return std::move(config).finish();
 }

@@ -17,9 +17,6 @@ namespace wirebird::load {
 /// A run verifies its messages long before they reach this age.
 inline constexpr nanoseconds message_lifetime = 600 * nanoseconds_per_second;
 
-/// The keys of a load are numbers.
-inline constexpr const char* probe_key = "probe";
-
 struct pull_consumer {
   std::string name;
   std::string fetch_subject;
@@ -30,20 +27,22 @@ struct pull_consumer {
 /// The functions throw a start_error that names the cause of an obstacle.
 class own_stream {
  public:
-  /// Chooses the names. In the mode kv, the stream is a bucket.
+  /// Chooses the names. In the modes kv and object, the stream is a bucket or an object store.
   explicit own_stream(const options&);
 
   [[nodiscard]] const std::string& name() const { return name_; }
-  /// What a message has in the stream. In a bucket, the key follows.
+  /// What a message has in the stream. If it ends with a dot, a key follows.
   [[nodiscard]] const std::string& subject() const { return subject_; }
   /// These two are `subject()` as a publisher and a direct get write it.
   [[nodiscard]] std::string publish_subject() const;
   [[nodiscard]] std::string get_subject() const;
+  /// What follows `subject()` in a message that is no part of the load.
+  [[nodiscard]] std::string probe_key() const;
 
   /// Names the streams of other runs, and creates this one as large as the limits allow.
   /// `history`: how many values a bucket keeps of each key.
   void create(api_client&, stream_needs, std::uint32_t history);
-  /// Stores an empty message, in a bucket under `probe_key`, once the client's node has a route.
+  /// Stores an empty message, under probe_key(), once the client's node has a route.
   void probe(api_client&) const;
   /// Whether the server may have the stream.
   [[nodiscard]] bool may_exist() const { return may_exist_; }
@@ -94,6 +93,7 @@ class own_stream {
 
   const options& settings_;
   bool is_bucket_;
+  bool has_objects_;
   std::string name_;
   std::string subject_;
   bool may_exist_ = false;

@@ -1,4 +1,4 @@
-// What differs between the modes stream, consume and kv. The first thread calls these functions
+// What differs between the JetStream modes. The first thread calls these functions
 // while the clock is stopped and the other threads wait; only new_source() and reach() are for all.
 //
 // The order is: create(), reach(), begin(), then any number of renew(), load and verify(), and at
@@ -63,14 +63,16 @@ class workload {
   /// A batch for this consumer, unless the user gives one.
   [[nodiscard]] std::uint32_t usual_batch(const pull_consumer&) const;
   /// Makes unmeasured calls on the admin's connection.
-  void run_unmeasured(call_source&, std::uint32_t pending, nanoseconds time = message_lifetime,
-                      std::uint64_t messages = message_quota::unlimited);
-  /// Publishes until the ledger is full, or a limit is reached.
+  void run_unmeasured(call_source&, std::uint32_t pending);
+  /// Publishes until the ledger is full, or a limit is reached. It keeps fewer publishes under way
+  /// if the server's queue for the stream is short.
   void fill(nanoseconds time, std::uint64_t messages);
   /// Checks that the stream has stored the ledger's messages in their order, and no others.
   void check_sequences();
   /// Fetches the ledger's messages with a new consumer, and checks them.
   void read_back();
+  /// Checks that the stream has stored no more than `stored` messages since `last_sequence_`.
+  void check_count(std::uint64_t stored);
   /// Ends a verification. throws: wrong_messages.
   void conclude();
 
@@ -80,15 +82,17 @@ class workload {
   fault_counts& faults_;
   api_client api_;
   std::optional<message_ledger> ledger_;  ///< from create() on
-  std::uint64_t keys_ = 0;                ///< of a bucket
+  std::uint64_t keys_ = 0;                ///< of a bucket, or the --subjects of a stream
   std::uint64_t last_sequence_ = 0;       ///< of the stream, before the ledger's first message
 
  private:
   std::uint64_t verified_ = 0;
+  std::uint32_t filling_window_;
 };
 
 /// The base class is the mode stream.
 [[nodiscard]] std::unique_ptr<workload> new_consume_load(const workload_context&);
 [[nodiscard]] std::unique_ptr<workload> new_kv_load(const workload_context&);
+[[nodiscard]] std::unique_ptr<workload> new_object_load(const workload_context&);
 
 }  // namespace wirebird::load

@@ -7,16 +7,20 @@
 
 namespace wirebird::load {
 
-batch::batch(std::string_view subject, std::string_view reply, std::size_t size,
-             std::uint64_t publisher, std::size_t frames, std::uint64_t run_key)
-    : frames_(frames), publisher_(publisher), run_key_(run_key) {
-  std::string frame = "PUB " + std::string(subject) + " ";
+batch::batch(std::string_view subject, std::string_view reply, const options& settings,
+             std::uint64_t publisher, std::size_t frames)
+    : frames_(frames), publisher_(publisher), run_key_(settings.run_key) {
+  const std::string headers = settings.header_block();
+  std::string frame = (headers.empty() ? "PUB " : "HPUB ") + std::string(subject) + " ";
   digits_offset_ = frame.size() - 1;
   if (!reply.empty()) frame += std::string(reply) + " ";
-  frame += std::to_string(size) + "\r\n";
+  if (!headers.empty()) frame += std::to_string(headers.size()) + " ";
+  frame += std::to_string(headers.size() + settings.size_bytes) + "\r\n" + headers;
   payload_offset_ = frame.size();
+  frame += settings.payload;
   // Letters, so that a capture is readable and CR LF never occurs by chance.
-  for (std::size_t i = 0; i < size; ++i) frame += static_cast<char>('a' + i % 26);
+  for (std::size_t i = settings.payload.size(); i < settings.size_bytes; ++i)
+    frame += static_cast<char>('a' + i % 26);
   frame += "\r\n";
   frame_size_ = frame.size();
   constexpr std::string_view pong = "PONG\r\n";

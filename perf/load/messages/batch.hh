@@ -2,6 +2,8 @@
 // its sequence number and its share of one system call. One thread.
 #pragma once
 
+#include "perf/load/options.hh"
+
 #include <bit>
 #include <cstddef>
 #include <cstdint>
@@ -39,8 +41,8 @@ struct stamp {
 class batch {
  public:
   // `frames`: the most that one system call carries, at least 1.
-  batch(std::string_view subject, std::string_view reply, std::size_t size, std::uint64_t publisher,
-        std::size_t frames, std::uint64_t run_key);
+  batch(std::string_view subject, std::string_view reply, const options& settings,
+        std::uint64_t publisher, std::size_t frames);
 
   // The subject's last `digits` characters become the sequence number modulo `count`.
   // requires: nothing is stamped yet.

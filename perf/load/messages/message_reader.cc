@@ -18,14 +18,21 @@ std::string_view take_word(std::string_view& line) {
   return word;
 }
 
+bool read_size(std::string_view word, std::size_t& size) {
+  const auto [end, error] = std::from_chars(word.data(), word.data() + word.size(), size);
+  return error == std::errc() && end == word.data() + word.size() && word.size() < 10;
+}
+
 }  // namespace
 
 void message_reader::expect(std::string_view subject, std::string_view sid, std::size_t size,
-                            std::size_t varying) {
-  expected_ = "MSG " + std::string(subject);
+                            std::size_t varying, std::string_view headers) {
+  expected_ = (headers.empty() ? "MSG " : "HMSG ") + std::string(subject);
   varying_end_ = expected_.size();
   varying_begin_ = varying_end_ - varying;
-  expected_ += " " + std::string(sid) + " " + std::to_string(size) + "\r\n";
+  expected_ += " " + std::string(sid) + " ";
+  if (!headers.empty()) expected_ += std::to_string(headers.size()) + " ";
+  expected_.append(std::to_string(headers.size() + size)).append("\r\n").append(headers);
   expected_size_ = size;
 }
 
@@ -43,20 +50,25 @@ std::ptrdiff_t message_reader::receive(int socket, std::span<char> space) {
 }
 
 bool message_reader::parse_header(std::string_view line, header& result) {
-  line.remove_prefix(4);
+  const std::size_t sizes = take_word(line) == "HMSG" ? 2 : 1;
   result.subject = take_word(line);
-  const std::string_view sid = take_word(line);
-  std::string_view last = take_word(line);
-  if (const std::string_view fourth = take_word(line); !fourth.empty()) {
-    result.reply = last;
-    last = fourth;
-  }
-  if (sid.empty() || last.empty() || !take_word(line).empty()) return false;
-  const auto [end, error] = std::from_chars(last.data(), last.data() + last.size(), result.size);
-  return error == std::errc() && end == last.data() + last.size() && last.size() < 10;
+  take_word(line);  // the sid
+  std::array<std::string_view, 4> words;
+  std::size_t count = 0;
+  while (count < words.size() && !(words[count] = take_word(line)).empty()) ++count;
+  if (count != sizes && count != sizes + 1) return false;
+  if (count > sizes) result.reply = words[0];
+  if (!read_size(words[count - 1], result.size) ||
+      (sizes == 2 && !read_size(words[count - 2], result.headers_size)) ||
+      result.headers_size > std::min(result.size, kept_bytes_max))
+    return false;
+  result.size -= result.headers_size;
+  return true;
 }
 
-void message_reader::begin_skip(const header& head, std::string_view payload) {
+void message_reader::begin_skip(const header& head, std::string_view headers,
+                                std::string_view payload) {
+  skipped_headers_ = headers;
   skipping_ = true;
   skip_ = head.size;
   skipped_subject_ = head.subject;

@@ -19,9 +19,10 @@ namespace wirebird::load {
 
 struct message {
   std::string_view subject;
-  std::string_view reply;  // empty if there is none
-  const char* head;        // the first `head_bytes` payload bytes, or all if there are fewer
-  std::size_t size;        // of the payload
+  std::string_view reply;      // empty if there is none
+  const char* head;            // the first `head_bytes` payload bytes, or all if there are fewer
+  std::size_t size;            // of the payload
+  std::string_view headers{};  // the whole block; empty if there is none
 };
 
 // What a payload tells (sequence, time) lies in its first bytes.
@@ -40,9 +41,13 @@ class message_reader {
   static inline std::ptrdiff_t (*source)(int connection, std::span<char> into) = nullptr;
 
   // Messages with exactly this "MSG subject sid size\r\n" take the fast path. The subject's last
-  // `varying` characters may be any: the handler looks at them.
+  // `varying` characters may be any: the handler looks at them. With a block of `headers`, the fast
+  // path is for an HMSG with exactly that block.
   void expect(std::string_view subject, std::string_view sid, std::size_t size,
-              std::size_t varying = 0);
+              std::size_t varying = 0, std::string_view headers = {});
+  // From the head of such a message back to the varying characters.
+  [[nodiscard]] std::size_t varying_offset() const { return expected_.size() - varying_begin_; }
+  [[nodiscard]] std::size_t pongs() const { return pongs_; }
 
   // One read from the socket. Handler: on_expected(const char* head) for the fast path's messages,
   // on_message(const message&) for all others, on_ping().
@@ -63,14 +68,15 @@ class message_reader {
   struct header {
     std::string_view subject;
     std::string_view reply;
-    std::size_t size = 0;
+    std::size_t size = 0;  // of the payload
+    std::size_t headers_size = 0;
   };
 
   // Bytes received, 0 for "nothing now", -1 for a closed connection.
   std::ptrdiff_t receive(int socket, std::span<char> space);
   static bool parse_header(std::string_view line, header& result);
   // Keeps what a message tells while the rest of its payload is skipped.
-  void begin_skip(const header& head, std::string_view payload);
+  void begin_skip(const header& head, std::string_view headers, std::string_view payload);
   step wrong(std::string_view what, std::string_view line);
 
   template <typename Handler>
@@ -86,12 +92,14 @@ class message_reader {
   std::size_t varying_end_ = 0;
   std::string rest_;  // unfinished bytes of the last read
   std::string fault_;
+  std::size_t pongs_ = 0;
 
   // A long message under way: bytes of payload still to come, and what is remembered of it.
   bool skipping_ = false;
   std::size_t skip_ = 0;
   std::string skipped_subject_;
   std::string skipped_reply_;
+  std::string skipped_headers_;
   std::array<char, head_bytes> skipped_head_{};
   std::size_t skipped_size_ = 0;
 };
@@ -137,10 +145,12 @@ message_reader::step message_reader::take_line(std::string_view& bytes, Handler&
     return wrong("a line without CR", bytes.substr(0, newline));
   }
   const std::string_view line = bytes.substr(0, newline - 1);
-  if (!line.starts_with("MSG ")) {
+  if (!line.starts_with("MSG ") && !line.starts_with("HMSG ")) {
     if (line == "PING") {
       handler.on_ping();
-    } else if (line != "PONG" && line != "+OK" && !line.starts_with("INFO ")) {
+    } else if (line == "PONG") {
+      ++pongs_;
+    } else if (line != "+OK" && !line.starts_with("INFO ")) {
       return wrong(line.starts_with("-ERR") ? "the server says" : "not NATS", line);
     }
     bytes.remove_prefix(newline + 1);
@@ -148,18 +158,20 @@ message_reader::step message_reader::take_line(std::string_view& bytes, Handler&
   }
   header head;
   if (!parse_header(line, head)) return wrong("a bad header", line);
-  const std::string_view payload = bytes.substr(newline + 1);
+  const std::string_view headers = bytes.substr(newline + 1, head.headers_size);
+  const std::size_t payload_at = newline + 1 + headers.size();
+  const std::string_view payload = bytes.substr(payload_at);
   if (payload.size() < head.size + 2) {
     if (payload.size() < head_bytes || newline + head.size < kept_bytes_max) {
       return step::incomplete;
     }
-    begin_skip(head, payload);
-    bytes.remove_prefix(newline + 1);
+    begin_skip(head, headers, payload);
+    bytes.remove_prefix(payload_at);
     return step::taken;
   }
   if (payload.substr(head.size, 2) != "\r\n") return wrong("no CR LF behind a payload", line);
-  handler.on_message(message{head.subject, head.reply, payload.data(), head.size});
-  bytes.remove_prefix(newline + 1 + head.size + 2);
+  handler.on_message(message{head.subject, head.reply, payload.data(), head.size, headers});
+  bytes.remove_prefix(payload_at + head.size + 2);
   return step::taken;
 }
 
@@ -172,8 +184,8 @@ message_reader::step message_reader::take_skipped(std::string_view& bytes, Handl
   if (bytes.substr(0, 2) != "\r\n") return wrong("no CR LF behind a payload", skipped_subject_);
   bytes.remove_prefix(2);
   skipping_ = false;
-  handler.on_message(
-      message{skipped_subject_, skipped_reply_, skipped_head_.data(), skipped_size_});
+  handler.on_message(message{skipped_subject_, skipped_reply_, skipped_head_.data(), skipped_size_,
+                             skipped_headers_});
   return step::taken;
 }
 

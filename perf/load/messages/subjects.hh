@@ -38,6 +38,10 @@ class subjects {
   [[nodiscard]] std::string of_subscriber(std::uint64_t index) const {
     return in_turn_ ? base_ + ".*" : name(index % count_);
   }
+  // The number of the subject that a publisher's message has.
+  [[nodiscard]] std::uint64_t number_for(std::uint64_t publisher, std::uint64_t sequence) const {
+    return (in_turn_ ? sequence : publisher) % count_;
+  }
   // Writes `number` with leading zeros.
   static void write(std::uint64_t number, char* at, std::size_t digits) {
     for (std::size_t i = digits; i > 0; --i, number /= 10) {

@@ -1,9 +1,11 @@
-// A wide fan-out of one message at a time: when its first, median and last subscriber have it.
+// A wide fan-out of one message at a time, at a fixed rate: how long after its due time the first,
+// the median and the last subscriber have it.
 #include "perf/load/figures/percentiles.hh"
 #include "perf/load/messages/frame.hh"
 #include "perf/load/modes/modes.hh"
 #include "perf/load/run/load_thread.hh"
 #include "perf/load/run/nodes.hh"
+#include "perf/load/run/schedule.hh"
 #include "perf/load/wire/client_set.hh"
 
 #include <algorithm>
@@ -20,6 +22,7 @@ struct arrival_times {
   histogram first;
   histogram median;
   histogram last;
+  histogram all;  ///< one sample for every delivery
 };
 
 /// Reading a thousand sockets can take longer than a server needs to fill them. So this class only
@@ -60,10 +63,16 @@ class audience {
     clients_.watch(EPOLLIN | EPOLLET);
   }
 
-  /// Sends messages for `span`, but at least `least` of them.
-  void send_for(nanoseconds span, int least, arrival_times& into) {
-    const nanoseconds end = now_ns() + span;
-    for (int sent = 0; (sent < least || now_ns() < end) && is_sound(); ++sent) send_one(into);
+  /// Sends the messages that are due within `span`, but at least `least` of them. None is left out,
+  /// however late it is.
+  void send_for(nanoseconds span, std::uint64_t least, arrival_times& into) {
+    schedule plan = schedule_of(settings_);
+    plan.start = now_ns();
+    plan.messages = std::max(static_cast<std::uint64_t>(seconds_of(span) * settings_.rate), least);
+    result_.lateness.clear();
+    result_.held_back_seconds = 0;
+    for (std::uint64_t i = 0; i < plan.messages && is_sound(); ++i)
+      send_one(plan.due(i), plan.due(i + 1), into);
   }
 
   void finish() {
@@ -88,7 +97,7 @@ class audience {
     throw too_many_clients("only " + admitted + " clients have connected: " + why.what());
   }
 
-  void send_one(arrival_times& into) {
+  void send_one(nanoseconds due, nanoseconds next_due, arrival_times& into) {
     payload_ = tag_ + std::to_string(++result_.total.published);
     payload_.resize(settings_.size_bytes, '.');
     const std::string rest = std::to_string(payload_.size()) + "\r\n" + payload_ + "\r\n";
@@ -96,10 +105,13 @@ class audience {
     expected_ = "MSG " + settings_.subject + " 1 " + rest;
     std::ranges::fill(members_, member{0, false});
     spans_.clear();
-    sent_at_ = now_ns();
+    due_at_ = due;
+    nanoseconds sent_at = now_ns();
+    for (; sent_at < due; sent_at = now_ns()) clients_.poll(sleep_before(due - sent_at));
+    result_.lateness.record(sent_at - due);
     clients_.send(members_.size(), operation);
     while (missing() > 0 && !clients_.has_failed()) {
-      const bool is_overdue = now_ns() - sent_at_ > settings_.drain;
+      const bool is_overdue = now_ns() - sent_at > settings_.drain;
       note_input();
       for (std::size_t i = 0; i < members_.size(); ++i)
         if (members_[i].input_at != 0) read(i);
@@ -111,6 +123,9 @@ class audience {
     into.first.record(spans_.front());
     into.median.record(spans_[(spans_.size() - 1) / 2]);
     into.last.record(spans_.back());
+    for (const nanoseconds each : spans_) into.all.record(each);
+    const nanoseconds held_back = due + spans_.back() - std::max(sent_at, next_due);
+    if (held_back > 0) result_.held_back_seconds += seconds_of(held_back);
   }
 
   [[nodiscard]] std::size_t missing() const { return members_.size() - spans_.size(); }
@@ -154,7 +169,7 @@ class audience {
       if (client < members_.size() && !members_[client].has_message &&
           input.starts_with(expected_)) {
         members_[client].has_message = true;
-        spans_.push_back(members_[client].input_at - sent_at_);
+        spans_.push_back(members_[client].input_at - due_at_);
         input.remove_prefix(expected_.size());
         continue;
       }
@@ -176,15 +191,15 @@ class audience {
   client_set clients_;
   std::string payload_;
   std::string expected_;
-  nanoseconds sent_at_ = 0;
+  nanoseconds due_at_ = 0;
   std::vector<nanoseconds> spans_;  ///< until each subscriber that has the message got it
 };
 
 }  // namespace
 
 void run_arrivals(const options& settings, report& out) {
-  constexpr int samples_min = 5;
-  usage_meter usage(settings.server_pids);
+  constexpr std::uint64_t samples_min = 5;
+  usage_meter usage(settings);
   arrival_times times;
   const auto sum = run_on_threads(settings, 1, usage, [&](load_thread& thread) {
     audience all(settings, thread.result());
@@ -193,13 +208,17 @@ void run_arrivals(const options& settings, report& out) {
     times = {};
     thread.begin_measuring({});
     all.send_for(settings.duration, samples_min, times);
-    thread.end_measuring({});
+    thread.end_measuring({0, times.all.count()});
     all.finish();
   });
   out.add("first_us", microseconds_of(times.first.percentile_ns(50)));
   out.add("median_us", microseconds_of(times.median.percentile_ns(50)));
   out.add("last_us", microseconds_of(times.last.percentile_ns(50)));
-  judge_cpu_time(sum->generator, out);
+  out.keep_latency(times.all);
+  usage.add_to(out, sum->seconds, sum->measured.delivered);
+  // The generator's own delay matters most to the shortest of the three times.
+  sum->latency = times.first;
+  judge_fixed_rate(settings, *sum, "", "", out);
   add_message_faults(settings, *sum, out);
 }
 

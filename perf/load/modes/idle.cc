@@ -6,7 +6,7 @@ namespace wirebird::load {
 
 // Sends nothing, but answers: a server may ask whether its clients are alive.
 void run_idle(const options& settings, report& out) {
-  usage_meter usage(settings.server_pids);
+  usage_meter usage(settings);
   const auto sum = run_on_threads(settings, 1, usage, [&](load_thread& thread) {
     pubsub world(settings, thread);
     const auto rest_for = [&](nanoseconds span) {

@@ -1,4 +1,4 @@
-// The modes stream, consume and kv. A run consists of passes of load. Between two passes the clock
+// The JetStream modes. A run consists of passes of load. Between two passes the clock
 // is stopped, and the first thread verifies the messages if the workload needs that.
 #include "perf/load/figures/percentiles.hh"
 #include "perf/load/jetstream/errors.hh"
@@ -6,6 +6,7 @@
 #include "perf/load/jetstream/workload.hh"
 #include "perf/load/modes/modes.hh"
 #include "perf/load/run/load_thread.hh"
+#include "perf/load/run/schedule.hh"
 #include "perf/load/wire/client_set.hh"
 
 #include <algorithm>
@@ -36,10 +37,7 @@ struct run_phase {
 class jetstream_run {
  public:
   explicit jetstream_run(const options& settings)
-      : settings_(settings),
-        usage_(with_descendants(settings.server_pids)),
-        stream_(settings),
-        placement_(settings) {
+      : settings_(settings), usage_(settings), stream_(settings), placement_(settings) {
     if (settings.count != 0) {
       phases_.emplace_back(true, unlimited_time, settings.count);
       return;
@@ -81,9 +79,9 @@ class jetstream_run {
       phases_.emplace_back(is_measured, time, message_quota::unlimited);
       return;
     }
-    // Overdue calls may still start during --drain. The warm-up just ends.
+    // Overdue calls may still start for a while. The warm-up just ends.
     phases_.emplace_back(
-        is_measured, time + (is_measured ? settings_.drain : 0),
+        is_measured, time + (is_measured ? catch_up_time(settings_) : 0),
         static_cast<std::uint64_t>(std::max(std::llround(seconds_of(time) * rate), 1LL)));
   }
 
@@ -92,13 +90,14 @@ class jetstream_run {
     connection_poller poller(settings_.control.get());
     caller admin(poller, settings_, settings_.server(), 0);
     if (const std::int64_t limit = admin.link.info().max_payload;
-        limit > 0 && std::cmp_less(limit, settings_.size_bytes))
+        limit > 0 && std::cmp_less(limit, settings_.message_bytes()))
       refuse("--size", std::to_string(settings_.size_bytes),
              "the server's max_payload is only " + std::to_string(limit) + " bytes");
     const workload_context context{settings_, stream_, admin, faults_};
-    load_ = settings_.mode == run_mode::consume ? new_consume_load(context)
-            : settings_.mode == run_mode::kv    ? new_kv_load(context)
-                                                : std::make_unique<workload>(context);
+    load_ = settings_.mode == run_mode::consume  ? new_consume_load(context)
+            : settings_.mode == run_mode::kv     ? new_kv_load(context)
+            : settings_.mode == run_mode::object ? new_object_load(context)
+                                                 : std::make_unique<workload>(context);
     load_->create();
     placement_.find_leader(load_->leader(), admin.link);
     sum_ = run_on_threads(settings_, settings_.jetstream.clients, usage_, [&](load_thread& thread) {
@@ -202,6 +201,7 @@ class jetstream_run {
     out.add("pending", std::uint64_t{pending_calls_of(settings_)});
     if (load_) load_->add_settings(out);
     out.add("size_bytes", std::uint64_t{settings_.size_bytes});
+    if (settings_.subjects > 1) out.add("subjects", std::uint64_t{settings_.subjects});
     out.add("replicas", std::uint64_t{wanted.replicas});
     out.add("storage", wanted.storage());
     out.add("domain", excerpt_of(wanted.domain));
@@ -221,12 +221,16 @@ class jetstream_run {
     out.add("messages_per_second", rate);
     out.add("bytes_per_second", rate * static_cast<double>(settings_.size_bytes));
     out.add("measured_messages", sum.measured.delivered);
-    add_percentiles(out, "latency", sum.latency);
-    out.keep_latency(sum.latency);
-    if (settings_.jetstream.rate > 0) add_percentiles(out, "sent_late", sum.lateness);
+    const bool is_paced = settings_.jetstream.rate > 0;
+    sum.unsent = phases_.empty() ? unsent_ : 0;
+    if (is_paced) count_unsent(settings_, sum);
+    add_latency(out, "latency", sum.latency, is_paced);
     if (load_) load_->add_results(out);
     usage_.add_to(out, sum.seconds, sum.measured.delivered);
-    judge(out);
+    if (is_paced)
+      judge_fixed_rate(settings_, sum, "calls could not be made", " with so many --pending", out);
+    else
+      judge_closed_loop(sum.generator, out);
     out.add("clock_stops", clock_stops_);
     out.add("verified_messages", load_ ? load_->verified_messages() : 0);
     std::string leftovers;
@@ -240,18 +244,6 @@ class jetstream_run {
     out.add("unanswered", faults_.unanswered.load());
     if (faults_.unanswered > 0)
       out.fault(std::to_string(faults_.unanswered) + " calls without a response");
-  }
-
-  void judge(report& out) const {
-    const tally& sum = *sum_;
-    if (settings_.jetstream.rate == 0) return judge_closed_loop(sum.generator, out);
-    const open_loop_facts facts{sum.lateness.percentile_ns(50), sum.latency.percentile_ns(50),
-                                sum.seconds > 0 ? sum.held_back_seconds / sum.seconds : 0};
-    judge_open_loop(sum.generator, facts, out);
-    if (unsent_ > 0 && phases_.empty())
-      out.fault(std::to_string(unsent_) + " calls could not be made: " +
-                (facts.was_held_back() ? "the server does not take this rate with so many --pending"
-                                       : "the generator cannot make this rate"));
   }
 
   const options& settings_;

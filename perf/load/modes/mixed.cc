@@ -188,7 +188,7 @@ class mixed_run {
 }  // namespace
 
 void run_mixed(const options& settings, report& out) {
-  usage_meter usage(settings.server_pids);
+  usage_meter usage(settings);
   const std::size_t clients = std::max<std::size_t>(
       settings.publishers, mixed_traffic::subscribers / subscribers_together(settings));
   const auto sum = run_on_threads(settings, clients, usage,

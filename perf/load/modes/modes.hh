@@ -7,10 +7,11 @@
 
 namespace wirebird::load {
 
-void run_throughput(const options& settings, report& out);  // throughput and fanout
-void run_mixed(const options& settings, report& out);       // ticks, jobs and replies
-void run_arrivals(const options& settings, report& out);    // fanout with times_arrivals
-void run_jetstream(const options& settings, report& out);   // stream, consume and kv
+void run_throughput(const options& settings, report& out);   // throughput and fanout
+void run_mixed(const options& settings, report& out);        // ticks, jobs and replies
+void run_arrivals(const options& settings, report& out);     // fanout with times_arrivals
+void run_jetstream(const options& settings, report& out);    // stream, consume, kv and object
+void run_subscribers(const options& settings, report& out);  // --only subscribers
 void run_quiet(const options& settings, report& out);
 void run_verify(const options& settings, report& out);
 void run_request(const options& settings, report& out);

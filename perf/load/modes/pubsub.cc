@@ -1,5 +1,6 @@
 #include "perf/load/modes/pubsub.hh"
 
+#include "perf/load/messages/marks.hh"
 #include "perf/load/run/nodes.hh"
 #include "perf/load/wire/wire.hh"
 
@@ -19,7 +20,7 @@ constexpr std::size_t scratch_bytes = 262'144;
 
 std::size_t frames_per_batch(const options& settings) {
   constexpr std::size_t around_payload = 24;
-  return std::clamp<std::size_t>(batch_bytes / (settings.size_bytes + around_payload), 1,
+  return std::clamp<std::size_t>(batch_bytes / (settings.message_bytes() + around_payload), 1,
                                  batch_frames_max);
 }
 
@@ -32,17 +33,11 @@ std::uint64_t window_of(const options& settings) {
   constexpr std::uint64_t bytes_each = std::uint64_t{4} << 20U;
   constexpr std::uint64_t bytes_all = std::uint64_t{256} << 20U;
   constexpr std::uint64_t around_payload = 24;
-  const std::uint64_t frame = settings.size_bytes + around_payload;
+  const std::uint64_t frame = settings.message_bytes() + around_payload;
   const std::uint64_t joined = settings.in_turn ? 1 : settings.subjects;
   const std::uint64_t queues = std::max<std::uint64_t>(
       std::uint64_t{settings.publishers} * settings.subscribers / joined, 1);
   return std::max<std::uint64_t>(std::min(bytes_each, bytes_all / queues) / frame, 16);
-}
-
-std::uint64_t schedule::due_by(nanoseconds now) const {
-  if (now < start) return 0;
-  const double passed = static_cast<double>(now - start) / interval_ns;
-  return std::min(messages, static_cast<std::uint64_t>(passed) + 1);
 }
 
 // Sees each message of one read.
@@ -70,14 +65,14 @@ struct pubsub::listener {
       word = stamp::read<std::uint64_t>(arrived.head) ^ owner.run_key_;
       if (is_foreign(word)) return;
     }
-    if (arrived.size != owner.size_ || !arrived.reply.empty()) {
+    if (arrived.size != owner.size_ || !arrived.reply.empty() ||
+        !arrived.headers.contains(owner.settings_.header_lines)) {
       ++owner.garbled_;
       return;
     }
     const subjects& names = owner.subjects_;
-    const std::uint64_t number =
-        names.in_turn() ? stamp::sequence_of(word) : stamp::publisher_of(word);
-    if (arrived.subject == names.name(number % names.count())) {
+    if (arrived.subject ==
+        names.name(names.number_for(stamp::publisher_of(word), stamp::sequence_of(word)))) {
       accept(word, arrived.head);
     } else {
       ++owner.garbled_;
@@ -116,36 +111,38 @@ pubsub::publisher::publisher(const options& settings, const subjects& names, std
       link(settings.publishers_server(index).host, settings.publishers_server(index).port),
       frames(
           settings.publisher_subject + names.of_publisher(number).substr(settings.subject.size()),
-          "", settings.size_bytes, number, frames_per_batch(settings), settings.run_key) {
+          "", settings, number, frames_per_batch(settings)) {
   if (names.in_turn()) frames.vary_subject(names.digits(), names.count());
-  link.set_up("", settings.publisher_login);
+  link.set_up(settings.side == run_side::senders ? begin_mark(settings, number) : "",
+              settings.publisher_login, !settings.header_lines.empty());
 }
 
 pubsub::subscriber::subscriber(const options& settings, const subjects& names, std::uint64_t number)
     : link(settings.server_of(number).host, settings.server_of(number).port),
       checks(settings.publishers) {
   reader.expect(names.of_publisher(number), "1", settings.size_bytes,
-                names.in_turn() ? names.digits() : 0);
+                names.in_turn() ? names.digits() : 0, settings.header_block());
   const std::string queue =
       settings.in_groups ? " q" + std::to_string(number) + settings.queue_suffix() : "";
-  link.set_up("SUB " + names.of_subscriber(number) + queue + " 1\r\n", settings.login);
+  link.set_up("SUB " + names.of_subscriber(number) + queue + " 1\r\n", settings.login,
+              !settings.header_lines.empty());
 }
 
 pubsub::pubsub(const options& settings, load_thread& thread)
-    : thread_(thread),
+    : settings_(settings),
+      thread_(thread),
       board_(thread.board()),
       publisher_count_(settings.publishers),
       run_key_(settings.run_key),
       subjects_(settings),
       size_(settings.size_bytes),
-      digits_before_payload_(subjects_.digits() +
-                             (" 1 " + std::to_string(settings.size_bytes) + "\r\n").size()),
       scratch_(scratch_bytes),
       by_subject_(subjects_.in_turn() ? 1 : subjects_.count()) {
   allow_connections(std::uint64_t{settings.publishers} + settings.subscribers);
   for (std::size_t i = 0; i < settings.subscribers; ++i) {
     if (!thread.owns(i)) continue;
     subscriber& added = subscribers_.emplace_back(settings, subjects_, i);
+    digits_before_payload_ = added.reader.varying_offset();
     by_subject_[i % by_subject_.size()].push_back(&added);
     the_wire().add(added.link.number(), EPOLLIN, subscribers_.size() - 1);
   }
@@ -340,6 +337,15 @@ void pubsub::drain(nanoseconds timeout, nanoseconds patience) {
 }
 
 void pubsub::finish() {
+  for (publisher& each : publishers_) {
+    if (settings_.side != run_side::senders || is_broken()) break;
+    if (!each.frames.is_empty()) {
+      note_broken("a publisher", "the server has stopped reading");
+    } else if (const auto why = send_end_mark(settings_, each.number, each.frames.stamped(),
+                                              each.link, each.reader, scratch_)) {
+      note_broken("a publisher", *why);
+    }
+  }
   thread_.meet([this] { receive(nanoseconds_per_second); });
   tally& result = thread_.result();
   result.total = counts();

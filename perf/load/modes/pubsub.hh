@@ -10,6 +10,7 @@
 #include "perf/load/messages/subjects.hh"
 #include "perf/load/options.hh"
 #include "perf/load/run/load_thread.hh"
+#include "perf/load/run/schedule.hh"
 #include "perf/load/wire/connection.hh"
 
 #include <cstdint>
@@ -20,19 +21,6 @@
 #include <vector>
 
 namespace wirebird::load {
-
-// When messages of the open loop are due: message k of all publishers at start + k / rate.
-struct schedule {
-  nanoseconds start = 0;
-  double interval_ns = 0;
-  std::uint64_t messages = 0;
-
-  [[nodiscard]] nanoseconds due(std::uint64_t message) const {
-    return start + static_cast<nanoseconds>(static_cast<double>(message) * interval_ns);
-  }
-  // How many messages were due at `now`.
-  [[nodiscard]] std::uint64_t due_by(nanoseconds now) const;
-};
 
 // How many messages a publisher may be ahead of its slowest subscriber.
 [[nodiscard]] std::uint64_t window_of(const options& settings);
@@ -104,6 +92,7 @@ class pubsub {
     return by_subject_[from % by_subject_.size()];
   }
 
+  const options& settings_;
   load_thread& thread_;
   progress_board& board_;
   std::size_t publisher_count_;  // of all threads
@@ -111,7 +100,7 @@ class pubsub {
   subjects subjects_;
   std::size_t size_;
   // From a payload back to the digits of the subject in front of it.
-  std::size_t digits_before_payload_;
+  std::size_t digits_before_payload_ = 0;
   std::vector<char> scratch_;
   std::deque<publisher> publishers_;
   std::deque<subscriber> subscribers_;

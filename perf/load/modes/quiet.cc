@@ -5,6 +5,7 @@
 #include "perf/load/messages/frame.hh"
 #include "perf/load/modes/modes.hh"
 #include "perf/load/modes/pubsub.hh"
+#include "perf/load/run/schedule.hh"
 #include "perf/load/wire/client_set.hh"
 #include "perf/load/wire/wire.hh"
 
@@ -25,9 +26,33 @@ class quiet_client {
         subject_(settings.subject + ".quiet.client"),
         tag_(settings.run_tag()),
         timeout_(settings.drain),
+        interval_ns_(settings.rate > 0 ? schedule_of(settings).interval_ns : 0),
         ends_([this](std::size_t end, std::string_view& input) { check(end, input); }) {
     ends_.add(settings.server(), "SUB " + subject_ + " 1\r\n", settings.login);
     ends_.add(settings.server(), "", settings.login);
+  }
+
+  /// Begins a phase. At a fixed rate, it has the messages that are due within `span`, and those
+  /// that are overdue at its end may be sent during `catch_up`.
+  void begin(nanoseconds span, nanoseconds catch_up) {
+    result_.latency.clear();
+    result_.lateness.clear();
+    result_.held_back_seconds = 0;
+    const nanoseconds now = now_ns();
+    end_ = now + span;
+    if (!is_paced()) return;
+    end_ += catch_up;
+    due_ = now;
+    plan_ = {now, interval_ns_,
+             static_cast<std::uint64_t>(static_cast<double>(span) / interval_ns_)};
+  }
+  /// The last round trip counts too, because it may be the longest.
+  [[nodiscard]] bool goes_on() const {
+    return is_waiting() || result_.latency.count() == 0 ||
+           (now_ns() < end_ && (!is_paced() || unsent() > 0));
+  }
+  [[nodiscard]] std::uint64_t unsent() const {
+    return plan_.messages - std::min(plan_.messages, result_.latency.count());
   }
 
   /// Looks for the message that is under way, or sends the next one if it is due.
@@ -39,6 +64,7 @@ class quiet_client {
     const std::string rest = std::to_string(payload.size()) + "\r\n" + payload + "\r\n";
     expected_ = "MSG " + subject_ + " 1 " + rest;
     sent_at_ = now_ns();
+    if (is_paced()) result_.lateness.record(sent_at_ - due_);
     ends_.send(sender, "PUB " + subject_ + " " + rest);
     while (is_waiting() && now_ns() - sent_at_ < undivided_wait) receive();
   }
@@ -53,6 +79,20 @@ class quiet_client {
   static constexpr nanoseconds undivided_wait = 100'000;
   static constexpr nanoseconds pause_min = 1'000'000;
 
+  [[nodiscard]] bool is_paced() const { return interval_ns_ > 0; }
+
+  void note_arrival() {
+    const nanoseconds now = now_ns();
+    result_.latency.record(now - (is_paced() ? due_ : sent_at_));
+    // A fixed pause could fall into step with the server's iterations.
+    if (!is_paced()) {
+      due_ = now + pause_min + static_cast<nanoseconds>(dice_.below(pause_min));
+      return;
+    }
+    const auto shift = dice_.below(static_cast<std::uint64_t>(interval_ns_ / 2) + 1);
+    due_ = plan_.due(result_.latency.count()) + static_cast<nanoseconds>(shift);
+    if (now > due_) result_.held_back_seconds += seconds_of(now - std::max(due_, sent_at_));
+  }
   void receive() {
     const bool is_overdue = now_ns() - sent_at_ > timeout_;
     the_wire().advance();
@@ -74,10 +114,7 @@ class quiet_client {
       }
       input.remove_prefix(expected_.size());
       expected_.clear();
-      const nanoseconds now = now_ns();
-      result_.latency.record(now - sent_at_);
-      // A fixed pause could fall into step with the server's iterations.
-      due_ = now + pause_min + static_cast<nanoseconds>(dice_.below(pause_min));
+      note_arrival();
     }
   }
 
@@ -85,6 +122,9 @@ class quiet_client {
   std::string subject_;
   std::string tag_;
   nanoseconds timeout_;
+  double interval_ns_;  ///< 0: each message follows a pause
+  schedule plan_;
+  nanoseconds end_ = 0;
   client_set ends_;
   random dice_{1};
   std::string expected_;  ///< empty: no message is under way
@@ -104,14 +144,9 @@ void probe_beside_load(const options& settings, load_thread& thread) {
     busy.publish(ahead, std::numeric_limits<std::uint64_t>::max());
     busy.receive(0);
   };
-  const auto run_for = [&](nanoseconds span) {
-    const nanoseconds end = now_ns() + span;
-    histogram& round_trips = thread.result().latency;
-    round_trips.clear();
-    // The last round trip counts too, because it may be the longest.
-    const auto goes_on = [&] {
-      return quiet && (quiet->is_waiting() || now_ns() < end || round_trips.count() == 0);
-    };
+  const auto run_for = [&](nanoseconds span, nanoseconds catch_up) {
+    if (quiet) quiet->begin(span, catch_up);
+    const auto goes_on = [&] { return quiet && quiet->goes_on(); };
     busy.interleave([&] {
       if (goes_on()) quiet->step();
     });
@@ -123,9 +158,10 @@ void probe_beside_load(const options& settings, load_thread& thread) {
     thread.meet(load);
   };
   thread.meet();
-  run_for(settings.warm_up);
+  run_for(settings.warm_up, 0);
   thread.begin_measuring(busy.counts());
-  run_for(settings.duration);
+  run_for(settings.duration, catch_up_time(settings));
+  if (quiet) thread.result().unsent = quiet->unsent();
   thread.end_measuring(busy.counts());
   if (quiet && quiet->ends().has_failed())
     thread.result().broken.push_back("the quiet client, " + quiet->ends().fault());
@@ -136,7 +172,7 @@ void probe_beside_load(const options& settings, load_thread& thread) {
 }  // namespace
 
 void run_quiet(const options& settings, report& out) {
-  usage_meter usage(settings.server_pids);
+  usage_meter usage(settings);
   const auto sum =
       run_on_threads(settings, settings.publishers + settings.subscribers + 1, usage,
                      [&](load_thread& thread) { probe_beside_load(settings, thread); });
@@ -147,10 +183,17 @@ void run_quiet(const options& settings, report& out) {
   out.add("size_bytes", std::uint64_t{settings.size_bytes});
   out.add("measured_seconds", sum->seconds);
   out.add("round_trips", sum->latency.count());
-  add_percentiles(out, "round_trip", sum->latency);
+  const std::uint64_t messages =
+      settings.publishers > 0 ? sum->measured.delivered : sum->latency.count();
+  const bool is_paced = settings.rate > 0;
+  if (is_paced) count_unsent(settings, *sum);
+  add_latency(out, "round_trip", sum->latency, is_paced);
   out.add("delivered_per_second", static_cast<double>(sum->measured.delivered) / sum->seconds);
-  usage.add_to(out, sum->seconds, sum->measured.delivered);
-  judge_closed_loop(sum->generator, out);
+  usage.add_to(out, sum->seconds, messages);
+  if (is_paced)
+    judge_fixed_rate(settings, *sum, "quiet messages could not be sent", ", one at a time", out);
+  else
+    judge_closed_loop(sum->generator, out);
   out.add("published", sum->total.published);
   out.add("published_by_slowest", std::min(sum->published_by_slowest, sum->total.published));
   out.add("delivered", sum->total.delivered);

@@ -86,7 +86,7 @@ void add_rates(report& out, const options& settings, const tally& sum) {
 }  // namespace
 
 void run_throughput(const options& settings, report& out) {
-  usage_meter usage(settings.server_pids);
+  usage_meter usage(settings);
   const auto sum =
       run_on_threads(settings, settings.publishers + settings.subscribers, usage,
                      [&](load_thread& thread) { driver(settings, thread).run(settings); });
@@ -98,7 +98,8 @@ void run_throughput(const options& settings, report& out) {
   out.add("ahead_messages", window_of(settings));
   add_rates(out, settings, *sum);
   out.add("spread_at_end_messages", sum->spread);
-  usage.add_to(out, sum->seconds, sum->measured.delivered);
+  usage.add_to(out, sum->seconds,
+               settings.subscribers > 0 ? sum->measured.delivered : sum->measured.published);
   judge_closed_loop(sum->generator, out);
   out.add("published", sum->total.published);
   out.add("delivered", sum->total.delivered);

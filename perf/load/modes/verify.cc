@@ -84,6 +84,7 @@ void run_verify(const options& settings, report& out) {
   out.add("subscribers", std::uint64_t{settings.subscribers});
   out.add("connections", std::uint64_t{settings.connections});
 
+  const nanoseconds begin = now_ns();
   constexpr std::size_t window = 2 * 1024 * 1024;
   const std::array<sweep_shape, 4> shapes{{{"single", 1, 1, 0},
                                            {"burst", 1, 1, window},
@@ -93,6 +94,7 @@ void run_verify(const options& settings, report& out) {
     run_phase(settings, {"mixed", 1, 1, 0}, mixed, seed + shapes.size(), out);
   for (const sweep_shape& shape : shapes)
     run_phase(settings, shape, shape.window_bytes == 0 ? ascending : any_order, seed++, out);
+  out.add("measured_seconds", seconds_of(now_ns() - begin));
   out.add("result", out.failed() ? "fail" : "pass");
 }
 

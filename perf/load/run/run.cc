@@ -1,6 +1,7 @@
 #include "perf/load/run/run.hh"
 
 #include "perf/load/modes/modes.hh"
+#include "perf/load/run/run_control.hh"
 #include "perf/load/wire/client_set.hh"
 #include "perf/load/wire/connection.hh"
 
@@ -13,6 +14,8 @@ namespace wirebird::load {
 namespace {
 
 void dispatch(const options& settings, report& out) {
+  if (settings.side == run_side::receivers && settings.mode != run_mode::request)
+    return run_subscribers(settings, out);
   switch (settings.mode) {
     case run_mode::throughput: return run_throughput(settings, out);
     case run_mode::fanout:
@@ -28,7 +31,9 @@ void dispatch(const options& settings, report& out) {
     case run_mode::verify: return run_verify(settings, out);
     case run_mode::stream:
     case run_mode::consume:
-    case run_mode::kv: return run_jetstream(settings, out);
+    case run_mode::kv:
+    case run_mode::object: return run_jetstream(settings, out);
+    case run_mode::report:
     case run_mode::compare: throw start_error("a comparison consists of several runs");
   }
 }
@@ -42,9 +47,23 @@ void add_outages(const options& settings, report& out) {
       out.add_cause("the server at " + each.text() + " " + *outage + " during the run");
 }
 
+void add_conditions(const server_conditions& told, report& out) {
+  if (told.workers > 0) out.add("server_workers", told.workers);
+  if (!told.idle.empty()) out.add("server_idle", told.idle);
+  if (told.is_durable) out.add("server_durable", *told.is_durable ? "yes" : "no");
+  if (!told.sync_interval.empty()) out.add("server_sync_interval", told.sync_interval);
+}
+
+/// The other side is in another process.
+void drop_other_side(options& settings) {
+  if (settings.side == run_side::senders) settings.subscribers = settings.responders = 0;
+  if (settings.side == run_side::receivers) settings.publishers = settings.requesters = 0;
+}
+
 }  // namespace
 
 report run_once(options settings) {
+  drop_other_side(settings);
   std::random_device source;
   settings.run_key = std::uint64_t{source()} << 32U | source();
   report findings;
@@ -61,9 +80,14 @@ report run_once(options settings) {
   if (settings.mode != run_mode::jitter) {
     const protocol::server_info& info = the_wire().first_info();
     out.add("server", settings.server().text());
-    out.add("server_program", excerpt_of(program_of(info)));
+    const server_conditions* const told = conditions_of(info.server_id, settings.conditions);
+    out.add("server_program", excerpt_of(program_of(info, told)));
     out.add("server_name", excerpt_of(info.server_name));
     out.add("server_version", excerpt_of(info.version));
+    if (told != nullptr)
+      add_conditions(*told, out);
+    else if (!settings.conditions.empty() && !settings.is_round)
+      settings.control->note("no port of --monitor belongs to " + settings.server().text());
     // The phases of verify connect anew, and a faulty NIC could pass for a dead server.
     if (findings.failed() && settings.mode != run_mode::verify) add_outages(settings, findings);
   }
@@ -84,8 +108,13 @@ std::optional<std::string> outage_of(const options& settings, const server_addre
   return std::nullopt;
 }
 
-std::string program_of(const protocol::server_info& info) {
-  if (!info.wirebird_version.empty()) return "Wirebird " + info.wirebird_version;
+std::string program_of(const protocol::server_info& info, const server_conditions* told) {
+  if (told != nullptr && !told->wirebird_version.empty())
+    return "Wirebird " + told->wirebird_version;
+  // In place of the version of Go, Wirebird names its own. Up to 0.8.0, it says "none".
+  constexpr std::string_view own_prefix = "wirebird-";
+  if (info.go.starts_with(own_prefix)) return "Wirebird " + info.go.substr(own_prefix.size());
+  if (info.go == "none") return "Wirebird";
   return (info.go.starts_with("go") ? "nats-server " : "NATS server ") + info.version;
 }
 

@@ -17,7 +17,8 @@ namespace wirebird::load {
 /// Connects once more. returns: what has become of a server that is gone or does not answer.
 [[nodiscard]] std::optional<std::string> outage_of(const options&, const server_address&);
 
-/// returns: the program and its version, such as "nats-server 2.15.1". It has the server's bytes.
-[[nodiscard]] std::string program_of(const protocol::server_info&);
+/// `told`: may be null. returns: the program and, if the server tells it, its version, such as
+/// "nats-server 2.15.1". It has the server's bytes.
+[[nodiscard]] std::string program_of(const protocol::server_info&, const server_conditions* told);
 
 }  // namespace wirebird::load

@@ -1,6 +1,6 @@
-// Connects the runs that create streams with the process around them. A signal must not end the
-// process while a stream exists, and the user needs some notes before the run has a report. Any
-// thread may call any function.
+// Connects the runs with the process around them. A signal must not end the process while a stream
+// exists, and the user needs some notes before the run has a report. Any thread may call any
+// function.
 #pragma once
 
 #include <atomic>

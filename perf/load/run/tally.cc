@@ -1,5 +1,7 @@
 #include "perf/load/run/tally.hh"
 
+#include "perf/load/option_rules.hh"
+
 #include <algorithm>
 #include <utility>
 
@@ -9,7 +11,7 @@ namespace {
 
 std::string garbled_text(run_mode mode, std::uint64_t count) {
   // Scripts may match the text of the modes without JetStream.
-  if (mode != run_mode::stream && mode != run_mode::consume && mode != run_mode::kv)
+  if ((bit(mode) & storing) == 0)
     return std::to_string(count) + " messages that were not sent like that";
   return std::to_string(count) + (count == 1 ? " message differs" : " messages differ") +
          " from what was sent";
@@ -27,6 +29,7 @@ void tally::merge(const tally& other) {
   if (other.churned) churned = other.churned;
   latency.merge(other.latency);
   lateness.merge(other.lateness);
+  unsent += other.unsent;
   held_back_seconds = std::max(held_back_seconds, other.held_back_seconds);
   generator.busy = std::max(generator.busy, other.generator.busy);
   generator.starved = std::max(generator.starved, other.generator.starved);

@@ -40,6 +40,7 @@ struct tally {
   std::optional<std::uint64_t> churned;
   histogram latency;
   histogram lateness;
+  std::uint64_t unsent = 0;      ///< due at a fixed rate, but not sent when the run ended
   double held_back_seconds = 0;  ///< for which the server has made a publisher wait
   generator_load generator;      ///< of the thread that has fared worst
 

@@ -31,7 +31,7 @@ class Tamperer(Relay):
             sink.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
             for line in stream:
                 words, rest = line.split(), b''
-                if words[0] in (b'PUB', b'MSG', b'HMSG'):
+                if words[0] in (b'PUB', b'HPUB', b'MSG', b'HMSG'):
                     rest = stream.read(int(words[-1]) + 2)
                     size = int(words[-1]) - (int(words[-2]) if words[0] == b'HMSG' else 0)
                     if (direction == self.direction and size == SIZE and rest[-3:-2].isalpha()
