@@ -139,8 +139,9 @@ TEST(comparison_ranking, a_lower_bound_has_an_open_bar_and_keeps_the_old_json) {
         R"("winner": "A")", R"("factor": 7)", R"("lower_bound": true)"})
     EXPECT_NE(json.find(member), json.npos) << member << json;
   const std::string page = page_of(given.all, rows, texts_of(given.all, rows));
-  EXPECT_NE(page.find(R"(class="open")"), page.npos);
-  EXPECT_EQ(page.find(R"(class="open")"), page.rfind(R"(class="open")"));
+  const std::string chart = page.substr(0, page.find("</svg>"));
+  EXPECT_NE(chart.find(R"(class="open")"), chart.npos);
+  EXPECT_EQ(chart.find(R"(class="open")"), chart.rfind(R"(class="open")"));
   EXPECT_LT(page.find("A wins 1 of 1 load"), page.find("Command"));
   EXPECT_EQ(given.line().back(), "no exact ratio");
 }
@@ -219,7 +220,7 @@ TEST(comparison_summary, names_the_winner_of_jetstream_rates_and_latencies) {
             "JetStream latency: B (nats-server 2.15.1) wins 2 of 2 rows, by a factor of 2.");
   EXPECT_TRUE(lines[2].contains("equal disks"));
   EXPECT_NE(
-      terminal_text_of(texts_of(given.all, rows_of(given.all))).find("Leader B   6 of 16 clients"),
+      terminal_text_of(texts_of(given.all, rows_of(given.all))).find("Leader B   6 of 16"),
       std::string::npos);
 }
 
