@@ -20,7 +20,11 @@ bool is_temporary(std::string_view error) {
 }  // namespace
 
 failure refusal(std::string_view text) {
-  return {cause::refused, "the server says: " + std::string(text), std::string(text)};
+  failure why(cause::refused, "the server says: " + std::string(text), std::string(text));
+  why.is_login_refusal = text.contains("Authorization Violation") ||
+                         text.contains("Authentication Expired") ||
+                         text.contains("Authentication Revoked");
+  return why;
 }
 
 failure payload_failure(std::size_t limit) {

@@ -49,6 +49,8 @@ class connection {
   [[nodiscard]] bool is_answered(std::uint64_t number) const noexcept { return pongs_ >= number; }
 
   [[nodiscard]] const server_url& server() const noexcept { return server_; }
+  /// Its text(), which this has ready.
+  [[nodiscard]] const std::string& address() const noexcept { return address_; }
   /// What the server said last about itself and its cluster.
   [[nodiscard]] const protocol::server_info& info() const noexcept { return info_; }
   [[nodiscard]] bool is_secure() const noexcept { return is_secure_; }
@@ -74,6 +76,7 @@ class connection {
 
   const connect_settings& settings_;
   server_url server_;
+  std::string address_ = server_.text();
   operation_stream io_;
   operation last_;
   stage stage_ = stage::opening;

@@ -15,6 +15,7 @@ constexpr std::size_t parallel_attempts_max = 64;
 constexpr int handshake_steps_per_poll = 64;
 /// However many announced servers are silent, together they take so many head starts.
 constexpr int announced_head_starts = 3;
+constexpr std::chrono::milliseconds head_start_min{200}, head_start_max{300};
 constexpr std::chrono::milliseconds lookup_check_interval{20};
 /// A NATS server sends INFO as soon as it accepts, whereas an HTTP server waits for its client.
 constexpr std::chrono::milliseconds probe_delay{500};
@@ -45,7 +46,8 @@ dialer::dialer(server_pool& servers, const connect_settings& settings, clock::ti
     : servers_(servers),
       settings_(settings),
       end_(end),
-      next_round_(clock::now() + random_time(50, 250)) {}
+      next_round_(clock::now() +
+                  random_time(settings.reconnect_pause / 8, settings.reconnect_pause / 8 * 5)) {}
 
 dialer::~dialer() = default;
 
@@ -70,12 +72,20 @@ std::unique_ptr<connection> dialer::connect(server_pool& servers,
   for (const auto& each : once.failures_)
     causes.append(causes.empty() ? "" : "; ").append(each.second.what());
   const failure& last = once.failures_.rbegin()->second;
-  throw failure(last.kind, causes, last.detail);
+  failure all(last.kind, causes, last.detail);
+  all.is_login_refusal = once.login_refusal() != nullptr;
+  throw std::move(all);
 }
 
-clock::duration dialer::random_time(int least_ms, int most_ms) {
-  return std::chrono::milliseconds(
-      std::uniform_int_distribution(least_ms, most_ms)(servers_.random()));
+const failure* dialer::login_refusal() const noexcept {
+  for (const auto& each : failures_)
+    if (each.second.is_login_refusal) return &each.second;
+  return nullptr;
+}
+
+clock::duration dialer::random_time(clock::duration least, clock::duration most) {
+  return clock::duration(
+      std::uniform_int_distribution(least.count(), most.count())(servers_.random()));
 }
 
 bool dialer::succeeds(std::size_t position, auto step) {
@@ -99,8 +109,16 @@ std::unique_ptr<connection> dialer::poll(bool may_look_up) {
   for (;;) {
     for (auto each = attempts_.begin(); each != attempts_.end();) {
       const bool is_alive = succeeds(each->position, [&] { advance(*each); });
-      if (is_alive && each->link->is_established()) return std::move(each->link);
-      each = is_alive ? each + 1 : attempts_.erase(each);
+      if (!is_alive || !each->link->is_established()) {
+        each = is_alive ? each + 1 : attempts_.erase(each);
+        continue;
+      }
+      if (each->link->server().is_local() || !has_local_server_appeared())
+        return std::move(each->link);
+      attempts_.clear();
+      untried_.clear();
+      begin_round();
+      break;
     }
     finish_lookups();
     if (clock::now() < next_start()) return nullptr;
@@ -111,8 +129,20 @@ std::unique_ptr<connection> dialer::poll(bool may_look_up) {
     candidate next = std::move(untried_.front());
     untried_.pop_front();
     succeeds(next.position, [&] { start(std::move(next)); });
-    next_round_ = clock::now() + random_time(200, 600);
+    next_round_ = clock::now() +
+                  random_time(settings_.reconnect_pause / 2, settings_.reconnect_pause / 2 * 3);
   }
+}
+
+bool dialer::has_local_server_appeared() {
+  if (std::exchange(has_checked_local_, true)) return false;
+  return std::ranges::any_of(absent_local_, [](const server_url& each) {
+    try {
+      return socket_channel(each).open();
+    } catch (const failure&) {
+      return false;
+    }
+  });
 }
 
 void dialer::advance(attempt& one) {
@@ -121,6 +151,12 @@ void dialer::advance(attempt& one) {
     for (int i = 0; i < handshake_steps_per_poll && !link.is_established(); ++i)
       if (link.poll() == connection::event::idle) break;
   } catch (const failure& why) {
+    const auto is_known = [&link](const server_url& each) {
+      return is_same_endpoint(each, link.server());
+    };
+    if (link.server().is_local() && !link.has_info() && why.kind == cause::unreachable &&
+        std::ranges::none_of(absent_local_, is_known))
+      absent_local_.push_back(link.server());
     if (!one.check) throw;
     if (link.has_info() && may_result_from_limit(why)) needs_round_without_probes_ = true;
     if (why.kind != cause::ended || link.has_info() || !one.check->accepts_tls_first()) throw;
@@ -181,7 +217,8 @@ void dialer::add_addresses(const candidate& name, std::vector<std::string> addre
 void dialer::start(candidate next) {
   if (next.url.address.empty()) return start_lookup(next);
   // The server that the client has left comes last, also under another name.
-  if (is_same_endpoint(next.url, servers_.latest()) && !std::exchange(next.is_postponed, true))
+  if (!next.url.is_local() && is_same_endpoint(next.url, servers_.latest()) &&
+      !std::exchange(next.is_postponed, true))
     return untried_.push_back(std::move(next));
   if (is_being_tried(next.url)) return;
   if (attempts_.size() == parallel_attempts_max) {
@@ -197,7 +234,7 @@ void dialer::start(candidate next) {
 }
 
 clock::duration dialer::head_start_of(const server_url& url) {
-  const clock::duration whole = random_time(200, 300);
+  const clock::duration whole = random_time(head_start_min, head_start_max);
   if (!url.is_announced || announced_count_ <= announced_head_starts) return whole;
   return whole * announced_head_starts / announced_count_;
 }

@@ -31,6 +31,10 @@ class dialer {
   /// after which the dialer is used up, or null. Throws the first failure that occurs after `end`.
   [[nodiscard]] std::unique_ptr<connection> poll(bool may_look_up = true);
   void prepare_wait(wait_set&);
+  /// Makes the first round due at once.
+  void skip_pause() noexcept { next_round_ = {}; }
+  /// The latest failure of a server that rejects the credentials, or null.
+  [[nodiscard]] const failure* login_refusal() const noexcept;
 
  private:
   struct candidate {
@@ -53,6 +57,9 @@ class dialer {
   /// Continues the handshake, and checks the protocol of a silent port. Throws a failure.
   void advance(attempt&);
   [[nodiscard]] bool wants_probe(const attempt&) const;
+  /// A server that starts may queue TCP connections before it has its Unix socket. So the first
+  /// login over TCP is followed by another look at the local URLs that could not be reached.
+  [[nodiscard]] bool has_local_server_appeared();
   void begin_round();
   void start(candidate);
   void start_lookup(const candidate&);
@@ -63,13 +70,14 @@ class dialer {
   bool succeeds(std::size_t position, auto step);
   [[nodiscard]] bool is_being_tried(const server_url&) const;
   [[nodiscard]] clock::time_point next_start() const;
-  [[nodiscard]] clock::duration random_time(int least_ms, int most_ms);
+  [[nodiscard]] clock::duration random_time(clock::duration least, clock::duration most);
 
   server_pool& servers_;
   const connect_settings& settings_;
   clock::time_point end_, next_round_;
   bool repeats_ = true;
   bool probes_ = false;
+  bool has_checked_local_ = false;
   /// A NATS server has failed an attempt, perhaps because our probes had used up one of its limits.
   bool needs_round_without_probes_ = false;
   int announced_count_ = 0;                  ///< in this round
@@ -77,6 +85,7 @@ class dialer {
   std::vector<attempt> attempts_;            ///< the oldest first
   std::map<std::size_t, failure> failures_;  ///< by position
   std::list<pending_name> names_;
+  std::vector<server_url> absent_local_;
 };
 
 }  // namespace wirebird::client

@@ -25,6 +25,7 @@ struct failure : std::runtime_error {
 
   cause kind;
   std::string detail;
+  bool is_login_refusal = false;  ///< a server has rejected the credentials
 };
 
 }  // namespace wirebird::client

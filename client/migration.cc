@@ -32,11 +32,13 @@ void send_to(connection& link, std::string_view line) {
 }  // namespace
 
 migration::migration(connection& old, server_pool& servers, const connect_settings& settings,
-                     const subscription_table& subscriptions, const reply_inbox& inbox)
+                     const subscription_table& subscriptions, const reply_inbox& inbox,
+                     const std::string& call_inbox_line)
     : old_(old),
       settings_(settings),
       subscriptions_(subscriptions),
       inbox_(inbox),
+      call_inbox_line_(call_inbox_line),
       dialer_(std::in_place, servers, settings, clock::time_point::max()),
       barrier_(settings.new_inbox()) {}
 
@@ -176,7 +178,10 @@ bool migration::allows_flush() const noexcept {
 }
 
 void migration::send_subscriptions(bool overlapping) {
-  if (overlapping) new_->io().write(inbox_.subscribe_line());
+  if (overlapping) {
+    new_->io().write(inbox_.subscribe_line());
+    new_->io().write(call_inbox_line_);
+  }
   for (const auto& each : subscriptions_)
     if (overlaps(each.second.kind) == overlapping) new_->io().write(each.second.line);
 }

@@ -17,7 +17,7 @@ class migration {
  public:
   /// All arguments must outlive the migration.
   migration(connection& old, server_pool&, const connect_settings&, const subscription_table&,
-            const reply_inbox&);
+            const reply_inbox&, const std::string& call_inbox_line);
 
   /// Takes all steps that are due. `is_idle`: the application has handled all messages so far.
   void advance(bool is_idle);
@@ -84,6 +84,7 @@ class migration {
   const connect_settings& settings_;
   const subscription_table& subscriptions_;
   const reply_inbox& inbox_;
+  const std::string& call_inbox_line_;
   std::optional<dialer> dialer_;
   std::unique_ptr<connection> new_;
   route_barrier barrier_;

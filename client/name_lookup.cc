@@ -24,6 +24,7 @@ name_lookup::name_lookup(const server_url& url) {
 }
 
 name_lookup::~name_lookup() {
+  if (!creator_.is_this_process()) forget(thread_);
   if (thread_.joinable()) thread_.detach();
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "client/clock.hh"
+#include "client/forks.hh"
 #include "client/server_url.hh"
 
 #include <future>
@@ -27,6 +28,7 @@ class name_lookup {
  private:
   std::future<std::vector<std::string>> result_;
   std::thread thread_;
+  creating_process creator_;
 };
 
 }  // namespace wirebird::client

@@ -108,6 +108,7 @@ bool operation_stream::fetch() {
 }
 
 [[gnu::noinline]] bool operation_stream::fetch_copy() {
+  if (deferred_ > 0) send_output();
   std::span<char> space = input_.reserve(read_bytes_min);
   // The copy from a ring stops at the end of a long message, so the next one is read in place.
   if (const std::size_t missing = needed_ - input_.size(); rings_ != nullptr && missing > 1)
@@ -141,7 +142,7 @@ void operation_stream::write(std::string_view operations) {
 }
 
 void operation_stream::send_output() {
-  unsent_ = 0;
+  unsent_ = deferred_ = 0;
   if (!output_.empty()) send_buffered();
   channel_->flush();
 }

@@ -40,6 +40,13 @@ class operation_stream {
   void send() {
     if (unsent_ > 0 || !output_.empty()) send_output();
   }
+  /// Whether all output that waits for send() has been deferred.
+  [[nodiscard]] bool is_all_deferred() const noexcept { return unsent_ == deferred_; }
+  /// Lets the output so far wait for as long as read() has input at hand.
+  void defer() noexcept { deferred_ = unsent_; }
+  void send_unless_deferred() {
+    if (deferred_ == 0 || !is_all_deferred() || unparsed_.empty()) send();
+  }
   [[nodiscard]] std::size_t buffered_bytes() const noexcept { return output_.size(); }
   /// The errno of a failed write, or 0.
   [[nodiscard]] int write_error() const noexcept { return write_error_; }
@@ -67,7 +74,8 @@ class operation_stream {
   std::size_t parsed_ = 0;     ///< the size of the operation that the caller still uses
   std::size_t needed_ = 1;     ///< the next operation has at least this size
   byte_queue output_;
-  std::size_t unsent_ = 0;  ///< bytes written since the last send()
+  std::size_t unsent_ = 0;    ///< bytes written since the last send()
+  std::size_t deferred_ = 0;  ///< the first of them, which defer() has covered
   int write_error_ = 0;
   bool is_blocked_ = false;
   bool has_progress_ = false;

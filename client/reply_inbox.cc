@@ -1,5 +1,6 @@
 #include "client/reply_inbox.hh"
 
+#include "client/server_errors.hh"
 #include "protocol/headers.hh"
 
 #include <algorithm>
@@ -16,22 +17,6 @@ namespace {
 constexpr std::uint64_t later_inbox_ids = std::uint64_t{1} << 48;
 /// So many random characters at the end of an inbox make way for its number.
 constexpr std::size_t inbox_digits = 8;
-
-/// Compares a subject with the text behind the opening quote of Go's %q. An escape of a character
-/// that cannot be printed matches any character of its length.
-bool is_quoted_subject(std::string_view quoted, std::string_view subject) {
-  while (quoted.size() > 1 && !subject.empty()) {
-    const char escape = quoted[0] == '\\' ? quoted[1] : '\0';
-    const std::size_t digits = escape == 'x' ? 2 : escape == 'u' ? 4 : escape == 'U' ? 8 : 0;
-    const auto first = static_cast<unsigned char>(subject[0]);
-    if (digits > 0 ? first < 0x7f : subject[0] != (escape != '\0' ? escape : quoted[0]))
-      return false;
-    const std::size_t bytes = digits <= 2 ? 1 : digits == 8 ? 4 : first < 0xe0 ? 2 : 3;
-    subject.remove_prefix(std::min(bytes, subject.size()));
-    quoted.remove_prefix(std::min(escape != '\0' ? 2 + digits : 1, quoted.size()));
-  }
-  return subject.empty() && quoted.starts_with('"');
-}
 
 std::size_t subject_hash(std::string_view subject) noexcept {
   return std::hash<std::string_view>()(subject);
@@ -128,12 +113,8 @@ bool reply_inbox::end_request(const protocol::message_view& answer) noexcept {
 }
 
 reply_inbox::denial reply_inbox::classify(std::string_view error, bool follows_pong) const {
-  const auto names = [error](std::string_view subject) {
-    const std::size_t quote = error.find('"');
-    return quote != error.npos && is_quoted_subject(error.substr(quote + 1), subject);
-  };
-  if (error.starts_with("Permissions Violation for Publish") ||
-      error.starts_with("Invalid Publish Subject")) {
+  const auto names = [error](std::string_view subject) { return names_subject(error, subject); };
+  if (is_about_publish(error)) {
     // After a mapping, the error names the new subject.
     const bool is_own =
         is_only_publish_ || follows_pong || names(request_subject_) || names(reply_subject_);
@@ -141,7 +122,7 @@ reply_inbox::denial reply_inbox::classify(std::string_view error, bool follows_p
   }
   bool is_own = !error.starts_with("Invalid Subject");
   if (error.starts_with("Permissions Violation")) is_own = names(std::string(prefix()) + '*');
-  if (error.starts_with("maximum subscriptions")) is_own = is_new_;
+  if (is_subscription_limit(error)) is_own = is_new_;
   return is_own ? denial::of_the_rest : denial::none;
 }
 

@@ -63,6 +63,7 @@ std::vector<server_url> server_pool::candidates() {
   if (shuffles_) std::ranges::shuffle(all, random_);
   if (const auto last = std::ranges::find_if(all, same_url_as(latest_)); last != all.end())
     std::rotate(last, last + 1, all.end());
+  std::ranges::stable_partition(all, &server_url::is_local);
   return all;
 }
 

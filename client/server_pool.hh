@@ -14,7 +14,8 @@ class server_pool {
   explicit server_pool(const connect_settings&);
 
   /// Each server once, in the order in which to try them: the given ones behind the latest server,
-  /// the announced ones in random order, the other given ones, and the latest server.
+  /// the announced ones in random order, the other given ones, and the latest server. Local URLs
+  /// precede all others, and have that order among themselves.
   [[nodiscard]] std::vector<server_url> candidates();
   /// Notes the latest server, and takes over the servers that it has announced. A client of a Unix
   /// socket has not agreed to send its login over a network, so it learns none.

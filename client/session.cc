@@ -1,6 +1,10 @@
 #include "client/session.hh"
 
+#include "client/dispatcher.hh"
+#include "client/server_errors.hh"
+
 #include <algorithm>
+#include <utility>
 
 namespace wirebird::client {
 
@@ -10,14 +14,17 @@ namespace {
 constexpr unsigned operations_per_check = 256;
 /// A program that only makes requests never takes the errors about its other operations.
 constexpr std::size_t pending_errors_max = 1024;
+/// Under a flood, a call times out if its reply is not within so many times `operations_per_check`.
+constexpr int overdue_rounds_max = 256;
 
 }  // namespace
 
 session::session(connect_settings settings)
-    : settings_(std::move(settings)),
-      servers_(settings_),
-      link_(dialer::connect(servers_, settings_)),
-      inbox_(settings_) {
+    : settings_(std::move(settings)), servers_(settings_), inbox_(settings_) {
+  if (settings_.connects_in_background)
+    connect_in_background();
+  else
+    link_ = dialer::connect(servers_, settings_);
   leave_if_lame_duck();
 }
 
@@ -42,11 +49,11 @@ wirebird_status session::run(clock::time_point end, auto is_done, auto wants) {
         received_ = &message;
         return WIREBIRD_OK;
       }
-      if (is_subscribed(message)) set_aside_.append(message.bytes);
+      set_aside(message);
     } else if (found == event::error) {
-      failure_ = refusal(link_->last().text);
-      return WIREBIRD_SERVER_ERROR;
+      if (accept_error()) return WIREBIRD_SERVER_ERROR;
     } else if (found == event::progress) {
+      if (calls_ && link_) calls_->on_pong();
       leave_if_lame_duck();
     }
     if (found != event::idle && count % operations_per_check != 0) continue;
@@ -64,12 +71,36 @@ wirebird_status session::run(clock::time_point end, auto is_done) {
   return run(end, is_done, [](const operation&) { return false; });
 }
 
+[[gnu::noinline]] void session::set_aside(const operation& message) {
+  if (is_subscribed(message) && (!calls_ || calls_->on_arrival(message)))
+    set_aside_.append(message.bytes);
+}
+
+[[gnu::noinline]] bool session::accept_error() {
+  const std::string_view text = link_->last().text;
+  // Behind this PONG, the server has only the blocking request to answer.
+  const bool follows_calls = request_ping_ != 0 && link_->is_answered(request_ping_);
+  if (calls_ && !(follows_calls && is_about_publish(text)) && calls_->take_error(text))
+    return false;
+  failure_ = refusal(text);
+  return true;
+}
+
+void session::keep_error(const failure& why) {
+  if (pending_.size() < pending_errors_max) pending_.push_back({WIREBIRD_SERVER_ERROR, why});
+}
+
+wirebird_status session::take_kept_error() {
+  const auto error = std::ranges::find(pending_, WIREBIRD_SERVER_ERROR, &pending_status::status);
+  return error != pending_.end() ? take_pending(error) : WIREBIRD_OK;
+}
+
 wirebird_status session::publish(const protocol::message_view& message, bool more_follows) {
-  has_unconfirmed_publish_ = true;
+  unconfirmed_ = unconfirmed::messages;
   if (state_ != state::connected) [[unlikely]] {
-    if (!is_linked()) return state_ == state::closed ? WIREBIRD_CLOSED : WIREBIRD_DISCONNECTED;
+    if (!is_linked()) return link_status();
     if (migration_) migration_->advance_without_waiting();
-    if (migration_ && migration_->is_holding()) return hold(message);
+    if (is_holding()) return hold(message);
   }
   if (!message.headers.empty()) link_->require_headers();
   operation_stream& io = link_->io();
@@ -96,44 +127,12 @@ wirebird_status session::hold(const protocol::message_view& message) {
   return WIREBIRD_OK;
 }
 
-void session::send_line(std::string_view line) {
-  if (!is_linked()) return;
-  link_->io().write(line);
-  link_->io().send();
-}
-
-void session::send_subscribe(std::string_view line, subscription_kind kind) {
-  flush_ping_ = 0;
-  if (migration_) return migration_->subscribe(line, kind);
-  send_line(line);
-}
-
-void session::send_unsubscribe(std::string_view line) {
-  flush_ping_ = 0;
-  if (migration_) return migration_->unsubscribe(line);
-  send_line(line);
-}
-
-wirebird_status session::subscribe(std::string_view subject, std::string_view queue,
-                                   std::uint64_t& id) {
-  if (state_ == state::closed) return WIREBIRD_CLOSED;
-  if (drain_ != drain_step::none) throw failure(cause::invalid, "the client is draining");
-  id = ++last_id_;
-  subscription& added = subscriptions_[id];
-  protocol::append_subscribe(added.line, subject, queue, id);
-  if (!queue.empty()) added.kind = subscription_kind::queue;
-  send_subscribe(added.line, added.kind);
-  return WIREBIRD_OK;
-}
-
-bool session::unsubscribe(std::uint64_t id) {
-  if (subscriptions_.erase(id) == 0) return false;
-  send_unsubscribe(unsubscribe_line(id));
+bool session::is_subscribed(const operation& message) {
+  if (message.subscription == latest_id_) return true;
+  if (!subscriptions_.contains(message.subscription) && !(calls_ && calls_->is_reply(message)))
+    return false;
+  latest_id_ = message.subscription;
   return true;
-}
-
-bool session::is_subscribed(const operation& message) const {
-  return subscriptions_.contains(message.subscription);
 }
 
 bool session::take_set_aside() {
@@ -161,26 +160,85 @@ wirebird_status session::read_ahead() {
   return status == WIREBIRD_TIMEOUT || status == WIREBIRD_FULL ? WIREBIRD_OK : status;
 }
 
-wirebird_status session::next(clock::time_point end) {
+[[gnu::always_inline]] inline wirebird_status session::next_message(clock::time_point end,
+                                                                    auto is_interrupted) {
   is_handling_ = false;
-  if (link_) link_->io().send();
   if (migration_) [[unlikely]]
     if (const wirebird_status status = read_ahead(); status != WIREBIRD_OK) return status;
   for (;;) {
     if (!pending_.empty()) [[unlikely]]
       return take_pending(pending_.begin());
+    if (is_interrupted()) return WIREBIRD_TIMEOUT;
     if (!set_aside_.empty() && take_set_aside()) {
       is_handling_ = true;
       return WIREBIRD_OK;
     }
     if (has_drain_step() && continue_draining() == WIREBIRD_CLOSED) return WIREBIRD_CLOSED;
     const wirebird_status status = run(
-        end, [this] { return !pending_.empty() || has_drain_step(); },
+        end,
+        [this, is_interrupted] {
+          return !pending_.empty() || has_drain_step() || is_interrupted();
+        },
         [this](const operation& message) {
           return is_handling_ = is_ready() && is_subscribed(message);
         });
     if (is_handling_ || (status != WIREBIRD_OK && status != WIREBIRD_FULL)) return status;
   }
+}
+
+wirebird_status session::next(clock::time_point end) {
+  if (calls_) return next_event(end);
+  if (link_) link_->io().send();
+  return next_message(end, [] { return false; });
+}
+
+[[gnu::noinline]] wirebird_status session::next_event(clock::time_point end) {
+  dispatcher& all = *calls_;
+  if (link_) link_->io().send_unless_deferred();
+  for (unsigned count = 1;; ++count) {
+    if (const clock::time_point due = all.deadline(); due != clock::time_point::max()) {
+      if (const clock::time_point now = clock::now(); now >= due) {
+        if (const wirebird_status status = read_overdue(now); status != WIREBIRD_OK) return status;
+        all.advance(now);
+      }
+    }
+    // A call of a reader may end here, and change the deadline.
+    if (const auto event = all.may_have_event() ? all.take_event() : std::nullopt) {
+      is_handling_ = true;
+      return *event;
+    }
+    const bool was_linked = is_linked();
+    const clock::time_point pause_end = end == at_once ? end : std::min(end, all.deadline());
+    const auto is_interrupted = [&] { return all.may_have_event() || is_linked() != was_linked; };
+    const wirebird_status status = next_message(pause_end, is_interrupted);
+    if (status == WIREBIRD_OK) {
+      if (const auto event = all.take_message(*received_)) return *event;
+      if (count % operations_per_check != 0) continue;
+    } else if (status == WIREBIRD_CLOSED && (all.may_have_event() || !set_aside_.empty())) {
+      continue;
+    } else if (status != WIREBIRD_TIMEOUT) {
+      return status;
+    } else if (is_interrupted()) {
+      continue;
+    }
+    if (end == at_once || clock::now() >= end) return WIREBIRD_TIMEOUT;
+  }
+}
+
+/// A reply that has arrived in time counts, even if the application has been busy since then.
+wirebird_status session::read_overdue(clock::time_point now) {
+  for (int round = 0; round < overdue_rounds_max; ++round) {
+    const std::size_t before = set_aside_.size();
+    const wirebird_status status = run(at_once, [&] { return calls_->input_deadline() > now; });
+    if (status == WIREBIRD_OK || status == WIREBIRD_FULL || status == WIREBIRD_CLOSED) break;
+    if (status == WIREBIRD_SERVER_ERROR)
+      keep_error(failure_);
+    else if (status != WIREBIRD_TIMEOUT)
+      return status;
+    else if (set_aside_.size() == before)
+      break;
+  }
+  return WIREBIRD_OK;
 }
 
 wirebird_status session::await_server(clock::time_point end) {
@@ -194,23 +252,26 @@ wirebird_status session::request(protocol::message_view message, clock::time_poi
     const wirebird_status status = run(end, [this] { return is_linked(); });
     if (status != WIREBIRD_OK) return status;
   }
-  const bool is_only_publish = !has_unconfirmed_publish_;
+  const bool is_only_publish = unconfirmed_ == unconfirmed::nothing;
   // The denial of a mapped subject names the new subject. Only its place behind a PONG tells it
   // from the denial of an earlier message.
-  const bool needs_ping = !is_only_publish && !inbox_.was_permitted(message.subject) &&
-                          !(migration_ && migration_->is_holding()) &&
-                          buffered_bytes() < settings_.send_buffer_bytes;
+  const bool is_doubtful = (!is_only_publish && !inbox_.was_permitted(message.subject)) ||
+                           (calls_ && calls_->denials().has_unconfirmed());
+  const bool needs_ping =
+      is_doubtful && !is_holding() && buffered_bytes() < settings_.send_buffer_bytes;
   request_ping_ = needs_ping ? link_->queue_ping() : 0;
   if (inbox_.prepare_for(message)) send_unsubscribe(inbox_.close());
   if (inbox_.begin_request(message.subject, is_only_publish))
     send_subscribe(inbox_.subscribe_line(), subscription_kind::inbox);
   message.reply = inbox_.reply_subject();
-  if (publish(message, false) == WIREBIRD_FULL) return WIREBIRD_FULL;
-  const wirebird_status status = await_reply(end, is_only_publish);
+  const bool is_sent = publish(message, false) != WIREBIRD_FULL;
+  const wirebird_status status = is_sent ? await_reply(end, is_only_publish) : WIREBIRD_FULL;
+  request_ping_ = 0;
+  if (!is_sent) return status;
   if (status != WIREBIRD_OK || inbox_.end_request(received_->message))
     send_unsubscribe(inbox_.close());
   if (status != WIREBIRD_OK) return status;
-  has_unconfirmed_publish_ = false;
+  unconfirmed_ = unconfirmed::nothing;
   if (means_no_responders(received_->message)) return WIREBIRD_NO_RESPONDERS;
   if (received_->subscription != 0) {
     taken_ = *std::exchange(received_, &taken_);
@@ -228,16 +289,16 @@ wirebird_status session::await_reply(clock::time_point end, bool is_only_publish
     if (status != WIREBIRD_SERVER_ERROR) return status;
     const bool follows_pong = request_ping_ != 0 && link_->is_answered(request_ping_);
     const reply_inbox::denial denial = inbox_.classify(failure_.detail, follows_pong);
-    if (denial == reply_inbox::denial::of_publish) has_unconfirmed_publish_ = !is_only_publish;
+    if (denial == reply_inbox::denial::of_publish && is_only_publish)
+      unconfirmed_ = unconfirmed::nothing;
     if (denial != reply_inbox::denial::none) return status;
-    if (pending_.size() < pending_errors_max) pending_.push_back({status, failure_});
+    keep_error(failure_);
     if (errors % operations_per_check == 0 && clock::now() >= end) return WIREBIRD_TIMEOUT;
   }
 }
 
 wirebird_status session::flush(clock::time_point end) {
-  const auto error = std::ranges::find(pending_, WIREBIRD_SERVER_ERROR, &pending_status::status);
-  if (error != pending_.end()) return take_pending(error);
+  if (const wirebird_status status = take_kept_error(); status != WIREBIRD_OK) return status;
   if (migration_ && end != at_once) {
     // Half of the time is left for the flush itself.
     const clock::time_point now = clock::now();
@@ -248,12 +309,12 @@ wirebird_status session::flush(clock::time_point end) {
   const wirebird_status status = run(end, [this] {
     if (!is_ready() || (migration_ && !migration_->allows_flush())) return false;
     if (flush_ping_ == 0) flush_ping_ = link_->ping();
-    return link_->is_answered(flush_ping_);
+    return link_->is_answered(flush_ping_) && !(calls_ && calls_->denials().holds_errors());
   });
   if (status != WIREBIRD_OK) return status;
   flush_ping_ = 0;
-  has_unconfirmed_publish_ = false;
-  return status;
+  unconfirmed_ = unconfirmed::nothing;
+  return take_kept_error();
 }
 
 wirebird_status session::send_some(clock::time_point end) {
@@ -261,37 +322,6 @@ wirebird_status session::send_some(clock::time_point end) {
   if (before == 0) return WIREBIRD_OK;
   link_->io().send();
   return run(end, [&] { return buffered_bytes() < before; });
-}
-
-wirebird_status session::drain() {
-  if (state_ == state::closed) return WIREBIRD_CLOSED;
-  if (!is_linked()) return close(failure_);
-  if (drain_ != drain_step::none) return WIREBIRD_OK;
-  if (migration_ && (migration_->has_server() || migration_->has_failed()))
-    drain_ = drain_step::after_migration;
-  else
-    begin_draining();
-  return WIREBIRD_OK;
-}
-
-void session::begin_draining() {
-  migration_.reset();
-  for (const auto& each : subscriptions_) link_->io().write(unsubscribe_line(each.first));
-  awaited_ping_ = link_->ping();
-  state_ = state::connected;
-  drain_ = drain_step::unsubscribing;
-}
-
-bool session::has_drain_step() const noexcept {
-  return drain_ >= drain_step::unsubscribing && link_ && link_->is_answered(awaited_ping_);
-}
-
-wirebird_status session::continue_draining() {
-  if (drain_ == drain_step::flushing) return close({cause::ended, "the client has drained"});
-  // The application has had the last message. This confirms what it has published in response.
-  awaited_ping_ = link_->ping();
-  drain_ = drain_step::flushing;
-  return WIREBIRD_OK;
 }
 
 void session::collect_awaited_events() {
@@ -304,11 +334,13 @@ void session::collect_awaited_events() {
 }
 
 int session::prepare_wait() {
-  if (state_ == state::closed || !pending_.empty() || !set_aside_.empty() || has_drain_step()) {
+  if (state_ == state::closed || !pending_.empty() || !set_aside_.empty() || has_drain_step() ||
+      (calls_ && calls_->may_have_event())) {
     awaited_.clear();
     awaited_.add(std::nullopt);
   } else {
     collect_awaited_events();
+    if (calls_) awaited_.add(calls_->deadline());
   }
   return descriptor_.arm(awaited_);
 }

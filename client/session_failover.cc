@@ -1,10 +1,21 @@
 // How a session changes its server: after a loss, and in lame duck mode.
+#include "client/dispatcher.hh"
 #include "client/session.hh"
 
 namespace wirebird::client {
 
+void session::connect_in_background() {
+  reconnect_end_ = clock::now() + settings_.reconnect_time;
+  dialer_ = std::make_unique<dialer>(servers_, settings_, reconnect_end_);
+  dialer_->skip_pause();
+  state_ = state::reconnecting;
+  reports_refusal_ = true;
+  failure_ = {cause::unreachable, "the client has not connected yet"};
+}
+
 wirebird_status session::close(const failure& why) {
   failure_ = why;
+  if (calls_) calls_->on_disconnect(why.what());
   migration_.reset();
   dialer_.reset();
   link_.reset();
@@ -16,10 +27,13 @@ wirebird_status session::drop(const failure& why) {
   if (state_ == state::closed) return WIREBIRD_CLOSED;
   const clock::time_point now = clock::now();
   const bool was_ready = is_ready();
+  if (calls_) calls_->on_disconnect(why.what());
   if (was_ready)
     reconnect_end_ = now + settings_.reconnect_time;
   else if (now >= reconnect_end_)
-    return close({why.kind, std::string("cannot reconnect: ") + why.what()});
+    return close(
+        {why.kind,
+         std::string(servers_.latest().host.empty() ? "" : "cannot reconnect: ") + why.what()});
   // After a migration, a flush must not conceal the loss of the output that was held.
   const bool is_unreported = forget_pending_reconnect() || was_ready;
   failure_ = why;
@@ -56,9 +70,16 @@ connection::event session::continue_failover() {
   if (state_ == state::migrating) return continue_migrating();
   if (state_ == state::reconnecting) {
     link_ = dialer_->poll();
+    if (const failure* const why = reports_refusal_ ? dialer_->login_refusal() : nullptr;
+        why != nullptr && !link_) {
+      reports_refusal_ = false;
+      pending_.push_back({WIREBIRD_LOGIN_REFUSED, *why});
+    }
     if (!link_) return connection::event::idle;
+    reports_refusal_ = false;
     dialer_.reset();
     link_->io().write(inbox_.subscribe_line());
+    link_->io().write(call_inbox_line_);
     for (const auto& each : subscriptions_) link_->io().write(each.second.line);
     confirm_subscriptions();
     return connection::event::progress;
@@ -76,8 +97,10 @@ void session::leave_if_lame_duck() {
       settings_.reconnect_time == clock::duration::zero() || drain_ != drain_step::none)
     return;
   servers_.learn_from(*link_);
-  migration_ = std::make_unique<migration>(*link_, servers_, settings_, subscriptions_, inbox_);
+  migration_ = std::make_unique<migration>(*link_, servers_, settings_, subscriptions_, inbox_,
+                                           call_inbox_line_);
   state_ = state::migrating;
+  if (calls_) calls_->on_migration_start();
 }
 
 connection::event session::continue_migrating() {
@@ -106,6 +129,7 @@ void session::end_migration() {
     ended->cancel();
   else
     link_ = ended->finish();
+  if (calls_) calls_->on_migration_end(!ended->has_failed());
   // A program that drains wants no further messages, so it has missed none.
   if (drain_ == drain_step::after_migration) {
     begin_draining();

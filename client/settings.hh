@@ -45,7 +45,11 @@ struct connect_settings {
   bool tls_first = false;  ///< the handshake comes before INFO
   std::string inbox_prefix{};
   std::string name{};
+  /// Where the JetStream API is: another domain or an import has another prefix.
+  std::string jetstream_prefix = "$JS.API";
 
+  /// The session begins as after the loss of a server, instead of waiting for its first one.
+  bool connects_in_background = false;
   bool shuffles_servers = false;
   bool skips_announced_servers = false;
   /// When the client leaves a lame duck, plain subscriptions get duplicates instead of a gap.
@@ -64,6 +68,12 @@ struct connect_settings {
   clock::duration ping_interval = std::chrono::seconds(20);
   /// How long to try after each loss of the server; zero: not at all.
   clock::duration reconnect_time = std::chrono::minutes(1);
+  /// The average pause between two rounds of attempts.
+  clock::duration reconnect_pause = std::chrono::milliseconds(400);
+  /// How long the end of a client waits for the server to confirm its output.
+  clock::duration linger_time = std::chrono::seconds(3);
+  /// So many calls may wait for their outcomes.
+  std::size_t open_calls_max = 65'536;
   /// No message is accepted while so many bytes wait for the channel.
   std::size_t send_buffer_bytes = std::size_t{8} << 20;
   /// The limit for messages that are set aside while the client waits for something else.

@@ -1,5 +1,7 @@
 // The functions of wirebird.h that use a connection. They check the arguments for the session.
+#include "client/api/arguments.hh"
 #include "client/api/handle.hh"
+#include "client/dispatcher.hh"
 #include "protocol/subject.hh"
 
 #include <new>
@@ -9,59 +11,70 @@ using wirebird::protocol::message_view;
 
 namespace {
 
-wirebird_status with_session(wirebird_client* handle, auto body) {
-  return guarded(handle,
-                 [&] { return handle->session ? body(*handle->session) : WIREBIRD_CLOSED; });
-}
-
 clock::time_point end_of(int timeout) {
   if (timeout == 0) return session::at_once;
   return clock::now() + (timeout < 0 ? forever : std::chrono::milliseconds(timeout));
 }
 
-std::string_view view_of(wirebird_bytes bytes) {
-  require(bytes.data != nullptr || bytes.size == 0, "a part of the message has a size but no data");
-  return {bytes.data, bytes.size};
-}
-
-[[noreturn, gnu::cold, gnu::noinline]] void reject_payload(std::size_t limit) {
-  throw payload_failure(limit);
-}
-
-/// The server would answer each of these mistakes by closing the connection, or misread the line.
-[[gnu::always_inline]] inline message_view checked_message(const wirebird_message* given,
-                                                           const session& to) {
-  require(given != nullptr, "the message is null");
-  const message_view message{view_of(given->subject), view_of(given->reply),
-                             view_of(given->headers), view_of(given->payload)};
-  require(!message.subject.empty(), "the subject is empty");
-  require(is_one_word(message.subject) && is_one_word(message.reply),
-          "a subject must not contain spaces or control characters");
-  require(message.headers.empty() ||
-              (message.headers.starts_with("NATS/1.0") && message.headers.ends_with("\r\n\r\n")),
-          "a header block must start with NATS/1.0 and end with an empty line");
-  const std::size_t most = to.max_payload();
-  if (message.body.size() > most || message.headers.size() > most - message.body.size())
-    reject_payload(most);
-  return message;
+void describe(const message_view& message, std::uint64_t subscription, wirebird_message& into) {
+  into = {bytes_of(message.subject), bytes_of(message.body), bytes_of(message.reply),
+          bytes_of(message.headers), subscription};
 }
 
 wirebird_status deliver(wirebird_status status, const session& from, wirebird_message& into) {
-  if (status != WIREBIRD_OK) return status;
-  const auto bytes = [](std::string_view text) { return wirebird_bytes{text.data(), text.size()}; };
-  const message_view& message = from.received().message;
-  into = {bytes(message.subject), bytes(message.body), bytes(message.reply), bytes(message.headers),
-          from.received().subscription};
+  if (status == WIREBIRD_OK) describe(from.received().message, from.received().subscription, into);
   return status;
+}
+
+[[gnu::noinline]] void deliver_event(wirebird_client& client, const dispatcher& from,
+                                     wirebird_message& into) {
+  const outcome& last = from.last_outcome();
+  client.outcome = {last.tag,        last.status,
+                    last.error_code, last.reason.c_str(),
+                    last.sequence,   last.is_duplicate ? 1 : 0};
+  describe(last.message, from.last_subscription(), into);
+}
+
+/// After a failed wirebird_connect(), the calls of the earlier connection still get their outcomes.
+[[gnu::noinline]] wirebird_status next_without_session(wirebird_client& client,
+                                                       wirebird_message* into) {
+  if (client.lost_tags.empty() || into == nullptr) return WIREBIRD_CLOSED;
+  client.outcome = {client.lost_tags.back(),
+                    WIREBIRD_UNKNOWN,
+                    0,
+                    "the application has ended the connection",
+                    0,
+                    0};
+  client.lost_tags.pop_back();
+  *into = {};
+  return WIREBIRD_OUTCOME;
+}
+
+void end_session(wirebird_client& client) noexcept {
+  const std::unique_ptr<session> ended = std::move(client.session);
+  client.outcome = no_outcome;
+  const bool is_copy = client.forked.is_set();
+  client.forked.reset();
+  if (!ended) return;
+  try {
+    if (is_copy) return ended->leave_to_parent();
+    ended->linger();
+  } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch): the output has had its chance
+  }
 }
 
 }  // namespace
 
 wirebird_client* wirebird_new() {
-  return new (std::nothrow) wirebird_client;
+  try {
+    return new wirebird_client;
+  } catch (const std::bad_alloc&) {
+    return nullptr;
+  }
 }
 
 void wirebird_free(wirebird_client* client) {
+  if (client != nullptr) end_session(*client);
   delete client;
 }
 
@@ -70,9 +83,16 @@ const char* wirebird_error(const wirebird_client* client) {
   switch (client->last_status) {
     case WIREBIRD_OK: return "";
     case WIREBIRD_TIMEOUT: return "nothing has arrived in time";
-    case WIREBIRD_FULL: return "a buffer is full; take the messages that have arrived, or flush";
+    case WIREBIRD_FULL:
+      return "a buffer is full, or too many calls are open; take what has arrived, or flush";
     case WIREBIRD_NO_RESPONDERS: return "the subject has no subscription";
     case WIREBIRD_RECONNECTED: return "the client has reconnected";
+    case WIREBIRD_OUTCOME:
+    case WIREBIRD_STOPPED: return client->outcome.reason;
+    case WIREBIRD_CAUGHT_UP: return "the watch has delivered the existing values";
+    case WIREBIRD_LOGIN_REFUSED:
+      if (client->session) return client->session->last_failure().what();
+      [[fallthrough]];
     case WIREBIRD_INVALID:
     case WIREBIRD_FAILED: return client->exception_text.data();
     default:
@@ -90,8 +110,13 @@ wirebird_status wirebird_connect(wirebird_client* client, const char* urls) {
             "use either the option creds or the option nkey");
     require(settings.tls.key_file.empty() || !settings.tls.cert_file.empty(),
             "the option tlskey needs the option tlscert");
-    client->session.reset();
+    // The calls that a forked child has inherited are its parent's.
+    if (client->session && client->session->started_calls() != nullptr && !client->forked.is_set())
+      client->session->started_calls()->append_open_tags(client->lost_tags);
+    end_session(*client);
     client->session = std::make_unique<session>(settings);
+    for (auto& tags = client->lost_tags; !tags.empty(); tags.pop_back())
+      client->session->calls().add_lost_call(tags.back());
     return WIREBIRD_OK;
   });
 }
@@ -125,9 +150,13 @@ wirebird_status wirebird_unsubscribe(wirebird_client* client, uint64_t id) {
 }
 
 wirebird_status wirebird_next(wirebird_client* client, wirebird_message* message, int timeout) {
-  return with_session(client, [&](session& from) {
+  return guarded(client, [&] {
+    session* const from = client->usable_session();
+    if (from == nullptr) return next_without_session(*client, message);
     require(message != nullptr, "the message is null");
-    return deliver(from.next(end_of(timeout)), from, *message);
+    const wirebird_status status = deliver(from->next(end_of(timeout)), *from, *message);
+    if (status >= WIREBIRD_OUTCOME) deliver_event(*client, *from->started_calls(), *message);
+    return status;
   });
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include "client/forks.hh"
 #include "client/session.hh"
 #include "protocol/gaps.hh"
 
@@ -7,14 +8,38 @@
 #include <cstdio>
 #include <exception>
 #include <memory>
+#include <string>
+#include <vector>
+
+namespace wirebird::client {
+inline constexpr wirebird_outcome no_outcome{0, WIREBIRD_CLOSED, 0, "no call has ended", 0, 0};
+}
 
 /// libwirebird-nic also knows this layout, so the two libraries must come from the same build.
 struct wirebird_client {
   std::unique_ptr<wirebird::client::session> session{};
+  wirebird::client::fork_flag forked{};
   wirebird_status last_status = WIREBIRD_OK;
   wirebird::client::connect_settings settings{.inbox_prefix = "_INBOX",
                                               .option_prefix = "the option "};
   std::array<char, 1024> exception_text{};  ///< needs no memory when there is none
+  wirebird_outcome outcome = wirebird::client::no_outcome;
+  std::vector<std::uint64_t> lost_tags{};  ///< of the open calls of a session that has ended
+  wirebird_info info{};
+  std::string address{}, server_name{}, server_id{};  ///< the texts of `info`
+
+  /// Null if there is none. The first use in a forked child adapts it to that process.
+  [[nodiscard]] wirebird::client::session* usable_session() {
+    if (forked.is_set()) [[unlikely]]
+      adopt_session();
+    return session.get();
+  }
+
+ private:
+  [[gnu::cold, gnu::noinline]] void adopt_session() {
+    if (session) session->on_fork();
+    forked.reset();
+  }
 };
 
 namespace wirebird::client {
@@ -33,10 +58,18 @@ wirebird_status guarded(wirebird_client* handle, auto body) {
     if (status != WIREBIRD_OK) handle->last_status = status;
     return status;
   } catch (const failure& why) {
+    if (why.is_login_refusal) return report(*handle, WIREBIRD_LOGIN_REFUSED, why);
     return report(*handle, why.kind == cause::invalid ? WIREBIRD_INVALID : WIREBIRD_FAILED, why);
   } catch (const std::exception& why) {
     return report(*handle, WIREBIRD_FAILED, why);
   }
+}
+
+wirebird_status with_session(wirebird_client* handle, auto body) {
+  return guarded(handle, [&] {
+    session* const open = handle->usable_session();
+    return open != nullptr ? body(*open) : WIREBIRD_CLOSED;
+  });
 }
 
 [[noreturn, gnu::cold, gnu::noinline]] inline void reject_argument(const char* why) {

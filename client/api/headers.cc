@@ -1,14 +1,41 @@
 // The functions of wirebird.h for header blocks.
 #include "protocol/headers.hh"
 
-#include "client/api/handle.hh"
+#include "client/api/arguments.hh"
+#include "client/jetstream/replies.hh"
+
+using wirebird::client::bytes_of;
+
+namespace {
+
+std::string_view headers_of(const wirebird_message* message) noexcept {
+  if (message == nullptr || message->headers.data == nullptr) return {};
+  return {message->headers.data, message->headers.size};
+}
+
+}  // namespace
+
+int wirebird_message_status(const wirebird_message* message) {
+  return wirebird::client::status_in(headers_of(message));
+}
+
+wirebird_bytes wirebird_message_status_text(const wirebird_message* message) {
+  return bytes_of(wirebird::protocol::headers(headers_of(message)).description());
+}
+
+size_t wirebird_list_headers(const wirebird_message* message, wirebird_header_field* fields,
+                             size_t capacity) {
+  std::size_t count = 0;
+  for (const auto& [name, value] : wirebird::protocol::headers(headers_of(message))) {
+    if (fields != nullptr && count < capacity) fields[count] = {bytes_of(name), bytes_of(value)};
+    ++count;
+  }
+  return count;
+}
 
 wirebird_bytes wirebird_header(const wirebird_message* message, const char* name) {
-  if (message == nullptr || name == nullptr) return {};
-  for (const auto& each :
-       wirebird::protocol::headers({message->headers.data, message->headers.size}))
-    if (each.name == name) return {each.value.empty() ? "" : each.value.data(), each.value.size()};
-  return {};
+  if (name == nullptr) return {};
+  return bytes_of(wirebird::client::header_in(headers_of(message), name));
 }
 
 wirebird_status wirebird_add_header(char* buffer, size_t capacity, size_t* size, const char* name,

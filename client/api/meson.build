@@ -1,6 +1,5 @@
 # The libraries. They consist of the objects that the programs also use.
-library_version = '1.0.0'
-exports = meson.current_source_dir() / 'exports.map'
+library_version = '1.1.0'
 # What a program must link beside the static library.
 static_needs = ['ssl', 'crypto', 'sodium', 'stdc++', 'm', 'pthread']
 
@@ -15,10 +14,16 @@ if is_for_users
     command: [find_program('private_runtime'), '@OUTPUT@', cpp.cmd_array()])
 endif
 
+# The static library cannot have versions of a symbol, so this is not among the other sources.
+first_version_lib = static_library('first_version', 'first_version.cc', cpp_args: march_args,
+  include_directories: client_include, build_by_default: false)
+
 libraries = {
   'wirebird': {
     'about': 'NATS client for shared memory, Unix sockets, TCP and TLS',
-    'sources': files('client.cc', 'headers.cc', 'options.cc'),
+    'sources': files('calls.cc', 'client.cc', 'headers.cc', 'info.cc', 'options.cc'),
+    'exports': 'exports.map',
+    'versioned': [first_version_lib],
     'archives': [client_lib, certificates_lib, secret_file_lib, signing_lib, auth_lib,
       protocol_lib, base_lib, private_json_lib] + private_runtime,
     'needs': [openssl_dep, sodium_dep],
@@ -31,6 +36,8 @@ if have_port
     'wirebird-nic': {
       'about': 'TCP/IP stack on AF_XDP and DPDK for libwirebird',
       'sources': files('nic.cc'),
+      'exports': 'nic_exports.map',
+      'versioned': [],
       'archives': [own_stack_lib, port_lib, tcp_lib, net_lib, stream_lib, base_lib,
         netlink_lib] + private_runtime,
       'needs': [dpdk_dep.partial_dependency(link_args: true, links: true), bond_dep, mnl_dep],
@@ -47,8 +54,10 @@ foreach name, library : libraries
   foreach archive : library['archives']
     archive_paths += archive.full_path()
   endforeach
+  exports = meson.current_source_dir() / library['exports']
   client_libraries += shared_library(name, library['sources'], version: library_version,
     include_directories: client_include, cpp_args: march_args, override_options: in_groups,
+    link_whole: library['versioned'],
     # A name lookup can outlive its client, so dlclose() must leave the code in place.
     link_args: ['-Wl,--version-script=' + exports, '-Wl,--gc-sections,-z,nodelete',
       # The shared libstdc++ provides only what remains undefined after the whole group.

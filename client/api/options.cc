@@ -1,5 +1,6 @@
 // wirebird_set(). Options that the commands also have are named as their flags.
 #include "client/api/handle.hh"
+#include "client/calls/call_table.hh"
 #include "protocol/subject.hh"
 
 #include <charconv>
@@ -8,6 +9,9 @@
 namespace wirebird::client {
 
 namespace {
+
+/// Half of the slots of a call table. The others are for the calls of consumers and watches.
+constexpr int open_calls_limit = call_table::slots_max / 2;
 
 std::string* text_option(connect_settings& settings, std::string_view name) {
   const std::pair<std::string_view, std::string*> options[] = {
@@ -24,6 +28,7 @@ std::string* text_option(connect_settings& settings, std::string_view name) {
 bool* flag_option(connect_settings& settings, std::string_view name) {
   const std::pair<std::string_view, bool*> options[] = {
       {"tlsfirst", &settings.tls_first},
+      {"background-connect", &settings.connects_in_background},
       {"echo", &settings.profile.takes_own_messages},
       {"shuffle", &settings.shuffles_servers},
       {"skip-announced", &settings.skips_announced_servers},
@@ -44,11 +49,11 @@ struct given_option {
     if (value != "true" && value != "false") reject("true or false");
     return value == "true";
   }
-  [[nodiscard]] int as_number(int least) const {
+  [[nodiscard]] int as_number(int least, int most = INT_MAX) const {
     int number = 0;
     const auto [end, error] = std::from_chars(value.begin(), value.end(), number);
-    if (error != std::errc() || end != value.end() || number < least)
-      reject("a whole number from " + std::to_string(least) + " to " + std::to_string(INT_MAX));
+    if (error != std::errc() || end != value.end() || number < least || number > most)
+      reject("a whole number from " + std::to_string(least) + " to " + std::to_string(most));
     return number;
   }
   [[nodiscard]] clock::duration as_time(int least) const {
@@ -70,12 +75,20 @@ void set_option(connect_settings& settings, const given_option& option) {
     *flag = option.as_flag();
   else if (name == "inbox-prefix")
     settings.inbox_prefix = option.as_subject();
+  else if (name == "jetstream-prefix")
+    settings.jetstream_prefix = option.as_subject();
   else if (name == "timeout-ms")
     settings.timeout = option.as_time(1);
   else if (name == "ping-ms")
     settings.ping_interval = option.as_time(1);
   else if (name == "reconnect-ms")
     settings.reconnect_time = option.as_time(0);
+  else if (name == "reconnect-pause-ms")
+    settings.reconnect_pause = std::chrono::milliseconds(option.as_number(1));
+  else if (name == "linger-ms")
+    settings.linger_time = option.as_time(0);
+  else if (name == "open-calls")
+    settings.open_calls_max = static_cast<std::size_t>(option.as_number(1, open_calls_limit));
   else if (name == "send-buffer")
     settings.send_buffer_bytes = static_cast<std::size_t>(option.as_number(1));
   else if (name == "receive-buffer")

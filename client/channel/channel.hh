@@ -1,6 +1,7 @@
 #pragma once
 
 #include "client/clock.hh"
+#include "client/forks.hh"
 
 #include <cerrno>
 #include <cstring>
@@ -49,11 +50,17 @@ class channel {
   /// returns: what to sleep on; nothing if the caller must not sleep.
   [[nodiscard]] virtual std::optional<pollfd> prepare_wait(bool has_output) = 0;
 
+  /// Whether another process has made the channel. It then ends without a word to the server.
+  [[nodiscard]] bool is_inherited() const noexcept { return !creator_.is_this_process(); }
+
  protected:
   static ssize_t fail_with(int error) noexcept {
     errno = error;
     return -1;
   }
+
+ private:
+  creating_process creator_;
 };
 
 }  // namespace wirebird::client

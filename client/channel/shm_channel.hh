@@ -12,6 +12,10 @@ namespace wirebird::client {
 class shm_channel final : public channel {
  public:
   explicit shm_channel(const server_url& to) : socket_(to) {}
+  ~shm_channel() override {
+    // A child does not inherit the mapping, and may have something else at its addresses.
+    if (is_inherited()) forget(memory_);
+  }
 
   /// Also succeeds if the server refuses. read() then has its -ERR, and the end of the stream.
   bool open() override;

@@ -64,6 +64,11 @@ socket_channel::socket_channel(const server_url& to) : server_(to.text()) {
   if (!to.is_local()) setsockopt(socket_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
 }
 
+socket_channel::~socket_channel() {
+  // close() alone would leave the connection open for as long as a forked child has its socket.
+  if (!is_inherited()) shutdown(socket_.get(), SHUT_RDWR);
+}
+
 bool socket_channel::open() {
   if (is_connected_) return true;
   const auto* const to = reinterpret_cast<const sockaddr*>(&address_);

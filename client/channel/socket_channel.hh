@@ -18,6 +18,7 @@ class socket_channel final : public channel {
  public:
   /// Throws a failure. requires: a TCP URL has its `address`.
   explicit socket_channel(const server_url&);
+  ~socket_channel() override;
 
   bool open() override;
   void on_open_timeout() override { fail(ETIMEDOUT); }

@@ -138,7 +138,7 @@ class openssl_channel final : public channel {
     SSL_set_bio(tls_.get(), bio, bio);
   }
   ~openssl_channel() override {
-    SSL_shutdown(tls_.get());
+    if (!is_inherited()) SSL_shutdown(tls_.get());
     ERR_clear_error();
   }
 

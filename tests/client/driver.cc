@@ -10,10 +10,13 @@
 #include <vector>
 
 #include <poll.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 namespace {
 
 using word_list = std::vector<std::string>;
+using std::chrono::microseconds;
 using std::chrono::milliseconds;
 constexpr int long_wait = 30'000;
 
@@ -96,8 +99,115 @@ class driver {
       nats_.use_nic(text(1), text(2), text(3));
 #endif
     else
-      throw std::logic_error("unknown call " + verb);
+      return call_without_blocking(verb, words);
     return WIREBIRD_OK;
+  }
+
+  /// A verb that starts a call has its tag and its timeout as the first two arguments.
+  wirebird_status call_without_blocking(const std::string& verb, const word_list& words) {
+    const auto number = [&](std::size_t at) {
+      return words[at].empty() ? 0 : std::stoul(words[at]);
+    };
+    const auto how = [&] { return wirebird::call(number(1), microseconds(number(2))); };
+    if (verb == "start_request") return nats_.start_request({words[3], words[4]}, how());
+    if (verb == "store")
+      return nats_.stream_publish(
+          {words[3], words[4], {}, wirebird::header_block{{"Own", "header"}}},
+          {words[5], static_cast<wirebird_expectation>(number(6)), number(7)}, how());
+    if (verb == "get") return nats_.bucket_get(words[3], words[4], how());
+    if (verb == "put") return nats_.bucket_put(words[3], words[4], words[5], how());
+    if (verb == "create") return nats_.bucket_create(words[3], words[4], words[5], how());
+    if (verb == "update")
+      return nats_.bucket_update(words[3], words[4], words[5], number(6), how());
+    if (verb == "delete") return nats_.bucket_delete(words[3], words[4], number(5), how());
+    if (verb == "ack") return nats_.ack(held_, words[1].empty() ? 0 : WIREBIRD_MORE);
+    if (verb == "nak") return nats_.nak(held_, microseconds(number(1)));
+    if (verb == "term") return nats_.term(held_);
+    if (verb == "consume")
+      results_ << nats_.consume(words[1], words[2], static_cast<unsigned>(number(3))) << ' ';
+    else if (verb == "watch")
+      results_ << nats_.bucket_watch(words[1], words[2]) << ' ';
+    else if (verb == "burst")
+      burst(words[1], number(2));
+    else if (verb == "fork")
+      fork_as(words[1]);
+    else if (verb == "free")
+      nats_ = {};
+    else
+      describe(verb);
+    return WIREBIRD_OK;
+  }
+
+  void describe(const std::string& what) {
+    if (what == "status") {
+      results_ << held_.status() << ' ';
+      add(held_.status_text());
+      for (const auto& [name, value] : held_.header_list()) add(std::string(name) + '=' += value);
+    } else if (what == "delivery") {
+      const wirebird::delivery found = held_.delivery().value();
+      results_ << found.sequence << ' ' << found.attempts << ' ' << found.pending << ' '
+               << found.is_deleted << ' ';
+      add(found.key);
+    } else if (what == "info") {
+      const wirebird_info& info = nats_.info();
+      for (const char* each :
+           {wirebird_status_name(info.status), info.transport_name, info.address, info.server_name})
+        add(each);
+      results_ << info.max_payload << ' ' << info.backlog << ' ' << info.open_calls << ' '
+               << info.is_tls << ' ' << info.is_lame_duck << ' ';
+    } else {
+      throw std::logic_error("unknown call " + what);
+    }
+  }
+
+  /// Has `count` calls open at once, and takes as many messages: its own requests, which it
+  /// answers, or the stored ones of a consumer. Shows the allocations.
+  void burst(const std::string& subject, std::size_t count) {
+    std::vector<bool> has_ended(count);
+    const std::size_t before = allocation_count();
+    const bool stores = subject != "echo";
+    for (std::size_t tag = 0; tag < count; ++tag) {
+      const wirebird::call how(tag, milliseconds(long_wait + tag * 7919 % 1000), WIREBIRD_MORE);
+      const wirebird::message sent(subject, payload(tag, 50));
+      nats_.check(stores ? nats_.stream_publish(sent, how) : nats_.start_request(sent, how));
+    }
+    for (std::size_t events = 0; events < 2 * count; ++events) {
+      const wirebird_status status = next("descriptor");
+      if (status == WIREBIRD_OK) {
+        nats_.check(stores ? nats_.ack(held_, WIREBIRD_MORE)
+                           : nats_.publish({held_.reply(), held_.payload()}));
+        continue;
+      }
+      const wirebird_outcome& ended = nats_.outcome();
+      nats_.check(status == WIREBIRD_OUTCOME ? ended.status : status);
+      if (has_ended.at(ended.tag) || (!stores && held_.payload() != payload(ended.tag, 50)))
+        throw std::logic_error("call " + std::to_string(ended.tag) + " has a wrong outcome");
+      has_ended[ended.tag] = true;
+    }
+    results_ << allocation_count() - before << ' ';
+  }
+
+  /// The child of `helper` frees the client and ends, and that of `sleeper` lives as long as its
+  /// parent. That of `daemon` takes the further calls, and so does that of `heir`, whose parent
+  /// first frees the client.
+  void fork_as(std::string_view role) {
+    std::array<int, 2> ends{};
+    const pid_t child = pipe(ends.data()) == 0 ? fork() : -1;
+    if (child < 0) throw std::logic_error("cannot fork");
+    const bool continues_in_child = role == "daemon" || role == "heir";
+    if (child == 0) {
+      close(ends[1]);
+      if (char none = 0; role != "helper" && read(ends[0], &none, 1) != 0) _exit(1);
+      if (continues_in_child) return;
+      nats_ = {};
+      _exit(0);
+    }
+    if (role == "sleeper") return;
+    if (role == "heir") nats_ = {};
+    close(ends[1]);
+    int status = 0;
+    waitpid(child, &status, 0);
+    if (continues_in_child || status != 0) _exit(status == 0 ? 0 : 1);
   }
 
   void add(std::string_view word) {
@@ -109,6 +219,13 @@ class driver {
     results_ << ' ';
   }
   wirebird_status show(wirebird_status status) {
+    if (status >= WIREBIRD_OUTCOME) {
+      const wirebird_outcome& ended = nats_.outcome();
+      results_ << ended.tag << ' ' << wirebird::name_of(ended.status) << ' ' << ended.error_code
+               << ' ' << ended.sequence << ' ' << ended.is_duplicate << ' ' << held_.subscription()
+               << ' ';
+      add(held_.payload());
+    }
     if (status != WIREBIRD_OK) return status;
     for (const auto part : {held_.subject(), held_.payload(), held_.reply(), held_.headers()})
       add(part);

@@ -9,8 +9,14 @@ import urllib.parse
 from tests.harness import PATIENCE, Skipped, cleanup, folder, retry
 
 STATUSES = ('ok timeout full no_responders server_error disconnected reconnected closed invalid '
-            'failed').split()
+            'failed login_refused outcome caught_up stopped').split()
 LONG = int(PATIENCE * 1000)
+LONG_US = 1000 * LONG
+
+Outcome = collections.namedtuple(
+    'Outcome', 'tag status code sequence is_duplicate subscription payload reason')
+Info = collections.namedtuple(
+    'Info', 'status transport address name max_payload backlog open_calls is_tls is_lame_duck')
 
 
 def with_hosts(text):
@@ -65,6 +71,22 @@ class Library:
 
     def payload(self):
         return self('next', LONG)[1]
+
+    def outcome(self, event='outcome'):
+        """Sleeps on the descriptor until the next event, which must be of this kind."""
+        tag, status, *numbers, payload, reason = self('wait', 'descriptor', gives=event)
+        return Outcome(int(tag), status, *map(int, numbers), payload, reason)
+
+    def call(self, verb, *words, gives='ok'):
+        """Starts a call, and returns its outcome."""
+        self(verb, 7, LONG_US, *words)
+        ended = self.outcome()
+        assert ended.tag == 7 and ended.status in gives.split(), ended
+        return ended
+
+    def info(self):
+        words = self('info')
+        return Info(*words[:4], *map(int, words[4:]))
 
     def expect_readable(self):
         """A timer that expires at once signals buffered input, and its interrupt can be late."""

@@ -100,6 +100,7 @@ FILES = (
     (r'control/server/engine/token_server\.cc', ('boost.beast',)),
     # the client library verifies certificates as the programs do, and may use their stack
     (r'client/channel/tls_channel\.cc', ('crypto', 'tls')),
+    (r'client/(calls|jetstream)/.*\.cc', ('base',)),
     (r'client/nic/.*', ('net', 'port', 'tcp')),
     (r'control/commands/bundle/archive\.cc', ('zlib',)),
     (r'control/server/service_manager\.cc', ('systemd',)),
