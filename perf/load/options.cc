@@ -274,7 +274,7 @@ class command_line : public option_reader {
   }
 
   void add_comparison() {
-    open_group("compare");
+    open_group("comparisons");
     add_repeated("load", "'MODE OPTIONS'", comparing,
                  "a load of your own in place of the built-in ones, such as 'request --rate 50k "
                  "--size 512'; may be repeated",

@@ -73,8 +73,8 @@ A WARNING says that the figures are invalid: the generator was the limit or lack
 another copy used the same --subject. Percentiles of too few samples appear only with --json.
 exit code: 0 all well, 1 a fault (compare: or a row not measured), 2 wrong usage or no server.
 
-Without --rate, a load is a closed loop, and its percentiles are service times: a stall of the server
-delays only the calls that are under way.
+Without --rate, a load is a closed loop, and its percentiles are service times: a stall of the
+server delays only the calls that are under way.
 
 units: rates are messages per second; bytes are payload bytes unless the key says wire; latencies
 are microseconds, upper edges of buckets at most 0.8 % wide; cpu_percent 100 is one whole CPU.

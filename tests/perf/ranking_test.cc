@@ -219,9 +219,8 @@ TEST(comparison_summary, names_the_winner_of_jetstream_rates_and_latencies) {
   EXPECT_EQ(lines[1],
             "JetStream latency: B (nats-server 2.15.1) wins 2 of 2 rows, by a factor of 2.");
   EXPECT_TRUE(lines[2].contains("equal disks"));
-  EXPECT_NE(
-      terminal_text_of(texts_of(given.all, rows_of(given.all))).find("Leader B   6 of 16"),
-      std::string::npos);
+  EXPECT_NE(terminal_text_of(texts_of(given.all, rows_of(given.all))).find("Leader B   6 of 16"),
+            std::string::npos);
 }
 
 TEST(comparison_plan, all_contenders_get_the_clients_of_the_longest_list_across_routes) {

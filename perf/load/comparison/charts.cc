@@ -135,7 +135,7 @@ struct log_scale {
 
 void draw_grid(svg_canvas& canvas, const log_scale& across, const log_scale& up,
                const chart_axis& axis) {
-  constexpr double label_width = 44;
+  constexpr double label_width = 52;
   const double spacing = (across.to_pixel - across.from_pixel) / (across.last - across.first);
   const int labelled = static_cast<int>(std::ceil(label_width / spacing));
   for (int power = across.first; power <= across.last; ++power) {

@@ -29,7 +29,9 @@ dt { color: #555 } dd { margin: 0 }
 svg { max-width: 100%; vertical-align: top }
 .narrow { display: none }
 @media (max-width: 760px) {
-  .broad { display: none } .narrow { display: inline } dl { display: block } dd { margin-left: 1em } }
+  .broad { display: none } .narrow { display: inline }
+  dl { display: block } dd { margin-left: 1em }
+  table { min-width: 46em } }
 .wide { overflow-x: auto }
 table { border-collapse: collapse; width: 100%; overflow-wrap: normal; font-size: 14px }
 @media (min-width: 940px) {

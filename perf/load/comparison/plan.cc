@@ -57,8 +57,8 @@ planned_load own_load(const options& run, std::size_t number, const options& com
                    run, comparison);
 }
 
-/// Each has a closed loop for its rate, and a fixed rate for its latency. A disk that syncs every
-/// acknowledged message sustains these rates, because calls that wait together share a sync.
+/// Each has a closed loop for its rate, and a fixed rate for its latency. The rates are the same
+/// for all servers, and far below what one of them sustains unless it syncs each message alone.
 void add_jetstream_loads(const options& settings, std::vector<planned_load>& loads) {
   const auto add = [&](const std::string& id, const std::string& title, const std::string& command,
                        const char* closed_loop_options, int rate) {

@@ -1,12 +1,8 @@
 #include "perf/load/jetstream/calls.hh"
 
+#include "client/jetstream/replies.hh"
 #include "perf/load/jetstream/errors.hh"
 #include "perf/load/wire/client_set.hh"
-#include "protocol/json_reader.hh"
-
-#include <algorithm>
-#include <array>
-#include <charconv>
 
 namespace wirebird::load {
 
@@ -35,15 +31,13 @@ void throw_if_status(const received_message& message, std::string_view call) {
   throw silent_stream(text + description);
 }
 
-std::uint64_t acknowledged_sequence(const received_message& response, const std::string& stream,
-                                    std::string& buffer) {
+std::uint64_t acknowledged_sequence(const received_message& response, client::outcome& result) {
+  result.reset(0, {response.subject, response.reply, response.headers, response.payload});
+  client::read_publish_ack(result);
+  if (result.is_duplicate) throw run_fault("the stream has dropped a new message as a duplicate");
+  if (result.status == WIREBIRD_OK) return result.sequence;
+  // These two name the cause in the terms of the run's options.
   throw_if_status(response, "a publish");
-  std::uint64_t sequence = 0;
-  buffer.clear();
-  const std::array<protocol::json_member, 2> members{{{"stream", &buffer}, {"seq", &sequence}}};
-  // An error has the sequence number 0.
-  if (protocol::read_json_object(response.payload, members) && sequence != 0 && buffer == stream)
-    return sequence;
   api_response(response.payload).throw_if_error("a publish was refused");
   throw run_fault("a wrong acknowledgement: " + excerpt_of(response.payload));
 }
@@ -51,7 +45,6 @@ std::uint64_t acknowledged_sequence(const received_message& response, const std:
 publish_calls::publish_calls(const options& settings, message_ledger& ledger,
                              const own_stream& stream, std::uint64_t keys)
     : ledger_(ledger),
-      stream_name_(stream.name()),
       subjects_{stream.publish_subject(), keys},
       headers_(settings.header_block()) {
   if (!settings.jetstream.deduplicates) return;
@@ -76,7 +69,7 @@ open_call publish_calls::publish(caller& client, std::string_view token, std::ui
 }
 
 void publish_calls::check(caller&, const open_call& call, const received_message& response) {
-  ledger_.acknowledge(call.id, acknowledged_sequence(response, stream_name_, buffer_));
+  ledger_.acknowledge(call.id, acknowledged_sequence(response, outcome_));
 }
 
 std::optional<open_call> filling_calls::start(caller& client, std::string_view token,
@@ -110,33 +103,21 @@ std::optional<open_call> fetch_calls::start(caller& client, std::string_view tok
 
 void fetch_calls::check(caller& client, const open_call&, const received_message& message) {
   throw_if_status(message, "a fetch");
-  const std::optional<std::uint64_t> sequence = stream_sequence_in(message.reply);
-  if (!sequence)
+  const auto delivery = client::read_delivery(message.reply);
+  if (!delivery)
     throw run_fault("a consumer's message has the reply subject \"" + excerpt_of(message.reply) +
                     '"');
   if (rules_.acknowledges) client.link.acknowledge(message.reply);
-  const bool is_in_order = *sequence > std::exchange(client.last_delivered, *sequence);
+  const std::uint64_t sequence = delivery->sequence;
+  const bool is_in_order = sequence > std::exchange(client.last_delivered, sequence);
   consumer_progress& consumer = consumer_of(client);
-  if (is_in_order && *sequence < rules_.first_sequence) return consumer.unrequested.add(1);
-  const std::optional<std::uint64_t> id = consumer.check.on_message(*sequence, message.payload);
+  if (is_in_order && sequence < rules_.first_sequence) return consumer.unrequested.add(1);
+  const std::optional<std::uint64_t> id = consumer.check.on_message(sequence, message.payload);
   if (id && (message.subject != rules_.subjects.subject_of(*id, buffer_) ||
              !message.headers.contains(rules_.header_lines)))
     ++faults_.garbled;
   // A duplicate, which the check has counted, is out of order as well.
   if (!is_in_order && !faults_.any()) ++faults_.reordered;
-}
-
-std::optional<std::uint64_t> stream_sequence_in(std::string_view reply) {
-  // $JS.ACK.STREAM.CONSUMER.DELIVERIES.SEQUENCE and three more. The longer form has a domain and
-  // the hash of an account in front of STREAM.
-  constexpr std::ptrdiff_t dots_of_short_form = 8;
-  const std::ptrdiff_t dots = std::ranges::count(reply, '.');
-  if (!reply.starts_with("$JS.ACK.") || dots < dots_of_short_form) return std::nullopt;
-  for (int skipped = 0; skipped < (dots == dots_of_short_form ? 5 : 7); ++skipped)
-    reply.remove_prefix(reply.find('.') + 1);
-  std::uint64_t sequence = 0;
-  if (std::from_chars(reply.begin(), reply.end(), sequence).ec != std::errc()) return std::nullopt;
-  return sequence;
 }
 
 }  // namespace wirebird::load

@@ -1,6 +1,7 @@
 // The publishes and the fetches of a JetStream run, in the form that nats.go sends them.
 #pragma once
 
+#include "client/calls/outcome.hh"
 #include "perf/load/jetstream/call_loop.hh"
 #include "perf/load/jetstream/own_stream.hh"
 
@@ -44,7 +45,7 @@ class publish_calls : public call_source {
   message_ledger& ledger_;
 
  private:
-  std::string stream_name_;
+  client::outcome outcome_;
   subject_rule subjects_;
   std::string headers_;        ///< the block of the latest message
   std::size_t id_offset_ = 0;  ///< where its Nats-Msg-Id continues with the id; 0: it has none
@@ -71,9 +72,9 @@ class filling_calls final : public publish_calls {
   bool has_overflowed_ = false;
 };
 
-/// returns: the sequence number in the response to a publish. throws: an error with the cause.
-[[nodiscard]] std::uint64_t acknowledged_sequence(const received_message&,
-                                                  const std::string& stream, std::string& buffer);
+/// `reused`: keeps the call free of allocations. returns: the sequence number in the response to a
+/// publish. throws: an error with the cause.
+[[nodiscard]] std::uint64_t acknowledged_sequence(const received_message&, client::outcome& reused);
 
 /// One consumer's way through the messages of a ledger. The threads of its clients share it.
 struct consumer_progress {
@@ -116,8 +117,5 @@ class fetch_calls : public call_source {
   fault_counts& faults_;
   std::string buffer_;
 };
-
-/// returns: the stream's sequence number in the reply subject of a consumer's message.
-[[nodiscard]] std::optional<std::uint64_t> stream_sequence_in(std::string_view reply);
 
 }  // namespace wirebird::load

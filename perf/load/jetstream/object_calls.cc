@@ -59,7 +59,7 @@ void object_calls::check(caller& client, const open_call&, const received_messag
       now.awaited = step::acknowledgements;
       return publish_more(client, now);
     case step::acknowledgements:
-      ledger_.acknowledge(now.id, acknowledged_sequence(message, stream_.name(), buffer_));
+      ledger_.acknowledge(now.id, acknowledged_sequence(message, outcome_));
       if (++now.done > layout_.chunks()) now.awaited = step::nothing;
       return publish_more(client, now);
     case step::metadata: return on_metadata(client, now, message);

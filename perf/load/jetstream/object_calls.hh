@@ -94,7 +94,7 @@ class object_calls : public call_source {
   object_layout layout_;
   fault_counts& faults_;
   std::map<std::uint32_t, transfer> transfers_;  ///< by the number of the client
-  std::string buffer_;
+  client::outcome outcome_;
 };
 
 }  // namespace wirebird::load

@@ -18,7 +18,7 @@ void read_durability(const boost::json::value& jsz, server_conditions& into) {
   const auto interval = number_at<nanoseconds>(jsz, "/config/sync_interval");
   if (mode == "group_commit") {
     into.is_durable = true;
-  } else if (flag_at(jsz, "/config/sync_always")) {
+  } else if (mode == "always" || flag_at(jsz, "/config/sync_always")) {
     into.is_durable = true;
     into.sync_interval = "always";
   } else if (interval > 0 && (mode.empty() || mode == "interval")) {

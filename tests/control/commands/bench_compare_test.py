@@ -325,7 +325,7 @@ def test_the_help_of_a_mode_has_only_that_mode():
         assert all(each in text for each in ('compare URL URL', '--rounds', '--creds')), text
         assert not any(each in text for each in ('ticks', '--publishers', '--nic SPEC')), text
     text = run('bench', 'latency', '-h')
-    assert '--rate N' in text and 'coordinated omission' in text and '--rounds' not in text, text
+    assert '--rate N' in text and 'coordinated omission' in text and '--loads' not in text, text
 
 
 def test_nothing_starts_without_servers_or_a_place_for_the_results():

@@ -17,7 +17,7 @@ NO_LATENCY = 'per_second', 'service_time_p50_us', 'service_time_p99_us'
 
 
 @contextlib.contextmanager
-def freezing(server, frozen=0.2, running=0.05, begin=lambda: None):
+def freezing(server, frozen=0.2, running=0.1, begin=lambda: None):
     def freeze():
         begin()
         while not is_over.is_set():
@@ -50,7 +50,7 @@ def p99_in(file):
 
 def loads_with_the_stall(server, *words):
     with freezing(server):
-        rows, directory = rows_of(server, '--seconds', 0.6, *words)
+        rows, directory = rows_of(server, '--seconds', 0.5, *words)
     loads = []
     for row in rows:
         assert row['figure'] in NO_LATENCY or row['wanted_per_second'] > 0, row
@@ -76,7 +76,7 @@ def test_the_users_loads_even_with_one_call_under_way():
     loads = ('request --requesters 1', 'request --requesters 50', 'latency', 'quiet --publishers 0',
              'stream --pending 1', 'consume --pending 1', 'kv --keys 10 --pending 1',
              'object --size 1k --puts 100')
-    words = [word for each in loads for word in ('--load', each + ' --rate 600')]
+    words = [word for each in loads for word in ('--load', each + ' --rate 700')]
     expect(len(loads_with_the_stall(storing(newest()), *words, '--storage', 'memory')), len(loads))
 
 
@@ -84,7 +84,7 @@ def test_the_fanout():
     """Its figures are medians, so the server is frozen for most of the time after the logins."""
     server = Server(newest())
     witness = server.client().subscribe('bench')
-    with freezing(server, frozen=0.6, begin=witness.take):
+    with freezing(server, frozen=0.6, running=0.05, begin=witness.take):
         rows, _ = rows_of(server, '--loads', 'fanout', '--seconds', 1.5)
     expect(len(rows), 3)
     assert all(row['results'][0]['median'] >= STALL_US for row in rows), rows
