@@ -1,4 +1,5 @@
 // The parts of the JetStream modes that need no server.
+#include "client/jetstream/replies.hh"
 #include "perf/load/jetstream/message_ledger.hh"
 #include "perf/load/jetstream/stream_size.hh"
 
@@ -67,6 +68,15 @@ TEST_F(stored_messages, only_the_messages_of_one_client_have_an_order) {
   EXPECT_EQ(ledger.count_reordered(), 0U);
   ledger.acknowledge(ledger.claim(0).value(), 20);
   EXPECT_EQ(ledger.count_reordered(), 1U);
+}
+
+TEST(jetstream_reply, both_forms_have_the_sequence_number_of_the_stream) {
+  EXPECT_EQ(client::read_delivery("$JS.ACK.S.C.1.77.5.1700000000.0").value().sequence, 77U);
+  EXPECT_EQ(client::read_delivery("$JS.ACK.hub.HASH.S.C.1.77.5.1700000000.0").value().sequence,
+            77U);
+  for (const char* const wrong :
+       {"", "$JS.ACK.S.C.1.77", "$JS.ACK.S.C.1.x.5.17.0", "$JS.ACK........"})
+    EXPECT_FALSE(client::read_delivery(wrong)) << wrong;
 }
 
 TEST(jetstream_size, a_load_that_needs_more_than_the_default_needs_the_option) {

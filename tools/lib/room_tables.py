@@ -110,7 +110,7 @@ FILES = (
     (r'dataplane/tls/crypto/[\w/]+\.cc', ('crypto', 'posix')),
     (r'perf/load/access\.cc', ('crypto',)),
     # the load tool connects as the other commands do
-    (r'perf/load/access\.cc', ('commands',)),
+    (r'perf/load/access\.cc', ('commands', 'common')),
     # It reads durations as the server does.
     (r'perf/load/quantity\.cc', ('config',)),
     # A comparison reads its CPU quota as the server does.

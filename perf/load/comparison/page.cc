@@ -69,8 +69,8 @@ message was verified while the clock was stopped. Each built-in load ran twice. 
 client waited for its response, except that bulk publishes had 4,000 under way, and bulk pulls two
 fetches of 500 messages. For its latency, the same clients made their calls at a fixed rate, without
 waiting for responses. A pulled message counts from the due time of its fetch, and is acknowledged.
-Gets are direct gets from a bucket of 1,000 keys. Clients go to the nodes in turn, beginning with the
-leader's node.</p>
+Gets are direct gets from a bucket of 1,000 keys. Clients go to the nodes in turn, beginning with
+the leader's node.</p>
 )";
 
 std::string element(const std::string& tag, std::string_view text, std::string_view style = {}) {

@@ -77,7 +77,8 @@ def test_a_stream_has_many_subjects_and_ids_for_deduplication(binary):
 def test_filling_adapts_to_a_short_queue_of_the_server(binary):
     words = '-s', url_of(storing(binary, inside='max_buffered_msgs: 10')), '--storage', 'memory'
     expect(bench('consume', *words, '--count', 3000)['verified_messages'], 3000)
-    expect(bench('kv', *words, '--keys', 3000, '--puts', 0, '--count', 5)['verified_messages'], 3000)
+    report = bench('kv', *words, '--keys', 3000, '--puts', 0, '--count', 5)
+    expect(report['verified_messages'], 3000)
 
 
 @on_both

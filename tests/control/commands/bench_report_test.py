@@ -48,7 +48,8 @@ def test_own_loads_get_rows_files_cpu_time_and_conditions():
     expect([own[key] for key in ('program', 'workers', 'sync_interval', 'durable')],
            ['Wirebird ' + servers[0].json_of('/varz')['wirebird']['version'], 2, 'always', True])
     expect((peer['sync_interval'], peer['durable']), ('30s', False))
-    assert 'only A is durable' in progress and results['warnings'] == ['only A is durable'], progress
+    assert 'only A is durable' in progress, progress
+    expect(results['warnings'], ['only A is durable'])
     expect(names_in(directory), [
         'A-own-1.hgrm', 'A-own-2-service-time.hgrm', 'B-own-1.hgrm', 'B-own-2-service-time.hgrm',
         'report.html', 'results.csv', 'results.json', 'rounds.json'])
@@ -94,7 +95,8 @@ def test_any_single_mode_saves_a_run_that_report_compares():
     url, brief = ('-s', url_of(server)), ('--seconds', '20ms', '--warm-up', 0)
     for words in (('jitter', '--seconds', '5ms'), ('ticks', '--count', 80, *url),
                   ('verify', '--max-size', 20, '--connections', 2, '--subscribers', 1, *url),
-                  ('quiet', '--ahead', 16, *brief, *url), ('kv', '--keys', 1, '--puts', 0, *brief, *url),
+                  ('quiet', '--ahead', 16, *brief, *url),
+                  ('kv', '--keys', 1, '--puts', 0, *brief, *url),
                   ('latency', '--count', 30, *url, *monitors_of(server))):
         saved = [bench(*words, '--rounds', 1, '--output', place / words[0] / each)
                  for each in ('before', 'after')]

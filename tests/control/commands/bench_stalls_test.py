@@ -81,11 +81,12 @@ def test_the_users_loads_even_with_one_call_under_way():
 
 
 def test_the_fanout():
-    """Its figures are medians, so the server is frozen for most of the time after the logins."""
+    """Its figures are medians, so the server is frozen once, for the whole run. The first message
+    is the warm-up."""
     server = Server(newest())
     witness = server.client().subscribe('bench')
-    with freezing(server, frozen=0.6, running=0.05, begin=witness.take):
-        rows, _ = rows_of(server, '--loads', 'fanout', '--seconds', 1.5)
+    with freezing(server, frozen=1.2, running=None, begin=lambda: (witness.take(), witness.take())):
+        rows, _ = rows_of(server, '--loads', 'fanout', '--seconds', 1.2)
     expect(len(rows), 3)
     assert all(row['results'][0]['median'] >= STALL_US for row in rows), rows
 
