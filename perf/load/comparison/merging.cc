@@ -67,6 +67,7 @@ void note_difference(const std::vector<saved_run>& runs, const std::string& what
                      std::string (*text_of)(const comparison&), comparison& all) {
   std::set<std::string> distinct;
   std::vector<std::string> parts;
+  parts.reserve(runs.size());
   for (const saved_run& each : runs)
     parts.push_back(each.directory + ": " + *distinct.insert(text_of(each.results)).first);
   if (distinct.size() > 1) all.differences.push_back(what + " (" + joined_text(parts, "; ") + ")");

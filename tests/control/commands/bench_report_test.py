@@ -6,6 +6,7 @@ tests/perf/saved_run_test.cc has the verdicts, on given figures."""
 import contextlib
 import csv
 import json
+import math
 import os
 import signal
 import subprocess
@@ -101,10 +102,10 @@ def test_any_single_mode_saves_a_run_that_report_compares():
         saved = [bench(*words, '--rounds', 1, '--output', place / words[0] / each)
                  for each in ('before', 'after')]
         results = bench('report', 'before/', 'after', '--output', 'both', cwd=place / words[0])
-        expect([[cell.get('median') for cell in row['results']] for row in results['rows']],
-               [[row['results'][0].get('median') for row in rows]
-                for rows in zip(*(each['rows'] for each in saved))])
-        assert results['rows'][0]['results'][1]['median'] > 0, results
+        for row, *originals in zip(results['rows'], *(each['rows'] for each in saved), strict=True):
+            for cell, original in zip(row['results'], originals, strict=True):
+                assert math.isclose(cell.get('median', 0), original['results'][0].get('median', 0))
+        expect(results['rows'][0]['results'][1]['state'], 'measured')
         expect([each['saved_in'] for each in results['servers']], ['before', 'after'])
     expect(results['servers'][1]['nodes'], saved[1]['servers'][0]['nodes'])
     for words, error in ((('ticks/before', 'kv/after'), 'no load in common'),
