@@ -1,5 +1,5 @@
 // The parts of the JetStream modes that need no server.
-#include "perf/load/jetstream/calls.hh"
+#include "client/jetstream/replies.hh"
 #include "perf/load/jetstream/message_ledger.hh"
 #include "perf/load/jetstream/stream_size.hh"
 
@@ -71,11 +71,12 @@ TEST_F(stored_messages, only_the_messages_of_one_client_have_an_order) {
 }
 
 TEST(jetstream_reply, both_forms_have_the_sequence_number_of_the_stream) {
-  EXPECT_EQ(stream_sequence_in("$JS.ACK.S.C.1.77.5.1700000000.0"), 77U);
-  EXPECT_EQ(stream_sequence_in("$JS.ACK.hub.HASH.S.C.1.77.5.1700000000.0"), 77U);
+  EXPECT_EQ(client::read_delivery("$JS.ACK.S.C.1.77.5.1700000000.0").value().sequence, 77U);
+  EXPECT_EQ(client::read_delivery("$JS.ACK.hub.HASH.S.C.1.77.5.1700000000.0").value().sequence,
+            77U);
   for (const char* const wrong :
        {"", "$JS.ACK.S.C.1.77", "$JS.ACK.S.C.1.x.5.17.0", "$JS.ACK........"})
-    EXPECT_FALSE(stream_sequence_in(wrong)) << wrong;
+    EXPECT_FALSE(client::read_delivery(wrong)) << wrong;
 }
 
 TEST(jetstream_size, a_load_that_needs_more_than_the_default_needs_the_option) {

@@ -100,6 +100,7 @@ FILES = (
     (r'control/server/engine/token_server\.cc', ('boost.beast',)),
     # the client library verifies certificates as the programs do, and may use their stack
     (r'client/channel/tls_channel\.cc', ('crypto', 'tls')),
+    (r'client/(calls|jetstream)/.*\.cc', ('base',)),
     (r'client/nic/.*', ('net', 'port', 'tcp')),
     (r'control/commands/bundle/archive\.cc', ('zlib',)),
     (r'control/server/service_manager\.cc', ('systemd',)),
@@ -109,7 +110,7 @@ FILES = (
     (r'dataplane/tls/crypto/[\w/]+\.cc', ('crypto', 'posix')),
     (r'perf/load/access\.cc', ('crypto',)),
     # the load tool connects as the other commands do
-    (r'perf/load/access\.cc', ('commands',)),
+    (r'perf/load/access\.cc', ('commands', 'common')),
     # It reads durations as the server does.
     (r'perf/load/quantity\.cc', ('config',)),
     # A comparison reads its CPU quota as the server does.
