@@ -127,8 +127,7 @@ wirebird_status session::hold(const protocol::message_view& message) {
   return WIREBIRD_OK;
 }
 
-bool session::is_subscribed(const operation& message) {
-  if (message.subscription == latest_id_) return true;
+bool session::find_subscription(const operation& message) {
   if (!subscriptions_.contains(message.subscription) && !(calls_ && calls_->is_reply(message)))
     return false;
   latest_id_ = message.subscription;

@@ -120,7 +120,10 @@ class session final : private call_transport {
   [[nodiscard]] wirebird_status await_reply(clock::time_point end, bool is_only_publish);
   [[nodiscard]] wirebird_status take_pending(std::list<pending_status>::iterator);
   [[nodiscard]] bool take_set_aside();
-  [[nodiscard]] bool is_subscribed(const operation&);
+  [[nodiscard]] bool is_subscribed(const operation& message) {
+    return message.subscription == latest_id_ || find_subscription(message);
+  }
+  [[nodiscard]] bool find_subscription(const operation&);
   [[nodiscard]] std::uint64_t add_subscription(std::string_view subject, std::string_view queue,
                                                subscription_kind, std::uint64_t limit);
   void send_subscribe(std::string_view line, subscription_kind);
@@ -147,7 +150,10 @@ class session final : private call_transport {
   // In session_end.cc.
   void begin_draining();
   [[nodiscard]] wirebird_status continue_draining();
-  [[nodiscard]] bool has_drain_step() const noexcept;
+  [[nodiscard]] bool has_drain_step() const noexcept {
+    return drain_ >= drain_step::unsubscribing && is_drain_step_due();
+  }
+  [[nodiscard]] bool is_drain_step_due() const noexcept;
 
   // In session_failover.cc.
   void connect_in_background();

@@ -27,8 +27,8 @@ void session::begin_draining() {
   drain_ = drain_step::unsubscribing;
 }
 
-bool session::has_drain_step() const noexcept {
-  return drain_ >= drain_step::unsubscribing && link_ && link_->is_answered(awaited_ping_) &&
+bool session::is_drain_step_due() const noexcept {
+  return link_ && link_->is_answered(awaited_ping_) &&
          (!calls_ || (calls_->open_calls() == 0 && !calls_->denials().holds_errors()));
 }
 

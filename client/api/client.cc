@@ -29,9 +29,11 @@ wirebird_status deliver(wirebird_status status, const session& from, wirebird_me
 [[gnu::noinline]] void deliver_event(wirebird_client& client, const dispatcher& from,
                                      wirebird_message& into) {
   const outcome& last = from.last_outcome();
-  client.outcome = {last.tag,        last.status,
-                    last.error_code, last.reason.c_str(),
-                    last.sequence,   last.is_duplicate ? 1 : 0};
+  // The dispatcher reuses its text for the calls that the application does not see.
+  auto& reason = client.outcome_text;
+  reason.at(last.reason.copy(reason.data(), reason.size() - 1)) = '\0';
+  client.outcome = {last.tag,      last.status,   last.error_code,
+                    reason.data(), last.sequence, last.is_duplicate ? 1 : 0};
   describe(last.message, from.last_subscription(), into);
 }
 
@@ -52,7 +54,6 @@ wirebird_status deliver(wirebird_status status, const session& from, wirebird_me
 
 void end_session(wirebird_client& client) noexcept {
   const std::unique_ptr<session> ended = std::move(client.session);
-  client.outcome = no_outcome;
   const bool is_copy = client.forked.is_set();
   client.forked.reset();
   if (!ended) return;
@@ -154,8 +155,10 @@ wirebird_status wirebird_next(wirebird_client* client, wirebird_message* message
     session* const from = client->usable_session();
     if (from == nullptr) return next_without_session(*client, message);
     require(message != nullptr, "the message is null");
-    const wirebird_status status = deliver(from->next(end_of(timeout)), *from, *message);
-    if (status >= WIREBIRD_OUTCOME) deliver_event(*client, *from->started_calls(), *message);
+    const wirebird_status status = from->next(end_of(timeout));
+    if (status == WIREBIRD_OK) return deliver(status, *from, *message);
+    if (status >= WIREBIRD_OUTCOME) [[unlikely]]
+      deliver_event(*client, *from->started_calls(), *message);
     return status;
   });
 }

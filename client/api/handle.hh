@@ -11,10 +11,6 @@
 #include <string>
 #include <vector>
 
-namespace wirebird::client {
-inline constexpr wirebird_outcome no_outcome{0, WIREBIRD_CLOSED, 0, "no call has ended", 0, 0};
-}
-
 /// libwirebird-nic also knows this layout, so the two libraries must come from the same build.
 struct wirebird_client {
   std::unique_ptr<wirebird::client::session> session{};
@@ -23,7 +19,8 @@ struct wirebird_client {
   wirebird::client::connect_settings settings{.inbox_prefix = "_INBOX",
                                               .option_prefix = "the option "};
   std::array<char, 1024> exception_text{};  ///< needs no memory when there is none
-  wirebird_outcome outcome = wirebird::client::no_outcome;
+  wirebird_outcome outcome{0, WIREBIRD_CLOSED, 0, "no call has ended", 0, 0};
+  std::array<char, 1024> outcome_text{};
   std::vector<std::uint64_t> lost_tags{};  ///< of the open calls of a session that has ended
   wirebird_info info{};
   std::string address{}, server_name{}, server_id{};  ///< the texts of `info`

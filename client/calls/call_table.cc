@@ -54,12 +54,6 @@ void call_table::fail_all(wirebird_status status, std::string_view reason) {
   heap_.clear();
 }
 
-bool call_table::expire(clock::time_point now) {
-  const std::size_t before = heap_.size();
-  while (deadline() <= now) fail(*heap_.front(), WIREBIRD_TIMEOUT, "no reply has arrived in time");
-  return heap_.size() < before;
-}
-
 void call_table::enqueue_failure(call& failed, wirebird_status status) noexcept {
   failed.now = call::state::failed;
   failed.failure = status;

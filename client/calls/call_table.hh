@@ -82,13 +82,11 @@ class call_table {
   void fail(call&, wirebird_status, std::string_view reason);
   /// Fails all waiting calls, in the order of their requests.
   void fail_all(wirebird_status, std::string_view reason);
-  /// Fails the calls whose deadline has come. returns: whether there was one.
-  bool expire(clock::time_point now);
   /// The earliest deadline of a waiting call.
   [[nodiscard]] clock::time_point deadline() const noexcept {
     return heap_.empty() ? clock::time_point::max() : heap_.front()->deadline;
   }
-  /// In no order.
+  /// The first has the earliest deadline.
   [[nodiscard]] std::span<call* const> waiting() const noexcept { return heap_; }
   [[nodiscard]] const std::deque<call>& all() const noexcept { return slots_; }
 

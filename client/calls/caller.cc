@@ -105,8 +105,8 @@ bool caller::take_error(std::string_view text) {
   has_inbox_ = false;
   transport_.close_call_inbox();
   if (table_.waiting().empty()) return false;
+  for (const call* const each : table_.waiting()) denials_.on_call_lost(*each);
   table_.fail_all(WIREBIRD_SERVER_ERROR, refusal(text).what());
-  denials_.on_call_lost();
   return true;
 }
 
@@ -123,7 +123,11 @@ void caller::on_migration_end(bool has_moved) {
 }
 
 void caller::advance(clock::time_point now) {
-  if (table_.expire(now)) denials_.on_call_lost();
+  while (table_.deadline() <= now) {
+    call& overdue = *table_.waiting().front();
+    denials_.on_call_lost(overdue);
+    table_.fail(overdue, WIREBIRD_TIMEOUT, "no reply has arrived in time");
+  }
   denials_.advance(now);
 }
 

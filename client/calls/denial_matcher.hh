@@ -9,6 +9,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace wirebird::client {
 
@@ -31,8 +32,8 @@ class denial_matcher {
   /// The table's last request has gone to the connection, or is held by a migration.
   void on_request(clock::time_point now) noexcept;
   void on_reply(const call&) noexcept;
-  /// A call has ended without a reply, so an error may now match no call.
-  void on_call_lost() noexcept { has_lost_request_ = true; }
+  /// A waiting call is about to end without a reply. Its request may still cause an error.
+  void on_call_lost(const call&);
   /// returns: whether it holds the error until the fence, because it may concern a call.
   [[nodiscard]] bool take(std::string_view error);
   /// Call it after each PONG.
@@ -50,7 +51,13 @@ class denial_matcher {
   [[nodiscard]] bool holds_errors() const noexcept { return error_count_ > 0; }
 
  private:
+  struct lost_request {
+    std::uint64_t number = 0;
+    std::size_t subject_hash = 0;
+  };
+
   void open_fence();
+  void forget_confirmed() noexcept;
   /// Judges the held errors, which are all that the requests up to `last` have caused.
   void settle(std::uint64_t last, bool may_be_of_others);
   void deny_calls(std::uint64_t last, bool may_be_of_others);
@@ -66,7 +73,7 @@ class denial_matcher {
   std::uint64_t fence_ping_ = 0;  ///< 0: no fence is open
   std::uint64_t fenced_ = 0;      ///< the last request before it
   bool fence_follows_others_ = false;
-  bool has_lost_request_ = false;
+  std::vector<lost_request> lost_;  ///< the unconfirmed ones, and some confirmed ones
   std::map<std::string, std::size_t, std::less<>> errors_;  ///< each text with its count
   std::size_t error_count_ = 0;
 };

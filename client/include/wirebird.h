@@ -185,8 +185,8 @@ typedef struct wirebird_outcome {
   int is_duplicate;   /* The stream already had this message ID, under that sequence. */
 } wirebird_outcome;
 
-/* Describes the last WIREBIRD_OUTCOME or WIREBIRD_STOPPED. It is valid as long as a received
- * message. Returns null for a null client. */
+/* Describes the last WIREBIRD_OUTCOME or WIREBIRD_STOPPED, until wirebird_next() returns the next
+ * event of a call, a consumer or a watch. Returns null for a null client. */
 const wirebird_outcome* wirebird_last_outcome(const wirebird_client* client);
 
 /* Publishes with a reply subject of its own. The first reply is the outcome. */

@@ -1,5 +1,5 @@
-// Reads what services and JetStream send. No function trusts its input, and none allocates once the
-// texts of its result have grown. They need no session, so the benchmark can use them too.
+// Reads what services and JetStream send. No function trusts its input. Only a JSON error and an
+// encoded entry cause allocations. The functions need no session, so the benchmark can use them.
 #pragma once
 
 #include "client/calls/outcome.hh"
