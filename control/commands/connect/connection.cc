@@ -1,9 +1,13 @@
 #include "control/commands/connect/connection.hh"
 
 #include <algorithm>
+#include <array>
+#include <climits>
 #include <cstdint>
 #include <cstdio>
 #include <utility>
+
+#include <poll.h>
 
 namespace wirebird::commands {
 
@@ -51,11 +55,11 @@ connection::connection(connect_settings settings)
     : timeout_(settings.timeout), session_(open_session(std::move(settings), std::nullopt)) {}
 
 connection::connection(connect_settings settings, const std::vector<std::string>& subjects,
-                       std::string_view queue, double reconnect_seconds)
+                       std::string_view queue, double reconnect_seconds, std::uint64_t limit)
     : timeout_(settings.timeout),
       session_(open_session(std::move(settings), reconnect_seconds)),
       reconnect_seconds_(reconnect_seconds) {
-  for (const std::string& each : subjects) subscribe(each, queue);
+  for (const std::string& each : subjects) subscribe(each, queue, limit);
   flush();
 }
 
@@ -68,17 +72,53 @@ void connection::publish(std::string_view subject, std::string_view reply, std::
     if (status == WIREBIRD_DISCONNECTED || session_.buffered_bytes() > out_bytes_max)
       status = send_all();
     if (status == WIREBIRD_OK) return;
-    recover(status, end_after(0));
+    if (!recover(status, end_after(0))) break;
   }
   throw command_failure(session_.last_failure());
 }
 
-void connection::subscribe(std::string_view subject, std::string_view queue) {
+void connection::subscribe(std::string_view subject, std::string_view queue, std::uint64_t limit) {
   require_word("subject", subject);
   require_word("queue group", queue);
   std::uint64_t id = 0;
-  if (session_.subscribe(subject, queue, id) != WIREBIRD_OK)
+  if (session_.subscribe(subject, queue, id, limit) != WIREBIRD_OK)
     throw command_failure(session_.last_failure());
+}
+
+void connection::extend_limit(const message& ignored, std::string_view subject,
+                              std::string_view queue) {
+  if (is_draining_) return;
+  if (has_used_up_limit_) static_cast<void>(session_.unsubscribe(ignored.subscription));
+  subscribe(subject, queue, 1);
+}
+
+void connection::drain() {
+  is_draining_ = true;
+  is_interrupted_ = false;
+  interruption_ = -1;
+  static_cast<void>(session_.drain());  // next() reports a failure
+}
+
+void connection::interrupt_by(int descriptor, std::function<void()> before_sleep) {
+  interruption_ = descriptor;
+  before_sleep_ = std::move(before_sleep);
+}
+
+wirebird_status connection::wait(wirebird_status (client::session::*poll)(clock::time_point),
+                                 clock::time_point end) {
+  if (!before_sleep_) return (session_.*poll)(end);
+  for (;;) {
+    const wirebird_status status = (session_.*poll)(client::session::at_once);
+    if (status != WIREBIRD_TIMEOUT || clock::now() >= end) return status;
+    before_sleep_();
+    std::array<pollfd, 2> events{
+        {{session_.prepare_wait(), POLLIN, 0}, {interruption_, POLLIN, 0}}};
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - clock::now());
+    ::poll(events.data(), events.size(),
+           static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, INT_MAX)));
+    is_interrupted_ = events[1].revents != 0;
+    if (is_interrupted_) return status;
+  }
 }
 
 wirebird_status connection::send_all() {
@@ -98,32 +138,41 @@ void connection::flush() {
 }
 
 std::optional<message> connection::next(clock::time_point end) {
+  if (is_draining_) end = clock::now() + timeout_;
   for (;;) {
     wirebird_status status = send_all();
-    if (status == WIREBIRD_OK) status = session_.next(end);
-    if (status == WIREBIRD_TIMEOUT) return std::nullopt;
+    if (status == WIREBIRD_OK) status = wait(&client::session::next, end);
+    if (status == WIREBIRD_TIMEOUT && is_draining_)
+      throw failure("the server does not answer", exit_timeout);
+    if (status == WIREBIRD_TIMEOUT || (status == WIREBIRD_CLOSED && is_draining_))
+      return std::nullopt;
     if (status == WIREBIRD_OK) break;
-    if (status != WIREBIRD_RECONNECTED) recover(status, end);
+    if (status != WIREBIRD_RECONNECTED && !recover(status, end)) return std::nullopt;
   }
+  const std::uint64_t subscription = session_.received().subscription;
+  has_used_up_limit_ = session_.count_message(subscription);
   const protocol::message_view& whole = session_.received().message;
   return message{std::string(whole.subject), std::string(whole.reply), std::string(whole.headers),
-                 std::string(whole.body)};
+                 std::string(whole.body), subscription};
 }
 
-void connection::recover(wirebird_status status, clock::time_point end) {
+bool connection::recover(wirebird_status status, clock::time_point end) {
   const client::failure& latest = session_.last_failure();
   if (status != WIREBIRD_DISCONNECTED || !reconnect_seconds_ ||
       latest.kind == client::cause::protocol)
     throw command_failure(latest);
-  if (*reconnect_seconds_ <= 0) throw failure(terminal_text(latest.what()));
+  if (*reconnect_seconds_ <= 0 || is_draining_) throw failure(terminal_text(latest.what()));
   std::fprintf(stderr, "wirebird: %s; reconnecting\n", terminal_text(latest.what()).c_str());
   // Another server may permit the subscriptions that this one refuses.
-  while ((status = session_.await_server(end)) == WIREBIRD_SERVER_ERROR) session_.drop(latest);
+  while ((status = wait(&client::session::await_server, end)) == WIREBIRD_SERVER_ERROR)
+    session_.drop(latest);
+  if (is_interrupted_) return false;
   if (status != WIREBIRD_OK)
     throw failure((status == WIREBIRD_TIMEOUT ? "cannot reconnect: " : "") +
                   terminal_text(latest.what()));
   std::fprintf(stderr, "wirebird: reconnected to %s\n",
                terminal_text(current().server().text()).c_str());
+  return true;
 }
 
 connection::clock::time_point end_after(double seconds) {

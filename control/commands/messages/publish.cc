@@ -2,6 +2,7 @@
 #include "control/commands/commands.hh"
 #include "control/commands/connect/connection.hh"
 #include "control/commands/connect/options.hh"
+#include "control/commands/messages/stop_signals.hh"
 #include "control/commands/messages/text.hh"
 
 #include <cstdint>
@@ -48,13 +49,30 @@ int subscribe(const std::vector<std::string>& arguments) {
   line.add_duration("reconnect", reconnect,
                     "how long to try after losing the server; 0: exit at once (default: 1m)");
   const std::vector<std::string> words = line.parse(arguments, 1, SIZE_MAX);
-  connection from(server.settings(), words, queue, reconnect);
+  // What a member of a queue group is sent, no other member gets.
+  const bool takes_jobs = !queue.empty();
+  connection from(server.settings(), words, queue, reconnect, takes_jobs ? count : 0);
+  const stop_signals stop(takes_jobs);
+  from.interrupt_by(stop.descriptor(), flush_output);
   const auto end = end_after(seconds);
-  for (std::uint64_t received = 0; count == 0 || received < count; ++received) {
-    const std::optional<message> one = from.next(end);
-    if (!one) throw failure("no further message in time", exit_timeout);
-    print(*one, as_json, true);
+  std::uint64_t received = 0;
+  try {
+    for (; (count == 0 || received < count) && !stop.has_arrived(); ++received) {
+      const std::optional<message> one = from.next(end);
+      if (!one) break;
+      print_buffered(*one, as_json, true);
+    }
+    if (takes_jobs) {
+      from.drain();
+      for (; const auto one = from.next(end_after(0)); ++received)
+        print_buffered(*one, as_json, true);
+    }
+    flush_output();
+  } catch (const failure&) {
+    if (takes_jobs || !stop.has_arrived()) throw;
   }
+  stop.repeat();
+  if (count == 0 || received < count) throw failure("no further message in time", exit_timeout);
   return exit_done;
 }
 

@@ -2,49 +2,33 @@
 #include "control/commands/commands.hh"
 #include "control/commands/connect/connection.hh"
 #include "control/commands/connect/options.hh"
+#include "control/commands/messages/shell_command.hh"
+#include "control/commands/messages/stop_signals.hh"
 #include "control/commands/messages/text.hh"
 #include "protocol/headers.hh"
 
-#include <array>
-#include <cerrno>
 #include <cmath>
 #include <cstdint>
 #include <cstdio>
-#include <cstdlib>
-#include <cstring>
-#include <memory>
-
-#include <unistd.h>
+#include <optional>
 
 namespace wirebird::commands {
 
 namespace {
 
-struct command_result {
-  std::string headers{}, body{};
-};
+/// The headers with which the services of NATS clients report an error.
+std::string service_error(const std::string& text) {
+  return header_block({"Nats-Service-Error: " + text, "Nats-Service-Error-Code: 500"});
+}
 
-/// Runs a command of the shell with the request as standard input; what it prints is the answer,
-/// without the last line end. A command that fails gives the headers of an error, as services of
-/// NATS clients do.
-command_result answer_of(const std::string& command, const message& request) {
-  const std::unique_ptr<FILE, int (*)(FILE*)> input(std::tmpfile(), &std::fclose);
-  if (!input) throw failure(std::string("no temporary file: ") + std::strerror(errno));
-  std::fwrite(request.body.data(), 1, request.body.size(), input.get());
-  std::rewind(input.get());
-  dup2(fileno(input.get()), STDIN_FILENO);
-  setenv("NATS_SUBJECT", request.subject.c_str(), 1);
-  std::FILE* const output = popen(command.c_str(), "r");
-  if (output == nullptr) throw failure("cannot run " + command + ": " + std::strerror(errno));
-  command_result made;
-  std::array<char, 4096> part{};
-  while (const std::size_t size = std::fread(part.data(), 1, part.size(), output))
-    made.body.append(part.data(), size);
-  if (made.body.ends_with('\n')) made.body.pop_back();
-  if (pclose(output) != 0)
-    made.headers =
-        header_block({"Nats-Service-Error: command failed", "Nats-Service-Error-Code: 500"});
-  return made;
+void send_answer(connection& to, const message& request, const std::string& headers,
+                 std::string_view body) {
+  const std::size_t most = to.max_payload();
+  if (headers.size() + body.size() <= most) return to.publish(request.reply, "", headers, body);
+  const std::string text = "the answer exceeds max_payload, " + std::to_string(most) + " bytes";
+  std::fprintf(stderr, "wirebird: %s: %s\n", terminal_text(request.subject).c_str(), text.c_str());
+  if (const std::string error = service_error(text); error.size() <= most)
+    to.publish(request.reply, "", error, "");
 }
 
 }  // namespace
@@ -99,7 +83,8 @@ int reply(const std::vector<std::string>& arguments) {
   bool as_json = false;
   command_line line(
       "reply SUBJECT [TEXT]",
-      "Answers requests with TEXT, or with their own text without it, one at a time.");
+      "Answers requests with TEXT, or with their own text without it, one at a time.\n"
+      "On SIGTERM or Ctrl-C, it answers the requests that it has, and then ends.");
   line.add("queue,q", value_of(queue, "GROUP"),
            "of several members one answers (default: wirebird-reply)");
   line.add("header,H", value_of(headers, "'NAME: VALUE'")->composing(), "header of the answers");
@@ -112,20 +97,30 @@ int reply(const std::vector<std::string>& arguments) {
                     "how long to try after losing the server; 0: exit at once (default: 1m)");
   const std::vector<std::string> words = line.parse(arguments, 1, 2);
   const std::string block = header_block(headers);
-  connection to(server.settings(), {words[0]}, queue, reconnect);
-  for (std::uint64_t answers = 0; count == 0 || answers < count;) {
-    const std::optional<message> one = to.next(end_after(0));
-    if (!one || one->reply.empty()) continue;
-    if (as_json) print(*one, true, false);
-    if (command.empty()) {
-      to.publish(one->reply, "", block, words.size() == 2 ? words[1] : one->body);
-    } else {
-      const command_result made = answer_of(command, *one);
-      to.publish(one->reply, "", made.headers.empty() ? block : made.headers, made.body);
+  const std::uint64_t limit = queue.empty() ? 0 : count;
+  connection to(server.settings(), {words[0]}, queue, reconnect, limit);
+  const stop_signals stop(true);
+  to.interrupt_by(stop.descriptor(), [] {});
+  std::uint64_t answers = 0;
+  const auto answer = [&](const message& one) {
+    if (one.reply.empty()) {
+      if (limit != 0) to.extend_limit(one, words[0], queue);
+      return;
     }
     ++answers;
-  }
-  to.flush();
+    if (as_json) print(one, true, false);
+    if (command.empty())
+      return send_answer(to, one, block, words.size() == 2 ? words[1] : one.body);
+    const shell_result made = run_for_request(command, one, to.max_payload());
+    send_answer(to, one, made.has_failed ? service_error("command failed") : block, made.output);
+  };
+  while ((count == 0 || answers < count) && !stop.has_arrived())
+    if (const std::optional<message> one = to.next(end_after(0))) answer(*one);
+  // Without a queue group, the other responders have the further requests too.
+  const bool answers_all = !queue.empty() || count == 0;
+  to.drain();
+  while (const std::optional<message> one = to.next(end_after(0)))
+    if (answers_all || answers < count) answer(*one);
   return exit_done;
 }
 

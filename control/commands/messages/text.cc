@@ -6,10 +6,14 @@
 #include "protocol/utf8.hh"
 
 #include <algorithm>
+#include <array>
+#include <cerrno>
 #include <cstdio>
-#include <iostream>
-#include <iterator>
+#include <cstring>
 #include <utility>
+
+#include <poll.h>
+#include <unistd.h>
 
 namespace wirebird::commands {
 
@@ -55,11 +59,26 @@ std::string jetstream_hint(std::string_view subject) {
          "down; see `jetstream` in the configuration, and the server's log";
 }
 
-std::string read_input() {
-  return std::string(std::istreambuf_iterator<char>(std::cin), {});
+std::string read_all(int descriptor, std::string_view name, std::size_t kept_max) {
+  std::string text;
+  std::array<char, 64 * 1024> block;
+  while (const ssize_t count = read(descriptor, block.data(), block.size())) {
+    pollfd readable{descriptor, POLLIN, 0};
+    if (count > 0)
+      text.append(block.data(), std::min(static_cast<std::size_t>(count), kept_max - text.size()));
+    else if (errno == EAGAIN)
+      poll(&readable, 1, -1);
+    else if (errno != EINTR)
+      throw failure("cannot read " + std::string(name) + ": " + std::strerror(errno));
+  }
+  return text;
 }
 
-void print(const message& one, bool as_json, bool with_subject) {
+std::string read_input() {
+  return read_all(STDIN_FILENO, "standard input", SIZE_MAX);
+}
+
+void print_buffered(const message& one, bool as_json, bool with_subject) {
   std::string line = (with_subject ? one.subject + " " : "") + one.body;
   if (as_json) {
     protocol::json_object_writer text;
@@ -77,8 +96,17 @@ void print(const message& one, bool as_json, bool with_subject) {
   }
   line += '\n';
   std::fwrite(line.data(), 1, line.size(), stdout);
+  if (std::ferror(stdout) != 0) flush_output();
+}
+
+void flush_output() {
   if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)
     throw failure("cannot write the output");
+}
+
+void print(const message& one, bool as_json, bool with_subject) {
+  print_buffered(one, as_json, with_subject);
+  flush_output();
 }
 
 }  // namespace wirebird::commands

@@ -3,6 +3,7 @@
 #include "control/commands/command_line.hh"
 #include "control/commands/connect/connection.hh"
 
+#include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,12 +17,17 @@ namespace wirebird::commands {
 /// a subject outside its API.
 [[nodiscard]] std::string jetstream_hint(std::string_view subject);
 
-/// The whole of standard input.
+/// Reads to the end, and returns the first `kept_max` bytes. Throws a failure with the `name`.
+[[nodiscard]] std::string read_all(int descriptor, std::string_view name, std::size_t kept_max);
+/// The whole of standard input. Throws a failure.
 [[nodiscard]] std::string read_input();
 
 /// One line for each message: a JSON object; otherwise the body, behind the subject if
 /// `with_subject`. In JSON `data` is the body, or `base64` if it is no UTF-8. Throws if
 /// the output is closed or full.
 void print(const message&, bool as_json, bool with_subject);
+/// The same, but the line may wait for flush_output().
+void print_buffered(const message&, bool as_json, bool with_subject);
+void flush_output();
 
 }  // namespace wirebird::commands
