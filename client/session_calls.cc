@@ -17,7 +17,8 @@ wirebird_status session::send(const protocol::message_view& message, output kind
                               bool more_follows) {
   if (message.headers.size() + message.body.size() > max_payload())
     throw payload_failure(max_payload());
-  const bool defers = more_follows && is_linked() && link_->io().is_all_deferred();
+  const bool defers =
+      more_follows && kind != output::pull && is_linked() && link_->io().is_all_deferred();
   const unconfirmed before = unconfirmed_;
   const wirebird_status status = publish(message, more_follows);
   if (kind == output::request) unconfirmed_ = std::max(before, unconfirmed::requests);

@@ -13,11 +13,12 @@ class call_transport {
  public:
   enum class output : std::uint8_t {
     request,  ///< of a call
+    pull,
     other,
   };
 
-  /// As session::publish(). With `more_follows`, the message also waits while input is at hand.
-  /// Throws a failure for a message that the server would refuse.
+  /// As session::publish(). With `more_follows`, the message also waits while input is at hand,
+  /// unless it is a pull. Throws a failure for a message that the server would refuse.
   [[nodiscard]] virtual wirebird_status send(const protocol::message_view&, output,
                                              bool more_follows) = 0;
   /// What send() would return for a lack of a server, or WIREBIRD_OK.

@@ -132,8 +132,9 @@ void reader::pull_if_due() {
   // The server wants two heartbeats within a lifetime. A shorter pull shows its own end instead.
   if (lifetime_ >= 2 * heartbeat_interval)
     append_number(body_.append(R"(,"idle_heartbeat":)"), nanoseconds_of(heartbeat_interval));
+  // It leaves with the acknowledgement of the present message, or with the next poll.
   const wirebird_status status = context_.transport.send(
-      {pull_subject_, reply_, {}, body_.append(1, '}')}, call_transport::output::other, false);
+      {pull_subject_, reply_, {}, body_.append(1, '}')}, call_transport::output::pull, true);
   if (status == WIREBIRD_OK)
     wanted_ = batch_;
   else if (wanted_ == 0)

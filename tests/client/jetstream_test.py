@@ -6,6 +6,7 @@ import signal
 
 from tests.client.driving import LONG, LONG_US, Library
 from tests.client.library_test import Site
+from tests.client.mocks import Mock
 from tests.client.storage import add_bucket, add_consumer, add_stream, api, jetstream_block
 from tests.harness import WIREBIRD, Server, expect, main, on_both, repeat, wait_for
 
@@ -203,6 +204,26 @@ def test_a_consumer_and_a_watch_outlast_their_storage_engine():
             seen |= {key} if payload == value else set()
         if value == 'before':
             site.server.kill_child('wirebird-engine', signal.SIGKILL)
+
+
+def test_a_message_that_both_servers_of_a_move_deliver_is_returned_once():
+    def deliver(mock, *numbers):
+        mock.send(''.join(f'MSG orders {number} $JS.ACK.S.C.1.{each}.{each}.0.0 0\r\n\r\n'
+                          for each in numbers))
+
+    old, new = Mock(), Mock()
+    nats = Library(old.url)
+    number, = nats('consume', 'S', 'C', 10)
+    nats('next', 0, gives='timeout')
+    old.on_ping = lambda peer: None  # holds up the move
+    old.send(f'INFO {json.dumps({"ldm": True, "connect_urls": [new.url]})}\r\n')
+    wait_for('the move', lambda: nats('next', 5, gives='timeout') and old.lines.count('PING') > 1)
+    deliver(old, 1, 2)
+    deliver(new, 1, 2, 3)
+    expect([delivered(nats)[1] for _ in range(2)], [1, 2])
+    del old.on_ping
+    old.send('PONG\r\n')
+    expect(delivered(nats)[1], 3)
 
 
 if __name__ == '__main__':
