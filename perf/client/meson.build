@@ -8,3 +8,9 @@ if have_port and jetstream_client_dep.found() and zeromq_dep.found() and iceoryx
     cpp_args: [off_path_args, '-isystem' + iceoryx_headers.stdout().split()[0]],
     dependencies: [libwirebird_dep, jetstream_client_dep, zeromq_dep, iceoryx_dep, threads_dep])
 endif
+
+# What perf/run client_calls runs.
+if jetstream_client_dep.found()
+  executable('calls_cpu', 'calls_cpu.cc', build_by_default: false, cpp_args: off_path_args,
+    dependencies: [libwirebird_dep, jetstream_client_dep])
+endif
