@@ -213,12 +213,12 @@ wirebird_status session::next(clock::time_point end) {
     if (status == WIREBIRD_OK) {
       if (const auto event = all.take_message(*received_)) return *event;
       if (count % operations_per_check != 0) continue;
-    } else if (status == WIREBIRD_CLOSED && (all.may_have_event() || !set_aside_.empty())) {
-      continue;
-    } else if (status != WIREBIRD_TIMEOUT) {
+    } else if (status == WIREBIRD_TIMEOUT) {
+      if (is_interrupted()) continue;
+    } else {
+      // The end of the client comes after the outcomes of its calls.
+      if (status == WIREBIRD_CLOSED && (all.may_have_event() || !set_aside_.empty())) continue;
       return status;
-    } else if (is_interrupted()) {
-      continue;
     }
     if (end == at_once || clock::now() >= end) return WIREBIRD_TIMEOUT;
   }

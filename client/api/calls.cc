@@ -1,5 +1,5 @@
 // The functions of wirebird.h for calls, consumers and watches. They check the arguments.
-#include "client/api/arguments.hh"
+#include "client/api/client_arguments.hh"
 #include "client/api/handle.hh"
 #include "client/dispatcher.hh"
 #include "client/jetstream/replies.hh"

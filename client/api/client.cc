@@ -1,5 +1,5 @@
 // The functions of wirebird.h that use a connection. They check the arguments for the session.
-#include "client/api/arguments.hh"
+#include "client/api/client_arguments.hh"
 #include "client/api/handle.hh"
 #include "client/dispatcher.hh"
 #include "protocol/subject.hh"

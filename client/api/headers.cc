@@ -1,7 +1,7 @@
 // The functions of wirebird.h for header blocks.
 #include "protocol/headers.hh"
 
-#include "client/api/arguments.hh"
+#include "client/api/client_arguments.hh"
 #include "client/jetstream/replies.hh"
 
 using wirebird::client::bytes_of;

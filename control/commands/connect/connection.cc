@@ -54,14 +54,10 @@ bool message::means_no_responders() const {
 connection::connection(connect_settings settings)
     : timeout_(settings.timeout), session_(open_session(std::move(settings), std::nullopt)) {}
 
-connection::connection(connect_settings settings, const std::vector<std::string>& subjects,
-                       std::string_view queue, double reconnect_seconds, std::uint64_t limit)
+connection::connection(connect_settings settings, double reconnect_seconds)
     : timeout_(settings.timeout),
       session_(open_session(std::move(settings), reconnect_seconds)),
-      reconnect_seconds_(reconnect_seconds) {
-  for (const std::string& each : subjects) subscribe(each, queue, limit);
-  flush();
-}
+      reconnect_seconds_(reconnect_seconds) {}
 
 void connection::publish(std::string_view subject, std::string_view reply, std::string_view headers,
                          std::string_view body) {

@@ -10,7 +10,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace wirebird::commands {
 
@@ -40,11 +39,9 @@ class connection {
 
   /// Logs in at the first server that admits the client. The loss of that server is a failure.
   explicit connection(connect_settings);
-  /// The same with subscriptions that move to any server that answers within `reconnect_seconds` of
+  /// The same for subscriptions that move to any server that answers within `reconnect_seconds` of
   /// a loss. Standard error says so. Messages in between are lost, as with every NATS client.
-  /// `limit`: as for subscribe().
-  connection(connect_settings, const std::vector<std::string>& subjects, std::string_view queue,
-             double reconnect_seconds, std::uint64_t limit = 0);
+  connection(connect_settings, double reconnect_seconds);
 
   /// `headers`: a whole block, or empty.
   void publish(std::string_view subject, std::string_view reply, std::string_view headers,

@@ -51,8 +51,10 @@ int subscribe(const std::vector<std::string>& arguments) {
   const std::vector<std::string> words = line.parse(arguments, 1, SIZE_MAX);
   // What a member of a queue group is sent, no other member gets.
   const bool takes_jobs = !queue.empty();
-  connection from(server.settings(), words, queue, reconnect, takes_jobs ? count : 0);
+  connection from(server.settings(), reconnect);
   const stop_signals stop(takes_jobs);
+  for (const std::string& each : words) from.subscribe(each, queue, takes_jobs ? count : 0);
+  from.flush();
   from.interrupt_by(stop.descriptor(), flush_output);
   const auto end = end_after(seconds);
   std::uint64_t received = 0;

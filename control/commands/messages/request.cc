@@ -98,8 +98,10 @@ int reply(const std::vector<std::string>& arguments) {
   const std::vector<std::string> words = line.parse(arguments, 1, 2);
   const std::string block = header_block(headers);
   const std::uint64_t limit = queue.empty() ? 0 : count;
-  connection to(server.settings(), {words[0]}, queue, reconnect, limit);
+  connection to(server.settings(), reconnect);
   const stop_signals stop(true);
+  to.subscribe(words[0], queue, limit);
+  to.flush();
   to.interrupt_by(stop.descriptor(), [] {});
   std::uint64_t answers = 0;
   const auto answer = [&](const message& one) {

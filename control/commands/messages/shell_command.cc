@@ -50,8 +50,9 @@ shell_result run_for_request(const std::string& command, const message& request,
   if (!input) throw failure(std::string("no temporary file: ") + std::strerror(errno));
   std::fwrite(request.body.data(), 1, request.body.size(), input.get());
   // The command must not take a part of the request for the whole.
-  if (std::fflush(input.get()) != 0 || std::ferror(input.get()) != 0) return {.has_failed = true};
-  std::rewind(input.get());
+  if (std::fflush(input.get()) != 0 || std::ferror(input.get()) != 0 ||
+      std::fseek(input.get(), 0, SEEK_SET) != 0)
+    return {.has_failed = true};
   setenv("NATS_SUBJECT", request.subject.c_str(), 1);
   std::array<int, 2> ends{};
   if (pipe2(ends.data(), O_CLOEXEC) != 0) fail_to_run(command, errno);
