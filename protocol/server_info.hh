@@ -68,7 +68,6 @@ struct server_info {
   bool acc_is_sys = false;       ///< that is the system account
   std::string xkey;              ///< the public key that encrypts auth callout
   std::int64_t api_level = 0;    ///< of JetStream
-  std::string wirebird_version;  ///< our own version under the key `wirebird`
   websocket_info websocket{};    ///< has no key
   std::string mqtt_host{};       ///< of the MQTT listener; has no key, like the port
   std::uint16_t mqtt_port = 0;
@@ -93,7 +92,6 @@ struct server_info {
     of.add_if_set("acc_is_sys", self.acc_is_sys);
     of.add_if_set("xkey", self.xkey);
     of.add_if_set("api_lvl", self.api_level);
-    of.add_if_set("wirebird", self.wirebird_version);
     of.add_if_set("wirebird_handover", self.has_handover);
   }
 };

@@ -52,14 +52,13 @@ TEST(info, every_field_stands_in_its_place) {
   info.cluster = "c";
   info.connect_urls = {"a:1", "[::1]:2"};
   info.ldm = true;
-  info.wirebird_version = "0.1.0";
   EXPECT_EQ(info_line(info),
             "INFO {\"server_id\":\"NABC\",\"server_name\":\"NABC\",\"version\":\"2.9.10\","
             "\"proto\":1,\"git_commit\":\"abcdef0\",\"go\":\"go1.19.8\",\"host\":\"127.0.0.1\","
             "\"port\":4901,\"headers\":false,\"auth_required\":true,\"tls_required\":true,"
             "\"tls_verify\":true,\"tls_available\":true,\"max_payload\":-1,\"client_id\":5,"
             "\"client_ip\":\"127.0.0.1\",\"nonce\":\"n\",\"cluster\":\"c\","
-            "\"connect_urls\":[\"a:1\",\"[::1]:2\"],\"ldm\":true,\"wirebird\":\"0.1.0\"} \r\n");
+            "\"connect_urls\":[\"a:1\",\"[::1]:2\"],\"ldm\":true} \r\n");
 }
 
 TEST(info, what_is_written_can_be_read) {
@@ -68,7 +67,6 @@ TEST(info, what_is_written_can_be_read) {
   info.client_id = 18446744073709551615U;
   info.connect_urls = {"a:1", "b:2"};
   info.ldm = true;
-  info.wirebird_version = "0.1.0";
   server_info read;
   read.connect_urls = {"old"};
   ASSERT_TRUE(read_info(json_of(info), read));
