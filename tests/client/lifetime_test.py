@@ -96,6 +96,7 @@ def test_a_client_returns_to_shared_memory_as_it_leaves_a_lame_duck():
     nats.subscribe('jobs', 'workers')
     expect(nats.info().transport, 'tcp')
     path.symlink_to(hidden)
+    remote.client()  # keeps the server running
     nats.start('next', LONG)
     remote.signal(signal.SIGUSR2)
     wait_for('the move', lambda: 'desk' in client_names(local) and

@@ -81,16 +81,16 @@ def test_a_signal_lets_reply_answer_what_it_has(binary):
     server, gate = Server(binary), folder() / 'gate'
     peer = server.client().subscribe('answers')
     os.mkfifo(gate)
+    cleanup.callback(os.close, opener := os.open(gate, os.O_RDWR))
     for number in signal.SIGTERM, signal.SIGINT:
-        child = subscriber(server, 'reply', 'jobs', '--exec', f'head -c 1 {gate}; echo done',
+        started = folder() / 'started'
+        child = subscriber(server, 'reply', 'jobs', '--exec', f'touch {started}; head -c 1 {gate}',
                            start_new_session=True)
         send_jobs(peer, 5)
-        for index in range(5):
-            with gate.open('w') as writer:  # opens once the command runs
-                if index == 0:
-                    os.killpg(child.pid, number)  # as a terminal does
-                writer.write('+')
-            expect(peer.take().body, '+done')
+        wait_for('the first command', started.exists)
+        os.killpg(child.pid, number)  # as a terminal does
+        os.write(opener, b'abcde')
+        expect([peer.take().body for _ in range(5)], list('abcde'))
         finish(child)
         await_subscriptions(server, 0)
     child = subscriber(server, 'reply', 'jobs')
