@@ -12,7 +12,7 @@ struct cure {
   std::string lines{};  ///< what to write, separated by line feeds
 };
 
-/// The message about a configuration that would admit somebody by accident. `place` is the
+/// The message about a configuration that would admit a peer by accident. `place` is the
 /// `FILE:LINE:COLUMN: ` of the cause, or empty if flags are the cause. `danger` is one sentence.
 ///
 /// The first cure must be a flag or lines that nats-server accepts too, because both servers may

@@ -17,7 +17,7 @@ namespace wirebird::auth {
 
 /// Whether a deny rule applies to some messages for this queue group, which may be empty.
 [[nodiscard]] bool denies_some_subject(const permission&, std::string_view queue = {}) noexcept;
-/// Whether this is a JetStream call for a stream of MQTT by a user who is denied some subject.
+/// Whether this is a JetStream call for a stream of MQTT by a user that is denied some subject.
 /// These streams hold every topic, and their responses cannot be filtered by topic.
 [[nodiscard]] bool bypasses_denied_topics(const permissions&, std::string_view subject) noexcept;
 

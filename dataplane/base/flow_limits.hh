@@ -116,7 +116,7 @@ inline constexpr std::uint64_t window_burst_bytes = 4096;
 inline constexpr std::uint64_t window_burst_fraction =
     route_window_bytes_max / publisher_read_bytes;
 /// On a leaf connection or gateway, the names of publishers may take this part of the output while
-/// nobody has to wait. Unused credit adds up to the second number.
+/// no client has to wait. Unused credit adds up to the second number.
 inline constexpr std::int64_t names_fraction = 16;
 inline constexpr std::int64_t names_credit_bytes_max = 16 * 1024;
 /// A peer may have this part of the memory for output in flight on such a link.
@@ -195,7 +195,7 @@ static_assert(stopped_fraction_of_deadline > 1, "publishers continue before a su
 inline constexpr std::uint64_t gate_fraction = 32;
 /// With many workers, each gate still admits the reads of one turn of resumed publishers.
 inline constexpr std::uint64_t gate_bytes_min = resumed_per_turn * publisher_read_bytes;
-/// A probe that has brought no request to wait after this time shows that nobody has to wait.
+/// A probe that has brought no request to wait after this time shows that no wait is needed.
 inline constexpr duration probe_time = ack_timeout_min;
 
 // Subscribers that stall their publishers

@@ -218,12 +218,12 @@ struct counters {
     visit("match_cache_hits", match_cache_hits);
     visit("match_cache_misses", match_cache_misses);
     visit("fanouts_split", fanouts_split);
-    visit("no_responders", no_responders);
-    visit("no_subscriber_msgs", no_subscriber_msgs);
     for_each_of_accounts_and_routes(visit);
   }
   template <typename Visitor>
   void for_each_of_accounts_and_routes(Visitor& visit) const {
+    visit("no_responders", no_responders);
+    visit("no_subscriber_msgs", no_subscriber_msgs);
     visit("trace_events", trace_events);
     visit("traces_skipped", traces_skipped);
     visit("traces_cut", traces_cut);

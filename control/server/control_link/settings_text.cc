@@ -222,6 +222,24 @@ void add_monitor_access(plane::server_settings& made, const config::control_plan
     made.monitor_logins.push_back(each.user + ':' + monitor_verifier(each.secret.reveal(), salt));
 }
 
+/// Adds the links and the services, and the names of users if there is room for them.
+std::string text_within_limit(plane::server_settings made, const config::options& options,
+                              const protocol::server_info& identity,
+                              const other_listeners& listens) {
+  const auto whole_text = [&] {
+    protocol::json_object_writer text;
+    write_settings(text, made);
+    add_links(text, options, identity, listens);
+    if (options.services.is_on()) write_settings(text, services_settings_of(options));
+    return std::move(text).finish();
+  };
+  if (options.has_links()) made.user_names = first_user_names(options.authorization);
+  if (std::string text = whole_text(); text.size() <= status_memory::settings_bytes_max)
+    return text;
+  made.user_names.clear();
+  return whole_text();
+}
+
 }  // namespace
 
 std::string settings_text(const config::options& options, const protocol::server_info& identity,
@@ -283,19 +301,7 @@ std::string settings_text(const config::options& options, const protocol::server
   if (!listens.engine.version.empty()) add_engine(made.engine, listens.engine);
   made.engine.domain = identity.domain;
   if (options.services.is_on()) made.services_account = services_account(options);
-
-  const auto whole_text = [&] {
-    protocol::json_object_writer text;
-    write_settings(text, made);
-    add_links(text, options, identity, listens);
-    if (options.services.is_on()) write_settings(text, services_settings_of(options));
-    return std::move(text).finish();
-  };
-  if (options.has_links()) made.user_names = first_user_names(options.authorization);
-  if (std::string text = whole_text(); text.size() <= status_memory::settings_bytes_max)
-    return text;
-  made.user_names.clear();
-  return whole_text();
+  return text_within_limit(std::move(made), options, identity, listens);
 }
 
 }  // namespace wirebird::agent

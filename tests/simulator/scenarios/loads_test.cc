@@ -25,7 +25,7 @@ TEST(random_loads, a_site_buffers_a_burst_from_afar) {
   play_seeds(play_burst_from_afar, 4);
 }
 
-TEST(random_loads, slow_uploads_finish_and_delay_nobody) {
+TEST(random_loads, slow_uploads_finish_and_delay_no_client) {
   play_seeds(play_slow_uploads, 4);
 }
 

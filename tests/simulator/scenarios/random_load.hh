@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <functional>
 
-/// Random loads that a server must carry without closing anybody. The nodes have little memory, so
+/// Random loads that a server must carry without closing a client. The nodes have little memory, so
 /// that tens of megabytes reach their limits. A violated rule is a failure of GoogleTest.
 namespace wirebird::simulator {
 

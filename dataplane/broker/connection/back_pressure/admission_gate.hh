@@ -22,7 +22,7 @@ namespace wirebird::broker {
 /// it only by its requests to wait.
 ///
 /// Such a request expires. A full gate then lets one message pass as a *probe*, which either brings
-/// a new request or shows, by bringing none, that nobody has to wait any more.
+/// a new request or shows, by bringing none, that no client has to wait any more.
 ///
 /// Invariants, which verify() asserts: the timer is armed, and a queue at a gate that is not closed
 /// has a task that resumes it.
