@@ -123,7 +123,7 @@ def test_an_empty_list_permits_nothing_but_replies():
         {user: mute, password: mute, permissions { publish: [] }}
         {user: worker, password: worker, permissions { publish: [], allow_responses: true }}] }''')
     assert server.client('deaf').errors_of('SUB a 1\r\n')
-    asker, mute, worker = (server.client(name).subscribe(name) for name in ('all', 'mute', 'worker'))
+    asker, mute, worker = (server.client(one).subscribe(one) for one in ('all', 'mute', 'worker'))
     for each in mute, worker:
         assert each.errors_of('PUB all 0\r\n\r\n')
     inbox = asker.send_request('worker')

@@ -64,9 +64,9 @@ def test_the_streams_of_mqtt_are_closed_to_a_user_with_a_deny_rule():
     denied, ask = server.client('u'), '{"last_by_subj":"$MQTT.rmsgs.pay.card"}'
     assert 'message' in server.client('a').request('$JS.API.STREAM.MSG.GET.$MQTT_rmsgs', ask).json
     for prefix in '$JS.API', '$JS.hub.API':
-        for call in ('STREAM.MSG.GET.$MQTT_rmsgs', 'DIRECT.GET.$MQTT_msgs', 'STREAM.INFO.$MQTT_sess',
+        for call in ('STREAM.MSG.GET.$MQTT_rmsgs', 'DIRECT.GET.$MQTT_msgs',
                      'CONSUMER.CREATE.$MQTT_msgs.c', 'CONSUMER.DURABLE.CREATE.$MQTT_rmsgs.c',
-                     'STREAM.SNAPSHOT.$MQTT_qos2in'):
+                     'STREAM.SNAPSHOT.$MQTT_qos2in', 'STREAM.INFO.$MQTT_sess'):
             expect(denied.errors_of(f'PUB {prefix}.{call} reply 0\r\n\r\n'),
                    [f'Permissions Violation for Publish to "$JS.API.{call}"'])
     assert 'error' not in denied.request('$JS.API.STREAM.CREATE.OWN', '{"name":"OWN"}').json

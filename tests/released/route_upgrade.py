@@ -12,7 +12,8 @@ import signal
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from tests.harness import WIREBIRD, Server, expect, foreign_address, free_port, main, settle, wait_for
+from tests.harness import (WIREBIRD, Server, expect, foreign_address, free_port, main, settle,
+                           wait_for)
 
 SUBJECTS = (f'steps.{number}' for number in itertools.count())
 CLIENT_LOGIN = 'authorization { user: app, password: app, timeout: 60 }'

@@ -18,7 +18,8 @@ def nginx(servers):
                      f'{body} }}\n' for port, body in servers.items())
     cleanup.enter_context(running('nginx', f'''events {{}}
         http {{ access_log off; {NO_TEMPORARY_FILES}; proxy_buffering off;
-                ssl_certificate {certificate}; ssl_certificate_key {key};\n{blocks} }}''', *servers))
+                ssl_certificate {certificate}; ssl_certificate_key {key};
+                {blocks} }}''', *servers))
 
 
 def open_page(origin):
