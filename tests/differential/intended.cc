@@ -18,8 +18,6 @@ std::string joined(const std::vector<std::string>& lines) {
 bool set_field(intended_difference& entry, const std::string& word, const std::string& value) {
   if (word == "case")
     entry.shown_by = value;
-  else if (word == "removed")
-    entry.removed = value;
   else if (word == "input")
     entry.input = value;
   else if (word == "oracle")
@@ -45,25 +43,8 @@ std::optional<difference> first_difference(const dialogue& script, const transcr
   return std::nullopt;
 }
 
-transcript without_removed(transcript wirebird, const std::vector<intended_difference>& all,
-                           covered_ids& ids) {
-  for (const intended_difference& one : all) {
-    if (one.removed.empty()) continue;
-    const std::regex pattern(one.removed);
-    for (std::vector<std::string>& step : wirebird) {
-      for (std::string& line : step) {
-        std::string left = std::regex_replace(line, pattern, "");
-        if (left == line) continue;
-        ids.insert(one.id);
-        line = std::move(left);
-      }
-    }
-  }
-  return wirebird;
-}
-
 bool intended_difference::covers(const difference& seen) const {
-  return removed.empty() && std::regex_search(seen.input, std::regex(input)) &&
+  return std::regex_search(seen.input, std::regex(input)) &&
          std::regex_search(seen.oracle, std::regex(oracle)) &&
          std::regex_search(seen.wirebird, std::regex(wirebird));
 }
@@ -84,8 +65,7 @@ std::vector<intended_difference> read_intended(const std::string& text) {
     }
   }
   for (const intended_difference& one : all) {
-    const bool has_patterns =
-        !one.removed.empty() || !(one.input.empty() || one.oracle.empty() || one.wirebird.empty());
+    const bool has_patterns = !(one.input.empty() || one.oracle.empty() || one.wirebird.empty());
     if (one.shown_by.empty() || !has_patterns || one.reason.empty()) {
       throw std::runtime_error("intended.txt: " + one.id + " lacks a field");
     }

@@ -20,15 +20,13 @@ struct difference {
                                                          const transcript& oracle,
                                                          const transcript& wirebird);
 
-/// A difference that we want, with its reason. Patterns are ECMAScript expressions. Either
-/// `removed` says what is taken out of our lines before they are compared; or the three others must
-/// be found in the fields of a difference, and what follows it in the dialogue is not compared.
-/// `shown_by` is the name of the case that must show it: when it no longer does, the entry is stale
-/// and fails.
+/// A difference that we want, with its reason. Patterns are ECMAScript expressions. All three
+/// must be found in the fields of a difference, and what follows it in the dialogue is not
+/// compared. `shown_by` is the name of the case that must show it: when it no longer does, the
+/// entry is stale and fails.
 struct intended_difference {
   std::string id;
   std::string shown_by;
-  std::string removed;
   std::string input;
   std::string oracle;
   std::string wirebird;
@@ -39,11 +37,6 @@ struct intended_difference {
 
 /// The entries that played a part in one dialogue, by id.
 using covered_ids = std::set<std::string>;
-
-/// `wirebird` without what the entries remove; adds the ids of those that removed something.
-[[nodiscard]] transcript without_removed(transcript wirebird,
-                                         const std::vector<intended_difference>& all,
-                                         covered_ids& ids);
 
 /// Reads intended.txt. throws: std::runtime_error if an entry lacks a field.
 [[nodiscard]] std::vector<intended_difference> read_intended(const std::string& text);

@@ -57,8 +57,7 @@ verdict judge(broker_pair& brokers, const dialogue& script, const std::vector<sp
   brokers.configure(script.server);
   const transcript oracle = brokers.ask_oracle(script);
   for (const splitting how : ways) {
-    const transcript ours =
-        without_removed(brokers.ask_wirebird(script, how), intended, result.intended);
+    const transcript ours = brokers.ask_wirebird(script, how);
     const auto seen = first_difference(script, oracle, ours);
     if (!seen) continue;
     const intended_difference* entry = covering(intended, *seen);

@@ -119,16 +119,6 @@ TEST(differential_intended, covers_what_it_describes_and_nothing_else) {
                std::runtime_error);
 }
 
-TEST(differential_intended, removes_only_what_it_names_and_says_so) {
-  const auto all = read_intended("difference d\ncase c\nremoved ,\"w\":1\nreason r\n");
-  covered_ids ids;
-  EXPECT_EQ(without_removed({{"a: {\"x\":1,\"w\":1}"}}, all, ids), (transcript{{"a: {\"x\":1}"}}));
-  EXPECT_TRUE(ids.contains("d"));
-  ids.clear();
-  static_cast<void>(without_removed({{"a: {\"x\":1}"}}, all, ids));
-  EXPECT_TRUE(ids.empty()) << "nothing was removed: the entry is stale";
-}
-
 TEST(differential_intended, the_first_step_that_parts_is_the_difference) {
   const auto script = read_cases("case c\na > 1\na > 2\n", "here").front();
   const transcript same{{"x"}, {"y"}, {"z"}, {}};
