@@ -45,20 +45,20 @@ TEST(command_line, the_last_of_a_repeated_flag_wins) {
   EXPECT_FALSE(result.run->log.debug);
 }
 
-TEST(command_line, unknown_flag_prints_usage_and_exits_0) {
+TEST(command_line, unknown_flag_prints_usage_and_exits_2) {
   const command result = read_words({"-badflag"});
   EXPECT_FALSE(result.run);
-  EXPECT_EQ(result.exit_code, 0);
+  EXPECT_EQ(result.exit_code, 2);
   EXPECT_EQ(result.error, "flag provided but not defined: -badflag\n");
   EXPECT_TRUE(result.out.starts_with("\nUsage: wirebird [options]\n"));
 }
 
-TEST(command_line, bad_values_print_gos_sentences_and_exit_0) {
+TEST(command_line, bad_values_print_gos_sentences_and_exit_2) {
   EXPECT_EQ(read_words({"-D=maybe"}).error,
             "invalid boolean value \"maybe\" for -D: parse error\n");
   EXPECT_EQ(read_words({"-p", "abc"}).error, "invalid value \"abc\" for flag -p: parse error\n");
   EXPECT_EQ(read_words({"-p"}).error, "flag needs an argument: -p\n");
-  EXPECT_EQ(read_words({"-p", "abc"}).exit_code, 0);
+  EXPECT_EQ(read_words({"-p", "abc"}).exit_code, 2);
 }
 
 TEST(command_line, a_stray_word_exits_1) {

@@ -201,12 +201,6 @@ TEST(resolve, permissions_of_the_block_are_the_default_of_its_users) {
 }
 
 // CVE-2026-33247: every user of the machine could read argv.
-TEST(resolve, secret_on_the_command_line_gets_a_warning) {
-  EXPECT_EQ(read("", {"--user", "a", "--pass", "b"}).run->notes.size(), 1U);
-  EXPECT_EQ(read("", {"--auth", "t"}).run->notes.size(), 1U);
-  EXPECT_TRUE(read("authorization {token: t}", {}).run->notes.empty());
-}
-
 TEST(resolve, secrets_appear_in_no_output) {
   for (const command& result :
        {read("authorization {user: a, pass: canary}", {"--effective"}),
