@@ -50,7 +50,7 @@ VALID = [
     exporting('{service: a, response_type: Stream, threshold: "1s", allow_trace: true}'),
     exporting('{service: a, latency: {sampling: "50%", subject: r}}, {service: b, latency: r}'),
     exporting('{service: a, latency: {sampling: headers, subject: r}}'),
-    exporting('{stream: a, accounts: []}, {stream: a, accounts: [B]}, {}'),
+    exporting('{stream: a}, {stream: a, accounts: [B]}, {}'),
     importing(stream('s.>', 'prefix: "p."'), stream('s.*.*', 'to: "$2.{{wildcard(1)}}"')),
     importing(stream('s.a', 'to: b, allow_trace: true'), service('q.a', 'to: "m.>", share: true')),
     importing(service('who.A.>', 'to: "who.>"'), service('q.a', 'to: x'), service('q.a', 'to: y')),

@@ -118,6 +118,8 @@ class oracle : public testing::Test {
     for (std::size_t size = 0; (size = std::fread(part.data(), 1, part.size(), pipe)) > 0;)
       text.append(part.data(), size);
     const int status = ::pclose(pipe);
+    // nats-server exits with 0 after an invalid flag, and Wirebird with 2.
+    if (status == 0 && !text.empty() && !text.contains(" is valid")) return {canonical(text), 2};
     return {canonical(text), WIFEXITED(status) ? WEXITSTATUS(status) : -1};
   }
   /// nats-server walks its maps in random order and reports the first error, so one question has
