@@ -1,6 +1,7 @@
 #include "control/daemon/gateway/cors.hh"
 
 #include "control/common/web_origins.hh"
+#include "protocol/url.hh"
 
 #include <string_view>
 
@@ -16,8 +17,12 @@ page_fields page_of(const message& request) {
 }  // namespace
 
 bool is_from_admitted_page(const message& request, std::span<const std::string> origins) {
-  const page_fields page = page_of(request);
-  return !page.is_foreign() || page.grant_by(origins);
+  page_fields page = page_of(request);
+  if (!page.is_foreign()) return true;
+  // A link or an image sends no `Origin`, but its `Referer` begins with one.
+  if (const auto referer = find_field(request.fields, "Referer"); referer && !page.origin)
+    page.origin = referer->substr(0, referer->size() - protocol::split_url(*referer).rest.size());
+  return page.grant_by(origins).has_value();
 }
 
 void append_cors_fields(std::string& fields, const message& request,

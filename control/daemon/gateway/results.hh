@@ -49,7 +49,7 @@ inline constexpr auto result_texts = std::to_array<result_text>({
     {"forbidden", 403, "the gateway may not call this service"},
     {"foreign_page", 403, "a web page of another origin needs an entry in cors_origins"},
     {"foreign_loopback", 403,
-     "the service has announced a loopback address from another machine, which needs proxy_allow"},
+     "a loopback address from another machine or account needs proxy_allow"},
     {"bad_path", 404, "the path names no service"},
     {"bad_method", 405, "the service does not take this method"},
     {"slow_request", 408, "the request took too long to arrive"},

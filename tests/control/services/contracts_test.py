@@ -140,9 +140,11 @@ def test_only_programs_own_pages_and_listed_pages_call_subjects():
     Responder(node, {'echo': lambda *asked: calls.append(asked) or b''})
     admitted = [{}, {'Origin': f'http://127.0.0.1:{node.gateway}'}, {'Sec_Fetch_Site': 'none'},
                 {'Origin': other, 'Sec_Fetch_Site': 'same-origin'},  # behind a proxy
-                {'Origin': listed}, {'Origin': listed, 'Sec_Fetch_Site': 'cross-site'}]
+                {'Origin': listed}, {'Origin': listed, 'Sec_Fetch_Site': 'cross-site'},
+                {'Referer': listed + '/page?a=b', 'Sec_Fetch_Site': 'cross-site'}]  # a link
     refused = [{'Origin': other}, {'Origin': 'null'}, {'Origin': 'http://127.0.0.1:1'},
-               {'Sec_Fetch_Site': 'cross-site'}, {'Origin': other, 'Sec_Fetch_Site': 'same-site'}]
+               {'Sec_Fetch_Site': 'cross-site'}, {'Origin': other, 'Sec_Fetch_Site': 'same-site'},
+               {'Referer': f'{other}/{listed}', 'Sec_Fetch_Site': 'cross-site'}]
     for body in None, '{}':
         for fields in refused:
             assert refusal(node.call('/echo', body, **fields)) == (403, 'foreign_page'), fields
