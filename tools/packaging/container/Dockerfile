@@ -1,4 +1,4 @@
-# From the root of the repository:  docker build -f tools/container/Dockerfile -t wirebird .
+# From the root of the repository:  docker build -f tools/packaging/container/Dockerfile -t wirebird .
 # tools/image builds the same image without Docker, and reads its settings from the last stage.
 FROM debian:bookworm AS build
 # Debian's GCC is too old, so tools/setup takes GCC 16 from conda-forge.

@@ -1,7 +1,7 @@
 # Three servers that find each other by DNS, behind HAProxy. Clients connect to port 4222.
 #
-#   docker compose -f tools/container/compose.yaml up
-#   docker stack deploy -c tools/container/compose.yaml wirebird
+#   docker compose -f tools/packaging/container/compose.yaml up
+#   docker stack deploy -c tools/packaging/container/compose.yaml wirebird
 #
 # Every node of a swarm needs the image; set WIREBIRD_IMAGE to its name in your registry.
 version: "3.8"

@@ -1,6 +1,6 @@
 # Values for the official chart, nats/nats 2.14:
 #
-#   helm install nats nats/nats -f tools/container/helm-values.yaml \
+#   helm install nats nats/nats -f tools/packaging/container/helm-values.yaml \
 #     --set container.image.registry=YOUR_REGISTRY
 #
 # JetStream and MQTT need the image's variant VERSION-jetstream.
