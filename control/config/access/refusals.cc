@@ -67,13 +67,14 @@ void refuse_public_authorities(reading& to, const std::optional<tls_block>& bloc
   const std::string danger = "The " + listener +
                              " port admits everybody who has a certificate from any public "
                              "authority, because tls has no ca_file.";
+  if (block->place.empty())
+    return to.refusals.push_back(
+        refusal_text("--tlsverify: ", danger,
+                     {{"Name the authority of your own certificates:", "--tlscacert ca.pem"}}));
   to.refusals.push_back(
-      block->place.empty()
-          ? refusal_text("--tlsverify: ", danger,
-                         {{"Name the authority of your own certificates:", "--tlscacert ca.pem"}})
-          : refusal_text(block->place, danger,
-                         {{"Name the authority of your own certificates in that block tls:",
-                           R"(ca_file: "ca.pem")"}}));
+      refusal_text(block->place, danger,
+                   {{"Name the authority of your own certificates in that block tls:",
+                     R"(ca_file: "ca.pem")"}}));
 }
 
 void refuse_cookies_of_any_origin(reading& to) {
