@@ -47,14 +47,16 @@ engine_stop::engine_stop(std::optional<engine_access> ready, const config::engin
       progressed_at_(now),
       reported_at_(now) {}
 
-void engine_stop::advance(const engine_process& process) {
+void engine_stop::advance(const engine_process& process, bool waits_for_disk) {
   if (kill_by_ == never) {
     if (!await_queues()) return;
     written_bytes_ = bytes_written_by_engine(process);
     process.signal(SIGINT);
     kill_by_ = worker::read_clock() + exit_time_max;
   }
-  await_exit(process, worker::read_clock());
+  const instant now = worker::read_clock();
+  if (waits_for_disk) on_progress(now);
+  await_exit(process, now);
 }
 
 bool engine_stop::await_queues() {

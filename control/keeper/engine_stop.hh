@@ -30,8 +30,9 @@ class engine_stop {
               instant now);
 
   [[nodiscard]] instant next_time() const noexcept { return next_time_; }
-  /// Takes one step, which may block for a few seconds.
-  void advance(const engine_process&);
+  /// Takes one step, which may block for a few seconds. `waits_for_disk`: we hold a call of the
+  /// engine until a sync ends, which counts as progress after the signal.
+  void advance(const engine_process&, bool waits_for_disk);
 
  private:
   /// returns: whether the engine may get its signal.
