@@ -118,6 +118,13 @@ result<store_choice> choose_store(const config::options& run) {
   if (fs::equivalent(old_store, new_store, error)) return store_choice{durable.path};
   const bool is_old_used = has_streams(old_store);
   const bool is_new_used = has_streams(new_store);
+  // Test suites set TMPDIR to get a store of their own, and must not open the developer's.
+  if (is_new_used && durable.kind == durable_kind::of_user &&
+      temporary.store_dir != default_store_dir(nullptr)) {
+    temporary.warning +=
+        "; TMPDIR is set, so the streams in " + durable.path.string() + " are not opened";
+    return temporary;
+  }
   if (is_old_used && is_new_used)
     return std::unexpected("both " + temporary.store_dir + " and " + durable.path.string() +
                            " hold streams: name one of them in store_dir");

@@ -17,8 +17,8 @@ struct store_choice {
   std::string warning{};  ///< set if the streams may vanish there
 };
 
-/// Reads both directories, and changes neither. Fails if both hold streams. wirebird calls it
-/// before it starts the keeper, which does not get these variables.
+/// Reads both directories, and changes neither. Fails if both hold streams, unless TMPDIR selects
+/// one. wirebird calls it before it starts the keeper, which does not get these variables.
 result<store_choice> choose_store(const config::options&);
 
 }  // namespace wirebird::agent

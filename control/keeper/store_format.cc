@@ -170,15 +170,25 @@ bool is_missing_or_empty(const path& file) {
   return error ? error == std::errc::no_such_file_or_directory : size == 0;
 }
 
-/// What cannot be read, and what a symbolic link leads to, may hold messages.
-bool may_hold_messages(const path& stream) {
+/// Whether the engine writes such a file for a stream that has no message.
+bool is_stream_metadata(const path& file) {
+  const std::string name = file.filename();
+  const auto begins = [&name](const char* known) { return name.starts_with(known); };
+  return std::ranges::any_of(std::array{"meta.", "index.db", "o.dat"}, begins) ||
+         (file.parent_path().filename() == "msgs" && !name.contains(".blk"));
+}
+
+/// Content is a block with messages, and also a file of the operator, a volume, a symbolic link,
+/// and whatever cannot be read.
+bool may_have_content(const path& stream) {
   std::error_code error;
   if (!std::filesystem::is_directory(std::filesystem::symlink_status(stream, error))) return true;
   for (std::filesystem::recursive_directory_iterator each(stream, error), end; each != end;
-       each.increment(error))
-    if (each->is_symlink(error) ||
-        (each->path().extension() == ".blk" && !is_missing_or_empty(*each)))
+       each.increment(error)) {
+    if (each->is_symlink(error) || each->path().filename() == "lost+found") return true;
+    if (!each->is_directory(error) && !is_stream_metadata(*each) && !is_missing_or_empty(*each))
       return true;
+  }
   return static_cast<bool>(error);
 }
 
@@ -238,7 +248,7 @@ std::vector<path> remove_unfinished_streams(const path& store) {
     for (const path& stream : entries_of(account / "streams")) {
       if (!is_missing_or_empty(stream / "meta.inf") && !is_missing_or_empty(stream / "meta.sum"))
         continue;
-      if (may_hold_messages(stream)) continue;
+      if (may_have_content(stream)) continue;
       std::error_code error;
       std::filesystem::remove_all(stream, error);
       if (!error) removed.push_back(stream);

@@ -112,6 +112,15 @@ def test_streams_decide_and_are_never_moved():
     assert not tolerant.client().info.get('jetstream')
 
 
+def test_a_server_with_its_own_tmpdir_leaves_the_store_at_home_alone():
+    machine = Machine()
+    machine.store_one()
+    (machine.root / 'suite').mkdir()
+    machine.variables['TMPDIR'] = '/tmp/suite'
+    expect([machine.store_one() for _ in range(2)], [(1, True), (2, True)])
+    assert f'/tmp/{AT_HOME} are not opened' in machine.run('-t', *machine.configured(''))[1]
+
+
 def test_a_cluster_node_stays_with_its_log():
     machine = Machine()
     (machine.root / 'nats/jetstream/$SYS/_js_/_meta_').mkdir(parents=True)

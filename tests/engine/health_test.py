@@ -53,8 +53,11 @@ def test_a_stream_whose_creation_was_cut_short_is_removed_unless_it_has_messages
         expect(again.read_log().count('Removed the unfinished stream'), 4)
     (streams / 'USED/meta.sum').unlink()
     (streams / 'LINKED').symlink_to(folder())
+    (streams / 'VOLUME/lost+found').mkdir(parents=True)
+    (streams / 'BACKUP').mkdir()
+    (streams / 'BACKUP/stream.tar.s2').write_text('messages')
     Node(store=node.store, workers=1, is_healthy=False).close()
-    expect(sorted(each.name for each in streams.iterdir()), ['IDLE', 'LINKED', 'USED'])
+    expect(sorted(os.listdir(streams)), ['BACKUP', 'IDLE', 'LINKED', 'USED', 'VOLUME'])
 
 
 def test_a_token_that_ends_jetstream_leaves_the_server_healthy():
