@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import os
+import pathlib
 import signal
 
 from tests.engine import engines
@@ -18,6 +19,10 @@ def fill(disk):
     with contextlib.suppress(OSError), open(disk / 'filler', 'ab', buffering=0) as filler:
         while True:
             filler.write(bytes(1 << 20))
+
+
+def bytes_read_by(pid):
+    return int(pathlib.Path(f'/proc/{pid}/io').read_text().split()[1])
 
 
 def with_two_streams(options='size=64m'):
@@ -41,13 +46,17 @@ def expect_recovery(node, client):
 def test_a_purge_works_after_a_write_has_failed():
     """The keeper is paused, so the publisher outruns it."""
     node, disk, client = with_two_streams()
+    engine = node.engine()
     os.kill(keeper := node.keeper(), signal.SIGSTOP)
     try:
         fill(disk)
-        client.publish('S', 'x' * 100_000)
-        assert client.request('$JS.API.STREAM.PURGE.S', '').error_code in PURGE_FAILED
+        wanted = bytes_read_by(engine) + 2_000_000  # more than the keeper frees at first
+        for _ in range(3):
+            client.publish('S', 'x' * 1_000_000)
+        wait_for('the engine to read', lambda: bytes_read_by(engine) > wanted)
     finally:
         os.kill(keeper, signal.SIGCONT)
+    node.wait_for_line('no space left on device')
     repeat(client, '$JS.API.STREAM.PURGE.S', lambda answer: '"success":true' in answer.body,
            despite=PURGE_FAILED)
     expect_recovery(node, client)
