@@ -43,11 +43,14 @@ engine_stop::engine_stop(std::optional<engine_access> ready, const config::engin
       queues_(lists_queues(version)),
       report_(report),
       signal_by_(lists_queues(version) ? never : now + unlisted_queue_time_max),
+      disk_wait_until_(now + exit_time_max),
       next_time_(now),
       progressed_at_(now),
       reported_at_(now) {}
 
-void engine_stop::advance(const engine_process& process) {
+void engine_stop::advance(const engine_process& process, bool waits_for_disk) {
+  if (const instant now = worker::read_clock(); waits_for_disk && now < disk_wait_until_)
+    on_progress(now);
   if (kill_by_ == never) {
     if (!await_queues()) return;
     written_bytes_ = bytes_written_by_engine(process);

@@ -30,8 +30,9 @@ class engine_stop {
               instant now);
 
   [[nodiscard]] instant next_time() const noexcept { return next_time_; }
-  /// Takes one step, which may block for a few seconds.
-  void advance(const engine_process&);
+  /// Takes one step, which may block for a few seconds. `waits_for_disk`: the barrier of group
+  /// commit has stopped a call of the engine, which is no fault of the engine.
+  void advance(const engine_process&, bool waits_for_disk);
 
  private:
   /// returns: whether the engine may get its signal.
@@ -43,6 +44,7 @@ class engine_stop {
   stream_queues queues_;
   reporter report_;
   instant signal_by_;
+  instant disk_wait_until_;
   instant kill_by_ = never;  ///< whatever the progress; `never` before the signal
   instant next_time_;
   instant progressed_at_;

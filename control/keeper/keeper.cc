@@ -60,8 +60,7 @@ struct running_engine {
   std::string id;
   std::uint16_t client_port = 0;
   bool is_ready = false;
-  bool is_ending = false;           ///< because the keeper has told it to
-  std::optional<engine_stop> stop;  ///< likewise
+  std::optional<engine_stop> stop;  ///< once the keeper has decided to end it
   instant restart_at = never;       ///< after a change that it cannot reload, or a full disk
   bool has_logged_postponement = false;
   bool has_lacked_space = false;  ///< a stream then refuses to write until the next start
@@ -162,6 +161,9 @@ class keeper {
   }
 
   [[nodiscard]] bool is_engine_ready() const noexcept { return engine_ && engine_->is_ready; }
+  [[nodiscard]] bool waits_for_disk() const noexcept {
+    return commit_ != nullptr && commit_->has_waiting_calls();
+  }
   /// requires: an engine runs.
   [[nodiscard]] engine_access access() const {
     return {engine_->client_port, engine_->id, setup_->secret};
@@ -196,12 +198,13 @@ class keeper {
       return;
     }
     running_engine& engine = *engine_;
-    if (is_stopping_ && !engine.is_ending) end(now);
-    if (engine.stop && now >= engine.stop->next_time()) engine.stop->advance(engine.process);
+    if (is_stopping_ && !engine.stop) end(now);
+    if (engine.stop && now >= engine.stop->next_time())
+      engine.stop->advance(engine.process, waits_for_disk());
     if (now >= disk_.next_time()) look_at_disk(engine, now);
-    if (!engine.is_ending && engine.watchdog.is_due(now)) examine(engine);
+    if (!engine.stop && engine.watchdog.is_due(now)) examine(engine);
     if (now >= engine.restart_at) restart_if_harmless(now);
-    if (!engine.is_ending && now >= engine.updater.next_time()) update(engine, now);
+    if (!engine.stop && now >= engine.updater.next_time()) update(engine, now);
   }
 
   void update(running_engine& engine, instant now) {
@@ -225,20 +228,19 @@ class keeper {
     const instant now = worker::read_clock();
     process_activity activity = engine.meter.measure(engine.process.pids(), now);
     // A wait for FUSE looks idle. A restart would lose the memory streams, and would hang as well.
-    if (disk_.is_unresponsive() || (commit_ != nullptr && commit_->has_waiting_calls()))
-      activity = process_activity::working;
+    if (disk_.is_unresponsive() || waits_for_disk()) activity = process_activity::working;
     if (engine.watchdog.finds_hang({engine.is_ready, has_answered, now - began, activity}, now))
       engine.process.signal(SIGKILL);
   }
 
   void look_at_disk(running_engine& engine, instant now) {
-    if (commit_ != nullptr && !engine.is_ending) {
+    if (commit_ != nullptr && !engine.stop) {
       if (commit_->has_lost_worker() && !is_stopping_) fail("group commit has lost its worker");
       // The pause keeps a disk that goes on failing from causing one restart after another.
       if (commit_->has_failed_sync() && !std::exchange(engine.has_failed_sync, true))
         engine.restart_at = now + postponement;
     }
-    if (!disk_.advance(store_.lock.get(), engine.has_lacked_space, now) || engine.is_ending) return;
+    if (!disk_.advance(store_.lock.get(), engine.has_lacked_space, now) || engine.stop) return;
     engine.has_lacked_space = false;
     engine.has_room_again = true;
     engine.restart_at = now;
@@ -266,7 +268,6 @@ class keeper {
   void end(instant now) {
     engine_->stop.emplace(engine_->is_ready ? std::optional(access()) : std::nullopt,
                           program_.version, send_report, now);
-    engine_->is_ending = true;
     engine_->restart_at = never;
   }
 
@@ -344,7 +345,7 @@ class keeper {
   void on_exit() {
     const instant now = worker::read_clock();
     const std::string how = engine_->process.finish();
-    const bool was_asked_to_stop = engine_->is_ending;
+    const bool was_asked_to_stop = engine_->stop.has_value();
     if (was_asked_to_stop) backoff_.reset();
     start_at_ = was_asked_to_stop ? now : backoff_.on_failure(now);
     engine_.reset();

@@ -42,8 +42,8 @@ def boot(edit=lambda unit: unit):
     files = folder()
     groups = own_cgroups(files.name)
     unit = (shipped.ROOT / 'tools/packaging/wirebird.service.in').read_text()
-    (files / 'wirebird.service').write_text(
-        edit(unit).replace('@bindir@', PROGRAMS) + '[Service]\nReadWritePaths=/srv/log\n')
+    unit = edit(unit).replace('@bindir@', PROGRAMS).replace('@datadir@/wirebird', '/srv/share')
+    (files / 'wirebird.service').write_text(unit + '[Service]\nReadWritePaths=/srv/log\n')
     (files / 'wirebird.conf').write_text(CONFIGURATION)
     (files / 'users.conf').write_text('u wirebird\n')
     (files / 'log').mkdir()
@@ -51,6 +51,7 @@ def boot(edit=lambda unit: unit):
     mounts = {files / 'wirebird.service': '/etc/systemd/system/wirebird.service',
               files / 'wirebird.conf': '/etc/wirebird/wirebird.conf',
               files / 'users.conf': '/etc/sysusers.d/wirebird.conf',
+              shipped.ROOT / 'tools/packaging': '/srv/share',
               shipped.build() / 'control': PROGRAMS, newest(): '/srv/nats-server'}
     # The build may use the C++ runtime of its compiler.
     linked = shipped.output('ldd', shipped.build() / 'control/wirebird')

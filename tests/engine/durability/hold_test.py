@@ -5,6 +5,7 @@ import errno
 import json
 import os
 import signal
+import time
 
 from tests.engine import engines
 from tests.engine.durability import disks
@@ -146,6 +147,22 @@ def test_a_full_hold_releases_deliveries_but_no_acknowledgement():
         assert durability(node)['unsynced_messages'] > 0
         assert not [each for each in client.flush().messages if each.subject == 'ack']
     expect([client.take('ack').json['seq'] for _ in range(20)], list(range(1, 21)))
+
+
+def test_a_stop_waits_for_the_messages_behind_the_barrier():
+    disk = UnreliableDisk()
+    node = Node(store=disk.store, workers=1)
+    client = node.client()
+    add_stream(client, 'KV', max_msgs_per_subject=1)
+    with disk.stalled():
+        for _ in range(20):
+            client.publish('KV', 1_000_000 * 'x')
+        client.flush()
+        node.signal(signal.SIGINT)
+        time.sleep(13)  # an engine that stores nothing gets 10 s
+    expect(node.wait_for_end(), 0)
+    assert 'stores nothing' not in node.log
+    expect(call(Node(store=disk.store).client(), 'STREAM.INFO.KV')['state']['last_seq'], 20)
 
 
 def test_a_failed_sync_acknowledges_nothing_until_the_engine_has_restarted():
