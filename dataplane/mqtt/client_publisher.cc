@@ -248,22 +248,45 @@ std::string client_publisher::reply_for(const mqtt::message& message) {
   return has_response_topic(message) ? inbox().reply_for(message) : std::string();
 }
 
-void client_publisher::release(std::uint16_t id) {
+struct client_publisher::release_batch {
+  struct entry {
+    std::uint16_t id = 0;
+    bool is_finished = false;
+    std::optional<reason_code> answer{};
+  };
+
+  std::vector<entry> entries;
+  std::size_t answered = 0;
+};
+
+void client_publisher::release(const std::vector<std::uint16_t>& ids) {
+  auto batch = std::make_shared<release_batch>();
+  for (const std::uint16_t id : ids) batch->entries.push_back({id});
+  load_released({std::move(batch)});
+}
+
+/// A load needs no sync, so one at a time costs little. It keeps the order and bounds the memory.
+void client_publisher::load_released(const open_release& own) {
   mqtt_session& session = *client_.session;
-  const auto on_loaded = session.while_connected([this, id, &session](const api_response& found) {
+  const auto on_loaded = session.while_connected([this, own, &session](const api_response& found) {
     if (found.error == api_error::message_not_found)
-      return complete_release(id, reason_code::packet_id_not_found);
-    if (!found.failed()) return store_released(id, found.message);
-    if (session.fail_unless_ended("load a message", found)) client_.reader.set_gate(gate::open);
+      complete_release(own, reason_code::packet_id_not_found);
+    else if (!found.failed())
+      store_released(own, found.message);
+    else if (session.fail_unless_ended("load a message", found))
+      complete_release(own, std::nullopt);
+    if (session.client() == nullptr || own.index + 1 == own.batch->entries.size()) return;
+    const auto next = [this, own] { load_released({own.batch, own.index + 1}); };
+    session.store.is_busy() ? session.when_free(next) : next();
   });
-  session.store.load_last(unreleased_stream, session.unreleased_subject(std::to_string(id)),
-                          on_loaded);
+  const std::string id = std::to_string(own.batch->entries[own.index].id);
+  session.store.load_last(unreleased_stream, session.unreleased_subject(id), on_loaded);
 }
 
 /// The message is copied before it is deleted, so a crash cannot lose it, and JetStream discards a
 /// second copy by its ID. These steps go on if the client leaves, and `on_released` keeps the
 /// session.
-void client_publisher::store_released(std::uint16_t id, const stream_message& stored) {
+void client_publisher::store_released(const open_release& own, const stream_message& stored) {
   mqtt_session& session = *client_.session;
   mqtt_store& store = session.store;
   const std::string copy_id = std::to_string(stored.sequence) + "@" + stored.time;
@@ -274,7 +297,8 @@ void client_publisher::store_released(std::uint16_t id, const stream_message& st
       session.fail_unless_ended("release a message", outcome);
     else if (session.unreleased > 0)
       --session.unreleased;
-    if (session.client() != nullptr) session.client()->publisher.complete_release(id);
+    if (session.client() != nullptr)
+      session.client()->publisher.complete_release(own, reason_code::success);
   });
   const auto remove = [on_released, &store,
                        sequence = stored.sequence](const api_response& copied) {
@@ -282,7 +306,7 @@ void client_publisher::store_released(std::uint16_t id, const stream_message& st
     store.delete_message(unreleased_stream, sequence, on_released);
   };
   std::optional<mqtt::message> found = read_unreleased(stored);
-  if (!found || !may_publish(*found, id) ||
+  if (!found || !may_publish(*found, own.batch->entries[own.index].id) ||
       has_expired(expiry_in(stored.headers), worker_.unix_ms()))
     return remove({});
   found->user = port_.credentials().user;
@@ -311,11 +335,20 @@ void client_publisher::store_released(std::uint16_t id, const stream_message& st
       on_copied);
 }
 
-void client_publisher::complete_release(std::uint16_t id, reason_code code) {
-  if (!client_.is_version_5() || (v5_ && v5_->permitted_responses.erase(id) > 0))
-    code = reason_code::success;
-  client_.send(ack_packet(packet_type::pubcomp, id, code));
-  client_.reader.set_gate(gate::open);
+void client_publisher::complete_release(const open_release& own,
+                                        std::optional<reason_code> answer) {
+  auto& [entries, answered] = *own.batch;
+  entries[own.index].is_finished = true;
+  entries[own.index].answer = answer;
+  for (; answered < entries.size() && entries[answered].is_finished; ++answered) {
+    const release_batch::entry& next = entries[answered];
+    if (!next.answer) continue;
+    const bool hides_code =
+        !client_.is_version_5() || (v5_ && v5_->permitted_responses.erase(next.id) > 0);
+    client_.send(ack_packet(packet_type::pubcomp, next.id,
+                            hides_code ? reason_code::success : *next.answer));
+  }
+  if (answered == entries.size()) client_.reader.set_gate(gate::open);
 }
 
 }  // namespace wirebird::mqtt

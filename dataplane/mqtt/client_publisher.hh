@@ -2,6 +2,10 @@
 
 #include "dataplane/mqtt/request_inbox.hh"
 
+#include <memory>
+#include <optional>
+#include <vector>
+
 namespace wirebird::mqtt {
 
 inline constexpr std::uint16_t topic_aliases_max = 64;
@@ -19,8 +23,9 @@ class client_publisher : client_part {
 
   /// Takes the PUBLISH at the front of the input, and perhaps more like it.
   void on_publish(const fixed_header&, std::string_view& input);
-  /// PUBREL. Opens the gate when it is finished.
-  void release(std::uint16_t id);
+  /// Consecutive PUBRELs with different identifiers. Their messages are stored in this order, and
+  /// share their waits for the disk. Opens the gate when all are finished.
+  void release(const std::vector<std::uint16_t>& ids);
   [[nodiscard]] request_inbox& inbox() { return version_5().inbox; }
 
   // For the will too. Functions that read return false if they have closed the client.
@@ -43,6 +48,13 @@ class client_publisher : client_part {
     std::set<std::uint16_t> permitted_responses{};
   };
 
+  struct release_batch;
+  /// One PUBREL of a batch.
+  struct open_release {
+    std::shared_ptr<release_batch> batch;
+    std::size_t index = 0;
+  };
+
   [[nodiscard]] version_5_state& version_5();
   [[nodiscard]] bool read_version_5(const publish_packet&, std::string& subject,
                                     std::string& lines);
@@ -56,8 +68,10 @@ class client_publisher : client_part {
   [[nodiscard]] bool is_permitted_response(const mqtt::message&, std::uint16_t id);
   /// returns: an empty text unless the message is a request.
   [[nodiscard]] std::string reply_for(const mqtt::message&);
-  void store_released(std::uint16_t id, const stream_message&);
-  void complete_release(std::uint16_t id, reason_code = reason_code::success);
+  void load_released(const open_release&);
+  void store_released(const open_release&, const stream_message&);
+  /// `answer`: nothing if the client gets no PUBCOMP.
+  void complete_release(const open_release&, std::optional<reason_code> answer);
 
   std::unique_ptr<version_5_state> v5_;  ///< null until it is needed
 };

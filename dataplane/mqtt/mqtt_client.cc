@@ -1,5 +1,8 @@
 #include "dataplane/mqtt/mqtt_client.hh"
 
+#include <algorithm>
+#include <vector>
+
 namespace wirebird::mqtt {
 
 namespace {
@@ -72,11 +75,12 @@ void mqtt_client::process_packet(const fixed_header& header, std::string_view& i
     case type::auth:
       return reject("AUTH without an authentication method", reason_code::protocol_error);
     case type::pingreq: return wait_for_workers([this] { answers.answer_ping(); });
-    default: return on_acknowledgement(header.type, body);
+    default: return on_acknowledgement(header.type, body, input);
   }
 }
 
-void mqtt_client::on_acknowledgement(packet_type type, std::string_view body) {
+void mqtt_client::on_acknowledgement(packet_type type, std::string_view body,
+                                     std::string_view& rest) {
   const std::uint16_t id = read_packet_id(body);
   if (id == 0) return reject("packet identifier cannot be 0");
   if (is_version_5() && !session->deliveries.may_be_answered(id, type))
@@ -89,8 +93,20 @@ void mqtt_client::on_acknowledgement(packet_type type, std::string_view body) {
     if (type == packet_type::pubrec && code >= reason_code::unspecified_error)
       type = packet_type::puback;
   }
-  if (type == packet_type::pubrel) return answers.run_alone([this, id] { publisher.release(id); });
-  session->deliveries.on_acknowledged(type, id);
+  if (type != packet_type::pubrel) return session->deliveries.on_acknowledged(type, id);
+  std::vector<std::uint16_t> ids{id};
+  while (!rest.empty() && ids.size() < answer_queue::steps_max && !worker.rules.trace) {
+    const fixed_header next = read_fixed_header(rest, level_);
+    if (next.size == 0 || next.type != type || next.packet_size() > rest.size()) break;
+    // Some clients send the reason code for success, and an empty list of properties.
+    const std::string_view next_body = rest.substr(next.size, next.body_size);
+    if (next_body.size() > 4 || next_body.find_first_not_of('\0', 2) != next_body.npos) break;
+    const std::uint16_t next_id = read_packet_id(next_body);
+    if (next_id == 0 || std::ranges::contains(ids, next_id)) break;
+    ids.push_back(next_id);
+    rest.remove_prefix(next.packet_size());
+  }
+  answers.run_alone([this, ids = std::move(ids)] { publisher.release(ids); });
 }
 
 void mqtt_client::on_connect(const connect_packet& packet) {

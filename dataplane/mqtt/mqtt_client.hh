@@ -121,7 +121,7 @@ class mqtt_client final : public broker::client_dialect, private timer {
   }
   void on_connect(const connect_packet&);
   void on_filters(packet_type, std::string_view body, std::string_view& rest);
-  void on_acknowledgement(packet_type, std::string_view body);
+  void on_acknowledgement(packet_type, std::string_view body, std::string_view& rest);
   void on_disconnect(std::string_view body);
   void send_last_packet(close_reason);
   void on_timer(instant now) override;
