@@ -31,6 +31,8 @@ namespace {
 /// which is more than the engine can cause in this time.
 constexpr std::chrono::milliseconds event_pause{10};
 constexpr std::chrono::seconds last_sync_time_max{2};
+/// After that, the next engine redelivers what the last states of the consumers have counted.
+constexpr std::chrono::seconds last_states_time_max{15};
 
 }  // namespace
 
@@ -63,6 +65,7 @@ group_commit::group_commit(const std::filesystem::path& store, owned_descriptor 
 }
 
 int group_commit::prepare_engine() {
+  states_.wait(last_states_time_max);
   rounds_.reset_failures();
   std::unique_lock guard(rounds_.mutex());
   rounds_.changes().drain();
@@ -86,6 +89,7 @@ void group_commit::finish() {
                   });
   });
   waited.wait_for(last_sync_time_max);
+  states_.wait(last_states_time_max);
 }
 
 void group_commit::run() {
@@ -169,6 +173,9 @@ change_sets group_commit::sets_of(const protocol::commit_message& request) {
       change_sets streams = changes.all_of(store_part::stream, &account);
       std::erase_if(streams,
                     [](const auto& each) { return each->announced != commit_event::held; });
+      // A restored stream brings its consumers along.
+      for (const std::shared_ptr<change_set>& each : change_sets(streams))
+        streams.push_back(changes.find(store_part::consumers, account, each->name));
       return streams;
     }
   }

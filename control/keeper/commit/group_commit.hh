@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/keeper/commit/consumer_states.hh"
 #include "control/keeper/commit/store_files.hh"
 #include "control/keeper/commit/sync_rounds.hh"
 #include "control/keeper/commit/write_barrier.hh"
@@ -55,7 +56,8 @@ class group_commit {
   std::string output_;  ///< guarded by the mutex of the rounds
   std::atomic<bool> has_lost_worker_ = false;
   sync_rounds rounds_;
-  write_barrier barrier_{files_, rounds_};
+  consumer_states states_{files_, rounds_};
+  write_barrier barrier_{files_, rounds_, states_};
 };
 
 }  // namespace wirebird::agent

@@ -88,7 +88,8 @@ std::expected<std::vector<store_files::entry>, int> store_files::list(
 
 int store_files::sync(std::string_view path, owned_descriptor& kept) {
   if (!kept) kept = open_for_reading(path);
-  if (!kept) return errno == ENOENT || errno == EIO ? errno : sync_all();
+  if (const int error = errno; !kept)
+    return error == ENOENT || error == EIO || !is_on_main_volume(path) ? error : sync_all();
   // Some network file systems cannot sync a directory, and need not.
   return fdatasync(kept.get()) == 0 || errno == EINVAL ? 0 : errno;
 }
@@ -98,6 +99,13 @@ void store_files::rewrite(std::string_view path) const {
   if (!file) return;
   fdatasync(file.get());  // takes an earlier error, which would fail the next sync
   static_cast<void>(write_fully(file.get(), whole_content(file)));
+}
+
+bool store_files::is_on_main_volume(std::string_view path) const {
+  struct stat own{};
+  struct stat main{};
+  if (stat(full_path(path).c_str(), &own) != 0) return errno == ENOENT;
+  return fstat(directory_.get(), &main) == 0 && own.st_dev == main.st_dev;
 }
 
 int store_files::sync_all() {

@@ -40,6 +40,8 @@ class store_files {
   /// Writes a file's content over itself. After a failed sync, Linux keeps the lost pages in its
   /// cache as clean ones, and only this makes the next sync write them.
   void rewrite(std::string_view path) const;
+  /// Whether sync_all() covers this path, which may be behind a mount point or a link.
+  [[nodiscard]] bool is_on_main_volume(std::string_view path) const;
   /// Syncs the whole file system. Linux reports an error of any file to only one caller, so after
   /// the first error this always fails, and the caller has to sync the files one by one.
   [[nodiscard]] int sync_all();

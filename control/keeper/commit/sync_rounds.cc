@@ -125,8 +125,9 @@ void sync_rounds::run(const std::shared_ptr<round>& work) {
     for (const std::string& each : part.paths) all.emplace_back(&part, &each);
   }
   work->has_synced = !all.empty();
-  if (all.empty() || ((work->needs_sync_all || all.size() > paths_max) && files_.sync_all() == 0))
-    return finish(*work);
+  if ((work->needs_sync_all || all.size() > paths_max) && files_.sync_all() == 0)
+    std::erase_if(all, [this](const auto& each) { return files_.is_on_main_volume(*each.second); });
+  if (all.empty()) return finish(*work);
   work->paths_left = all.size();
   for (std::size_t i = 1; i < all.size(); ++i)
     threads_.post_first(
@@ -159,7 +160,8 @@ void sync_rounds::scan(round_part& part, const std::string& directory) {
     if (place_in_store(each.path).part != part.set->part) continue;
     if (each.is_directory)
       scan(part, each.path);
-    else if (!is_unawaited_file(file_name_of(each.path)))
+    else if (const std::string_view name = file_name_of(each.path);
+             name == "o.dat" || !is_unawaited_file(name))  // a new consumer's starting point
       part.paths.insert(each.path);
   }
 }
@@ -226,17 +228,18 @@ void sync_rounds::conclude(round_part& part) {
   advance(part.set);
 }
 
-void sync_rounds::sync_file(const std::string& path, change_set& owner) {
+bool sync_rounds::sync_file(const std::string& path, change_set& owner) {
   const instant began = worker::read_clock();
   owned_descriptor file;
   const int error = files_.sync(path, file);
-  if (error == ENOENT) return;
+  if (error == ENOENT) return false;
   std::unique_lock guard(mutex_);
   report_sync(began, error == 0);
-  if (error == 0 || std::exchange(owner.has_failed, true)) return;
+  if (error == 0 || std::exchange(owner.has_failed, true)) return error == 0;
   has_failed_ = true;
   guard.unlock();
   report_failed_sync(files_.full_path(owner.top), error);
+  return false;
 }
 
 void sync_rounds::report_sync(instant began, bool has_succeeded) {

@@ -51,7 +51,8 @@ class sync_rounds final : private store_changes::observer {
   /// Null entries are ignored. requires: the changes have been drained.
   void await(const change_sets&, awaited, continuation);
   /// Syncs a file whose changes no set has. Call it on a disk thread, without the mutex.
-  void sync_file(const std::string& path, change_set& owner);
+  /// returns: whether it is on the disk. A failure fails the owner.
+  bool sync_file(const std::string& path, change_set& owner);
 
   /// Runs the task on a disk thread. This and the next function need no mutex.
   void post(disk_threads::task task) { threads_.post(std::move(task)); }

@@ -19,6 +19,12 @@ bool destroys_messages(const store_place& from, std::string_view new_path) noexc
           (!new_path.empty() && (from.inside == "msgs" || from.inside.ends_with(".key"))));
 }
 
+/// Whether no response has waited for the consumer of this file since its creation.
+bool is_of_unsynced_consumer(const change_set& consumers, std::string_view path) {
+  return consumers.unscanned.contains(std::string(directory_of(path))) ||
+         (consumers.synced == 0 && consumers.unscanned.contains(consumers.top));
+}
+
 }  // namespace
 
 void write_barrier::on_call(const listener& from, const stopped_call& call) {
@@ -48,18 +54,20 @@ void write_barrier::on_call(const listener& from, const stopped_call& call) {
   if (destroys) return continue_after({set}, std::move(waiting));
 
   const std::string_view name = file_name_of(path);
-  const bool is_state = name.starts_with("o.dat");
   // Raft syncs its other files itself.
   if (!is_rename || place.inside.empty() || (stream == nullptr && !name.starts_with("meta.")))
     return answer(waiting);
-  disk_threads::task step = [this, waiting = std::move(waiting), set = std::move(set),
-                             path = std::move(path), new_path = std::move(new_path)] {
-    replace(waiting, *set, path, new_path);
-  };
-  if (!is_state) return threads_.post_first(std::move(step));
-  rounds_.await({stream->announced == commit_event::held ? stream : nullptr},
-                sync_rounds::awaited::writes,
-                [this, step = std::move(step)](bool) mutable { threads_.post(std::move(step)); });
+  if (name == "o.dat.tmp" && place.part == store_part::consumers) {
+    if (stream->announced == commit_event::held && is_of_unsynced_consumer(*set, path))
+      return answer(waiting);
+    return threads_.post([this, waiting = std::move(waiting), set = std::move(set),
+                          directory = std::string(directory_of(path))] {
+      answer(waiting, states_.postpone(directory, set));
+    });
+  }
+  threads_.post_first([this, waiting = std::move(waiting), set = std::move(set),
+                       path = std::move(path),
+                       new_path = std::move(new_path)] { replace(waiting, *set, path, new_path); });
 }
 
 void write_barrier::continue_after(const change_sets& sets, waiting_call call) {

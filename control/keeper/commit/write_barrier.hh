@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/keeper/commit/call_filter.hh"
+#include "control/keeper/commit/consumer_states.hh"
 #include "control/keeper/commit/disk_threads.hh"
 #include "control/keeper/commit/store_files.hh"
 #include "control/keeper/commit/sync_rounds.hh"
@@ -20,8 +21,8 @@ namespace wirebird::agent {
 /// - The removal, replacement or truncation of a block, and the renaming of `msgs`, wait for the
 ///   writes of their stream. They do not wait for earlier removals, so a large purge is quick.
 /// - In a Raft log they also wait for the log's stream, as do a snapshot and the log's removal.
-/// - Another replacement waits for its new file. The state of a consumer also waits for the
-///   stream, because it must not count a message whose sequence number a cut can reuse.
+/// - The new state of a consumer goes to consumer_states, unless the consumer is transient.
+/// - Another replacement waits for its new file.
 /// - A call whose paths cannot be read waits for all writes. All other calls pass.
 ///
 /// A failed sync stops no call, so that a full disk can be emptied.
@@ -30,8 +31,9 @@ class write_barrier {
  public:
   using listener = std::shared_ptr<const owned_descriptor>;
 
-  /// Both outlive this object.
-  write_barrier(store_files& files, sync_rounds& rounds) : files_(files), rounds_(rounds) {}
+  /// All outlive this object.
+  write_barrier(store_files& files, sync_rounds& rounds, consumer_states& states)
+      : files_(files), rounds_(rounds), states_(states) {}
 
   /// requires: the mutex of the rounds is held, and their changes have been drained.
   void on_call(const listener&, const stopped_call&);
@@ -54,7 +56,8 @@ class write_barrier {
 
   store_files& files_;
   sync_rounds& rounds_;
-  /// The states of many consumers must not delay the rounds, so they have threads of their own.
+  consumer_states& states_;
+  /// Many replacements must not delay the rounds, so they have threads of their own.
   disk_threads threads_{64};
   std::atomic<std::size_t> waiting_ = 0;
 };

@@ -2,6 +2,7 @@
 
 #include "dataplane/engine/api_text.hh"
 #include "dataplane/engine/engine_api.hh"
+#include "protocol/consumer_names.hh"
 
 #include <charconv>
 #include <cstdint>
@@ -112,10 +113,14 @@ void output_hold::on_request(std::string_view subject, std::string_view reply,
   const std::string_view call = api_call_of(subject);
   const bool may_create = api_call_configures_stream(call);
   if (!may_create && !waits_.has_streams() && !waits_.awaits_names()) return;
-  const std::optional<storage_claim> claim = claim_of_call(call);
+  std::optional<storage_claim> claim = claim_of_call(call);
   if (!claim) return;
   const bool is_for_account = claim->scope == protocol::commit_scope::account;
   std::string account = is_for_account ? std::string(claim->name) : api_account_in(headers);
+  if (is_consumer_deletion(call) &&
+      transient_consumers_.find((account + ' ').append(protocol::consumer_of_call(call))) !=
+          nullptr)
+    claim->scope = protocol::commit_scope::stream;
   if (may_create || is_for_account || waits_.awaits_names() ||
       waits_.has_stream(account, claim->name))
     calls_.add(reply, {std::move(account), std::string(claim->name), claim->kind, claim->scope,
@@ -135,6 +140,14 @@ std::optional<output_hold::claim_in_account> output_hold::take_call(std::string_
   // The new stream's interest travels over another link, and an update may have changed the number
   // of replicas.
   if (expected_.may_create_stream) waits_.request_names();
+  if (const described_consumer consumer = consumer_in(response); !consumer.name.empty()) {
+    const std::string key = (expected_.account + ' ' + expected_.name + '.').append(consumer.name);
+    transient_consumers_.erase(key);
+    if (consumer.is_transient) {
+      transient_consumers_.add(key, {});
+      expected_.scope = protocol::commit_scope::stream;
+    }
+  }
   const bool is_get = expected_.kind == claim_kind::read;
   return claim_in_account{
       expected_.account,

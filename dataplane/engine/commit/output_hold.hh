@@ -86,6 +86,7 @@ class output_hold final : public stream::handler {
   sync_waits waits_{statistics_};
   reply_table calls_;
   reply_table raft_inboxes_;
+  reply_table transient_consumers_;  ///< by `ACCOUNT STREAM.CONSUMER`; their deletion needs no sync
   reply_table::expected_response expected_;  ///< of the last take_call()
   std::vector<link_hold*> links_;
   stream::connection* keeper_ = nullptr;  ///< null while there is no keeper

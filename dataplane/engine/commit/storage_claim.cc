@@ -114,6 +114,17 @@ std::uint64_t sequence_of_get(std::string_view response) noexcept {
   return sequence_in_json(response);
 }
 
+// Metadata could imitate the policy only for a consumer without a durable name.
+described_consumer consumer_in(std::string_view response) noexcept {
+  constexpr std::string_view key = R"(,"name":")";
+  if (!response.starts_with(R"({"type":"io.nats.jetstream.api.v1.consumer_create_response")") &&
+      !response.starts_with(R"({"type":"io.nats.jetstream.api.v1.consumer_info_response")"))
+    return {};
+  const std::string_view rest = text_behind(response, response.find(key), key);
+  return {rest.substr(0, rest.find('"')),
+          rest.contains(R"("ack_policy":"none")") && !rest.contains(R"("durable_name":)")};
+}
+
 // Entries begin with the leader's ID, the term, the commit index, and the previous term and index,
 // each in 8 bytes. Their number follows in 2 bytes. All entries of one message share one index.
 storage_claim claim_of_raft_request(std::string_view subject, std::string_view payload) noexcept {

@@ -48,6 +48,15 @@ struct storage_claim {
 /// returns: the sequence number in a response to `STREAM.MSG.GET`.
 [[nodiscard]] std::uint64_t sequence_of_get(std::string_view response) noexcept;
 
+/// What a response says about a consumer.
+struct described_consumer {
+  std::string_view name;  ///< empty unless the response describes one consumer
+  /// It has no durable name and takes no acknowledgements, like the ordered consumer of a client
+  /// library. Its client creates it again after a restart, so a power cut may lose it.
+  bool is_transient = false;
+};
+[[nodiscard]] described_consumer consumer_in(std::string_view response) noexcept;
+
 inline constexpr std::string_view raft_prefix = "$NRG.";
 
 /// requires: protocol::raft_group_of() knows the subject.

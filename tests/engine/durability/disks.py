@@ -91,11 +91,11 @@ class Disk:
 
 
 class UnreliableDisk(Disk):
-    """Its device can stall, and fails once it holds `room`. The page cache goes on working."""
+    """Its device can stall, or fail for lack of space. The page cache goes on working."""
 
-    def __init__(self, room='1G'):
-        self.device = Disk(size=room, options=['-O', '^has_journal'])
-        super().__init__(size='800M', within=self.device, options=['-J', 'size=16'])
+    def __init__(self, kind='ext4'):
+        self.device = Disk(size='1G', options=['-O', '^has_journal'])
+        super().__init__(kind, '800M', self.device, ['-J', 'size=16'] if kind == 'ext4' else [])
 
     @contextlib.contextmanager
     def stalled(self):

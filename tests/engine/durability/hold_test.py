@@ -12,9 +12,10 @@ from tests.engine.durability import disks
 from tests.engine.durability.disks import UnreliableDisk
 from tests.engine.durability.power_test import failing
 from tests.engine.engines import NEWEST, OLDEST, Node, add_stream, api, call, store_message
-from tests.harness import Server, expect, folder, wait_for
+from tests.harness import Server, expect, folder, mqtt, wait_for
 from tests.harness.faults import expect_end
 from tests.harness.processes import children_of, status_of
+from tests.mqtt.brokers import Broker
 
 ACCOUNTS = '''accounts { A { jetstream: true, users: [{user: a, password: a}] }
                          B { jetstream: true, users: [{user: b, password: b}] } }'''
@@ -100,6 +101,47 @@ def test_publishes_share_a_sync_and_keep_their_order():
     assert durability(node)['syncs'] - before['syncs'] <= 3
 
 
+def test_consecutive_pubrels_share_their_syncs_and_keep_their_order():
+    disk = UnreliableDisk()
+    server, ids = Broker(store=disk.store, workers=1, mqtt='js_api_timeout: "60s"'), range(1, 51)
+    reader, device = server.device().subscribe('t', qos=2), server.device()
+    for each in ids:
+        device.send(mqtt.publish_packet('t', str(each), 2, id=each))
+        device.reply(mqtt.PUBREC, each)
+    released = [*ids, 99, 50]  # an unknown one, and a repeated one
+    with disk.stalled():
+        before = durability(server)
+        device.send(b''.join(mqtt.packet(mqtt.PUBREL, mqtt.word(each)) for each in released))
+        wait_until_held(server, before, 2 * len(ids))  # each acknowledgement and delivery
+    device.wait(lambda: len(device.replies) == len(released))
+    expect(device.replies, [(mqtt.PUBCOMP, mqtt.word(each)) for each in released])
+    expect([reader.take().body for _ in ids], list(map(str, ids)))
+    expect(reader.finish_exchanges().messages, [])
+
+
+def test_the_states_of_consumers_stop_no_thread_and_survive_a_stop():
+    disk = UnreliableDisk('xfs')  # ext4 itself makes a rename wait for the device
+    node, names = Node(store=disk.store, workers=1), [f'c{each}' for each in range(100)]
+    client = node.client().subscribe('feed')
+    add_stream(client, 'S')
+    store_message(client, 'S')
+    for name in names:
+        call(client, f'CONSUMER.DURABLE.CREATE.S.{name}', stream_name='S', config={
+            'durable_name': name, 'deliver_subject': 'feed', 'deliver_policy': 'new',
+            'ack_policy': 'none'})
+    consumers = disk.blocks_of('S').parent / 'obs'
+    with disk.stalled():
+        client.publish('S', 'x')
+        wait_for('all new states', lambda: all(
+            {'o.dat.next', 'o.dat.syncing'} & set(os.listdir(consumers / each)) for each in names))
+        assert int(status_of(node.engine())['Threads'][0]) < len(names)
+    expect(node.stop(), 0)
+    expect(list(consumers.glob('*/o.dat.*')), [])
+    client = engines.plain_server(NEWEST, disk.store).client()
+    expect({call(client, 'CONSUMER.INFO.S.' + each)['delivered']['stream_seq'] for each in names},
+           {2})
+
+
 def test_reads_and_memory_streams_cause_no_sync():
     node = Node(workers=1)
     client = node.client()
@@ -115,6 +157,15 @@ def test_reads_and_memory_streams_cause_no_sync():
         call(client, 'STREAM.MSG.GET.S', seq=1)
         call(client, 'STREAM.INFO.S')
     add_feed(client, 'S')
+    # The ordered consumers of nats.js have files.
+    call(client, 'CONSUMER.CREATE.S.reader', stream_name='S',
+         config={'name': 'reader', 'ack_policy': 'none'})
+    state = node.store / 'jetstream/$G/streams/S/obs/reader/o.dat'
+    call(client, 'CONSUMER.INFO.S.reader')
+    client.send_request('$JS.API.CONSUMER.MSG.NEXT.S.reader', '1')
+    expect(client.take('S.key').body, 'value')
+    wait_for("the consumer's state", state.exists)
+    call(client, 'CONSUMER.DELETE.S.reader')
     expect(durability(node)['syncs'], before['syncs'])
 
 

@@ -8,7 +8,8 @@ from tests.engine.durability import disks
 from tests.engine.durability.disks import Disk, PowerCut
 from tests.engine.durability.power import cut_all_nodes, cut_alone, start
 from tests.engine.engines import add_stream, api, call, store_message
-from tests.harness import cleanup, expect, wait_for
+from tests.harness import cleanup, expect, folder, wait_for
+from tests.mqtt.brokers import Broker
 
 WITHOUT_HOLD = {'jetstream': 'sync_interval: "2m"'}
 
@@ -18,17 +19,21 @@ def failing(number, *calls):
     return {'preexec_fn': outer_filter(0x00050000 | number, *calls)}
 
 
-def after_a_cut(kind, action, **how):
-    """Returns a client of the restarted server."""
-    disk = Disk(kind)
-    server = start(disk, **how)
-    action(server.client(), disk)
+def restart_after_a_cut(server, disk):
+    """Returns a client of the new server."""
     cut = PowerCut([disk], 'now')
     cut.trigger()
     cut.wait()
     server.kill()
     disk.restore_power()
     return start(disk).client()
+
+
+def after_a_cut(kind, action, **how):
+    disk = Disk(kind)
+    server = start(disk, **how)
+    action(server.client(), disk)
+    return restart_after_a_cut(server, disk)
 
 
 def kept_orders(**how):
@@ -65,6 +70,29 @@ def test_an_overwritten_key_survives_only_with_the_barrier():
 def test_nothing_is_lost_without_inotify():
     expect(kept_orders(**failing(errno.EMFILE, 'inotify_init1')), 20)
     assert keeps_an_overwritten_key('xfs', **failing(errno.ENOSPC, 'inotify_add_watch'))
+
+
+def test_a_new_consumer_keeps_its_starting_point():
+    def subscribe(client, _):
+        add_stream(client, 'S')
+        store_message(client, 'S')
+        call(client, 'CONSUMER.DURABLE.CREATE.S.c', stream_name='S', config={
+            'durable_name': 'c', 'deliver_policy': 'new', 'ack_policy': 'explicit'})
+        store_message(client, 'S')
+    expect(call(after_a_cut('xfs', subscribe), 'CONSUMER.INFO.S.c')['num_pending'], 1)
+
+
+def test_a_stream_on_a_volume_of_its_own_is_synced_there():
+    """Without watches, each round syncs the file system of the store."""
+    disk, store = Disk(), folder()
+    (store / 'jetstream').mkdir()
+    with start(disk) as server:
+        add_stream(server.client(), 'ORDERS')
+    (store / 'jetstream/$G').symlink_to(disk.store / 'jetstream/$G')
+    server = Broker(store=store, workers=1, **failing(errno.ENOSPC, 'inotify_add_watch'))
+    disk.sync()
+    store_message(server.client(), 'ORDERS')
+    expect(call(restart_after_a_cut(server, disk), 'STREAM.INFO.ORDERS')['state']['messages'], 1)
 
 
 def test_cuts_under_load_lose_nothing():
