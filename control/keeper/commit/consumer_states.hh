@@ -7,6 +7,7 @@
 #include "dataplane/base/time.hh"
 
 #include <condition_variable>
+#include <cstddef>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -42,7 +43,7 @@ class consumer_states {
 
   void run();
   /// returns: whether it has synced the whole file system.
-  bool replace(states);
+  bool replace(states, std::size_t singles_max);
   void await_streams(const states&);
   /// returns: an errno, or 0.
   int move(const std::string& directory, const char* from, const char* to) const;

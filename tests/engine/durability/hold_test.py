@@ -142,6 +142,22 @@ def test_the_states_of_consumers_stop_no_thread_and_survive_a_stop():
            {2})
 
 
+def test_the_state_of_a_reset_consumer_is_in_place_at_once():
+    disk = UnreliableDisk('xfs')
+    client = Node(store=disk.store, workers=1).client()
+    add_stream(client, 'S')
+    store_message(client, 'S')
+    call(client, 'CONSUMER.DURABLE.CREATE.S.c', stream_name='S',
+         config={'durable_name': 'c', 'ack_policy': 'explicit'})
+    state, initial = disk.blocks_of('S').parent / 'obs/c/o.dat', bytes(6)
+    client.send_request('$JS.API.CONSUMER.MSG.NEXT.S.c', '1')
+    client.publish(client.take('S').reply, '+ACK')
+    wait_for('a later state', lambda: state.exists() and state.read_bytes()[2:6] == 4 * b'\1')
+    with disk.stalled():
+        client.send_request('$JS.API.CONSUMER.RESET.S.c', '{"seq":1}')
+        wait_for('the initial state', lambda: state.read_bytes()[2:] == initial)
+
+
 def test_reads_and_memory_streams_cause_no_sync():
     node = Node(workers=1)
     client = node.client()
