@@ -161,7 +161,7 @@ class keeper {
   }
 
   [[nodiscard]] bool is_engine_ready() const noexcept { return engine_ && engine_->is_ready; }
-  [[nodiscard]] bool waits_in_barrier() const noexcept {
+  [[nodiscard]] bool waits_for_disk() const noexcept {
     return commit_ != nullptr && commit_->has_waiting_calls();
   }
   /// requires: an engine runs.
@@ -200,7 +200,7 @@ class keeper {
     running_engine& engine = *engine_;
     if (is_stopping_ && !engine.stop) end(now);
     if (engine.stop && now >= engine.stop->next_time())
-      engine.stop->advance(engine.process, waits_in_barrier());
+      engine.stop->advance(engine.process, waits_for_disk());
     if (now >= disk_.next_time()) look_at_disk(engine, now);
     if (!engine.stop && engine.watchdog.is_due(now)) examine(engine);
     if (now >= engine.restart_at) restart_if_harmless(now);
@@ -228,7 +228,7 @@ class keeper {
     const instant now = worker::read_clock();
     process_activity activity = engine.meter.measure(engine.process.pids(), now);
     // A wait for FUSE looks idle. A restart would lose the memory streams, and would hang as well.
-    if (disk_.is_unresponsive() || waits_in_barrier()) activity = process_activity::working;
+    if (disk_.is_unresponsive() || waits_for_disk()) activity = process_activity::working;
     if (engine.watchdog.finds_hang({engine.is_ready, has_answered, now - began, activity}, now))
       engine.process.signal(SIGKILL);
   }

@@ -329,7 +329,8 @@ def test_errors_of_the_configuration():
             ('gateway { name: a, port: 7222, nonsense: 1 }', 'unknown field "nonsense"'),
             ('gateway { name: a, port: 7222, authorization { token: t } }', 'support tokens'),
             ('gateway { name: a, port: 7222, tls { cert_file: no, key_file: no } }', 'tls'),
-            ('gateway { name: a, port: 7222, tls { cert_file: "c", key_file: "k" } }', 'X509')):
+            ('gateway { name: a, port: 7222, tls { cert_file: "c", key_file: "k", ca_file: a } }',
+             'X509')):
         for more, code in (('', 1), ('\nignore_unsupported: true', 0)):
             done = subprocess.run([BINARY, '-t', '-c', nodes.configuration(text + more)],
                                   capture_output=True, text=True, check=False)

@@ -5,15 +5,17 @@ import errno
 import json
 import os
 import signal
+import time
 
 from tests.engine import engines
 from tests.engine.durability import disks
 from tests.engine.durability.disks import UnreliableDisk
 from tests.engine.durability.power_test import failing
 from tests.engine.engines import NEWEST, OLDEST, Node, add_stream, api, call, store_message
-from tests.harness import Server, expect, folder, wait_for
+from tests.harness import Server, expect, folder, mqtt, wait_for
 from tests.harness.faults import expect_end
 from tests.harness.processes import children_of, status_of
+from tests.mqtt.brokers import Broker
 
 ACCOUNTS = '''accounts { A { jetstream: true, users: [{user: a, password: a}] }
                          B { jetstream: true, users: [{user: b, password: b}] } }'''
@@ -99,6 +101,63 @@ def test_publishes_share_a_sync_and_keep_their_order():
     assert durability(node)['syncs'] - before['syncs'] <= 3
 
 
+def test_consecutive_pubrels_share_their_syncs_and_keep_their_order():
+    disk = UnreliableDisk()
+    server, ids = Broker(store=disk.store, workers=1, mqtt='js_api_timeout: "60s"'), range(1, 51)
+    reader, device = server.device().subscribe('t', qos=2), server.device()
+    for each in ids:
+        device.send(mqtt.publish_packet('t', str(each), 2, id=each))
+        device.reply(mqtt.PUBREC, each)
+    released = [*ids, 99, 50]  # an unknown one, and a repeated one
+    with disk.stalled():
+        before = durability(server)
+        device.send(b''.join(mqtt.packet(mqtt.PUBREL, mqtt.word(each)) for each in released))
+        wait_until_held(server, before, 2 * len(ids))  # each acknowledgement and delivery
+    device.wait(lambda: len(device.replies) == len(released))
+    expect(device.replies, [(mqtt.PUBCOMP, mqtt.word(each)) for each in released])
+    expect([reader.take().body for _ in ids], list(map(str, ids)))
+    expect(reader.finish_exchanges().messages, [])
+
+
+def test_the_states_of_consumers_stop_no_thread_and_survive_a_stop():
+    disk = UnreliableDisk('xfs')  # ext4 itself makes a rename wait for the device
+    node, names = Node(store=disk.store, workers=1), [f'c{each}' for each in range(100)]
+    client = node.client().subscribe('feed')
+    add_stream(client, 'S')
+    store_message(client, 'S')
+    for name in names:
+        call(client, f'CONSUMER.DURABLE.CREATE.S.{name}', stream_name='S', config={
+            'durable_name': name, 'deliver_subject': 'feed', 'deliver_policy': 'new',
+            'ack_policy': 'none'})
+    consumers = disk.blocks_of('S').parent / 'obs'
+    with disk.stalled():
+        client.publish('S', 'x')
+        wait_for('all new states', lambda: all(
+            {'o.dat.next', 'o.dat.syncing'} & set(os.listdir(consumers / each)) for each in names))
+        assert int(status_of(node.engine())['Threads'][0]) < len(names)
+    expect(node.stop(), 0)
+    expect(list(consumers.glob('*/o.dat.*')), [])
+    client = engines.plain_server(NEWEST, disk.store).client()
+    expect({call(client, 'CONSUMER.INFO.S.' + each)['delivered']['stream_seq'] for each in names},
+           {2})
+
+
+def test_the_state_of_a_reset_consumer_is_in_place_at_once():
+    disk = UnreliableDisk('xfs')
+    client = Node(store=disk.store, workers=1).client()
+    add_stream(client, 'S')
+    store_message(client, 'S')
+    call(client, 'CONSUMER.DURABLE.CREATE.S.c', stream_name='S',
+         config={'durable_name': 'c', 'ack_policy': 'explicit'})
+    state, initial = disk.blocks_of('S').parent / 'obs/c/o.dat', bytes(6)
+    client.send_request('$JS.API.CONSUMER.MSG.NEXT.S.c', '1')
+    client.publish(client.take('S').reply, '+ACK')
+    wait_for('a later state', lambda: state.exists() and state.read_bytes()[2:6] == 4 * b'\1')
+    with disk.stalled():
+        client.send_request('$JS.API.CONSUMER.RESET.S.c', '{"seq":1}')
+        wait_for('the initial state', lambda: state.read_bytes()[2:] == initial)
+
+
 def test_reads_and_memory_streams_cause_no_sync():
     node = Node(workers=1)
     client = node.client()
@@ -114,6 +173,15 @@ def test_reads_and_memory_streams_cause_no_sync():
         call(client, 'STREAM.MSG.GET.S', seq=1)
         call(client, 'STREAM.INFO.S')
     add_feed(client, 'S')
+    # The ordered consumers of nats.js have files.
+    call(client, 'CONSUMER.CREATE.S.reader', stream_name='S',
+         config={'name': 'reader', 'ack_policy': 'none'})
+    state = node.store / 'jetstream/$G/streams/S/obs/reader/o.dat'
+    call(client, 'CONSUMER.INFO.S.reader')
+    client.send_request('$JS.API.CONSUMER.MSG.NEXT.S.reader', '1')
+    expect(client.take('S.key').body, 'value')
+    wait_for("the consumer's state", state.exists)
+    call(client, 'CONSUMER.DELETE.S.reader')
     expect(durability(node)['syncs'], before['syncs'])
 
 
@@ -146,6 +214,22 @@ def test_a_full_hold_releases_deliveries_but_no_acknowledgement():
         assert durability(node)['unsynced_messages'] > 0
         assert not [each for each in client.flush().messages if each.subject == 'ack']
     expect([client.take('ack').json['seq'] for _ in range(20)], list(range(1, 21)))
+
+
+def test_a_stop_waits_for_the_messages_behind_the_barrier():
+    disk = UnreliableDisk()
+    node = Node(store=disk.store, workers=1)
+    client = node.client()
+    add_stream(client, 'KV', max_msgs_per_subject=1)
+    with disk.stalled():
+        for _ in range(20):
+            client.publish('KV', 1_000_000 * 'x')
+        client.flush()
+        node.signal(signal.SIGINT)
+        time.sleep(13)  # an engine that stores nothing gets 10 s
+    expect(node.wait_for_end(), 0)
+    assert 'stores nothing' not in node.log
+    expect(call(Node(store=disk.store).client(), 'STREAM.INFO.KV')['state']['last_seq'], 20)
 
 
 def test_a_failed_sync_acknowledges_nothing_until_the_engine_has_restarted():
