@@ -57,9 +57,11 @@ void keepalive::on_timer(instant now) {
   const bool waits =
       owner_.is_paused_for(pause_reason::subscriber) || owner_.is_paused_for(pause_reason::rate) ||
       owner_.is_paused_for(pause_reason::memory) || owner_.is_paused_for(pause_reason::first_list);
-  if (waits || !is_due) return;
   const instant since = now - timeouts.ping_interval;
-  if (unanswered_ > 0 && (takes_backlog(owner_, since) || continues_upload(owner_, since))) return;
+  // Single pauses of a long upload must not add up to `ping_max`.
+  if (unanswered_ > 0 && continues_upload(owner_, since)) return forget_pings();
+  if (waits || !is_due) return;
+  if (unanswered_ > 0 && takes_backlog(owner_, since)) return;
   if (unanswered_ + 1 > timeouts.ping_max) {
     owner_.close_as_stale(now);
     return;

@@ -217,7 +217,9 @@ void play_slow_uploads(std::uint64_t seed, const load_choice& choose) {
   const std::size_t count = 36'000'000 / bytes;
   const auto rate = one_of<std::size_t>(choose, {125'000, 40'000, 10'000});
   const auto phones = one_of<std::size_t>(choose, {0, 10});
-  const auto ping_interval = one_of<duration>(choose, {2min, 2s});
+  // After a wait of many seconds with dropped segments (see may_lack_tcp_memory), a client's
+  // retransmission timeout exceeds short intervals.
+  const auto ping_interval = one_of<duration>(choose, {2min, rate > 10'000 ? 2s : 20s});
   SCOPED_TRACE(testing::Message() << count << " uploads of " << bytes << " bytes at " << rate
                                   << " a second, " << phones << " phones, a PING every "
                                   << ping_interval / 1s << " s");
