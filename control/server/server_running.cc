@@ -68,7 +68,8 @@ void server::serve_accounts_and_engine() {
     return cluster_.routes() != nullptr && cluster_.routes()->has_link(kind);
   };
   if (workers_.is_confirmed() && engine_.serve(has_link))
-    publish(snapshots_.copy(), {.engine_listener = engine_.take_listener()});
+    publish(snapshots_.copy(), {.engine_listener = engine_.take_listener(),
+                                .keeper_socket = engine_.take_keeper_socket()});
   accounts_.follow_engine();
 }
 
@@ -167,10 +168,10 @@ void server::show_state() {
 std::optional<int> server::obey(int signal) {
   log_.debug("Trapped \"" + std::string(text_of_signal(signal)) + "\" signal");
   switch (signal) {
-    case SIGINT: return exit_after_sigint;
+    case SIGINT: return exit_after_signal;
     case SIGTERM:
       if (is_leaving()) break;  // lame duck ends the server
-      return exit_after_sigterm;
+      return exit_after_signal;
     case SIGHUP: is_reload_wanted_ = true; break;
     case SIGUSR1:
       reopen_log(log_);

@@ -106,6 +106,7 @@ struct counters {
   counter reply_mappings_evicted;  ///< reply mappings that ended early: no memory
   counter reply_mappings_expired;  ///< reply mappings that ended with their response threshold
   counter account_connections_exceeded;  ///< clients refused or closed: limit of their account
+  counter user_connections_exceeded;     ///< connections refused: max_connections of their user
 
   counter gateway_reply_prefixes_dropped;  ///< return paths to other clusters dropped: no memory
   counter engine_reply_interest_dropped;   ///< reply subjects withdrawn from the engine: no memory
@@ -217,12 +218,12 @@ struct counters {
     visit("match_cache_hits", match_cache_hits);
     visit("match_cache_misses", match_cache_misses);
     visit("fanouts_split", fanouts_split);
-    visit("no_responders", no_responders);
-    visit("no_subscriber_msgs", no_subscriber_msgs);
     for_each_of_accounts_and_routes(visit);
   }
   template <typename Visitor>
   void for_each_of_accounts_and_routes(Visitor& visit) const {
+    visit("no_responders", no_responders);
+    visit("no_subscriber_msgs", no_subscriber_msgs);
     visit("trace_events", trace_events);
     visit("traces_skipped", traces_skipped);
     visit("traces_cut", traces_cut);
@@ -238,6 +239,7 @@ struct counters {
     visit("no_responders_delayed", no_responders_delayed);
     visit("latency_samples_lost", latency_samples_lost);
     visit("account_connections_exceeded", account_connections_exceeded);
+    visit("user_connections_exceeded", user_connections_exceeded);
     visit("rate_limit_pauses", rate_limit_pauses);
     visit("input_discarded_bytes", input_discarded_bytes);
     visit("input_timeouts", input_timeouts);

@@ -19,6 +19,10 @@ from . import faults
 cleanup = contextlib.ExitStack()  # unwound after each test
 started = []  # the servers of the running test
 
+# A server without `store_dir` must neither open nor create a store in the real home directory.
+os.environ['XDG_STATE_HOME'] = os.devnull
+os.environ.pop('STATE_DIRECTORY', None)
+
 
 @atexit.register
 def check_at_exit():
@@ -56,6 +60,15 @@ def enter_own_network():
         sys.stdout.flush()
         os.environ[mark] = 'own'
         os.execvp('unshare', ['unshare', '-n', sys.executable, *sys.orig_argv[1:]])
+
+
+def foreign_address(number=1):
+    """An address of this test's own network that is no loopback address."""
+    if os.environ.get('WIREBIRD_TEST_NETWORK') != 'own':
+        raise Skipped('important: a further address needs a network namespace')
+    address = f'192.0.2.{number}'
+    subprocess.run(['ip', 'address', 'replace', address, 'dev', 'lo'], check=True)
+    return address
 
 
 def reserved_ports():

@@ -51,13 +51,13 @@ def test_default_command_is_pid_1_and_not_root():
         status = one.status()
         assert status['Name'] == ['nats-server'] and status['NSpid'][-1] == '1'
         assert set(status['Uid']) == {'10001'}
-        assert 'wirebird' in shipped.info_of(4222) and shipped.info_of(6222)
+        assert shipped.is_wirebird(shipped.info_of(4222)) and not shipped.info_of(6222)
         one.wait_until_healthy()
         shipped.assert_sub_receives_from_pub([*one.exec, 'wirebird'])
         assert output(*one.exec, '/nats-server', '--version').startswith('nats-server: v2.')
         assert '[ERR]' not in one.log(), one.log()
         one.signal('TERM')
-        assert one.process.wait(server.PATIENCE) == 1
+        assert one.process.wait(server.PATIENCE) == 0
         assert 'Server Exiting' in one.log()
 
 
@@ -110,8 +110,8 @@ def test_pod_of_the_helm_chart():
 def test_the_variant_with_an_engine_keeps_a_stream_in_its_volume():
     volume = shipped.temporary_folder()
     volume.chmod(0o777)
-    for response in b'"seq":1', b'"seq":2':
-        with container.started('-js', '-sd', '/data', '-m', '8222', mounts={'/data': volume},
+    for flags, response in ([], b'"seq":1'), (['-sd', '/data'], b'"seq":2'):
+        with container.started('-js', *flags, '-m', '8222', mounts={'/data': volume},
                                variant=('--engine', 'newest')) as one:
             with contextlib.closing(server.connect(4222)) as client:
                 client.send('SUB r 1\r\nPUB $JS.API.STREAM.CREATE.S r 12\r\n{"name":"S"}\r\n')

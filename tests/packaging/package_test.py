@@ -145,8 +145,9 @@ def test_libraries_export_the_header_and_only_the_optional_one_needs_dpdk():
         assert 'U operator new(unsigned long)' in symbols, "it must be the application's"
         exported |= set(re.findall(r'^\w+ [^A] (.*)', symbols, re.MULTILINE))
     header = (library_files() / 'usr/include/wirebird.h').read_text()
-    server.expect(exported,
-                  {name + '@@WIREBIRD_1' for name in re.findall(r'(wirebird_\w+)\(', header)})
+    assert all(re.fullmatch(r'\w+@@?WIREBIRD_\d+', each) for each in exported), exported
+    server.expect({each.partition('@')[0] for each in exported},
+                  set(re.findall(r'(wirebird_\w+)\(', header)))
     source = server.folder() / 'nic.c'
     source.write_text('#include <wirebird.h>\nint main(void) { return wirebird_use_nic('
                       'wirebird_new(), "", "", 0) != WIREBIRD_INVALID; }\n')
@@ -159,7 +160,7 @@ def test_default_configuration_serves_this_machine():
     with shipped.running(wirebird, '-c', files() / 'etc/wirebird/wirebird.conf',
                          stderr=subprocess.DEVNULL):
         info = server.wait_for('the server', lambda: shipped.info_of(4222))
-        assert 'wirebird' in info and info['host'] == '127.0.0.1'
+        assert shipped.is_wirebird(info) and info['host'] == '127.0.0.1'
         shipped.assert_sub_receives_from_pub([wirebird])
 
 
@@ -239,7 +240,7 @@ def test_unit_is_valid_with_and_without_the_drop_in():
     folder = shipped.temporary_folder()
     copy = folder / 'wirebird.service'
     assert 'ExecStart=/usr/bin/wirebird ' in unit().read_text()
-    copy.write_text(unit().read_text().replace('/usr/bin/', f'{files()}/usr/bin/'))
+    copy.write_text(unit().read_text().replace('/usr/', f'{files()}/usr/'))
     assert output('systemd-analyze', 'verify', '--man=no', copy) == ''
     (folder / 'wirebird.service.d').mkdir()
     shutil.copy(files() / 'usr/share/wirebird/nic.conf', folder / 'wirebird.service.d')

@@ -69,7 +69,7 @@ def test_podman_loads_the_image_under_its_name():
     user = Login()
     user.run(commands_with('docker load').replace('docker run', 'podman run -d --name nats')
              .replace('docker load', 'podman load'))
-    assert 'wirebird' in wait_for('the server', lambda: shipped.info_of(4222))
+    assert shipped.is_wirebird(wait_for('the server', lambda: shipped.info_of(4222)))
     shipped.assert_sub_receives_from_pub([shipped.build() / 'control/wirebird'])
 
 
@@ -87,6 +87,7 @@ def test_a_stream_outlives_a_restart_and_its_container():
     expect(found['State']['Health']['Status'], 'healthy')
     expect((found['HostConfig']['ReadonlyRootfs'], found['Config']['User']), (True, '10001:10001'))
     assert not re.search(r'\[(ERR|FTL)\]', log := user.run('podman logs nats')), log
+    assert 'Group commit' not in log, log  # podman's default seccomp profile admits the barrier
     with contextlib.closing(connect(4222)):  # keeps the server in lame duck mode
         user.run('podman kill --signal USR2 nats')
         wait_for('a failed health check', lambda: user.health() == 1, pause=0.5)

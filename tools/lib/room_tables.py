@@ -73,7 +73,7 @@ ROOMS: dict[str, tuple[Names, Names]] = {
     'registry': (('common', 'os', 'protocol'), ('posix', 'boost.json')),
     'jwt': (('auth', 'base', 'os', 'protocol'), ('boost.json', 'crypto', 'cctz')),
     'config': (('accounts', 'auth', 'base', 'common', 'jwt', 'os', 'protocol', 'tls'), ()),
-    'keeper': (('base', 'client', 'config', 'os', 'protocol', 's2', 'worker'),
+    'keeper': (('base', 'client', 'config', 'os', 'protocol', 's2', 'sockets', 'worker'),
                ('posix', 'boost.json', 'rights')),
     'server': (DATAPLANE + ('config', 'jwt', 'keeper', 'os', 'protocol'),
                ('posix', 'tbb', 'hwloc', 'jemalloc', 'crypto', 'boost.json', 'rights')),
@@ -100,6 +100,7 @@ FILES = (
     (r'control/server/engine/token_server\.cc', ('boost.beast',)),
     # the client library verifies certificates as the programs do, and may use their stack
     (r'client/channel/tls_channel\.cc', ('crypto', 'tls')),
+    (r'client/(calls|jetstream)/.*\.cc', ('base',)),
     (r'client/nic/.*', ('net', 'port', 'tcp')),
     (r'control/commands/bundle/archive\.cc', ('zlib',)),
     (r'control/server/service_manager\.cc', ('systemd',)),
@@ -109,7 +110,7 @@ FILES = (
     (r'dataplane/tls/crypto/[\w/]+\.cc', ('crypto', 'posix')),
     (r'perf/load/access\.cc', ('crypto',)),
     # the load tool connects as the other commands do
-    (r'perf/load/access\.cc', ('commands',)),
+    (r'perf/load/access\.cc', ('commands', 'common')),
     # It reads durations as the server does.
     (r'perf/load/quantity\.cc', ('config',)),
     # A comparison reads its CPU quota as the server does.
@@ -141,7 +142,7 @@ BROKER_VOCABULARY = tuple(f'dataplane/broker/{name}.hh' for name in (
 INTERFACES = {
     'keeper': ('control/keeper/keeper.hh', 'control/keeper/keeper_messages.hh',
                'control/keeper/engine_program.hh', 'control/keeper/engine_setup.hh',
-               'control/keeper/account_requests.hh'),
+               'control/keeper/account_requests.hh', 'control/keeper/store_choice.hh'),
     'broker': ('dataplane/broker/broker.hh',) + BROKER_VOCABULARY,
     'mqtt': ('dataplane/mqtt/mqtt.hh',),
 }
@@ -149,7 +150,8 @@ INTERFACES = {
 BROKER_PORTS = {
     'mqtt': tuple(f'dataplane/broker/api/{name}.hh' for name in (
         'session_port', 'local_client', 'worker_services', 'heap_charge', 'reply_store')),
-    'engine': ('dataplane/broker/api/engine_port.hh', 'dataplane/broker/api/reply_store.hh'),
+    'engine': ('dataplane/broker/api/engine_port.hh', 'dataplane/broker/api/message_hold.hh',
+               'dataplane/broker/api/reply_store.hh'),
     'lame_duck': ('dataplane/broker/api/lame_duck_port.hh',),
 }
 # Self-contained headers that every module except protocol may include.

@@ -40,8 +40,7 @@ constexpr auto engine_rows = rows_for<jetstream_options>({
     {"enabled enable", custom<read_nothing, only_if_false, &jetstream_options::is_on>("boolean"),
      "Whether the block counts", defaults_to("true")},
     {"store_dir store storedir", named("path", as_text<&jetstream_options::store_dir>),
-     "The streams are in `jetstream` below it", omit_default,
-     defaults_to("nats in the temporary directory")},
+     "The streams are in `jetstream` below it", omit_default, defaults_to("the state directory")},
     {"domain", as_text<&jetstream_options::domain>,
      "Name under which other sites reach this JetStream", omit_default},
     {"max_memory_store max_mem_store max_mem", passed_size, "Limit of all memory streams",
@@ -52,7 +51,8 @@ constexpr auto engine_rows = rows_for<jetstream_options>({
     {"prev_key prev_ek prev_encryption_key", passed_text, "The previous key, while it is replaced"},
     {"cipher", passed_text, "Cipher of the store: chacha or aes"},
     {"sync_interval sync", unprinted<read_passed<passed_type::any>>("duration or always"),
-     "Time between flushes to the disk; needs an engine from 2.10 on", defaults_to("2m")},
+     "Time between flushes to the disk; turns group commit off, so a power cut can lose messages",
+     defaults_to("group commit")},
     {"strict", passed_boolean, "Refuse API requests with unknown fields"},
     {"unique_tag", passed_text, "Prefix of a server tag in which replicas must differ"},
     {"limits", unprinted<read_passed<passed_type::block>>("block"),
@@ -268,8 +268,7 @@ std::string meaning_of_field(const map& fields, const std::string& name) {
   if (found == fields.end()) return "";
   if (is_encryption_key(*found) || name == "unique_tag") return printed(found->content);
   std::string text = canonical_field(found->content);
-  const bool is_default = (name == "sync_interval" && text == to_text(std::chrono::minutes(2))) ||
-                          (name == "cipher" && is_named("chacha chachapoly", text));
+  const bool is_default = name == "cipher" && is_named("chacha chachapoly", text);
   return is_default ? "" : text;
 }
 

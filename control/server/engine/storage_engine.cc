@@ -16,8 +16,10 @@ namespace wirebird::agent {
 
 namespace {
 
-/// Longer than the keeper waits for the engine.
+/// Longer than the keeper waits for an engine that makes no progress.
 constexpr duration engine_stop_time_max = std::chrono::seconds(25);
+/// How long a stop waits for an engine that reads nothing from its links.
+constexpr duration link_stall_max = std::chrono::seconds(5);
 constexpr duration keeper_restart_pause = std::chrono::seconds(1);
 /// How often the main thread looks whether the links of a new engine are up.
 constexpr duration link_check_interval = std::chrono::milliseconds(1);
@@ -62,14 +64,20 @@ void storage_engine::describe(const config::options& run, protocol::server_info&
 
 void storage_engine::start_keeper() {
   gate_.is_full = false;
+  needs_keeper_socket_ = gate_.has_group_commit;
   keeper_.emplace(loop_, arguments_, [this] { take_reports(); });
   take_reports();
 }
 
 void storage_engine::configure() {
   changes_.on_configured(plan_.setup().serial);
+  if (keeper_ && needs_keeper_socket_) {
+    keeper_socket_ = keeper_->begin_group_commit();
+    needs_keeper_socket_ = !keeper_socket_;
+  }
   const bool has_failed =
-      keeper_ && !keeper_->send_file(keeper_command::configure, encode_setup(plan_.setup()));
+      keeper_ && (needs_keeper_socket_ ||
+                  !keeper_->send_file(keeper_command::configure, encode_setup(plan_.setup())));
   if (!std::exchange(is_unsent_, has_failed) && has_failed)
     log_.error("The storage engine cannot be given its configuration: " + cause_of(errno));
 }
@@ -141,14 +149,39 @@ bool storage_engine::finish_stop() {
   outages_ = {};
   has_left_ = has_stored_data_ = false;
   program_.clear();
+  keeper_socket_.reset();
   failure_.clear();
   gate_.is_full = gate_.is_starting = gate_.has_stored_streams = false;
   return true;
 }
 
-void storage_engine::stop() {
+void storage_engine::await_links(const std::function<void()>& on_progress) {
+  std::uint64_t least = gate_.unconfirmed_bytes;
+  instant progressed_at = event_loop::now();
+  instant reported_at = progressed_at;
+  loop_.run_until([&] {
+    const instant now = event_loop::now();
+    if (const std::uint64_t left = gate_.unconfirmed_bytes; left < least) {
+      least = left;
+      progressed_at = now;
+    }
+    if (progressed_at - reported_at >= std::chrono::seconds(1)) {
+      reported_at = now;
+      on_progress();
+    }
+    loop_.wake_in(link_check_interval);
+    return least == 0 || now - progressed_at >= link_stall_max;
+  });
+}
+
+void storage_engine::stop(const std::function<void()>& on_progress) {
+  if (keeper_) on_progress();
+  if (gate_.unconfirmed_bytes > 0) await_links(on_progress);
   begin_stop();
-  loop_.run_until([this] { return finish_stop(); });
+  loop_.run_until([&, deadline = stop_by_]() mutable {
+    if (std::exchange(deadline, stop_by_) < stop_by_) on_progress();
+    return finish_stop();
+  });
 }
 
 bool storage_engine::serve(const link_test& has_link) {
@@ -190,7 +223,7 @@ bool storage_engine::serve(const link_test& has_link) {
   if (changes_.awaits_links()) loop_.wake_in(link_check_interval);
   if (arguments_.is_clustered || is_unsent_ || gate_.is_starting)
     loop_.wake_in(engine_check_interval);
-  return std::exchange(published_status_, status_) != status_ || needs_snapshot;
+  return std::exchange(published_status_, status_) != status_ || needs_snapshot || keeper_socket_;
 }
 
 bool storage_engine::update_gate(const link_test& has_link) {
@@ -236,6 +269,9 @@ void storage_engine::on_report(const keeper_link::packet& report) {
     case keeper_report::failure: failure_ = text; break;
     case keeper_report::started: on_engine_started(text); break;
     case keeper_report::ended: on_engine_gone(); break;
+    case keeper_report::stopping:
+      if (stop_by_ != never) stop_by_ = event_loop::now() + engine_stop_time_max;
+      break;
     case keeper_report::stored:
       has_stored_data_ = true;
       if (text != options_.system_account) gate_.has_stored_streams = true;
@@ -298,6 +334,7 @@ void storage_engine::on_keeper_replaced() {
   reply_ = reply_.value_or("");
   on_engine_gone();
   gate_.is_full = false;
+  needs_keeper_socket_ = gate_.has_group_commit;
   if (stop_by_ != never)
     keeper_->command(keeper_command::stop);
   else
