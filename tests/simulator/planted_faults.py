@@ -59,9 +59,11 @@ LOAD_FAULTS: dict[str, Faults] = {
         'no_gates': (GATES, 'admission_gates::admits', 'return true;', 'isolation'),
         'no_gate_for_lanes': (GATES, 'admission_gates::on_stored', 'return false;',
                               'isolation|progress|bystanders'),
-        'no_trials': (GATE, 'admission_gate::take_trial', 'return false;', 'bystanders'),
         'no_allowance': ('broker/link_pacing/send_window.cc', 'send_window::set_allowance',
                          'bytes = UINT32_MAX;', 'isolation'),
+    },
+    'fast_viewers': {
+        'no_trials': (GATE, 'admission_gate::take_trial', 'return false;', 'bystanders'),
     },
     'from_afar': {
         'early_waits': ('broker/connection/back_pressure/back_pressure.cc',

@@ -28,6 +28,15 @@ std::uint64_t source_slot(std::uint64_t name) noexcept {
   return name >> name_source_shift << name_source_shift | name % sender_slots;
 }
 
+/// The sender buffers a burst for a thin line whatever the allowance, until the link lags. On such
+/// a line, a wait for that buffer would outlast the 10 s that libraries allow for a flush. A peer
+/// that is only busy for a moment does not count.
+bool is_thin_line(const send_window& window, duration full_for) noexcept {
+  constexpr std::uint64_t thin_bytes_per_second = 5'000'000;
+  return window.allowance() != 0 && full_for >= pace_period && window.rate() != 0 &&
+         window.rate() < thin_bytes_per_second;
+}
+
 }  // namespace
 
 std::uint64_t outbound_pacing::name_of(const publisher_ref& from) const noexcept {
@@ -144,12 +153,14 @@ bool outbound_pacing::has_delayed_acks(instant now) const noexcept {
 }
 
 void outbound_pacing::on_full_window(const publisher_ref& from, std::uint64_t bytes, instant now) {
-  if (!is_congested(now) && under_way() - bytes < window_.bytes()) congested_since_ = now;
+  const std::uint64_t full_bytes = window_.allowance() != 0 ? window_.allowance() : window_.bytes();
+  if (!is_congested(now) && under_way() - bytes < full_bytes) congested_since_ = now;
   full_at_ = now;
   names_all_until_ = std::max(names_all_until_, now + stall_gap_max);
   // A publisher behind another link is too far away for a window of two round trips. It waits when
   // this link lags.
   const bool is_too_far = from.at_peer != 0 && window_.allowance() == 0;
+  if (is_thin_line(window_, now - congested_since_)) return;
   if (is_too_far || link_.flow().rules.no_fast_producer_stall || has_delayed_acks(now)) return;
   const std::uint64_t burst = std::max(window_burst_bytes, under_way() / window_burst_fraction);
   const std::uint64_t reserve = std::max(link_.flow().marks.backlog, route_window_bytes_min);
@@ -196,7 +207,8 @@ bool outbound_pacing::on_ack(std::uint64_t position, instant now) {
   if (window_.needs_sync(end)) send_sync(now);
   if (window_workers_ == 0) return true;
   full_at_ = now;
-  if (!window_.is_full(end) || (is_buffer_full_ && under_way() < buffer_bytes(now)))
+  if (!window_.is_full(end) || (is_buffer_full_ && under_way() < buffer_bytes(now)) ||
+      is_thin_line(window_, now - congested_since_))
     release_window();
   return true;
 }

@@ -21,6 +21,10 @@ TEST(random_loads, a_steady_reader_gets_the_burst_of_many_publishers) {
   play_seeds(play_many_publishers, 12);
 }
 
+TEST(random_loads, similar_subjects_with_fast_viewers_do_not_wait) {
+  play_seeds(play_mixed_viewers, 3);
+}
+
 TEST(random_loads, a_site_buffers_a_burst_from_afar) {
   play_seeds(play_burst_from_afar, 4);
 }

@@ -182,17 +182,48 @@ void play_many_publishers(std::uint64_t seed, const load_choice& choose) {
       duration(1s) * static_cast<duration::rep>(burst_bytes / rate) * 5 / 4 + 3s);
 }
 
+void play_mixed_viewers(std::uint64_t seed, const load_choice& choose) {
+  constexpr std::size_t each_kind = 8;
+  constexpr std::size_t bytes = 120'000;
+  const std::string path = one_of(choose, {"lane", "route", "leaf", "gateway"});
+  SCOPED_TRACE(path);
+  const std::vector<node_options> nodes = load_nodes(path);
+  simulation sim(seed, nodes);
+  prepare_load(sim);
+  const std::size_t far = nodes.size() - 1;
+  load_client& slow = connect_load(sim, far, 1);
+  std::vector<bystander*> views;
+  std::vector<load_client*> cameras;
+  for (std::size_t i = 0; i < each_kind; ++i) {
+    slow.subscribe("camera." + std::to_string(i));
+    cameras.push_back(&connect_load(sim, 0, 0));
+    views.push_back(&sim.keep<bystander>(sim, connect_load(sim, 0, 0), connect_load(sim, far, 1),
+                                         "camera." + std::to_string(each_kind + i)));
+  }
+  sim.settle();
+  slow.bytes_per_second = 2'000'000;
+  for (std::size_t i = 0; i < each_kind; ++i)
+    cameras[i]->flood("camera." + std::to_string(i), 48, [] { return std::string(bytes, 'x'); });
+  // Each view needs one trial, of which a full gate grants only a few at a time.
+  for (bystander* const each : views) {
+    sim.run(2s);
+    each->start(bytes, 100ms);
+  }
+  sim.run(6s);
+  slow.bytes_per_second = 0;
+}
+
 void play_burst_from_afar(std::uint64_t seed, const load_choice& choose) {
-  constexpr std::size_t burst_bytes = 4'500'000;
   const std::string path = one_of(choose, {"leaf", "hub", "gateway", "two_leaves"});
   const auto bytes = one_of<std::size_t>(choose, {1000, 30'000});
   const bool has_thin_line = choose(2) == 1;
+  const std::size_t burst_bytes = has_thin_line ? 9'000'000 : 4'500'000;
   SCOPED_TRACE(testing::Message() << bytes << " bytes, path " << path << ", thin line "
                                   << has_thin_line);
   std::vector<node_options> nodes = load_nodes(path);
-  // A thin line is buffered by the sender, as far as the allowance of the reader's node goes.
+  // A thin line is buffered by the sender, although the reader's node has little memory.
   for (node_options& each : nodes)
-    if (has_thin_line) each.arena_bytes = 4 * load_arena_bytes;
+    if (has_thin_line && &each != &nodes.back()) each.arena_bytes = 4 * load_arena_bytes;
   simulation sim(seed, nodes);
   prepare_load(sim);
   auto& rows = sim.keep<numbered_messages>(sim, 1U);
@@ -206,7 +237,7 @@ void play_burst_from_afar(std::uint64_t seed, const load_choice& choose) {
   else
     reader.bytes_per_second = 500'000;
   writer.flood("rows", burst_bytes / bytes, [&] { return rows.make(0, bytes); });
-  sim.run(1s);
+  sim.run(has_thin_line ? 1800ms : 1000ms);
   sim.expect(writer.has_sent_all(), "buffered burst", "the publisher still waits");
   run_load(sim, [&] { return rows.received == burst_bytes / bytes; }, 20s);
 }

@@ -68,9 +68,14 @@ admission_gate::result admission_gate::decide(publisher& from, const next_input&
   paced_publisher& own = from.paced();
   const bool is_heavy =
       has_waited_lately(own, now) && similar_size_factor * next.bytes >= previous_bytes;
-  if (!is_full() && (!is_heavy || has_turn(from) || !has_queue())) return result::pass;
+  // Only a subscriber's verdict on a trial outlasts a filling, because it is the same each time.
+  const bool has_verdicts = behind_.cause == wait_cause::subscriber;
+  // While others have to wait after their messages, every message is a trial.
+  if (!is_full() && (!is_heavy || has_turn(from) || !has_queue()))
+    return has_verdicts && excess_bytes_ != 0 && next.is_complete ? result::trial : result::pass;
   if (is_full() && !is_heavy) {
-    if (own.tried_at >= filled_at_ && next.bytes <= similar_size_factor * own.tried_bytes)
+    const instant trials_since = has_verdicts ? crowd_arrives_until_ - probe_time : filled_at_;
+    if (own.tried_at >= trials_since && next.bytes <= similar_size_factor * own.tried_bytes)
       return result::pass;
     if (!has_turn(from) && take_trial(next.bytes, now)) return result::trial;
   }

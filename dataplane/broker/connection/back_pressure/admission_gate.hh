@@ -30,7 +30,7 @@ class admission_gate final : private timer, private stream::task {
  public:
   enum class result : std::uint8_t {
     pass,
-    trial,  ///< it passes a full gate, so the laggard can decide whether it is a heavy publisher
+    trial,  ///< it passes, so that the laggard can decide whether it is a heavy publisher
     wait,
   };
 
