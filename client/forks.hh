@@ -3,6 +3,8 @@
 
 #include "client/failure.hh"
 
+#include <cerrno>
+#include <csignal>
 #include <memory>
 #include <new>
 
@@ -15,6 +17,7 @@ namespace wirebird::client {
 class creating_process {
  public:
   [[nodiscard]] bool is_this_process() const noexcept { return id_ == getpid(); }
+  [[nodiscard]] bool has_ended() const noexcept { return kill(id_, 0) != 0 && errno == ESRCH; }
 
  private:
   pid_t id_ = getpid();

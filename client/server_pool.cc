@@ -63,12 +63,15 @@ std::vector<server_url> server_pool::candidates() {
   if (shuffles_) std::ranges::shuffle(all, random_);
   if (const auto last = std::ranges::find_if(all, same_url_as(latest_)); last != all.end())
     std::rotate(last, last + 1, all.end());
-  std::ranges::stable_partition(all, &server_url::is_local);
+  std::ranges::stable_partition(all, [this](const server_url& each) {
+    return each.is_local() && !(avoids_latest_ && same_url_as(latest_)(each));
+  });
   return all;
 }
 
 void server_pool::learn_from(const connection& link) {
   latest_ = link.server();
+  avoids_latest_ = false;
   if (skips_announced_ || latest_.is_local() || link.info().connect_urls.empty()) return;
   announced_.clear();
   for (const std::string& each : link.info().connect_urls) {

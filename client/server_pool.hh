@@ -20,6 +20,8 @@ class server_pool {
   /// Notes the latest server, and takes over the servers that it has announced. A client of a Unix
   /// socket has not agreed to send its login over a network, so it learns none.
   void learn_from(const connection&);
+  /// The latest server has not confirmed the subscriptions, so it comes last even if it is local.
+  void avoid_latest() noexcept { avoids_latest_ = true; }
   /// Empty before the first learn_from().
   [[nodiscard]] const server_url& latest() const noexcept { return latest_; }
   [[nodiscard]] std::minstd_rand& random() noexcept { return random_; }
@@ -28,6 +30,7 @@ class server_pool {
   std::vector<server_url> given_, announced_;
   server_url latest_;
   bool shuffles_, skips_announced_;
+  bool avoids_latest_ = false;
   std::minstd_rand random_;
 };
 

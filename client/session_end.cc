@@ -43,23 +43,23 @@ wirebird_status session::continue_draining() {
 void session::linger() {
   if (!is_linked() || unconfirmed_ == unconfirmed::nothing) return;
   const clock::time_point end = clock::now() + settings_.linger_time;
-  const bool is_inherited = link_->io().below().is_inherited();
+  const bool is_shared = link_->io().below().is_shared();
   // Input is discarded from now on, and a queue group gives its messages to the other members.
   calls_.reset();
   set_aside_ = {};
   is_handling_ = false;
   latest_id_ = no_id;
   const subscription_table ended = std::exchange(subscriptions_, {});
-  if (!is_inherited)
+  if (!is_shared)
     for (const auto& each : ended) send_unsubscribe(unsubscribe_line(each.first));
   wirebird_status status = WIREBIRD_OK;
   do {
     pending_.clear();
     link_->io().send();
     // The parent may still read the connection, so a child must not wait for a PONG.
-    if (is_inherited && buffered_bytes() == 0) return;
-    status = is_inherited ? send_some(end) : flush(end);
-  } while ((is_inherited || status != WIREBIRD_OK) && is_linked() && clock::now() < end);
+    if (is_shared && buffered_bytes() == 0) return;
+    status = is_shared ? send_some(end) : flush(end);
+  } while ((is_shared || status != WIREBIRD_OK) && is_linked() && clock::now() < end);
 }
 
 void session::on_fork() {

@@ -39,6 +39,7 @@ wirebird_status session::drop(const failure& why) {
   failure_ = why;
   flush_ping_ = request_ping_ = 0;
   if (link_) servers_.learn_from(*link_);
+  if (state_ == state::resubscribing) servers_.avoid_latest();
   if (now >= reconnect_end_ || drain_ != drain_step::none) {
     static_cast<void>(close(why));
   } else if (migration_ && migration_->has_server()) {

@@ -52,6 +52,8 @@ class channel {
 
   /// Whether another process has made the channel. It then ends without a word to the server.
   [[nodiscard]] bool is_inherited() const noexcept { return !creator_.is_this_process(); }
+  /// Whether that process still exists.
+  [[nodiscard]] bool is_shared() const noexcept { return is_inherited() && !creator_.has_ended(); }
 
  protected:
   static ssize_t fail_with(int error) noexcept {

@@ -104,8 +104,8 @@ bool bucket_watch::accepts(const protocol::message_view& message, bool /*was_set
     return false;
   }
   revision_ = entry->sequence;
-  // The consumer of a busy bucket may always have further entries.
-  if (entry->pending == 0 || revision_ >= initial_revision_) catch_up();
+  // No earlier point is safe: a key that changes before its turn moves behind all others.
+  if (entry->pending == 0) catch_up();
   return true;
 }
 

@@ -189,12 +189,12 @@ class driver {
 
   /// The child of `helper` frees the client and ends, and that of `sleeper` lives as long as its
   /// parent. That of `daemon` takes the further calls, and so does that of `heir`, whose parent
-  /// first frees the client.
+  /// first frees the client, and that of `orphan`, whose parent ends.
   void fork_as(std::string_view role) {
     std::array<int, 2> ends{};
     const pid_t child = pipe(ends.data()) == 0 ? fork() : -1;
     if (child < 0) throw std::logic_error("cannot fork");
-    const bool continues_in_child = role == "daemon" || role == "heir";
+    const bool continues_in_child = role == "daemon" || role == "heir" || role == "orphan";
     if (child == 0) {
       close(ends[1]);
       if (char none = 0; role != "helper" && read(ends[0], &none, 1) != 0) _exit(1);
@@ -203,6 +203,7 @@ class driver {
       _exit(0);
     }
     if (role == "sleeper") return;
+    if (role == "orphan") _exit(0);
     if (role == "heir") nats_ = {};
     close(ends[1]);
     int status = 0;

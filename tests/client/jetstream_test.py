@@ -187,6 +187,21 @@ def test_a_watch_has_the_latest_values_and_then_each_change_also_across_a_restar
     expect(nats.outcome('stopped').code, 10059)
 
 
+def test_a_watch_has_caught_up_only_with_the_keys_that_have_changed_meanwhile():
+    site, peer = start(WIREBIRD)
+    add_bucket(peer, max_msgs_per_subject=1, storage='memory')
+    keys = [str(each) for each in range(100)]
+    for key in keys:
+        store(peer, f'$KV.state.{key}', 'old')
+    nats = Library(site.urls[0])
+    nats('watch', 'state', '>')
+    seen = [delivered(nats)[3]]
+    for key in keys[70:]:
+        store(peer, f'$KV.state.{key}', 'new')
+    expect(seen + [delivered(nats)[3] for _ in keys[1:]], keys)
+    nats.outcome('caught_up')
+
+
 def test_a_consumer_and_a_watch_outlast_their_storage_engine():
     site, peer = start(WIREBIRD)
     add_bucket(peer)

@@ -165,5 +165,17 @@ def test_a_daemon_keeps_a_socket_or_reconnects():
             expect(peer.take().body, url)
 
 
+def test_a_daemon_whose_parent_has_ended_waits_for_the_confirmation():
+    mock = Mock()
+    nats = Library(mock.url, linger_ms=LONG)
+    nats('fork', 'orphan')
+    nats.child.wait()
+    nats('publish', 'last')
+    nats('free')
+    expect(mock.lines[-3:], ['PUB last 0', '', 'PING'])
+    nats.child.stdin.close()
+    nats.child.stdout.read()
+
+
 if __name__ == '__main__':
     main(globals())
