@@ -2,6 +2,7 @@
 #include "control/commands/commands.hh"
 #include "control/commands/connect/connection.hh"
 #include "control/commands/connect/options.hh"
+#include "control/commands/messages/line_writer.hh"
 #include "control/commands/messages/stop_signals.hh"
 #include "control/commands/messages/text.hh"
 
@@ -55,23 +56,27 @@ int subscribe(const std::vector<std::string>& arguments) {
   const stop_signals stop(takes_jobs);
   for (const std::string& each : words) from.subscribe(each, queue, takes_jobs ? count : 0);
   from.flush();
-  from.interrupt_by(stop.descriptor(), flush_output);
+  line_writer output(takes_jobs ? -1 : stop.descriptor());
+  from.interrupt_by(stop.descriptor(), [&output] { output.flush(); });
   const auto end = end_after(seconds);
   std::uint64_t received = 0;
   try {
     for (; (count == 0 || received < count) && !stop.has_arrived(); ++received) {
       const std::optional<message> one = from.next(end);
       if (!one) break;
-      print_buffered(*one, as_json, true);
+      output.add(line_of(*one, as_json, true));
     }
     if (takes_jobs) {
       from.drain();
       for (; const auto one = from.next(end_after(0)); ++received)
-        print_buffered(*one, as_json, true);
+        output.add(line_of(*one, as_json, true));
     }
-    flush_output();
+    output.flush();
   } catch (const failure&) {
-    if (takes_jobs || !stop.has_arrived()) throw;
+    if (takes_jobs || !stop.has_arrived()) {
+      output.flush();
+      throw;
+    }
   }
   stop.repeat();
   if (count == 0 || received < count) throw failure("no further message in time", exit_timeout);

@@ -1,5 +1,6 @@
 #include "control/commands/messages/shell_command.hh"
 
+#include "control/commands/messages/stop_signals.hh"
 #include "control/commands/messages/text.hh"
 #include "dataplane/base/owned_descriptor.hh"
 
@@ -31,7 +32,7 @@ pid_t spawn_shell(std::string command, int input, int output) {
   posix_spawn_file_actions_adddup2(&files, output, STDOUT_FILENO);
   posix_spawnattr_t attributes;
   posix_spawnattr_init(&attributes);
-  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETPGROUP);
+  posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSID);
   std::string shell = "sh", flag = "-c";
   const std::array<char*, 4> words{shell.data(), flag.data(), command.data(), nullptr};
   pid_t child = 0;
@@ -60,11 +61,13 @@ shell_result run_for_request(const std::string& command, const message& request,
   owned_descriptor writing(ends[1]);
   std::signal(SIGCHLD, SIG_DFL);  // if it is ignored, the kernel keeps no exit code
   const pid_t child = spawn_shell(command, fileno(input.get()), writing.get());
+  stop_signals::share_end_with(child);
   writing.reset();
   shell_result made{read_all(reading.get(), "the output of the command", size_max + 2)};
   if (made.output.ends_with('\n')) made.output.pop_back();
   int status = 0;
   made.has_failed = waitpid(child, &status, 0) != child || status != 0;
+  stop_signals::share_end_with(0);
   return made;
 }
 

@@ -1,9 +1,12 @@
 #pragma once
 
+#include <sys/types.h>
+
 namespace wirebird::commands {
 
-/// Catches the first SIGINT or SIGTERM, so that a command can finish the messages that it has. The
-/// second one ends the process. A signal that the process was started to ignore stays ignored.
+/// Catches the first SIGINT or SIGTERM, so that a command can finish the messages that it has. A
+/// later one ends the process, and so do SIGHUP and SIGQUIT. A signal that the process was started
+/// to ignore stays ignored.
 ///
 /// Invariant: a process makes at most one.
 class stop_signals {
@@ -16,6 +19,8 @@ class stop_signals {
   [[nodiscard]] int descriptor() const noexcept;
   /// Ends the process as the signal would have, if one has arrived.
   void repeat() const noexcept;
+  /// A signal that ends the process also goes to this process group; 0: to none.
+  static void share_end_with(pid_t group) noexcept;
 };
 
 }  // namespace wirebird::commands

@@ -78,7 +78,7 @@ std::string read_input() {
   return read_all(STDIN_FILENO, "standard input", SIZE_MAX);
 }
 
-void print_buffered(const message& one, bool as_json, bool with_subject) {
+std::string line_of(const message& one, bool as_json, bool with_subject) {
   std::string line = (with_subject ? one.subject + " " : "") + one.body;
   if (as_json) {
     protocol::json_object_writer text;
@@ -95,18 +95,14 @@ void print_buffered(const message& one, bool as_json, bool with_subject) {
     line = std::move(text).finish();
   }
   line += '\n';
-  std::fwrite(line.data(), 1, line.size(), stdout);
-  if (std::ferror(stdout) != 0) flush_output();
-}
-
-void flush_output() {
-  if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)
-    throw failure("cannot write the output");
+  return line;
 }
 
 void print(const message& one, bool as_json, bool with_subject) {
-  print_buffered(one, as_json, with_subject);
-  flush_output();
+  const std::string line = line_of(one, as_json, with_subject);
+  std::fwrite(line.data(), 1, line.size(), stdout);
+  if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)
+    throw failure("cannot write the output");
 }
 
 }  // namespace wirebird::commands

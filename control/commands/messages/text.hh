@@ -26,8 +26,7 @@ namespace wirebird::commands {
 /// `with_subject`. In JSON `data` is the body, or `base64` if it is no UTF-8. Throws if
 /// the output is closed or full.
 void print(const message&, bool as_json, bool with_subject);
-/// The same, but the line may wait for flush_output().
-void print_buffered(const message&, bool as_json, bool with_subject);
-void flush_output();
+/// The line that print() writes.
+[[nodiscard]] std::string line_of(const message&, bool as_json, bool with_subject);
 
 }  // namespace wirebird::commands

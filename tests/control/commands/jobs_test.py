@@ -2,10 +2,14 @@
 """`wirebird sub` and `reply` lose no job of a queue group, and `pub` invents no message."""
 
 import os
+import select
 import signal
+import socket
 
 from tests.control.commands.invoking import FAILED, TIMEOUT, finish, run, start
-from tests.harness import Server, cleanup, expect, folder, free_port, main, on_both, wait_for
+from tests.harness import (PATIENCE, Server, cleanup, expect, folder, free_port, main, on_both,
+                           retry, wait_for)
+from tests.harness.processes import status_of
 
 
 def await_subscriptions(server, count):
@@ -88,16 +92,82 @@ def test_a_signal_lets_reply_answer_what_it_has(binary):
                            start_new_session=True)
         send_jobs(peer, 5)
         wait_for('the first command', started.exists)
-        os.killpg(child.pid, number)  # as a terminal does
+        os.killpg(child.pid, number)
         os.write(opener, b'abcde')
         expect([peer.take().body for _ in range(5)], list('abcde'))
         finish(child)
         await_subscriptions(server, 0)
     child = subscriber(server, 'reply', 'jobs')
+    peer.request('jobs')  # it has finished its start
     server.kill()
     assert 'reconnecting' in child.stderr.readline()
     child.terminate()
     finish(child)
+
+
+def test_a_repeated_signal_counts_once_and_a_later_one_ends_the_command_too():
+    def start_job():
+        pid_file = folder() / 'pid'
+        child = subscriber(server, 'reply', 'jobs', '--exec',
+                           f'echo $$ >{pid_file}; head -c 1 {gate}')
+        send_jobs(peer, 1)
+        pid = wait_for('the command', lambda: pid_file.exists() and pid_file.read_text())
+        return child, int(pid)
+
+    def survives_a_repetition():
+        """A machine that pauses can separate the two signals."""
+        child, _ = start_job()
+        child.send_signal(signal.SIGINT)
+        child.send_signal(signal.SIGTERM)
+        os.write(opener, b'a')
+        return child.wait(PATIENCE) == 0 and peer.take().body == 'a'
+
+    server, gate = Server(), folder() / 'gate'
+    peer = server.client().subscribe('answers')
+    os.mkfifo(gate)
+    cleanup.callback(os.close, opener := os.open(gate, os.O_RDWR))
+    for number in signal.SIGHUP, signal.SIGTERM:
+        child, pid = start_job()
+        wait_for('its end', lambda: child.send_signal(number) or child.poll() is not None)
+        expect(child.returncode, -number)
+        wait_for('the end of the command', lambda: not status_of(pid))
+        await_subscriptions(server, 0)
+    retry('two signals at once', survives_a_repetition)
+
+
+def test_sub_writes_whole_lines_and_a_stalled_output_does_not_keep_it():
+    server = Server()
+    peer = server.client()
+    reading, writing = map(cleanup.enter_context, socket.socketpair(type=socket.SOCK_SEQPACKET))
+    child = subscriber(server, 'sub', 'jobs', '--count', 2000, stdout=writing)
+    writing.close()
+    send_jobs(peer, 2000)
+    writes = list(iter(lambda: reading.recv(1 << 16), b''))
+    assert all(each.endswith(b'\n') and len(each) <= 4096 for each in writes)
+    expect(b''.join(writes), b'jobs x\n' * 2000)
+    finish(child)
+    await_subscriptions(server, 0)
+    child = subscriber(server, 'sub', 'jobs')
+    peer.publish('jobs', 'x' * 500_000)
+    assert select.select([child.stdout], [], [], PATIENCE)[0]
+    child.terminate()
+    expect(child.wait(PATIENCE), -signal.SIGTERM)
+
+
+def test_sub_passes_a_local_server_that_refuses_its_subscription():
+    path = folder() / 'nats.sock'
+    config = f'''unix_socket {{ path: "{path}" }}\nno_auth_user: a
+        authorization {{ users: [{{user: a, password: a, permissions: {{subscribe: jobs}}}}] }}'''
+    local, remote = Server(config=config), Server()
+    child = start('sub', 'jobs', '-s', f'unix://{path},nats://127.0.0.1:{remote.port}')
+    await_subscriptions(local, 1)
+    send_jobs(local.client(), 1)
+    expect(child.stdout.readline(), 'jobs x\n')
+    remote.stop()
+    local.stop()
+    local = Server(config=config.replace('subscribe: jobs', 'subscribe: other'))
+    local.wait_for_line('Subscription Violation')
+    await_subscriptions(Server(port=remote.port), 1)
 
 
 def test_sub_prints_what_it_has_before_it_ends():
