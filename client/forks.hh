@@ -3,8 +3,6 @@
 
 #include "client/failure.hh"
 
-#include <cerrno>
-#include <csignal>
 #include <memory>
 #include <new>
 
@@ -17,7 +15,8 @@ namespace wirebird::client {
 class creating_process {
  public:
   [[nodiscard]] bool is_this_process() const noexcept { return id_ == getpid(); }
-  [[nodiscard]] bool has_ended() const noexcept { return kill(id_, 0) != 0 && errno == ESRCH; }
+  /// False from the moment at which that process ends, even before it is reaped.
+  [[nodiscard]] bool is_parent() const noexcept { return id_ == getppid(); }
 
  private:
   pid_t id_ = getpid();

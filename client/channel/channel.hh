@@ -52,8 +52,8 @@ class channel {
 
   /// Whether another process has made the channel. It then ends without a word to the server.
   [[nodiscard]] bool is_inherited() const noexcept { return !creator_.is_this_process(); }
-  /// Whether that process still exists.
-  [[nodiscard]] bool is_shared() const noexcept { return is_inherited() && !creator_.has_ended(); }
+  /// Whether that is the parent of this process, which may still use the channel.
+  [[nodiscard]] bool is_shared() const noexcept { return creator_.is_parent(); }
 
  protected:
   static ssize_t fail_with(int error) noexcept {
