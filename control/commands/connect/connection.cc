@@ -14,6 +14,8 @@ namespace wirebird::commands {
 namespace {
 
 constexpr std::size_t out_bytes_max = 64 * 1024;
+/// The session's own wait needs fewer system calls than its descriptor, but no signal ends it.
+constexpr std::chrono::milliseconds direct_wait_time{20};
 
 /// Blanks and line ends would be read as other words of the protocol.
 void require_word(std::string_view what, std::string_view word) {
@@ -104,9 +106,11 @@ wirebird_status connection::wait(wirebird_status (client::session::*poll)(clock:
                                  clock::time_point end) {
   if (!before_sleep_) return (session_.*poll)(end);
   for (;;) {
-    const wirebird_status status = (session_.*poll)(client::session::at_once);
-    if (status != WIREBIRD_TIMEOUT || clock::now() >= end) return status;
+    wirebird_status status = (session_.*poll)(client::session::at_once);
+    if (status != WIREBIRD_TIMEOUT) return status;
     before_sleep_();
+    status = (session_.*poll)(std::min(end, clock::now() + direct_wait_time));
+    if (status != WIREBIRD_TIMEOUT || clock::now() >= end) return status;
     std::array<pollfd, 2> events{
         {{session_.prepare_wait(), POLLIN, 0}, {interruption_, POLLIN, 0}}};
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - clock::now());
