@@ -15,6 +15,8 @@ namespace wirebird::client {
 class creating_process {
  public:
   [[nodiscard]] bool is_this_process() const noexcept { return id_ == getpid(); }
+  /// False from the moment at which that process ends, even before it is reaped.
+  [[nodiscard]] bool is_parent() const noexcept { return id_ == getppid(); }
 
  private:
   pid_t id_ = getpid();
