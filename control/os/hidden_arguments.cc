@@ -38,7 +38,7 @@ hidden_arguments::hidden_arguments(std::span<char* const> originals,
       const std::string_view flag = word.substr(0, word.find('='));
       const std::string_view name = flag.substr(std::min(flag.find_first_not_of('-'), flag.size()));
       const bool names_secret = std::ranges::any_of(secret_flags, [name](std::string_view whole) {
-        return name.size() > 1 && whole.starts_with(name);
+        return name == whole || (name.size() > 1 && whole.starts_with(name));
       });
       const bool has_value = flag.size() < word.size();
       if (has_value && !flag.contains('@')) value = value.subspan(flag.size() + 1);

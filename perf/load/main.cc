@@ -1,4 +1,5 @@
 // wirebird-bench: loads a server that speaks the NATS protocol, and checks every message.
+#include "control/os/hidden_arguments.hh"
 #include "perf/load/access.hh"
 #include "perf/load/comparison/compare.hh"
 #include "perf/load/comparison/merging.hh"
@@ -14,6 +15,8 @@
 #include <cstdlib>
 #include <iostream>
 #include <optional>
+#include <string>
+#include <vector>
 
 namespace {
 
@@ -46,9 +49,17 @@ wirebird::load::report run_alone(wirebird::load::options& settings) {
 int main(int argument_count, char** arguments) {
   using namespace wirebird::load;
   try {
-    auto settings = parse_options(argument_count, arguments);
+    std::vector<std::string> texts(arguments, arguments + argument_count);
+    std::vector<char*> words;
+    words.reserve(texts.size());
+    for (std::string& each : texts) words.push_back(each.data());
+    // --user is a token if there is no password. A header may have one too, also inside --load.
+    const wirebird::agent::hidden_arguments hidden(
+        {arguments, arguments + argument_count},
+        {"password", "token", "user", "login", "publisher-login", "header", "H", "load"});
+    auto settings = parse_options(argument_count, words.data());
     if (!settings) {
-      std::cout << help_text(argument_count, arguments);
+      std::cout << help_text(argument_count, words.data());
       return 0;
     }
     if (settings->mode == run_mode::report) return report_saved_runs(*settings) ? 0 : exit_fault;

@@ -111,6 +111,8 @@ FILES = (
     (r'perf/load/access\.cc', ('crypto',)),
     # the load tool connects as the other commands do
     (r'perf/load/access\.cc', ('commands', 'common')),
+    # It hides its secrets from the process list as the other programs do.
+    (r'perf/load/main\.cc', ('os',)),
     # It reads durations as the server does.
     (r'perf/load/quantity\.cc', ('config',)),
     # A comparison reads its CPU quota as the server does.

@@ -4,6 +4,7 @@
 import base64
 import csv
 import json
+import pathlib
 import signal
 
 from tests.control.commands.bench_jetstream_faults_test import SIZE, Tamperer, alter, drop
@@ -166,6 +167,21 @@ def test_separate_subscribers_notice_a_loss_a_mismatch_and_a_publisher_that_dies
     witness.take()
     mortal.kill()
     assert 'fallen silent' in report_of(side, FAILED)['faults'][0]
+
+
+def test_the_process_list_has_no_secret():
+    server = Server(config='authorization { user: ann, password: sesame, timeout: 30 }')
+    url = url_of(server)
+    for words in (('-s', f'nats://ann:sesame@{url}', '-H', 'A:sesame', '--header=B:sesame'),
+                  ('-s', url, '--user', 'ann', '--password=sesame', '--monitor',
+                   f'sesame@127.0.0.1:{server.http_port}'),
+                  ('-s', url, '--login', 'ann:sesame', '--publisher-login', 'ann:sesame',
+                   '--token', 'sesame')):
+        child = start_side('request', '--only', 'responders', *words)
+        shown = pathlib.Path(f'/proc/{child.pid}/cmdline').read_text()
+        assert url in shown and 'sesame' not in shown, shown
+        child.send_signal(signal.SIGINT)
+        finish(child)
 
 
 def test_requesters_and_responders_in_separate_processes():
