@@ -14,12 +14,27 @@ namespace wirebird::load {
 
 namespace {
 
+/// `option`: such as " --rate 1k". returns: the same text for each spelling of a number or a time.
+std::string in_plain_units(const std::string& option) {
+  const std::size_t space = option.find(' ', 1);
+  if (space == option.npos) return option;
+  const std::string name = option.substr(0, space + 1), value = option.substr(space + 1);
+  const bool is_time = name == " --seconds " || name == " --warm-up " || name == " --drain " ||
+                       name == " --dedup-window ";
+  try {
+    return name + (is_time ? std::to_string(parse_duration(value, name))
+                           : std::to_string(parse_quantity(value, name)));
+  } catch (const start_error&) {
+    return option;  // The value is a text.
+  }
+}
+
 /// returns: the mode and each option with its value, in an order that ignores the user's.
 std::multiset<std::string> options_in(const std::string& command) {
   std::multiset<std::string> parts;
   for (std::size_t at = 0; at < command.size();) {
     const std::size_t next = std::min(command.find(" --", at + 1), command.size());
-    parts.insert(command.substr(at, next - at));
+    parts.insert(in_plain_units(command.substr(at, next - at)));
     at = next;
   }
   return parts;

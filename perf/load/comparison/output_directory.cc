@@ -50,7 +50,9 @@ std::set<std::string> files_of_run(const std::string& results_path) {
     return {};
   }
   if (!json_at(results, "/rows").is_array() || list_at(results, "/servers").empty()) return {};
-  std::set<std::string> files{results_file, page_file, table_file, saved_run_file};
+  std::set<std::string> files{results_file, page_file};
+  // 0.8.0 wrote neither these two files nor the key, so beside its run they are the user's.
+  if (json_at(results, "/rows/0/command").is_string()) files.insert({table_file, saved_run_file});
   for (const boost::json::value& row : list_at(results, "/rows"))
     for (const boost::json::value& cell : list_at(row, "/results"))
       for (const double rate : {0, 1})

@@ -135,6 +135,19 @@ def test_a_reused_directory_never_has_files_of_two_runs():
     finish(child, FAILED)
 
 
+def test_a_report_ignores_spelling_and_the_users_files_beside_an_old_run_stay():
+    words, place = ('request', '--requesters', 1, '--rounds', 1, '-s', url_of(Server())), folder()
+    for name, rate, seconds in ('a', '1k', '20ms'), ('b', 1000, 0.02):
+        saved = bench(*words, '--rate', rate, '--seconds', seconds, '--warm-up', 0,
+                      '--output', place / name)
+    expect(bench('report', 'a', 'b', cwd=place)['warnings'], [])
+    for row in saved['rows']:
+        del row['command']  # as in 0.8.0
+    (place / 'b/results.json').write_text(json.dumps(saved))
+    (place / 'b/rounds.json').unlink()
+    assert 'results.csv would pass' in run('bench', *words, '--output', place / 'b', code=USAGE)
+
+
 def test_a_monitoring_port_may_have_a_login_and_must_answer():
     server = Server(config='monitor_authorization { token: sesame }', wait='healthy', workers=1)
     words = 'throughput', '--count', 10, '-s', url_of(server), '--monitor'
