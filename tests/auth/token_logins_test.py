@@ -293,7 +293,8 @@ def test_sentinel_and_cookie():
     trust, guest, user, port = Trust(), m.Key('U'), m.Key('U'), server.free_port()
     account = trust.account()
     more = (f'default_sentinel: "{m.user(guest, account, bearer_token=True)}"\n'
-            f'websocket {{listen: "127.0.0.1:{port}", no_tls: true, jwt_cookie: token}}')
+            f'websocket {{listen: "127.0.0.1:{port}", no_tls: true, jwt_cookie: token\n'
+            'same_origin: true}')
     with trust.serving(more, 'MEMORY') as node:
         expect(node.accepts().whoami()['user'], guest.public)
         expect(node.accepts(jwt='no token').whoami()['user'], guest.public)

@@ -255,7 +255,7 @@ def test_clients_learn_the_websocket_ports_of_the_cluster(binary):
 
 @same_as(peer.lab.newest_oracle())
 def test_options_of_newer_servers(binary):
-    block = 'user_cookie: u, pass_cookie: w, headers {X-Frame-Options: DENY}'
+    block = 'same_origin: true, user_cookie: u, pass_cookie: w, headers {X-Frame-Options: DENY}'
     with serving(block, USERS, binary) as one:
         assert Peer(one).headers['x-frame-options'] == 'DENY'
         assert Peer(one).info['port'] == one.address[1]
@@ -263,7 +263,8 @@ def test_options_of_newer_servers(binary):
         for cookies in ('a=b; w="p";u=web', 'u=web', 'u=tcp; w=p', 'uu=web; w=p', 'U=web; w=p'):
             for said in ({}, {'pass': 'p'}, {'user': 'any', 'pass': 'wrong'}):
                 yield cookies, said, Peer(one, {'Cookie': cookies}).login(**said)
-    with serving('token_cookie: t', 'authorization {token: word, timeout: 30}', binary) as one:
+    with serving('same_origin: true, token_cookie: t', 'authorization {token: word, timeout: 30}',
+                 binary) as one:
         yield [Peer(one, {'Cookie': each}).login() for each in ('t=word', 't=other', None)]
     with serving('ping_interval: "100ms"', binary=binary) as one:
         client = Peer(one)
