@@ -2,6 +2,7 @@
 
 #include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/connection/back_pressure/back_pressure.hh"
+#include "dataplane/broker/connection/back_pressure/peer_allowance.hh"
 #include "dataplane/broker/connection/back_pressure/wait_ids.hh"
 #include "dataplane/broker/connection/publisher.hh"
 #include "dataplane/broker/link_pacing/flow_output.hh"
@@ -166,8 +167,8 @@ void outbound_pacing::on_full_window(const publisher_ref& from, std::uint64_t by
   const std::uint64_t reserve = std::max(link_.flow().marks.backlog, route_window_bytes_min);
   if (light_.admits(named_, bytes, {window_.credited(), burst, reserve})) return;
 
-  laggard full{route_window_id(peer_, link_.id()), window_.rate(), backlog_pace::unlimited,
-               window_.time_left(now), wait_cause::window};
+  laggard full{with_allowance(route_window_id(peer_, link_.id()), window_.allowance()),
+               window_.rate(), backlog_pace::unlimited, window_.time_left(now), wait_cause::window};
   if (full.wait_max <= duration::zero()) {
     if (bytes <= window_burst_bytes || from.does_not_wait) return;
     full.cause = wait_cause::overdue_window;
@@ -226,7 +227,8 @@ bool outbound_pacing::check_leaf_wait(sender& of, laggard& behind, instant now) 
   // The cap lets a heavy sender count as light again once one burst has drained.
   of.bytes = std::min(of.bytes - std::min(of.bytes, drained), 2 * light_burst_bytes);
   // The bursts of hundreds of light senders would overrun the peer's subscriber.
-  const bool are_many = spared_bytes_ > std::max(window_.allowance() / 4, gate_bytes_min);
+  const bool are_many =
+      spared_bytes_ > (window_.allowance() != 0 ? window_.allowance() / 4 : gate_bytes_min);
   if (of.bytes <= (are_many ? window_burst_bytes : light_burst_bytes)) return false;
 
   if (!link_.overflow().stall().is_stalling()) leaf_pace_ = {};
@@ -257,7 +259,9 @@ void outbound_pacing::on_wait(const protocol::flow_op& op, instant now) {
   link_.flow().counts.route_waits_received.add();
   if (waiting_workers_.size() >= awaited_subscribers_max) release_subscribers();
   const duration length(std::min(nanoseconds, static_cast<std::uint64_t>(allowed.count())));
-  laggard behind{routed_subscriber_id(peer_, subscriber_at_peer), rate, offered, length};
+  laggard behind{
+      with_allowance(routed_subscriber_id(peer_, subscriber_at_peer), window_.allowance()), rate,
+      offered, length};
   if (is_edge()) {
     if (link_.flow().rules.no_fast_producer_stall) return;
     if (now >= names_all_until_) spared_bytes_ = 0;
@@ -272,7 +276,8 @@ void outbound_pacing::on_wait(const protocol::flow_op& op, instant now) {
 }
 
 void outbound_pacing::on_go(std::uint64_t subscriber_at_peer) {
-  if (const auto found = waiting_workers_.extract(routed_subscriber_id(peer_, subscriber_at_peer)))
+  if (const auto found = waiting_workers_.extract(
+          with_allowance(routed_subscriber_id(peer_, subscriber_at_peer), window_.allowance())))
     release(found.key(), found.mapped());
   if (is_edge() && waiting_workers_.empty())
     link_.overflow().stall().on_released(publisher_wait_meter::cause::peer);
@@ -287,7 +292,9 @@ void outbound_pacing::on_pace(const protocol::flow_op& op, instant now) {
   // An allowance may be larger than the backlog at which the link itself makes publishers wait.
   if (window_.allowance() != 0 && !link_.is_prompt()) rate = 0;
   const publisher_address address = slot_of(op.numbers[0]).address;
-  link_.flow().elsewhere->show_pace(address, routed_subscriber_id(peer_, op.numbers[1]), rate, now);
+  link_.flow().elsewhere->show_pace(
+      address, with_allowance(routed_subscriber_id(peer_, op.numbers[1]), window_.allowance()),
+      rate, now);
 }
 
 std::uint64_t outbound_pacing::stop(std::uint64_t name, const laggard& behind, instant now) {
@@ -305,7 +312,8 @@ void outbound_pacing::release_window() {
   if (window_workers_ == 0) return;
   is_buffer_full_ = false;
   if (has_plain_window()) link_.overflow().stall().on_released(publisher_wait_meter::cause::window);
-  release(route_window_id(peer_, link_.id()), std::exchange(window_workers_, 0));
+  release(with_allowance(route_window_id(peer_, link_.id()), window_.allowance()),
+          std::exchange(window_workers_, 0));
 }
 
 void outbound_pacing::release_subscribers() {

@@ -21,6 +21,10 @@ TEST(random_loads, a_steady_reader_gets_the_burst_of_many_publishers) {
   play_seeds(play_many_publishers, 12);
 }
 
+TEST(random_loads, a_small_site_keeps_its_reader) {
+  play_seeds(play_small_site, 4);
+}
+
 TEST(random_loads, similar_subjects_with_fast_viewers_do_not_wait) {
   play_seeds(play_mixed_viewers, 3);
 }

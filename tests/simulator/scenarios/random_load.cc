@@ -182,6 +182,32 @@ void play_many_publishers(std::uint64_t seed, const load_choice& choose) {
       duration(1s) * static_cast<duration::rep>(burst_bytes / rate) * 5 / 4 + 3s);
 }
 
+void play_small_site(std::uint64_t seed, const load_choice& choose) {
+  constexpr std::size_t bytes = 1000;
+  const std::string path = one_of(choose, {"leaf", "gateway"});
+  const auto count = one_of<std::size_t>(choose, {50, 200});
+  const std::size_t per_sensor = 20'000 / count;
+  SCOPED_TRACE(testing::Message() << count << " publishers, path " << path);
+  std::vector<node_options> nodes = load_nodes(path);
+  nodes[0].arena_bytes = node_options().arena_bytes;
+  nodes[1].arena_bytes = std::size_t{13} << 20U;  // as with 128 MB and two workers
+  nodes[1].workers = 2;
+  simulation sim(seed, nodes);
+  prepare_load(sim);
+  auto& rows = sim.keep<numbered_messages>(sim, count);
+  load_client& reader = connect_load(sim, 1, choose(2));
+  reader.subscribe("sensor.*");
+  rows.read_with(reader);
+  std::vector<load_client*> sensors;
+  for (unsigned i = 0; i < count; ++i) sensors.push_back(&connect_load(sim, 0, i));
+  sim.settle();
+  reader.bytes_per_second = 5'000'000;
+  for (std::size_t i = 0; i < count; ++i)
+    sensors[i]->flood("sensor." + std::to_string(i), per_sensor,
+                      [&, i] { return rows.make(i, bytes); });
+  run_load(sim, [&] { return rows.received == per_sensor * count; }, 8s);
+}
+
 void play_mixed_viewers(std::uint64_t seed, const load_choice& choose) {
   constexpr std::size_t each_kind = 8;
   constexpr std::size_t bytes = 120'000;

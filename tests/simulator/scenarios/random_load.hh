@@ -13,6 +13,8 @@ using load_choice = std::function<unsigned(std::size_t)>;
 
 /// Up to 300 publishers send a burst to a steady reader, beside publishers that must not wait.
 void play_many_publishers(std::uint64_t seed, const load_choice&);
+/// The publishers of a large server send a burst to a site with the least memory that works.
+void play_small_site(std::uint64_t seed, const load_choice&);
 /// Half of the cameras have a slow viewer. The others, with similar subjects, have a fast one.
 void play_mixed_viewers(std::uint64_t seed, const load_choice&);
 /// A burst that fits the memory of the reader's site or region causes no wait.

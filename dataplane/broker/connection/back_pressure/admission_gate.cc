@@ -2,6 +2,7 @@
 
 #include "dataplane/base/check.hh"
 #include "dataplane/base/flow_limits.hh"
+#include "dataplane/broker/connection/back_pressure/peer_allowance.hh"
 #include "dataplane/broker/connection/back_pressure/wait_ids.hh"
 #include "dataplane/broker/connection/publisher.hh"
 
@@ -29,7 +30,9 @@ bool has_turn(publisher& client) {
 admission_gate::admission_gate(admission_gates& home, const gate_key& key, instant now)
     : home_(home),
       key_(key),
-      limit_bytes_(home.limit_bytes()),
+      limit_bytes_(std::min(
+          home.limit_bytes(),
+          std::max(allowance_in(key.laggard) / 2 / home.flow_.workers, 2 * publisher_read_bytes))),
       used_at_(now),
       // A lane always moves, and subtract() reports that.
       until_(key.laggard == 0 ? never : now) {
