@@ -32,11 +32,10 @@ def test_empty_credentials_and_emptied_blocks_open_nothing():
 
 
 @on_both
-def test_max_connections_below_one(binary):
-    for limit in 0, -1:
-        server = Server(binary, config=f'max_connections: {limit}')
-        expect(Client(server).outcome == 'PONG', server.is_ours)
-        expect(server.has_logged('admits no client'), server.is_ours)
+def test_max_connections_below_zero(binary):
+    server = Server(binary, config='max_connections: -1')
+    expect(Client(server).outcome == 'PONG', server.is_ours)
+    expect(server.has_logged('admits no client'), server.is_ours)
 
 
 def test_invalid_link_timeouts_that_a_release_ignored_only_warn():

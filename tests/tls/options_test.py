@@ -186,6 +186,7 @@ def test_suites_and_curves(binary):
     with Server(binary, block(
             'cipher_suites: [TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305, TLS_RSA_WITH_AES_256_CBC_SHA,'
             'TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256]', 'curve_preferences: [CurveP384]',
+            '' if binary == lab.oracle() else 'allow_insecure_cipher_suites: true',
             name='rsa')) as one:
         assert is_refused(one.client, terms(version='1.2', suites='AESGCM'))
         assert is_refused(one.client, terms(curve='prime256v1'))

@@ -34,12 +34,12 @@ def test_an_error_about_a_flag_is_the_last_output():
     for words, error in ((['-p', 'abc'], 'invalid value "abc" for flag -p: parse error\n'),
                          (['-p'], 'flag needs an argument: -p\n'),
                          (['-nonsense'], 'flag provided but not defined: -nonsense\n')):
-        expect(finish(start(*words)), (run('--help'), error))
-        expect(run(*words, stderr=subprocess.STDOUT), run('--help') + error)
+        expect(finish(start(*words), 2), (run('--help'), error))
+        expect(finish(start(*words, stderr=subprocess.STDOUT), 2)[0], run('--help') + error)
     reader, writer = os.pipe()
     os.close(reader)
     with open(writer, 'wb') as without_reader:
-        expect(finish(start(*words, stdout=without_reader))[1], error)
+        expect(finish(start(*words, stdout=without_reader), 2)[1], error)
 
 
 def test_a_word_for_the_start_or_a_file_gets_a_hint():
@@ -81,7 +81,7 @@ def test_a_misspelt_command_gets_a_suggestion():
 
 def test_a_misspelt_option_gets_a_suggestion():
     for wrong, meant in ('--confg', 'config'), ('-http-port=1', 'http_port'):
-        assert f'\nDid you mean "--{meant}"?' in finish(start(wrong))[1]
+        assert f'\nDid you mean "--{meant}"?' in finish(start(wrong), 2)[1]
     for words, meant in ((['pub', 'a', '--sevrer=x'], 'server'), (['top', '--jsno'], 'json'),
                          (['lb', 'render', '--min-servers', '1'], 'min_servers'),
                          (['bench', 'throughput', '--subjcet', 'a'], 'subject')):
@@ -146,7 +146,8 @@ def test_an_absent_interface_is_named_as_the_cause():
 def test_the_check_prints_the_warnings_of_the_start():
     for text, warning in (('accounts { A {} }', 'the server is open'),
                           ('authorization { timeout: 2 }', 'the server is open'),
-                          ('authorization { token: t }, cluster { name: c, port: 6222 }',
+                          ('authorization { users: [{user: a, password: a}] }, no_auth_user: a\n'
+                           'cluster { name: c, port: 6222 }',
                            'The cluster port is less protected')):
         error = finish(start('-t', '-c', file_with('warned.conf', text)))[1]
         assert warning in error and error.endswith(' is valid\n'), error
