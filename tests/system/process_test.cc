@@ -33,7 +33,8 @@ TEST_P(lifecycle, interrupt_ends_with_exit_code_0) {
 }
 
 TEST_P(lifecycle, terminate_ends_with_exit_code_0) {
-  EXPECT_EQ(stop_broker(SIGTERM), (exit_status{.code = 0, .signal = 0}));
+  // nats-server 2.9.10 exits with 1.
+  EXPECT_EQ(stop_broker(SIGTERM), (exit_status{.code = is_oracle() ? 1 : 0, .signal = 0}));
 }
 
 TEST_P(lifecycle, restarts_on_the_same_address_at_once) {
@@ -99,7 +100,8 @@ TEST_P(command_line, version_and_help_are_printed) {
 
 TEST_P(command_line, an_unknown_flag_is_refused_by_name) {
   process broker = run("--no-such-flag");
-  EXPECT_EQ(broker.wait(), (exit_status{.code = 0, .signal = 0}));  // as nats-server does
+  const int code = GetParam() == transport::oracle ? 0 : 2;
+  EXPECT_EQ(broker.wait(), (exit_status{.code = code, .signal = 0}));
   EXPECT_NE(broker.output().find("no-such-flag"), std::string::npos) << broker.output();
 }
 
