@@ -88,7 +88,7 @@ def test_sigterm_to_all_withdraws_the_server():
         processes = family(one.child.pid)
         for each in reversed(processes):
             os.kill(each, signal.SIGTERM)
-        assert one.child.wait(server.PATIENCE) == 1
+        assert one.child.wait(server.PATIENCE) == 0
         assert etcd.servers() == 0
         server.wait_for('the end of all', lambda: all(map(has_ended, processes)))
 
