@@ -199,6 +199,7 @@ void play_small_site(std::uint64_t seed, const load_choice& choose) {
   reader.subscribe("sensor.*");
   rows.read_with(reader);
   std::vector<load_client*> sensors;
+  sensors.reserve(count);
   for (unsigned i = 0; i < count; ++i) sensors.push_back(&connect_load(sim, 0, i));
   sim.settle();
   reader.bytes_per_second = 5'000'000;
