@@ -14,16 +14,11 @@ if is_for_users
     command: [find_program('private_runtime'), '@OUTPUT@', cpp.cmd_array()])
 endif
 
-# The static library cannot have versions of a symbol, so this is not among the other sources.
-first_version_lib = static_library('first_version', 'first_version.cc', cpp_args: march_args,
-  include_directories: client_include, build_by_default: false)
-
 libraries = {
   'wirebird': {
     'about': 'NATS client for shared memory, Unix sockets, TCP and TLS',
     'sources': files('calls.cc', 'client.cc', 'headers.cc', 'info.cc', 'options.cc'),
     'exports': 'exports.map',
-    'versioned': [first_version_lib],
     'archives': [client_lib, certificates_lib, secret_file_lib, signing_lib, auth_lib,
       protocol_lib, base_lib, private_json_lib] + private_runtime,
     'needs': [openssl_dep, sodium_dep],
@@ -37,7 +32,6 @@ if have_port
       'about': 'TCP/IP stack on AF_XDP and DPDK for libwirebird',
       'sources': files('nic.cc'),
       'exports': 'nic_exports.map',
-      'versioned': [],
       'archives': [own_stack_lib, port_lib, tcp_lib, net_lib, stream_lib, base_lib,
         netlink_lib] + private_runtime,
       'needs': [dpdk_dep.partial_dependency(link_args: true, links: true), bond_dep, mnl_dep],
@@ -57,7 +51,6 @@ foreach name, library : libraries
   exports = meson.current_source_dir() / library['exports']
   client_libraries += shared_library(name, library['sources'], version: library_version,
     include_directories: client_include, cpp_args: march_args, override_options: in_groups,
-    link_whole: library['versioned'],
     # A name lookup can outlive its client, so dlclose() must leave the code in place.
     link_args: ['-Wl,--version-script=' + exports, '-Wl,--gc-sections,-z,nodelete',
       # The shared libstdc++ provides only what remains undefined after the whole group.

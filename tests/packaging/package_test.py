@@ -145,7 +145,7 @@ def test_libraries_export_the_header_and_only_the_optional_one_needs_dpdk():
         assert 'U operator new(unsigned long)' in symbols, "it must be the application's"
         exported |= set(re.findall(r'^\w+ [^A] (.*)', symbols, re.MULTILINE))
     header = (library_files() / 'usr/include/wirebird.h').read_text()
-    assert all(re.fullmatch(r'\w+@@?WIREBIRD_\d+', each) for each in exported), exported
+    assert all(re.fullmatch(r'\w+@@WIREBIRD_\d+', each) for each in exported), exported
     server.expect({each.partition('@')[0] for each in exported},
                   set(re.findall(r'(wirebird_\w+)\(', header)))
     source = server.folder() / 'nic.c'

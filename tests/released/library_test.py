@@ -81,20 +81,6 @@ def test_a_c_program_with_the_released_header_runs():
             subprocess.run([program, url], check=True, timeout=PATIENCE)
 
 
-def test_the_first_version_of_connect_keeps_its_status_for_a_refused_login():
-    server = Server(config='authorization { token: right }', workers=1)
-    (source := folder() / 'login.c').write_text('''#include <wirebird.h>
-        __asm__(".symver wirebird_connect, wirebird_connect@WIREBIRD_1");
-        int main(int count, char** words) {
-          wirebird_client* client = wirebird_new();
-          const wirebird_status status = wirebird_connect(client, words[count - 1]);
-          wirebird_free(client);
-          return status != WIREBIRD_FAILED;
-        }''')
-    subprocess.run([compiled(source, HEADERS), f'wrong@127.0.0.1:{server.port}'], check=True,
-                   timeout=PATIENCE)
-
-
 def test_the_released_cpp_example_runs_with_either_header():
     server = Server(workers=1)
     service = server.client().subscribe('echo')
