@@ -115,8 +115,8 @@ void apply_empty_allow_list(reading& to, const entry& block, permission& rules) 
   rules.deny.push_back({">", ""});
   if (!std::exchange(to.has_noted_empty_list, true))
     to.note(placed(allowed->where,
-                   "an empty allow list permits nothing, whereas nats-server reads "
-                   "it as everything: for both servers, write " +
+                   "an empty allow list permits nothing, whereas nats-server reads it as "
+                   "everything unless allow_responses is set: for both servers, write " +
                        nothing));
 }
 
