@@ -150,7 +150,7 @@ struct options {
   std::vector<int> server_pids;
   std::vector<std::vector<int>> compared_pids;  // none, or a list for each of `compared_urls`
   std::vector<std::string> monitors;            // URLs of monitoring ports
-  std::vector<server_conditions> conditions;    // what they have told
+  std::vector<server_conditions> conditions;    // what they have reported
   std::string csv;                              // a file; empty: none
   bool spin = false;
   bool json = false;

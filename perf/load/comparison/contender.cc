@@ -48,12 +48,12 @@ bool has_server_at(const server_address& address) {
 compared_node node_of(const found_node& found, const std::string& url, const options& settings,
                       std::span<const std::string> secrets) {
   const protocol::server_info& info = found.info;
-  const server_conditions* const told = conditions_of(info.server_id, settings.conditions);
-  server_conditions conditions = told != nullptr ? *told : server_conditions{};
+  const server_conditions* const reported = conditions_of(info.server_id, settings.conditions);
+  server_conditions conditions = reported != nullptr ? *reported : server_conditions{};
   for (std::string* const text : {&conditions.wirebird_version, &conditions.idle})
     *text = safe_text(*text, secrets);
   return {url,
-          safe_text(program_of(info, told), secrets),
+          safe_text(program_of(info, reported), secrets),
           info.server_name == info.server_id ? "" : safe_text(info.server_name, secrets),
           safe_text(info.cluster, secrets),
           found.is_secure,

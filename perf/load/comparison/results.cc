@@ -79,10 +79,10 @@ void load_series::add(const planned_load& load, const report& run) {
 }
 
 std::optional<bool> compared_server::is_durable() const {
-  const auto told = [](const compared_node& each) { return each.conditions.is_durable; };
-  if (nodes.empty() || std::ranges::contains(nodes, std::optional<bool>(), told))
+  const auto reported = [](const compared_node& each) { return each.conditions.is_durable; };
+  if (nodes.empty() || std::ranges::contains(nodes, std::optional<bool>(), reported))
     return std::nullopt;
-  return !std::ranges::contains(nodes, std::optional(false), told);
+  return !std::ranges::contains(nodes, std::optional(false), reported);
 }
 
 std::string compared_server::label() const {
@@ -105,8 +105,8 @@ std::string comparison::durability_caveat() const {
   std::vector<std::string> durable, others, unknown;
   for (const compared_server& each : servers) {
     if (each.nodes.empty()) continue;
-    const std::optional<bool> told = each.is_durable();
-    (!told ? unknown : *told ? durable : others).emplace_back(1, each.letter);
+    const std::optional<bool> reported = each.is_durable();
+    (!reported ? unknown : *reported ? durable : others).emplace_back(1, each.letter);
   }
   if (!durable.empty() && !others.empty()) {
     const std::string verb = durable.size() == 1 ? " is" : " are";

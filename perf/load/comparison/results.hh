@@ -57,7 +57,7 @@ struct compared_server {
   std::string obstacle = "no answer";  ///< stands for `program` if that is unknown
   std::string saved_in{};              ///< in a report: the directory of its run
 
-  /// Whether all nodes acknowledge only what is on the disk; nothing unless all have told that.
+  /// Whether all nodes acknowledge only what is on the disk; nothing unless all have reported that.
   [[nodiscard]] std::optional<bool> is_durable() const;
   /// Whether it is a node of a cluster whose other nodes get no clients.
   [[nodiscard]] bool is_measured_alone() const {

@@ -54,13 +54,14 @@ std::string ratio_text(const table_cell& cell, char reference, const ranking& ra
   return text;
 }
 
-std::string conditions_text(const server_conditions& told) {
+std::string conditions_text(const server_conditions& reported) {
   std::string text;
-  if (told.workers > 0)
-    text += ", " + counted_text(told.workers, told.wirebird_version.empty() ? "thread" : "worker");
-  if (!told.idle.empty()) text += ", idle: " + told.idle;
-  if (told.is_durable) text += *told.is_durable ? ", durable" : ", not durable";
-  if (!told.sync_interval.empty()) text += ", sync_interval: " + told.sync_interval;
+  if (reported.workers > 0)
+    text += ", " +
+            counted_text(reported.workers, reported.wirebird_version.empty() ? "thread" : "worker");
+  if (!reported.idle.empty()) text += ", idle: " + reported.idle;
+  if (reported.is_durable) text += *reported.is_durable ? ", durable" : ", not durable";
+  if (!reported.sync_interval.empty()) text += ", sync_interval: " + reported.sync_interval;
   return text;
 }
 

@@ -47,11 +47,11 @@ void add_outages(const options& settings, report& out) {
       out.add_cause("the server at " + each.text() + " " + *outage + " during the run");
 }
 
-void add_conditions(const server_conditions& told, report& out) {
-  if (told.workers > 0) out.add("server_workers", told.workers);
-  if (!told.idle.empty()) out.add("server_idle", told.idle);
-  if (told.is_durable) out.add("server_durable", *told.is_durable ? "yes" : "no");
-  if (!told.sync_interval.empty()) out.add("server_sync_interval", told.sync_interval);
+void add_conditions(const server_conditions& reported, report& out) {
+  if (reported.workers > 0) out.add("server_workers", reported.workers);
+  if (!reported.idle.empty()) out.add("server_idle", reported.idle);
+  if (reported.is_durable) out.add("server_durable", *reported.is_durable ? "yes" : "no");
+  if (!reported.sync_interval.empty()) out.add("server_sync_interval", reported.sync_interval);
 }
 
 /// The other side is in another process.
@@ -80,12 +80,12 @@ report run_once(options settings) {
   if (settings.mode != run_mode::jitter) {
     const protocol::server_info& info = the_wire().first_info();
     out.add("server", settings.server().text());
-    const server_conditions* const told = conditions_of(info.server_id, settings.conditions);
-    out.add("server_program", excerpt_of(program_of(info, told)));
+    const server_conditions* const reported = conditions_of(info.server_id, settings.conditions);
+    out.add("server_program", excerpt_of(program_of(info, reported)));
     out.add("server_name", excerpt_of(info.server_name));
     out.add("server_version", excerpt_of(info.version));
-    if (told != nullptr)
-      add_conditions(*told, out);
+    if (reported != nullptr)
+      add_conditions(*reported, out);
     else if (!settings.conditions.empty() && !settings.is_round)
       settings.control->note("no port of --monitor belongs to " + settings.server().text());
     // The phases of verify connect anew, and a faulty NIC could pass for a dead server.
@@ -108,9 +108,9 @@ std::optional<std::string> outage_of(const options& settings, const server_addre
   return std::nullopt;
 }
 
-std::string program_of(const protocol::server_info& info, const server_conditions* told) {
-  if (told != nullptr && !told->wirebird_version.empty())
-    return "Wirebird " + told->wirebird_version;
+std::string program_of(const protocol::server_info& info, const server_conditions* reported) {
+  if (reported != nullptr && !reported->wirebird_version.empty())
+    return "Wirebird " + reported->wirebird_version;
   // In place of the version of Go, Wirebird names its own. Up to 0.8.0, it says "none".
   constexpr std::string_view own_prefix = "wirebird-";
   if (info.go.starts_with(own_prefix)) return "Wirebird " + info.go.substr(own_prefix.size());

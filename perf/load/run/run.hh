@@ -17,8 +17,9 @@ namespace wirebird::load {
 /// Connects once more. returns: what has become of a server that is gone or does not answer.
 [[nodiscard]] std::optional<std::string> outage_of(const options&, const server_address&);
 
-/// `told`: may be null. returns: the program and, if the server tells it, its version, such as
+/// `reported`: may be null. returns: the program and, if the server tells it, its version, such as
 /// "nats-server 2.15.1". It has the server's bytes.
-[[nodiscard]] std::string program_of(const protocol::server_info&, const server_conditions* told);
+[[nodiscard]] std::string program_of(const protocol::server_info&,
+                                     const server_conditions* reported);
 
 }  // namespace wirebird::load
