@@ -4,20 +4,20 @@ import json
 
 from tests.control.commands.balancer_options_test import FRONT, running
 from tests.control.insight.dashboard_test import the_browser
-from tests.control.services.stage import Node, Responder, main
+from tests.control.services.stage import Node, Responder, folder, main
 from tests.harness import certificates, cleanup, expect, foreign_address, free_port, wait_for
-
-NO_TEMPORARY_FILES = '; '.join(f'{kind}_temp_path /dev/null' for kind in (
-    'client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'))
 
 
 def nginx(servers):
     """`servers` has the body of each TLS server by its port. nginx replaces `Host`, as usual."""
     certificate, key = certificates.pair('server')
+    scratch = folder()
+    paths = ''.join(f'{kind}_temp_path {scratch}/{kind};' for kind in (
+        'client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'))
     blocks = ''.join(f'server {{ listen {foreign_address()}:{port} ssl; listen {FRONT}:{port};\n'
                      f'{body} }}\n' for port, body in servers.items())
     cleanup.enter_context(running('nginx', f'''events {{}}
-        http {{ access_log off; {NO_TEMPORARY_FILES}; proxy_buffering off;
+        http {{ access_log off; {paths} proxy_buffering off;
                 ssl_certificate {certificate}; ssl_certificate_key {key};
                 {blocks} }}''', *servers))
 
