@@ -115,6 +115,7 @@ wirebird_status wirebird_connect(wirebird_client* client, const char* urls) {
     if (client->session && client->session->started_calls() != nullptr && !client->forked.is_set())
       client->session->started_calls()->append_open_tags(client->lost_tags);
     end_session(*client);
+    client->status_without_session = WIREBIRD_CLOSED;
     client->session = std::make_unique<session>(settings);
     for (auto& tags = client->lost_tags; !tags.empty(); tags.pop_back())
       client->session->calls().add_lost_call(tags.back());

@@ -16,6 +16,7 @@ struct wirebird_client {
   std::unique_ptr<wirebird::client::session> session{};
   wirebird::client::fork_flag forked{};
   wirebird_status last_status = WIREBIRD_OK;
+  wirebird_status status_without_session = WIREBIRD_CLOSED;  ///< for wirebird_get_info()
   wirebird::client::connect_settings settings{.inbox_prefix = "_INBOX",
                                               .option_prefix = "the option "};
   std::array<char, 1024> exception_text{};  ///< needs no memory when there is none
@@ -55,7 +56,7 @@ wirebird_status guarded(wirebird_client* handle, auto body) {
     if (status != WIREBIRD_OK) handle->last_status = status;
     return status;
   } catch (const failure& why) {
-    if (why.is_login_refusal) return report(*handle, WIREBIRD_LOGIN_REFUSED, why);
+    if (why.is_login_refusal) handle->status_without_session = WIREBIRD_LOGIN_REFUSED;
     return report(*handle, why.kind == cause::invalid ? WIREBIRD_INVALID : WIREBIRD_FAILED, why);
   } catch (const std::exception& why) {
     return report(*handle, WIREBIRD_FAILED, why);

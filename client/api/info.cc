@@ -31,7 +31,7 @@ void fill_info(wirebird_client& client) {
   const session* const open = client.usable_session();
   const connection* const link = open != nullptr ? open->link() : nullptr;
   wirebird_info& info = client.info = {};
-  info.status = WIREBIRD_CLOSED;
+  info.status = client.status_without_session;
   info.address = info.server_name = info.server_id = "";
   info.open_calls = client.lost_tags.size();
   if (open != nullptr) {

@@ -28,6 +28,7 @@ typedef enum wirebird_status {
   WIREBIRD_INVALID = 8,       /* An argument is wrong. Nothing was done. */
   WIREBIRD_FAILED = 9,        /* No server admits the client, or a local resource is unusable. */
 
+  /* wirebird_get_info() reports this, and so does wirebird_next() after background-connect. */
   WIREBIRD_LOGIN_REFUSED = 10, /* A server does not accept the credentials. */
 
   /* wirebird_next() returns these only to a program that starts calls, consumers or watches. */
@@ -91,8 +92,8 @@ typedef enum wirebird_transport {
 
 /* Later releases may add members at the end. No text is null. */
 typedef struct wirebird_info {
-  /* WIREBIRD_OK, WIREBIRD_CLOSED, or while the client looks for a server, WIREBIRD_DISCONNECTED or
-   * WIREBIRD_LOGIN_REFUSED. */
+  /* WIREBIRD_OK, WIREBIRD_CLOSED, or WIREBIRD_DISCONNECTED while the client looks for a server.
+   * WIREBIRD_LOGIN_REFUSED replaces the last two after a refusal, also in wirebird_connect(). */
   wirebird_status status;
   wirebird_transport transport;
   const char* transport_name; /* "none", "shm", "unix", "tcp" or "nic" */

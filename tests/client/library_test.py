@@ -197,7 +197,7 @@ def test_every_kind_of_login(binary):
         {{user: ann, password: "a/b", permissions: {{publish: {{deny: secret}}}}}}] }}''')
     site.libraries(nkey=file_of(user.seed))
     nats = Library(site.urls[-1 if binary == WIREBIRD else 0].replace('//', '//ann:a%2Fb@'))
-    assert 'Authorization Violation' in nats('connect', site.urls[0], gives='login_refused')[0]
+    assert 'Authorization Violation' in nats('connect', site.urls[0], gives='failed')[0]
     for nats in site.libraries(user='ann', password='a/b'):
         nats('publish', 'secret')
         assert 'Permissions Violation' in nats('flush', LONG, gives='server_error')[0]

@@ -55,8 +55,10 @@ def test_the_first_connect_can_wait_in_the_background(binary):
     wrong.finish('reconnected')
 
     nats = Library()
-    nats('connect', f'a@127.0.0.1:{port},nats://127.0.0.1:1', gives='login_refused')
+    nats('connect', f'a@127.0.0.1:{port},nats://127.0.0.1:1', gives='failed')
+    expect(nats.info().status, 'login_refused')
     nats('connect', '127.0.0.1:1', gives='failed')
+    expect(nats.info().status, 'closed')
     nats = Library('127.0.0.1:1', background_connect='true', reconnect_ms=50)
     assert nats('wait', 'descriptor', gives='closed')[0].startswith('cannot connect')
 
