@@ -2,13 +2,14 @@
 
 import collections
 import concurrent.futures
+import contextlib
 import itertools
 import json
 import select
 import time
 
 from tests.engine.engines import insist
-from tests.harness import PATIENCE, Failure, repeat
+from tests.harness import PATIENCE, Failure, repeat, retry
 
 LARGE, SMALL = 60_000 * 'x', 200 * 'x'
 KEPT_BY_LIMIT = 40
@@ -175,12 +176,17 @@ class Load:
                 lost['streams gone'] += 1
         for name in ['feed', *self.new_consumers]:
             lost['consumers gone'] += 'error' in ask(client, 'CONSUMER.INFO.plain.' + name)
-        printer, received = server.device_soon('printer', clean=False), set()
-        try:
-            while not received >= set(range(self.labels)):
-                received.add(int(printer.take().body))
-        except TimeoutError:
-            lost['MQTT messages'] = len(set(range(self.labels)) - received)
+        missing = set(range(self.labels))
+
+        def resume():
+            """The server closes the device if its consumer has no leader yet."""
+            printer = server.device_soon('printer', clean=False)
+            with contextlib.suppress(TimeoutError):
+                while missing and printer.wait(lambda: printer.messages):
+                    missing.discard(int(printer.take().body))
+            return not missing or not printer.is_closed
+        retry('the backlog of the MQTT session', resume, 5)
+        lost['MQTT messages'] = len(missing)
         return +lost
 
     def losses_of_stream(self, client, name, info):
