@@ -236,7 +236,9 @@ void back_pressure::on_progress(instant now) {
         if (to.connection != 0)
           with_.elsewhere.show_pace(to, owner_.id(), owner_.shown_rate(), now);
   }
-  if (output().empty()) longest_silence_ = {};
+  // Our own stack keeps output until it is acknowledged, so that of a busy client is never empty.
+  if (longest_silence_ != duration::zero() && owner_.taken_position() >= output().end_position())
+    longest_silence_ = {};
   if (!owner_.lags()) has_far_publishers_ = false;
   const unsigned own = level();
   if (own == 0) return release_publishers();
