@@ -11,6 +11,14 @@ namespace wirebird::tcp {
 
 namespace {
 
+/// Input beyond its usual memory counts as much input, and a paused connection then gets only a
+/// little. With this multiple, that is enough for two connections for each MiB of the arena.
+constexpr std::size_t crowded_input_factor = 4;
+
+std::size_t usual_input_bytes(const arena& memory) noexcept {
+  return std::max(memory.limit_bytes() / limits::input_fraction, limits::input_bytes_min);
+}
+
 /// Like a firewall, the stack answers no segment of such a peer, not even one with a valid cookie.
 bool is_disallowed(const listener* where, const four_tuple& tuple, const segment& arrived) {
   if (where == nullptr || where->user->allows(tuple.remote.address)) return false;
@@ -35,7 +43,7 @@ stack::stack(const options& settings, frame_pool& frames, arena& memory, datagra
       cookies_(secret),
       spent_(limits::spent_cookies_max),
       dice_(dice),
-      input_(std::max(memory.limit_bytes() / limits::input_fraction, limits::input_bytes_min)),
+      input_(crowded_input_factor * usual_input_bytes(memory)),
       env_{*this,
            tasks,
            options_,
@@ -47,7 +55,7 @@ stack::stack(const options& settings, frame_pool& frames, arena& memory, datagra
            out_,
            flows_,
            time_waits_,
-           input_.limit_bytes(),
+           usual_input_bytes(memory),
            frames.available() / limits::frames_low_fraction} {}
 
 stack::~stack() {

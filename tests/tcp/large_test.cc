@@ -136,11 +136,11 @@ TEST_F(large_segments, of_any_size_fill_the_whole_window_of_a_paused_session) {
 
 TEST_F(large_segments, are_not_wanted_while_unread_text_has_no_place_to_go) {
   options settings;
-  settings.receive_buffer_bytes = 1024 * 1024;
+  settings.receive_buffer_bytes = 4 * 1024 * 1024;
   start(settings);
   establish({.ws = 7});
   open_connection->pause_reading();
-  for (std::uint32_t i = 0; i < 30; ++i) send_large(1 + i * 20'000, letters(20'000));
+  for (std::uint32_t i = 0; i < 140; ++i) send_large(1 + i * 20'000, letters(20'000));
   EXPECT_FALSE(frames_->may_attach_input);
   open_connection->resume_reading();
   iterate();

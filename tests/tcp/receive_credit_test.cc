@@ -68,6 +68,28 @@ TEST_F(shared_windows, lose_nothing_to_a_paused_peer_that_ignores_its_window) {
   EXPECT_NEAR(upload(1, 40), alone, segment_bytes);
 }
 
+TEST_F(shared_windows, close_early_for_paused_peers_while_there_is_much_unread_input) {
+  for (std::uint16_t peer = 1; peer <= 40; ++peer) {
+    join(peer);
+    user.below->pause_reading();
+    while (upload(peer, 2) >= 2 * segment_bytes) continue;
+    EXPECT_GE(acknowledged_, peer == 1 ? 200'000U : 56'000U);
+  }
+  EXPECT_LE(acknowledged_, 64U * 1024);
+  EXPECT_EQ(stack_->counts().receive_dropped.value(), 0U);
+}
+
+TEST_F(shared_windows, that_were_open_before_a_pause_leave_memory_to_later_peers) {
+  for (std::uint16_t peer = 1; peer <= 25; ++peer) {
+    join(peer, 20ms);
+    upload(peer, 6);
+    user.below->pause_reading();
+    upload(peer, 200);
+    EXPECT_GE(acknowledged_, 64U * 1024);
+  }
+  EXPECT_GT(stack_->counts().receive_dropped.value(), 0U);
+}
+
 TEST_F(shared_windows, admit_a_message_that_is_larger_than_the_credit) {
   join(1);
   user.takes_at_most = 0;

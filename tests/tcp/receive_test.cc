@@ -172,7 +172,7 @@ TEST_F(dialogue, paused_sessions_leave_the_last_quarter_of_the_frames_free) {
 class full_windows : public dialogue, public testing::WithParamInterface<bool> {
  protected:
   static constexpr std::uint16_t first = 1000;
-  static constexpr std::uint16_t peers = 40;
+  static constexpr std::uint16_t peers = 160;
 
   full_windows() {
     const std::uint32_t gap = GetParam() ? 1 : 0;
@@ -188,7 +188,7 @@ class full_windows : public dialogue, public testing::WithParamInterface<bool> {
 };
 
 TEST_P(full_windows, take_no_memory_from_others) {
-  EXPECT_LE(stack_->input_bytes(), limits::input_bytes_min);
+  EXPECT_LE(stack_->input_bytes(), memory_->limit_bytes() / 4);
   EXPECT_EQ(memory_->used_bytes(), 0U) << "output and messages have all of theirs";
   EXPECT_GE(frames_->available(), pool_frames / limits::frames_low_fraction);
   user = recorder{};

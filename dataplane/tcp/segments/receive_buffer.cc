@@ -57,9 +57,11 @@ bool receive_buffer::append(slice bytes, keeping how, taken& result) {
   const bool fits =
       block != nullptr && tail_.data() + tail_.size() + size <= block->bytes + block->capacity;
   if (!fits) {
-    // Blocks grow with the backlog, so their number stays small.
+    // Blocks grow with the backlog, so their number stays small. Each offer ends a block, though,
+    // which would waste most of a scarce memory on the segments of slow peers.
+    const bool is_scarce = memory_.used_bytes() > memory_.limit_bytes() / 4;
     const std::uint32_t wanted =
-        std::clamp(unread_bytes(), arena::block_bytes_min, arena::block_bytes_max);
+        std::clamp(is_scarce ? 0 : unread_bytes(), arena::block_bytes_min, arena::block_bytes_max);
     if (footprint() + std::max(size, arena::block_bytes_min) > footprint_max()) return false;
     buffer* fresh = memory_.take(std::max(size, std::bit_floor(wanted)));
     if (fresh == nullptr) fresh = memory_.take(size);

@@ -4,6 +4,13 @@
 #include <utility>
 
 namespace wirebird::tcp {
+namespace {
+
+/// What a paused connection may leave unread while there is much input. Hundreds of them then fit
+/// into the memory, and a handler can still tell from this much whether the peer is fast.
+constexpr std::uint32_t crowded_unread_bytes = 64 * 1024;
+
+}  // namespace
 
 receiver::receiver(environment& env, const handshake& agreed) noexcept
     : env_(env),
@@ -98,6 +105,13 @@ receiver::taken receiver::keep_large(sequence seq, slice bytes, std::uint32_t se
 
 receiver::taken receiver::keep(sequence seq, slice bytes, bool copy) {
   const bool in_order = seq == next_;
+  // A window cannot be taken back, but older windows must leave memory to the other connections.
+  if (paused_ && copy && unread_bytes() >= crowded_unread_bytes &&
+      env_.input.used_bytes() > env_.input.limit_bytes() / 2) [[unlikely]] {
+    env_.counts.receive_dropped.add();
+    ack_owed_ = true;
+    return taken::nothing;
+  }
   const bool repairs = in_order && has_gap();
   const auto how = copy ? receive_buffer::keeping::copy : receive_buffer::keeping::frame;
   const receive_buffer::taken kept = buffer_.take(seq, next_, std::move(bytes), how);
@@ -257,6 +271,8 @@ receiver::~receiver() {
 // Behind a backlog, a window that opened with every quantum would make the peer's segments small.
 std::uint32_t receiver::window_step(std::uint32_t mss) const noexcept {
   const std::uint32_t window = std::min(buffer_.capacity(), credit_.window());
+  // A large step would leave much of crowded_unread_bytes unused.
+  if (paused_ && env_.has_much_input()) return std::min(window / 2, mss);
   if (window < buffer_.capacity() && unread_bytes() > left_bytes_)
     return std::clamp(frame::attached_bytes_max, window / 4, window / 2);
   return has_backlog() ? window / 4 : std::min(window / 2, mss);
@@ -275,7 +291,8 @@ sequence receiver::possible_edge() const noexcept {
     return edge_;
   // The beginning of a message takes no credit, because the message may be larger than the credit.
   // Nor does the input of a paused connection: a job that exits would lose what it could not send.
-  const std::uint32_t allowed = credit_.window() + (paused_ ? unread_bytes() : left_bytes_);
+  std::uint32_t allowed = credit_.window() + (paused_ ? unread_bytes() : left_bytes_);
+  if (paused_ && env_.has_much_input()) allowed = std::min(allowed, crowded_unread_bytes);
   return next_ + std::min({buffer_.free_bytes(), allowed - std::min(allowed, unread_bytes()),
                            limits::window_unscaled_max << shift()});
 }
