@@ -48,6 +48,7 @@ class invariant_checks::of_worker {
   struct arena_sums {
     std::size_t output = 0;
     std::size_t messages = 0;
+    std::size_t claimed = 0;
     std::size_t lines = 0;
   };
 
@@ -125,7 +126,8 @@ class invariant_checks::of_worker {
     charge(one.charged_to_, {.output = one.charged_bytes_});
     if (partial.has_line()) charge(partial.line_payer_, {.lines = partial.line_.footprint()});
     if (partial.has_message())
-      charge(one.terms().account, {.messages = partial.message_->block_bytes()});
+      charge(one.terms().account, {.messages = partial.message_->block_bytes(),
+                                   .claimed = partial.message_->claim.bytes});
   }
 
   void verify_pauses(publisher& one) {
@@ -155,8 +157,7 @@ class invariant_checks::of_worker {
     WIREBIRD_ASSERT(!one.list_hook<memory_wait_tag>::is_linked());
     WIREBIRD_ASSERT(!one.list_hook<partial_input_tag>::is_linked());
     WIREBIRD_ASSERT(!one.list_hook<waiting_tag>::is_linked());
-    WIREBIRD_ASSERT(all_.flow.inputs.reserve_holder_ != &one &&
-                    all_.flow.inputs.overtaker_ != &one);
+    WIREBIRD_ASSERT(!all_.flow.inputs.holds_reserve(one));
     WIREBIRD_ASSERT(!one.barrier_.is_linked() && one.awaited() == nullptr);
     WIREBIRD_ASSERT(!one.keepalive_.is_armed() && !one.write_watch_.is_armed());
     WIREBIRD_ASSERT(one.drain_ == nullptr && !one.has_policy() && one.charged_bytes_ == 0);
@@ -197,6 +198,7 @@ class invariant_checks::of_worker {
     for (arena_sums* const sums : {&of_worker_, &by_account_[payer]}) {
       sums->output += more.output;
       sums->messages += more.messages;
+      sums->claimed += more.claimed;
       sums->lines += more.lines;
     }
   }
@@ -205,11 +207,13 @@ class invariant_checks::of_worker {
     [[maybe_unused]] const memory_budget& budget = all_.flow.memory_use;
     WIREBIRD_ASSERT(budget.pinned_bytes_ == of_worker_.output);
     WIREBIRD_ASSERT(budget.message_bytes_ == of_worker_.messages);
+    WIREBIRD_ASSERT(budget.claimed_bytes_ == of_worker_.claimed);
     WIREBIRD_ASSERT(budget.line_bytes_ == of_worker_.lines);
     for (const account_state* const each : all_.tenants.used()) {
       const arena_sums& sums = by_account_[each];
       WIREBIRD_ASSERT(each->output_bytes == sums.output);
       WIREBIRD_ASSERT(each->message_bytes == sums.messages);
+      WIREBIRD_ASSERT(each->claimed_bytes == sums.claimed);
       WIREBIRD_ASSERT(each->line_bytes == sums.lines);
     }
   }

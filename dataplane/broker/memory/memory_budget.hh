@@ -22,10 +22,6 @@ namespace wirebird::broker {
 /// A message also leaves a multiple of its own size free, up to an eighth of the share. So large
 /// messages cannot stop a client whose small message happens to arrive in two pieces.
 ///
-/// The more a message lacks, the more it leaves free in addition. So when memory is short, those
-/// that are nearest to their end continue, and many of them at once, whatever the speed of their
-/// lines.
-///
 /// Where there are several client accounts, the clients of one may hold as much of each share as is
 /// still free, as with the heap (heap_rules.hh). One worker.
 class memory_budget {
@@ -43,19 +39,31 @@ class memory_budget {
   void set_divided(bool is_divided) noexcept { is_divided_ = is_divided; }
   [[nodiscard]] bool is_divided() const noexcept { return is_divided_; }
 
-  /// Whether an unfinished message may take a block without the reserve. `payer`: null for a link.
-  [[nodiscard]] bool has_room_for_message(const account_state* payer, std::size_t payload_bytes,
-                                          std::size_t missing_bytes) const noexcept;
-  /// The same for a message that overtakes the slow ones, and leaves room only for smaller ones.
-  [[nodiscard]] bool has_room_to_overtake(const account_state* payer,
-                                          std::size_t payload_bytes) const noexcept;
-  /// The same for a message that leaves so many bytes free.
-  [[nodiscard]] bool leaves_room(const account_state* payer, std::size_t bytes) const noexcept {
-    const std::size_t held = is_divided_ && payer != nullptr ? payer->message_bytes : 0;
-    return message_bytes_ + held + reserve_bytes_ + bytes < shares_.messages &&
-           memory_.limit_bytes() - memory_.used_bytes() > reserve_bytes_;
+  /// returns: what unfinished messages may still take beside the reserve, whether it is claimed or
+  /// not. `payer`: null for a link, here and below.
+  [[nodiscard]] std::size_t message_room(const account_state* payer) const noexcept;
+  /// returns: what a message of this size leaves free.
+  [[nodiscard]] std::size_t room_for_smaller(std::size_t payload_bytes) const noexcept;
+  /// Whether memory is plentiful, or one more block completes the message and has room.
+  [[nodiscard]] bool needs_no_claim(const account_state* payer, std::size_t missing_bytes,
+                                    std::size_t for_smaller) const noexcept;
+  [[nodiscard]] bool may_claim(const account_state* payer, std::size_t missing_bytes,
+                               std::size_t for_smaller) const noexcept;
+  /// Whether the claims of others could keep such a message waiting for ever.
+  [[nodiscard]] bool is_too_large_to_claim(std::size_t missing_bytes) const noexcept;
+  /// With several client accounts, only the claims of this account count.
+  [[nodiscard]] bool has_claims(const account_state* payer) const noexcept {
+    return (is_divided_ && payer != nullptr ? payer->claimed_bytes : claimed_bytes_) != 0;
   }
-  /// Whether every message has room, which saves the three functions above.
+  /// A message now claims `bytes` in place of `before`.
+  void on_claim(account_state* payer, std::size_t before, std::size_t bytes) noexcept {
+    claimed_bytes_ += bytes - before;  // wraps, as in on_output()
+    if (payer != nullptr) payer->claimed_bytes += bytes - before;
+  }
+  /// So many more of the charged bytes belong to the message that has the reserve.
+  void use_reserve(std::size_t bytes) noexcept { used_reserve_bytes_ += bytes; }
+  void renew_reserve() noexcept { used_reserve_bytes_ = 0; }
+  /// Whether every message has room, which saves the questions above.
   [[nodiscard]] bool has_room_for_all() const noexcept {
     return memory_.used_bytes() < plentiful_bytes_;
   }
@@ -130,13 +138,21 @@ class memory_budget {
  private:
   friend class invariant_checks;
 
+  [[nodiscard]] std::size_t unclaimed_room(const account_state* payer) const noexcept;
+  /// returns: what a slow message leaves free for fast ones.
+  [[nodiscard]] std::size_t room_for_faster(std::size_t for_smaller) const noexcept {
+    return std::min(for_smaller / 2, reserve_bytes_);
+  }
+
   arena& memory_;
   const heap_rules& heap_;
   memory_shares shares_;
   std::size_t reserve_bytes_ = 0;
+  std::size_t used_reserve_bytes_ = 0;
   std::size_t margin_bytes_ = 0;
   std::size_t plentiful_bytes_ = 0;  ///< see has_room_for_all()
   std::size_t message_bytes_ = 0;    ///< of unfinished messages
+  std::size_t claimed_bytes_ = 0;    ///< that those may still take
   std::size_t line_bytes_ = 0;       ///< of unfinished lines
   std::size_t pinned_bytes_ = 0;     ///< the sum of on_output()
   bool is_divided_ = false;

@@ -2,7 +2,9 @@
 
 #include "dataplane/base/arena.hh"
 #include "dataplane/base/buffer.hh"
+#include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/time.hh"
+#include "dataplane/broker/memory/arrival_speed.hh"
 #include "dataplane/stream/send_queue.hh"
 #include "protocol/batch_item.hh"
 #include "protocol/ops.hh"
@@ -17,13 +19,15 @@
 
 namespace wirebird::broker {
 
+struct account_state;
+struct claim_tag;
 struct give_back_message;
 class stored_message_pool;
 
 /// The text of published messages in arena blocks: of a message that arrives in pieces, of a
 /// payload that several subscribers share, or of messages whose fan-out continues in the next
 /// iteration. A pool keeps it for reuse. One worker.
-class stored_message {
+class stored_message : public list_hook<claim_tag> {
  public:
   // A copy. returns: false when the arena is dry; then nothing is stored.
   /// requires: a text of arena::block_bytes_max at most.
@@ -82,8 +86,14 @@ class stored_message {
   /// Gives the blocks back.
   void clear() noexcept { pieces_.clear(); }
 
-  // For partial_input, while the message arrives.
-  instant begun_at{};
+  // For partial_input and input_waits, while the message arrives.
+  struct memory_claim {
+    account_state* payer = nullptr;
+    instant set_at{};
+    std::uint32_t bytes = 0;  ///< missing() at that time
+  };
+  memory_claim claim;
+  arrival_speed speed;
   std::uint32_t noted_missing = 0;  ///< missing() when its progress was last noted
 
  private:

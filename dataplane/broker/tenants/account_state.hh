@@ -65,6 +65,7 @@ struct account_state : account_summary {
   // Arena memory of its clients on this worker (memory_budget.hh).
   std::size_t output_bytes = 0;   ///< pinned by output; a shared block counts for each client
   std::size_t message_bytes = 0;  ///< of unfinished messages
+  std::size_t claimed_bytes = 0;  ///< that those may still take
   std::size_t line_bytes = 0;     ///< of unfinished lines
   std::vector<stream_source> streams;
   std::vector<service_target> services;  ///< sorted by prefix

@@ -105,7 +105,7 @@ TEST_F(backlog, half_messages_and_lines_have_limits_of_their_own) {
   around.settle();
   const std::size_t messages = around.memory.used_bytes();
   EXPECT_LE(messages, 3 * mib);
-  EXPECT_GT(messages, 2 * mib - 192 * 1024) << "slow messages leave that much to fast ones";
+  EXPECT_GE(messages, 4 * 399'000U) << "the rest is for smaller and faster messages";
   const std::uint64_t waits = around.counts().reads_paused_no_memory.value();
   EXPECT_GT(waits, 0U);
   for (int i = 0; i < 300; ++i) {
@@ -170,9 +170,9 @@ TEST_F(backlog, gathered_payload_counts_as_output_after_publishing) {
   writer.on_wire().send(std::string(200'000, 'x') + "\r\n");
   around.settle();
   EXPECT_GE(around.memory.used_bytes(), 300'000U);
-  // The whole share for partial messages is free again: another five fit at once.
+  // The whole share for partial messages is free again: another four fit at once.
   std::vector<client> others;
-  for (int i = 0; i < 5; ++i) {
+  for (int i = 0; i < 4; ++i) {
     others.push_back(around.connect_quiet());
     others.back().on_wire().send("PUB b 400000\r\n" + std::string(399'000, 'x'));
   }

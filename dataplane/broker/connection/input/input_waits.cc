@@ -5,17 +5,34 @@
 #include "dataplane/broker/memory/stored_message.hh"
 
 #include <algorithm>
+#include <utility>
 
 namespace wirebird::broker {
 namespace {
 
-/// A message is fast while it has arrived at 1 MB/s, beyond what the first round trips may bring.
-constexpr duration fast_time_per_byte = std::chrono::microseconds(1);
-constexpr duration::rep first_burst_bytes = 32 * 1024;
 /// No receive buffer is larger, so a higher number of admitted bytes stands for no limit.
 constexpr std::size_t unread_bytes_max = std::size_t{64} << 20U;
-/// A fast message that takes no block for so long gives way to another one.
-constexpr duration overtaking_time = 4 * memory_budget::retry_time;
+/// A claim ends unless its message grows by so much in this time, which any usable line achieves.
+constexpr std::uint32_t claim_progress_bytes = 1024;
+constexpr duration claim_time = std::chrono::seconds(1);
+
+bool has_claim(const stored_message& message) noexcept {
+  return message.list_hook<claim_tag>::is_linked();
+}
+
+bool has_grown_since_claim(const stored_message& message) noexcept {
+  return message.claim.bytes - message.missing() >= claim_progress_bytes;
+}
+
+/// Whether the message would hold its memory only for a moment.
+bool is_fast(const publisher& from, stored_message& message, instant now) noexcept {
+  const std::size_t admitted = from.admitted_bytes();  // see publisher::on_memory()
+  const std::size_t unread =
+      std::max(from.transport()->pending().bytes, admitted <= unread_bytes_max ? admitted : 0);
+  return unread >= message.missing() ||
+         message.speed.is_fast(message.total_size() - message.missing(),
+                               static_cast<std::uint32_t>(unread), now);
+}
 
 }  // namespace
 
@@ -29,54 +46,80 @@ bool input_waits::is_stale(const publisher& holder, instant now) const noexcept 
   // A connection that waits for memory itself could not read.
   if (stalled_for < stalled_time_max || holder.is_paused_for(pause_reason::memory)) return false;
   const account_state* const payer = holder.terms().account;
+  if (budget_.lines_are_full(payer)) return true;
   const std::size_t largest = budget_.reserve_bytes();
-  if (!budget_.has_room_for_message(payer, largest, 0) || budget_.lines_are_full(payer))
-    return true;
-  // The others only leave room for messages nearer to their end, so they are slower, but not stuck.
-  return stalled_for >= abandoned_time_max &&
-         !budget_.has_room_for_message(payer, largest, largest);
+  // While messages with claims finish, the others are slower, but not stuck.
+  return !budget_.may_claim(payer, largest, budget_.room_for_smaller(largest)) &&
+         (!budget_.has_claims(payer) || stalled_for >= abandoned_time_max);
 }
 
-bool input_waits::overtakes(publisher& asking, const stored_message& message,
-                            instant now) noexcept {
-  if (overtaker_ != nullptr && overtaker_ != &asking && now < overtakes_until_) return false;
-  // Unread bytes show the speed of a line before its message has taken any memory.
-  const std::size_t admitted = asking.admitted_bytes();  // see publisher::on_memory()
-  const std::size_t unread = std::min<std::size_t>(
-      std::max(asking.transport()->pending().bytes, admitted <= unread_bytes_max ? admitted : 0),
-      message.missing());
-  const auto arrived =
-      static_cast<duration::rep>(message.total_size() - message.missing() + unread);
-  const bool is_fast = now - message.begun_at < (arrived - first_burst_bytes) * fast_time_per_byte;
-  if (!is_fast && unread < message.missing()) return false;
-  overtaker_ = &asking;
-  overtakes_until_ = now + overtaking_time;
+bool input_waits::may_gather(publisher& asking, stored_message& message, instant now) noexcept {
+  if (budget_.has_room_for_all() || holds_reserve(asking)) [[likely]]
+    return true;
+  const account_state* const payer = asking.terms().account;
+  const link_class link = asking.terms().link;
+  // A link carries the messages of many clients. A hub may have thousands of leaf nodes, so those
+  // leave room for the other links.
+  const std::size_t for_smaller = link == link_class::none || link == link_class::leaf
+                                      ? budget_.room_for_smaller(message.total_size())
+                                      : 0;
+  if (has_turn(asking, message, for_smaller, now)) return true;
+  if (link != link_class::none || is_fast(asking, message, now))
+    return budget_.message_room(payer) > for_smaller + message.missing() ||
+           take_reserve(asking, message);
+  // A slow message would keep the reserve from fast ones, so it gets it only as its last resort.
+  return (!budget_.has_claims(payer) || budget_.is_too_large_to_claim(message.missing())) &&
+         take_reserve(asking, message);
+}
+
+bool input_waits::has_turn(const publisher& asking, stored_message& message,
+                           std::size_t for_smaller, instant now) noexcept {
+  if (has_claim(message)) {
+    if (has_grown_since_claim(message)) set_claim(message, message.missing(), now);
+    return budget_.message_room(nullptr) > for_smaller;
+  }
+  account_state* const payer = asking.terms().account;
+  const std::uint32_t missing = message.missing();
+  if (budget_.needs_no_claim(payer, missing, for_smaller)) return true;
+  // A client that sends one message after another must not keep its place for ever.
+  if (std::exchange(last_claimant_, 0) == asking.id() && !waiting_.empty()) return false;
+  if (!budget_.may_claim(payer, missing, for_smaller)) return false;
+  message.claim.payer = payer;
+  set_claim(message, missing, now);
+  claimants_.push_back(message);
   return true;
 }
 
-bool input_waits::may_gather(publisher& asking, const stored_message& message,
-                             instant now) noexcept {
-  if (budget_.has_room_for_all()) [[likely]]
-    return true;
-  const account_state* const payer = asking.terms().account;
-  if (budget_.has_room_for_message(payer, message.total_size(), message.missing())) return true;
-  // A link carries the messages of many clients. A hub may have thousands of leaf nodes, so those
-  // leave room for the other links.
-  const link_class link = asking.terms().link;
-  if (link != link_class::none && link != link_class::leaf && budget_.leaves_room(payer, 0))
-    return true;
-  // An account with little else that is unfinished does not wait behind other accounts.
-  const bool is_alone = budget_.is_divided() && payer != nullptr &&
-                        payer->message_bytes <= message.block_bytes() + arena::block_bytes_max;
-  if (budget_.has_room_to_overtake(payer, message.total_size()) &&
-      (link == link_class::leaf || is_alone || overtakes(asking, message, now)))
-    return true;
-  if (reserve_holder_ == nullptr) reserve_holder_ = &asking;
-  return reserve_holder_ == &asking;
+void input_waits::set_claim(stored_message& message, std::uint32_t bytes, instant now) noexcept {
+  budget_.on_claim(message.claim.payer, std::exchange(message.claim.bytes, bytes), bytes);
+  message.claim.set_at = now;
+}
+
+void input_waits::review_claims(instant now) noexcept {
+  intrusive_list<stored_message, claim_tag> kept;
+  for (std::size_t i = 0; i < looked_at_per_turn && !claimants_.empty(); ++i) {
+    stored_message& message = claimants_.pop_front();
+    if (has_grown_since_claim(message)) set_claim(message, message.missing(), now);
+    if (now - message.claim.set_at < claim_time)
+      kept.push_back(message);
+    else
+      set_claim(message, 0, now);
+  }
+  claimants_.splice_back(kept);
+}
+
+bool input_waits::take_reserve(publisher& asking, const stored_message& message) noexcept {
+  const bool is_link = asking.terms().link != link_class::none;
+  const publisher*& holder = is_link ? link_reserve_holder_ : client_reserve_holder_;
+  if (holder != nullptr) return false;
+  holder = &asking;
+  if (!is_link) budget_.use_reserve(message.block_bytes());
+  return true;
 }
 
 void input_waits::on_grown(publisher& holder, std::size_t bytes, instant now) noexcept {
   budget_.charge_message(holder.terms().account, bytes);
+  if (client_reserve_holder_ == &holder) budget_.use_reserve(bytes);
   on_unfinished(holder, now);
 }
 
@@ -85,8 +128,13 @@ void input_waits::on_line(publisher& holder, std::size_t bytes, instant now) noe
   on_unfinished(holder, now);
 }
 
-void input_waits::on_whole_message(publisher& done, std::size_t bytes) noexcept {
-  budget_.refund_message(done.terms().account, bytes);
+void input_waits::on_whole_message(publisher& done, stored_message& message) noexcept {
+  budget_.refund_message(done.terms().account, message.block_bytes());
+  if (has_claim(message)) [[unlikely]] {
+    set_claim(message, 0, {});
+    message.list_hook<claim_tag>::unlink();
+    last_claimant_ = done.id();
+  }
   on_whole(done);
 }
 
@@ -103,8 +151,11 @@ void input_waits::on_unfinished(publisher& holder, instant now) noexcept {
 }
 
 void input_waits::on_whole(publisher& done) noexcept {
-  if (reserve_holder_ == &done) reserve_holder_ = nullptr;
-  if (overtaker_ == &done) overtaker_ = nullptr;
+  if (client_reserve_holder_ == &done) {
+    client_reserve_holder_ = nullptr;
+    budget_.renew_reserve();
+  }
+  if (link_reserve_holder_ == &done) link_reserve_holder_ = nullptr;
   static_cast<list_hook<partial_input_tag>&>(done).unlink();
 }
 
@@ -130,6 +181,7 @@ void input_waits::close_stale(instant now) {
 }
 
 void input_waits::on_timer(instant now) {
+  review_claims(now);
   close_stale(now);
   intrusive_list<publisher, memory_wait_tag> all;
   all.splice_back(waiting_);

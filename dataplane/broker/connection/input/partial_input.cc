@@ -38,7 +38,7 @@ void partial_input::return_line(publisher& owner) noexcept {
 void partial_input::begin(publisher& owner, const protocol::publish_op& op) {
   message_ = owner.flow().messages.take();
   message_->begin(op);
-  message_->begun_at = owner.flow().tasks.now();
+  message_->speed.on_begin(owner.flow().tasks.now());
   message_->noted_missing = op.total_size;
 }
 
@@ -81,13 +81,13 @@ partial_input::room partial_input::make_room(publisher& owner, const slice& piec
 
 stored_handle partial_input::finish(publisher& owner) noexcept {
   message_->finish();
-  owner.flow().inputs.on_whole_message(owner, message_->block_bytes());
+  owner.flow().inputs.on_whole_message(owner, *message_);
   return std::move(message_);
 }
 
 void partial_input::release(publisher& owner) noexcept {
   if (has_line()) return_line(owner);
-  if (has_message()) owner.flow().inputs.on_whole_message(owner, message_->block_bytes());
+  if (has_message()) owner.flow().inputs.on_whole_message(owner, *message_);
   message_.reset();
 }
 
