@@ -24,6 +24,7 @@ LOAD_TESTS = 'tests/simulator/loads_test.p/scenarios_loads_test.cc.o'
 GATES = 'broker/connection/back_pressure/admission_gates.cc'
 GATE = 'broker/connection/back_pressure/admission_gate.cc'
 INPUT = 'broker/connection/input/input_waits.cc'
+BUDGET = 'broker/memory/memory_budget.cc'
 ARRIVALS = 'broker/arrivals/arrived_messages.cc'
 # The file below dataplane/, the function, its new first statement, and the rules that may find it.
 Faults = dict[str, tuple[str, str, str, str]]
@@ -62,6 +63,11 @@ LOAD_FAULTS: dict[str, Faults] = {
         'no_allowance': ('broker/link_pacing/send_window.cc', 'send_window::set_allowance',
                          'bytes = UINT32_MAX;', 'isolation'),
     },
+    'small_site': {
+        'cheap_trials': (GATE, 'std::uint64_t added_until_wait', 'return bytes;', 'isolation'),
+        'no_allowance_on_routes': ('broker/link_pacing/outbound_pacing.cc',
+                                   'outbound_pacing::set_route_allowance', 'return;', 'isolation'),
+    },
     'fast_viewers': {
         'no_trials': (GATE, 'admission_gate::take_trial', 'return false;', 'bystanders'),
     },
@@ -72,10 +78,9 @@ LOAD_FAULTS: dict[str, Faults] = {
                          'return;', 'buffered burst'),
     },
     'slow_uploads': {
-        'no_order_of_uploads': ('broker/memory/memory_budget.cc',
-                                'memory_budget::has_room_for_message', 'missing_bytes = 0;',
-                                'progress|isolation'),
-        'no_overtaking': (INPUT, 'input_waits::overtakes', 'return false;', 'bystanders'),
+        'no_claims': (BUDGET, 'memory_budget::needs_no_claim',
+                      'return message_room(payer) > for_smaller;', 'progress|isolation'),
+        'no_overtaking': (INPUT, 'bool is_fast', 'return false;', 'bystanders'),
         'pings_during_uploads': ('broker/connection/keepalive.cc', 'continues_upload',
                                  'return false;', 'isolation'),
     },
@@ -94,7 +99,7 @@ def with_faults(source: pathlib.Path, faults: Faults) -> str:
         target = ROOT / 'dataplane' / path
         if source.resolve() == target:
             switch = f'if (static const bool on = std::getenv("{name}"); on) {{ {statement} }}'
-            text, count = re.subn(rf' {function}\([^{{;]*\{{', rf'\g<0> {switch}', text)
+            text, count = re.subn(rf'\b{function}\([^{{;]*\{{', rf'\g<0> {switch}', text)
             if count != 1:
                 sys.exit(f'{path} does not define {function} once')
         elif include := re.search(f'#include *<.*dataplane/{path}>', text):

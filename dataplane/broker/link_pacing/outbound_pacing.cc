@@ -40,6 +40,20 @@ bool is_thin_line(const send_window& window, duration full_for) noexcept {
 
 }  // namespace
 
+void outbound_pacing::set_allowance(std::uint64_t bytes) noexcept {
+  window_.set_allowance(bytes);
+  allowance_ = window_.allowance();
+}
+
+void outbound_pacing::set_route_allowance(std::uint64_t bytes) {
+  // The ids of the present waits contain the earlier allowance.
+  release_window();
+  release_subscribers();
+  allowance_ = std::min(bytes, route_window_bytes_max);
+  // A window that follows the path is rarely full of messages for one subscriber.
+  window_.set_bytes_max(2 * allowance_);
+}
+
 std::uint64_t outbound_pacing::name_of(const publisher_ref& from) const noexcept {
   const std::uint64_t id = from.here != nullptr ? from.here->id() : from.remote;
   if (from.at_peer != 0) [[unlikely]]
@@ -167,8 +181,8 @@ void outbound_pacing::on_full_window(const publisher_ref& from, std::uint64_t by
   const std::uint64_t reserve = std::max(link_.flow().marks.backlog, route_window_bytes_min);
   if (light_.admits(named_, bytes, {window_.credited(), burst, reserve})) return;
 
-  laggard full{with_allowance(route_window_id(peer_, link_.id()), window_.allowance()),
-               window_.rate(), backlog_pace::unlimited, window_.time_left(now), wait_cause::window};
+  laggard full{with_allowance(route_window_id(peer_, link_.id()), allowance_), window_.rate(),
+               backlog_pace::unlimited, window_.time_left(now), wait_cause::window};
   if (full.wait_max <= duration::zero()) {
     if (bytes <= window_burst_bytes || from.does_not_wait) return;
     full.cause = wait_cause::overdue_window;
@@ -259,9 +273,8 @@ void outbound_pacing::on_wait(const protocol::flow_op& op, instant now) {
   link_.flow().counts.route_waits_received.add();
   if (waiting_workers_.size() >= awaited_subscribers_max) release_subscribers();
   const duration length(std::min(nanoseconds, static_cast<std::uint64_t>(allowed.count())));
-  laggard behind{
-      with_allowance(routed_subscriber_id(peer_, subscriber_at_peer), window_.allowance()), rate,
-      offered, length};
+  laggard behind{with_allowance(routed_subscriber_id(peer_, subscriber_at_peer), allowance_), rate,
+                 offered, length};
   if (is_edge()) {
     if (link_.flow().rules.no_fast_producer_stall) return;
     if (now >= names_all_until_) spared_bytes_ = 0;
@@ -277,7 +290,7 @@ void outbound_pacing::on_wait(const protocol::flow_op& op, instant now) {
 
 void outbound_pacing::on_go(std::uint64_t subscriber_at_peer) {
   if (const auto found = waiting_workers_.extract(
-          with_allowance(routed_subscriber_id(peer_, subscriber_at_peer), window_.allowance())))
+          with_allowance(routed_subscriber_id(peer_, subscriber_at_peer), allowance_)))
     release(found.key(), found.mapped());
   if (is_edge() && waiting_workers_.empty())
     link_.overflow().stall().on_released(publisher_wait_meter::cause::peer);
@@ -293,8 +306,7 @@ void outbound_pacing::on_pace(const protocol::flow_op& op, instant now) {
   if (window_.allowance() != 0 && !link_.is_prompt()) rate = 0;
   const publisher_address address = slot_of(op.numbers[0]).address;
   link_.flow().elsewhere->show_pace(
-      address, with_allowance(routed_subscriber_id(peer_, op.numbers[1]), window_.allowance()),
-      rate, now);
+      address, with_allowance(routed_subscriber_id(peer_, op.numbers[1]), allowance_), rate, now);
 }
 
 std::uint64_t outbound_pacing::stop(std::uint64_t name, const laggard& behind, instant now) {
@@ -312,7 +324,7 @@ void outbound_pacing::release_window() {
   if (window_workers_ == 0) return;
   is_buffer_full_ = false;
   if (has_plain_window()) link_.overflow().stall().on_released(publisher_wait_meter::cause::window);
-  release(with_allowance(route_window_id(peer_, link_.id()), window_.allowance()),
+  release(with_allowance(route_window_id(peer_, link_.id()), allowance_),
           std::exchange(window_workers_, 0));
 }
 

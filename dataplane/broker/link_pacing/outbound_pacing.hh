@@ -29,7 +29,9 @@ class outbound_pacing {
       : link_(link), worker_(worker), peer_(peer), requests_(requests), mask_(mask) {}
 
   /// The peer of a leaf connection or gateway takes so many bytes after it has asked for a wait.
-  void set_allowance(std::uint64_t bytes) noexcept { window_.set_allowance(bytes); }
+  void set_allowance(std::uint64_t bytes) noexcept;
+  /// The same for the peer of a route, whose window still follows the path.
+  void set_route_allowance(std::uint64_t bytes);
   void before_messages(const publisher_ref&);
   void after_messages(const publisher_ref&, instant now);
   void send_sync(instant now);
@@ -93,6 +95,7 @@ class outbound_pacing {
   const crossing::recent_requests* requests_;
   leaf_mask* mask_;  ///< null unless the link is a leaf connection
   send_window window_;
+  std::uint64_t allowance_ = 0;  ///< of the peer; 0 if it has named none
   std::vector<sender> senders_;  ///< by a hash of the name; a collision only delays a wait
   /// The same for relayed and masked names, with separate slots for each source.
   std::map<std::uint64_t, sender> senders_by_source_;

@@ -8,10 +8,16 @@
 namespace wirebird::broker {
 
 // The path is unknown at first, so the window starts small, with room to shrink.
-send_window::send_window() noexcept : bytes_(2 * route_window_bytes_min) {}
+send_window::send_window() noexcept
+    : bytes_(2 * route_window_bytes_min), bytes_max_(route_window_bytes_max) {}
 
 void send_window::set_allowance(std::uint64_t bytes) noexcept {
   allowance_ = bytes == 0 ? 0 : std::max(bytes, route_window_bytes_min);
+}
+
+void send_window::set_bytes_max(std::uint64_t bytes) noexcept {
+  bytes_max_ = std::clamp(bytes, route_window_bytes_min, route_window_bytes_max);
+  bytes_ = std::min(bytes_, bytes_max_);
 }
 
 bool send_window::may_sync() const noexcept {
@@ -73,7 +79,7 @@ bool send_window::on_ack(std::uint64_t position, instant now) noexcept {
         static_cast<std::uint64_t>(static_cast<double>(answered.under_way) * factor);
     // One late ACK costs at most a quarter. Growth is at most that of TCP's slow start.
     bytes_ = std::clamp(wanted, std::max(bytes_ - bytes_ / 4, route_window_bytes_min),
-                        std::min(2 * bytes_, route_window_bytes_max));
+                        std::min(2 * bytes_, bytes_max_));
     resized_at_ = synced_;
   }
   return true;

@@ -30,6 +30,8 @@ class send_window {
   /// The window is full only at so many bytes, or at the smallest window; 0: by the path.
   void set_allowance(std::uint64_t bytes) noexcept;
   [[nodiscard]] std::uint64_t allowance() const noexcept { return allowance_; }
+  /// Without an allowance, the window follows the path up to so many bytes.
+  void set_bytes_max(std::uint64_t bytes) noexcept;
 
   [[nodiscard]] bool may_sync() const noexcept;
   /// Whether enough has been written since the last SYNC to send another one.
@@ -65,6 +67,7 @@ class send_window {
   ring_queue<open_sync> open_;
   std::uint64_t rate_ = 0;
   std::uint64_t bytes_;
+  std::uint64_t bytes_max_;
   std::uint64_t allowance_ = 0;
   std::uint64_t credited_ = 0;
   std::uint64_t synced_ = 0;

@@ -1,12 +1,24 @@
 #include "dataplane/broker/route/connection_flow.hh"
 
+#include "dataplane/base/flow_limits.hh"
 #include "dataplane/broker/route/route_session.hh"
+
+#include <cstdint>
+#include <utility>
 
 namespace wirebird::broker {
 namespace {
 
 /// Queue groups avoid a peer that has sent nothing for this long.
 constexpr duration peer_silence_max = 1s;
+
+/// Only a small server has to name its allowance. No publisher has the name 0, so release 0.8.0
+/// ignores the line.
+void send_allowance(route_session& session) {
+  const std::uint64_t bytes = session.flow().memory_use.shares().output / edge_allowance_fraction;
+  if (bytes < level_bytes_max)
+    session.write(protocol::flow_line({protocol::flow_word::pace, {0, 0, bytes}}).text());
+}
 
 }  // namespace
 
@@ -68,19 +80,25 @@ bool connection_flow::apply(const protocol::flow_op& op, instant now) {
   switch (op.word) {
     case flow_word::from: with_.session.set_publisher(op.numbers[0], op.numbers[1]); return true;
     case flow_word::sync:
-      has_sync_ = true;
+      if (!std::exchange(has_sync_, true)) send_allowance(with_.session);
       outbound_.on_peer_sync(op.numbers[0], now);
       with_.session.reply(protocol::flow_line({flow_word::ack, op.numbers}).text(), now);
       return true;
     case flow_word::ack: has_ack_ = true; return outbound_.on_ack(op.numbers[0], now);
     case flow_word::after:
     case flow_word::mark: return on_fence_line(op);
-    case flow_word::pace: outbound_.on_pace(op, now); return true;
+    case flow_word::pace:
+      if (op.numbers[0] != 0) {
+        outbound_.on_pace(op, now);
+        return true;
+      }
+      outbound_.set_route_allowance(op.numbers[2]);
+      break;
     case flow_word::bye: on_leaving(); return true;
     case flow_word::wait: outbound_.on_wait(op, now); break;
     case flow_word::go: outbound_.on_go(op.numbers[0]); break;
   }
-  // These two may release publishers of other workers, and such a record is never dropped.
+  // These may release publishers of other workers, and such a record is never dropped.
   with_.session.wait_for_full_lanes();
   return true;
 }

@@ -1,6 +1,7 @@
 // Random loads from seeds; WIREBIRD_SEEDS selects them.
 #include "dataplane/base/random.hh"
 #include "tests/simulator/scenarios/random_load.hh"
+#include "tests/simulator/simulation.hh"
 #include "tests/support/seeds.hh"
 
 #include <gtest/gtest.h>
@@ -39,6 +40,30 @@ TEST(random_loads, slow_uploads_finish_and_delay_no_client) {
 
 TEST(random_loads, a_reader_that_takes_steps_gets_the_burst) {
   play_seeds(play_stepwise_reader, 4);
+}
+
+/// The output of a distant client with a steady feed is never empty.
+TEST(patience, ends_when_a_reader_has_caught_up) {
+  simulation sim(1, {{}});
+  nats_client& reader =
+      sim.connect(0, {.machine = sim.add_machine({.delay = 10ms}, 64, 16 * 1024)});
+  reader.subscribe("feed");
+  reader.may_be_closed = true;
+  nats_client& feed = sim.connect(0);
+  sim.settle();
+  sim.script.every(10ms, [&] {
+    feed.publish("feed", 1000);
+    return true;
+  });
+  reader.stop_reading();
+  sim.run(4500ms);
+  reader.resume_reading();
+  sim.run(3s);
+  ASSERT_TRUE(reader.is_open());
+  reader.stop_reading();
+  feed.flood("feed", 10'000, 600);
+  sim.run(12s);
+  EXPECT_EQ(sim.count("slow_consumers_write_deadline"), 1U);
 }
 
 }  // namespace

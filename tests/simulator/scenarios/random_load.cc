@@ -8,6 +8,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstdint>
 #include <deque>
 #include <initializer_list>
 #include <string>
@@ -87,21 +88,22 @@ class bystander {
     to.subscribe(subject_);
     to.on_message = [this](std::string_view) { sent_at_.pop_front(); };
   }
-  void start(std::size_t bytes, duration limit) {
-    sim_.script.every(300ms, [this, bytes, limit] {
-      const bool is_excused = may_lack_tcp_memory && from_.backlog() > 0;
-      if (is_excused) std::ranges::fill(sent_at_, sim_.now());
+  /// `pause`: the line stops for so long after the front of each message.
+  void start(std::size_t bytes, duration limit, duration pause = {}) {
+    sim_.script.every(300ms + pause, [this, bytes, limit, pause] {
       sim_.expect(sent_at_.empty() || sim_.now() - sent_at_.front() <= limit, "bystanders",
                   "a message on " + subject_ + " is late");
-      sent_at_.push_back(sim_.now());
-      from_.publish(subject_, std::string(bytes, 'b'));
+      sent_at_.push_back(sim_.now() + pause);
+      if (pause == 0s) {
+        from_.publish(subject_, std::string(bytes, 'b'));
+        return true;
+      }
+      from_.begin_upload(subject_, std::string(bytes, 'b'));
+      from_.send_part(sim_.choices().below(bytes / 8));
+      sim_.responses.after(pause, [this] { from_.send_part(SIZE_MAX); });
       return true;
     });
   }
-
-  /// A known fault: paused uploads can fill the TCP stack's memory for unread input. The stack then
-  /// drops the segments that would show that this publisher is fast.
-  bool may_lack_tcp_memory = false;
 
  private:
   simulation& sim_;
@@ -184,14 +186,23 @@ void play_many_publishers(std::uint64_t seed, const load_choice& choose) {
 
 void play_small_site(std::uint64_t seed, const load_choice& choose) {
   constexpr std::size_t bytes = 1000;
-  const std::string path = one_of(choose, {"leaf", "gateway"});
-  const auto count = one_of<std::size_t>(choose, {50, 200});
+  const std::string path = one_of(choose, {"leaf", "route", "gateway"});
+  const auto count = one_of<std::size_t>(choose, {200, 200, 50});
   const std::size_t per_sensor = 20'000 / count;
-  SCOPED_TRACE(testing::Message() << count << " publishers, path " << path);
+  const auto gap = one_of<duration>(choose, {0us, 1ms, 4ms});
+  // With a second space in their lines, messages pass the gates one by one.
+  const std::string space = one_of(choose, {" ", " ", ""});
+  SCOPED_TRACE(testing::Message() << count << " publishers " << gap / 1us << " us apart, path "
+                                  << path);
   std::vector<node_options> nodes = load_nodes(path);
   nodes[0].arena_bytes = node_options().arena_bytes;
+  // As with kernel sockets, a whole read of each publisher is there when its turn comes.
+  nodes[0].limits_rings = false;
+  nodes[0].receive_buffer_bytes = 256 * 1024;
+  nodes[0].wire.receive_ring = 16 * 1024;
   nodes[1].arena_bytes = std::size_t{13} << 20U;  // as with 128 MB and two workers
   nodes[1].workers = 2;
+  nodes[1].wire.delay = 300us;
   simulation sim(seed, nodes);
   prepare_load(sim);
   auto& rows = sim.keep<numbered_messages>(sim, count);
@@ -203,10 +214,17 @@ void play_small_site(std::uint64_t seed, const load_choice& choose) {
   for (unsigned i = 0; i < count; ++i) sensors.push_back(&connect_load(sim, 0, i));
   sim.settle();
   reader.bytes_per_second = 5'000'000;
-  for (std::size_t i = 0; i < count; ++i)
-    sensors[i]->flood("sensor." + std::to_string(i), per_sensor,
+  // Workers that share their cores with other programs.
+  sim.script.every(7ms, [&sim] {
+    sim[sim.choices().below(2)].freeze_worker(static_cast<unsigned>(sim.choices().below(2)), 4ms);
+    return true;
+  });
+  for (std::size_t i = 0; i < count; ++i) {
+    sensors[i]->flood("sensor." + std::to_string(i) + space, per_sensor,
                       [&, i] { return rows.make(i, bytes); });
-  run_load(sim, [&] { return rows.received == per_sensor * count; }, 8s);
+    sim.run(gap);
+  }
+  run_load(sim, [&] { return rows.received == per_sensor * count; }, 10s);
 }
 
 void play_mixed_viewers(std::uint64_t seed, const load_choice& choose) {
@@ -272,15 +290,16 @@ void play_burst_from_afar(std::uint64_t seed, const load_choice& choose) {
 void play_slow_uploads(std::uint64_t seed, const load_choice& choose) {
   constexpr duration step = 200ms;
   const auto bytes = one_of<std::size_t>(choose, {900'000, 300'000});
-  const std::size_t count = 36'000'000 / bytes;
   const auto rate = one_of<std::size_t>(choose, {125'000, 40'000, 10'000});
   const auto phones = one_of<std::size_t>(choose, {0, 10});
-  // After a wait of many seconds with dropped segments (see may_lack_tcp_memory), a client's
-  // retransmission timeout exceeds short intervals.
-  const auto ping_interval = one_of<duration>(choose, {2min, rate > 10'000 ? 2s : 20s});
+  const auto ping_interval = one_of<duration>(choose, {2min, 2s});
+  const bool is_staggered = choose(2) == 1;
+  const auto pause = one_of<duration>(choose, {0ms, 250ms});
+  const std::size_t count = is_staggered ? 100 : 36'000'000 / bytes;
   SCOPED_TRACE(testing::Message() << count << " uploads of " << bytes << " bytes at " << rate
                                   << " a second, " << phones << " phones, a PING every "
-                                  << ping_interval / 1s << " s");
+                                  << ping_interval / 1s << " s, staggered " << is_staggered
+                                  << ", pauses of " << pause / 1ms << " ms");
   // A stalled phone answers no PING, so only the default interval outlasts its tunnel.
   const node_options server{.configure =
                                 [&](broker::options& rules) {
@@ -301,23 +320,25 @@ void play_slow_uploads(std::uint64_t seed, const load_choice& choose) {
   while (cameras.size() < count) cameras.push_back(&connect_load(sim, 0, 0));
   sim.settle();
 
-  const instant tunnel_end = sim.now() + 8s;
+  const duration one_upload = duration(1s) * static_cast<duration::rep>(bytes / rate + 1);
   for (std::size_t i = 0; i < count; ++i) {
-    load_client& camera = *cameras[i];
-    camera.begin_upload("picture", pictures.make(i, bytes));
-    camera.send_part(4000);
-    sim.script.every(step,
-                     [&sim, &camera, part = rate / (1s / step), is_phone = i < phones, tunnel_end] {
-                       return (is_phone && sim.now() < tunnel_end) || camera.send_part(part);
-                     });
+    const duration delay = is_staggered ? one_upload * static_cast<duration::rep>(i) / 70 : 0s;
+    sim.script.after(delay, [&, i, part = rate / (1s / step)] {
+      load_client& camera = *cameras[i];
+      camera.begin_upload("picture", pictures.make(i, bytes));
+      camera.send_part(4000);
+      const instant tunnel_end = sim.now() + (i < phones ? 8s : 0s);
+      sim.script.every(step, [&sim, &camera, part, tunnel_end] {
+        return sim.now() < tunnel_end || camera.send_part(part);
+      });
+    });
   }
   // So that the fast messages are not most of the run's work, they shrink with the rate.
-  near.may_lack_tcp_memory = true;
-  near.start(rate + 60'000, 500ms);
+  near.start(rate + 100'000, 500ms, pause);
   far.start(rate + 60'000, 500ms);
-  // The memory holds half of the messages, so they need a few rounds.
-  const duration one_upload = duration(1s) * static_cast<duration::rep>(bytes / rate + 1);
-  run_load(sim, [&] { return pictures.received == count; }, 4 * one_upload + 8s);
+  // The messages that fit into the memory finish together.
+  const auto rounds = static_cast<duration::rep>(count * bytes / 12'000'000 + 1);
+  run_load(sim, [&] { return pictures.received == count; }, rounds * one_upload + 8s);
 }
 
 void play_stepwise_reader(std::uint64_t seed, const load_choice& choose) {

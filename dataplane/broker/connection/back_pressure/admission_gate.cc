@@ -25,6 +25,16 @@ bool has_turn(publisher& client) {
   return client.paced().turn_position == client.published_bytes();
 }
 
+/// returns: what a heavy publisher with inputs of this size adds before it waits. A request from
+/// another worker or server arrives after further input, which is about one read. For a window,
+/// that matters only if the peer has named an allowance.
+std::uint64_t added_until_wait(const laggard& behind, std::uint32_t bytes) noexcept {
+  const bool is_late = behind.cause == wait_cause::subscriber
+                           ? !behind.is_here
+                           : allowance_in(behind.subscriber) != UINT64_MAX;
+  return std::max<std::uint64_t>(bytes, is_late ? publisher_read_bytes : 0);
+}
+
 }  // namespace
 
 admission_gate::admission_gate(admission_gates& home, const gate_key& key, instant now)
@@ -53,9 +63,11 @@ bool admission_gate::has_waited_lately(const paced_publisher& one, instant now) 
 }
 
 bool admission_gate::take_trial(std::uint32_t bytes, instant now) noexcept {
+  const bool is_like_crowd = similar_size_factor * bytes >= last_bytes_;
   // The rest of the crowd that has filled the gate must leave the trials to later publishers.
-  if (now < crowd_arrives_until_ && similar_size_factor * bytes >= last_bytes_) return false;
-  const std::uint64_t charge = std::min<std::uint64_t>(bytes, limit_bytes_ / trial_charge_fraction);
+  if (is_like_crowd && now < crowd_arrives_until_) return false;
+  const std::uint64_t charge = std::min(is_like_crowd ? added_until_wait(behind_, bytes) : bytes,
+                                        limit_bytes_ / trial_charge_fraction);
   if (trial_bytes_ + trial_room_factor * charge > limit_bytes_) return false;
   trial_bytes_ += charge;
   return true;
@@ -123,7 +135,7 @@ void admission_gate::add(std::string_view subject, std::uint32_t bytes, instant 
   if (!prefix_ || (excess_bytes_ == 0 && !has_queue())) prefix_ = subject;
   prefix_->erase(std::ranges::mismatch(*prefix_, subject).in1, prefix_->end());
   if (!is_full()) filled_at_ = now;
-  excess_bytes_ += bytes;
+  excess_bytes_ += added_until_wait(behind_, bytes);
   used_at_ = now;
   last_bytes_ = bytes;
   if (!is_full()) return;

@@ -187,11 +187,7 @@ void admission_gates::on_wait(std::uint64_t client, const laggard& behind, insta
       last != nullptr ? last->key_for(behind) : gate_key{with_level(behind.subscriber, 0)}, now);
   if (gate == nullptr) return;
   gate->on_wait(client, behind, until, now);
-  if (last == nullptr) return;
-  // A request from another worker or server arrives after further input, which is about one read.
-  const bool is_late = behind.cause == wait_cause::subscriber && !behind.is_here;
-  gate->add({last->subject.data(), last->subject_bytes},
-            std::max(last->bytes, is_late ? std::uint32_t{publisher_read_bytes} : 0), now);
+  if (last != nullptr) gate->add({last->subject.data(), last->subject_bytes}, last->bytes, now);
 }
 
 void admission_gates::on_wait_shortened(std::uint64_t client, const laggard& behind, instant until,
