@@ -14,7 +14,7 @@
 namespace wirebird::broker {
 namespace {
 
-bool is_routed(const subscription* one) noexcept {
+bool is_across_route(const subscription* one) noexcept {
   if (one->kind != subscriber_kind::link) return one->kind == subscriber_kind::route;
   return !one->retired && peer_of(*one).of == link_class::routed_leaf;
 }
@@ -22,7 +22,7 @@ bool is_routed(const subscription* one) noexcept {
 /// Whether this server announces the group to its routes, so that they choose it again.
 bool has_own_members(const match_result& plan, std::size_t group_index) noexcept {
   const auto is_own = [](const subscription* one) {
-    if (one->kind != subscriber_kind::link) return !is_routed(one);
+    if (one->kind != subscriber_kind::link) return !is_across_route(one);
     return !one->retired && contains(receivers_of(link_class::route), peer_of(*one).of);
   };
   return !plan.group(group_index).clients().all.empty() ||
@@ -214,7 +214,7 @@ bool receiver_choice::takes_requests_back(unsigned route) const noexcept {
   if (chosen == nullptr) chosen = choose_weighted(group.cluster(), with_.choices, is_candidate);
   std::optional<destination> next;
   const auto choose = [&](const subscription& one) {
-    if (one.retired || !is_routed(&one)) return false;
+    if (one.retired || !is_across_route(&one)) return false;
     const bool is_leaf = one.kind == subscriber_kind::link;
     if (is_leaf && from.link != nullptr && from.link->origin == peer_of(one).origin) return false;
     const unsigned route = is_leaf ? peer_of(one).route : one.number;

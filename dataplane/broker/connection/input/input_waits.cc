@@ -11,7 +11,7 @@ namespace wirebird::broker {
 namespace {
 
 /// No receive buffer is larger, so a higher number of admitted bytes stands for no limit.
-constexpr std::size_t unread_bytes_max = std::size_t{64} << 20U;
+constexpr std::size_t counted_unread_max = std::size_t{64} << 20U;
 /// A claim ends unless its message grows by so much in this time, which any usable line achieves.
 constexpr std::uint32_t claim_progress_bytes = 1024;
 constexpr duration claim_time = std::chrono::seconds(1);
@@ -28,7 +28,7 @@ bool has_grown_since_claim(const stored_message& message) noexcept {
 bool is_fast(const publisher& from, stored_message& message, instant now) noexcept {
   const std::size_t admitted = from.admitted_bytes();  // see publisher::on_memory()
   const std::size_t unread =
-      std::max(from.transport()->pending().bytes, admitted <= unread_bytes_max ? admitted : 0);
+      std::max(from.transport()->pending().bytes, admitted <= counted_unread_max ? admitted : 0);
   return unread >= message.missing() ||
          message.speed.is_fast(message.total_size() - message.missing(),
                                static_cast<std::uint32_t>(unread), now);
