@@ -212,7 +212,8 @@ void mqtt_client::on_disconnect(std::string_view body) {
   if (properties.session_expiry) session->set_expiry(*properties.session_expiry);
   if (code == reason_code::success) drop_will();
   phase_ = phase::disconnected;
-  if (!session->deliveries.ledger.entries().empty()) session->save_ledger();
+  session->consumers.stop_listening();
+  if (session->deliveries.ledger.has_open_messages()) session->save_ledger();
   // Reading goes on, so that the end of TLS or WebSocket does not count as discarded input.
   const auto finish = [this] { session->soon([this] { close(close_reason::client_closed); }); };
   answers.add([this, finish] { session->when_saved(finish); });

@@ -22,6 +22,9 @@ class mqtt_client final : public broker::client_dialect, private timer {
     if (session != nullptr) session->groups.update_announcements();
   }
   void on_workers_caught_up() override { std::exchange(after_workers_, {})(); }
+  void on_output_taken() override {
+    if (session != nullptr && session->client() != nullptr) session->deliveries.on_output_taken();
+  }
   bool is_busy() const noexcept override {
     return !answers.empty() || after_workers_ || reader.is_waiting();
   }

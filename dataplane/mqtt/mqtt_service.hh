@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/auth/user_mapping.hh"
+#include "dataplane/mqtt/delivery_budget.hh"
 #include "dataplane/mqtt/mqtt_store.hh"
 #include "dataplane/mqtt/server_quota.hh"
 #include "dataplane/mqtt/will_transfer.hh"
@@ -25,6 +26,7 @@ class mqtt_service final : public broker::mqtt_module {
   worker_services& worker;
   will_transfer wills{*this};
   server_quota file_store{worker};
+  delivery_budget budget{worker};
   std::shared_ptr<const auth::user_mapping> last_reload;  ///< null before the first one
   bool is_stopping = false;    ///< it is too late for a new client with a retained will
   std::string subject_buffer;  ///< for reuse by the client that is reading

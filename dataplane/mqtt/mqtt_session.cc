@@ -271,11 +271,12 @@ void mqtt_session::end() {
   stop_deliveries();
   groups.remove_members();
   deliveries.return_shared();
+  share.release();
   if (record.may_expire() && sequence_ != 0) {
     record.ended_at = worker.unix_ms();
     save();
   }
-  if (!record.is_clean && !deliveries.ledger.entries().empty()) {
+  if (!record.is_clean && deliveries.ledger.has_open_messages()) {
     deliveries.hand_over();
     if (!is_saved) save();
   }

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "dataplane/mqtt/delivery_budget.hh"
+#include "dataplane/mqtt/delivery_order.hh"
 #include "dataplane/mqtt/retained_catch_up.hh"
 #include "dataplane/mqtt/session_consumers.hh"
 #include "dataplane/mqtt/session_groups.hh"
@@ -104,6 +106,8 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   worker_services& worker;
   const std::string hash;  ///< of the client ID
   session_record record;   ///< save() has to follow a change
+  delivery_order order{*this};
+  delivery_share share{*this};
   stored_deliveries deliveries{*this};
   session_consumers consumers{*this};
   session_groups groups{*this};

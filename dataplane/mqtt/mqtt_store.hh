@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/mqtt/absent_sessions.hh"
+#include "dataplane/mqtt/backlog_turns.hh"
 #include "dataplane/mqtt/group_directory.hh"
 #include "dataplane/mqtt/import_queue.hh"
 #include "dataplane/mqtt/retained_reader.hh"
@@ -173,6 +174,8 @@ class mqtt_store final : broker::local_client::listener {
   group_directory groups{*this};
   retained_reader retained{*this};
   import_queue imports{*this};
+  backlog_turns turns{worker};
+  std::size_t delivery_bytes = 0;  ///< the account's part of the delivery_budget
   /// The sessions that have a client or unfinished work, by the hash of the client ID. They add and
   /// remove themselves.
   std::multimap<std::string, std::shared_ptr<mqtt_session>, std::less<>> sessions;

@@ -34,9 +34,7 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
 
   void start() {
     store_.await_writes(retained_stream, counted([this](const api_response& response) {
-                          const std::string_view text = response.description;
-                          if (response.error == api_error::wrong_sequence)
-                            written_ = number_in(text.substr(text.rfind(' ') + 1));
+                          written_ = last_sequence_in(response);
                         }));
     load_state();
   }

@@ -203,7 +203,7 @@ void subscribe_job::load_retained() {
   patterns.reserve(granted_.size());
   for (const filter_part& part : granted_) {
     // A repeated filter has a running consumer, whose messages may be newer than those loaded now.
-    if (session_.consumers.is_listening(part.sid)) session_.deliveries.hold();
+    if (session_.order.has_started(part.sid)) session_.deliveries.hold();
     if (part.wants_retained) patterns.push_back(part.subject);
   }
   const auto send = [this](std::size_t part, const mqtt::message& found, std::uint64_t sequence) {
@@ -261,22 +261,22 @@ void subscribe_job::acknowledge() {
 void subscribe_job::finish() {
   acknowledge();
   if (client_ == nullptr) return;
-  const auto listen = [this] {
-    session_.consumers.listen(pubrel_sid);
-    for (const filter_part& part : granted_) session_.consumers.listen(part.sid);
-  };
-  const auto end = [&session = session_] {
+  session_.consumers.listen(pubrel_sid);
+  for (const filter_part& part : granted_)
+    if (!is_shared(part.sid)) session_.consumers.listen(part.sid, is_resuming());
+  // The jobs of groups and the live messages follow what an earlier connection has left open.
+  const auto end = [this, &session = session_] {
+    for (const filter_part& part : granted_)
+      if (is_shared(part.sid) && client_ != nullptr) session.consumers.listen(part.sid);
     session.job.reset();
     session.deliveries.release();
     if (session.client() != nullptr) session.client()->answers.end_answer();
   };
-  std::vector<std::string> resumed;
-  if (is_resuming() && client_->takes_messages())
-    for (const filter_part& part : granted_)
-      if (const auto found = record_.consumers.find(part.sid); found != record_.consumers.end())
-        resumed.push_back(found->second.name);
-  if (!resumed.empty()) return session_.deliveries.recover(resumed, listen, end);
-  listen();
+  const auto has_started = [this](const auto& part) {
+    return session_.order.has_started(part.sid);
+  };
+  if (is_resuming() && std::ranges::any_of(granted_, has_started))
+    return session_.order.recover(end);
   end();
 }
 

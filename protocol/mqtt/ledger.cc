@@ -1,13 +1,16 @@
-// The text has one line for each kind of list. Sequences of ranges are differences.
+// The text has one line for each kind of list. Sequences of ranges and of waiting messages are
+// differences.
 //
 //     last ID
 //     released ID...
 //     sent CONSUMER (ID QOS SEQUENCE)...
 //     received CONSUMER TIME (FIRST LAST)...
+//     waiting CONSUMER SEQUENCE...
 #include "protocol/mqtt/ledger.hh"
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 namespace wirebird::protocol::mqtt {
 
@@ -17,6 +20,8 @@ constexpr std::size_t ranges_per_floor = 64;
 /// These limits are reached only while an unacknowledged message holds the floor back.
 constexpr std::size_t added_ranges_max = 2048;
 constexpr std::size_t restored_ranges_max = 4096;
+/// The list only saves a search, so it must not make the record too large.
+constexpr std::size_t listed_waiting_max = 4096;
 
 std::string_view take_until(std::string_view& rest, char separator) noexcept {
   const std::string_view part = rest.substr(0, rest.find(separator));
@@ -65,6 +70,41 @@ std::uint16_t delivery_ledger::id_of(const std::string& consumer, std::uint64_t 
 std::size_t delivery_ledger::count_of(const std::string& consumer) const {
   const auto of = consumers_.find(consumer);
   return of == consumers_.end() ? 0 : of->second.ids.size();
+}
+
+bool delivery_ledger::is_offered(const std::string& consumer, std::uint64_t sequence) const {
+  const std::uint16_t id = id_of(consumer, sequence);
+  return id != 0 && !entries_.at(id).ack_subject.empty();
+}
+
+std::size_t delivery_ledger::count_offered(const std::string& consumer, std::uint64_t last) const {
+  const auto of = consumers_.find(consumer);
+  if (of == consumers_.end()) return 0;
+  return static_cast<std::size_t>(std::ranges::count_if(of->second.ids, [&](const auto& each) {
+    return each.first <= last && !entries_.at(each.second).ack_subject.empty();
+  }));
+}
+
+void delivery_ledger::set_waiting(const std::string& consumer,
+                                  std::vector<std::uint64_t> sequences) {
+  consumers_[consumer].waiting = std::move(sequences);
+}
+
+std::vector<std::uint64_t> delivery_ledger::take_unoffered(const std::string& consumer) {
+  const auto of = consumers_.find(consumer);
+  if (of == consumers_.end()) return {};
+  std::vector<std::uint64_t> sequences = std::exchange(of->second.waiting, {});
+  std::erase_if(sequences, [&of](std::uint64_t each) { return of->second.ids.contains(each); });
+  for (const auto& [sequence, id] : of->second.ids)
+    if (entries_.at(id).ack_subject.empty()) sequences.push_back(sequence);
+  std::ranges::sort(sequences);
+  return sequences;
+}
+
+bool delivery_ledger::has_open_messages() const {
+  return !entries_.empty() || std::ranges::any_of(consumers_, [](const auto& each) {
+    return !each.second.waiting.empty();
+  });
 }
 
 delivery_ledger::entry* delivery_ledger::find(std::uint16_t id) noexcept {
@@ -131,6 +171,7 @@ std::string delivery_ledger::text(bool with_qos1) const {
   out.append("\nreleased");
   for (const auto& [id, each] : entries_)
     if (each.qos == 2 && each.consumer.empty()) put(id);
+  std::size_t listed = 0;
   for (const auto& [name, of] : consumers_) {
     if (name.starts_with(shared_consumer_prefix)) continue;
     out.append("\nsent ").append(name);
@@ -149,6 +190,12 @@ std::string delivery_ledger::text(bool with_qos1) const {
       put(last - first);
       previous = last;
     }
+    listed += of.waiting.size();
+    if (!with_qos1 || of.waiting.empty() || listed > listed_waiting_max) continue;
+    out.append("\nwaiting ").append(name);
+    previous = 0;
+    for (const std::uint64_t sequence : of.waiting)
+      put(sequence - std::exchange(previous, sequence));
   }
   return out;
 }
@@ -174,6 +221,8 @@ void delivery_ledger::read_line(std::string_view line) {
     if (id != 0 && !entries_.contains(id) && consumers_[consumer].ids.emplace(sequence, id).second)
       entries_[id] = {consumer, {.sequence = sequence}, qos, stage::restored};
   }
+  for (std::uint64_t sequence = 0; kind == "waiting" && !line.empty();)
+    consumers_[consumer].waiting.push_back(sequence += number());
   if (kind != "received") return;
   progress& of = consumers_[consumer];
   of.newest_time = number();
