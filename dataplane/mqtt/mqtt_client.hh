@@ -98,10 +98,10 @@ class mqtt_client final : public broker::client_dialect, private timer {
   void leave_connect_queue() noexcept {
     if (connects_ != nullptr) std::exchange(connects_, {})->leave(ticket_);
   }
-  void drop_will() noexcept { will_.reset(); }
-  /// For a shutdown, while the device is still connected. If another server can wait out the delay
-  /// of the will, this closes the client instead. returns: false once it has no such will.
-  [[nodiscard]] bool publish_retained_will();
+  void drop_will();
+  /// Publishes the will while the device is still connected. If a server can wait out the delay of
+  /// the will, this closes the client instead. returns: false once nothing is left to do.
+  [[nodiscard]] bool release_will_for_shutdown();
 
   mqtt_service& service;
   worker_services& worker;
@@ -119,9 +119,7 @@ class mqtt_client final : public broker::client_dialect, private timer {
  private:
   enum class phase : std::uint8_t { expecting, connecting, connected, disconnected };
 
-  [[nodiscard]] bool has_retained_will() const noexcept {
-    return will_ != nullptr && will_->content.flags.retains && !has_ended();
-  }
+  [[nodiscard]] bool has_open_will() const noexcept { return will_ != nullptr && !has_ended(); }
   void on_connect(const connect_packet&);
   void on_filters(packet_type, std::string_view body, std::string_view& rest);
   void on_acknowledgement(packet_type, std::string_view body, std::string_view& rest);

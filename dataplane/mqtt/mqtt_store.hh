@@ -150,6 +150,10 @@ class mqtt_store final : broker::local_client::listener {
   }
   /// Unique among all stores of all servers.
   [[nodiscard]] const std::string& id() const noexcept { return id_; }
+  /// returns: the beginning of the IDs of that server's stores.
+  [[nodiscard]] static std::string process_tag(const mqtt_rules&, std::string_view server_id);
+  /// A larger write would close the leaf connection to the hub that stores it.
+  [[nodiscard]] std::size_t message_bytes_max() const noexcept;
   /// Whether this server is part of the JetStream that it uses.
   [[nodiscard]] bool is_local() const noexcept;
   /// Whether a worker of this process has written the record.

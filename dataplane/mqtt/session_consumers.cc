@@ -38,14 +38,11 @@ bool session_consumers::are_too_many() const {
   for (const auto& [sid, each] : requested_) identifiers += each.max_ack_pending;
   if (identifiers <= UINT16_MAX) return false;
   if (record_.consumers.size() >= session_consumers_max) return true;
-  std::int64_t limit = worker_.limits.max_payload;
-  // A record above the `max_payload` of a hub would close the leaf connection.
-  if (!store_.is_local()) limit = std::min(limit, worker_.hub_max_payload());
   std::size_t bytes = 0;
   for (const auto& [sid, each] : requested_) bytes += recorded_bytes(sid, each);
   for (const auto& [sid, each] : record_.consumers) bytes += recorded_bytes(sid, each);
   // The rest is for unacknowledged messages and filters with QoS 0.
-  return bytes > static_cast<std::size_t>(limit) / 8 * 7;
+  return bytes > store_.message_bytes_max() / 8 * 7;
 }
 
 void session_consumers::create(const filter_part& part, const continuation& done) {
