@@ -121,7 +121,8 @@ struct mqtt_rules : protocol::broker_mqtt_options {
   std::string domain;                   ///< `js_domain`
   std::string own_domain;               ///< of this server's JetStream
   std::vector<std::pair<std::string, std::string>> account_domains;  ///< `default_js_domain`
-  /// The users that keep their retained messages at a reload. Empty: all do.
+  /// The permissions for the stored wills and retained messages of users. Empty: the name in a
+  /// CONNECT does not identify a configured user.
   std::map<std::string, std::optional<auth::permissions>> users;
   /// Applies `pinned_certs` of the listener. The certificate may be null. Empty: any is admitted.
   std::function<bool(const stream::peer_certificate*, auth::connection_kind)> admits_certificate;

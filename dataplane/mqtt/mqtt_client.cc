@@ -214,7 +214,7 @@ void mqtt_client::on_disconnect(std::string_view body) {
   if (code == reason_code::success) drop_will();
   phase_ = phase::disconnected;
   session->consumers.stop_listening();
-  if (session->deliveries.ledger.has_open_messages()) session->save_ledger();
+  if (session->deliveries.has_open_messages()) session->save_ledger();
   // Reading goes on, so that the end of TLS or WebSocket does not count as discarded input.
   const auto finish = [this] { session->soon([this] { close(close_reason::client_closed); }); };
   answers.add([this, finish] { session->when_saved(finish); });

@@ -1,7 +1,6 @@
 #include "dataplane/mqtt/mqtt_service.hh"
 
 #include "dataplane/mqtt/mqtt_client.hh"
-#include "dataplane/mqtt/retained_messages.hh"
 
 namespace wirebird::mqtt {
 
@@ -30,9 +29,6 @@ mqtt_store& mqtt_service::store_of(accounts::account_id id) {
 void mqtt_service::on_reload(const auth::user_mapping& users) {
   last_reload = users.weak_from_this().lock();
   for (auto& [account, store] : stores_) store.imports.on_reload();
-  worker.soon([this] {
-    for (auto& [account, store] : stores_) delete_forbidden_retained(store);
-  });
 }
 
 void mqtt_service::prepare_shutdown(duration limit) {

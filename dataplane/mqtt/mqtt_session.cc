@@ -127,6 +127,7 @@ void mqtt_session::unsubscribe(const std::vector<filter_packet>& packets) {
         client_->port->unsubscribe(part.sid);
         groups.remove_member(part.sid);
         stop_storing(part.sid);
+        deliveries.retained.erase(part.sid);
         if (catch_up != nullptr) catch_up->remove(part.sid);
       }
     }
@@ -238,7 +239,8 @@ void mqtt_session::write() {
 
 void mqtt_session::write_record(std::uint64_t replaced, bool claims, response_handler done) {
   if (!record.is_clean && !is_absent_)
-    record.ledger = deliveries.ledger.text(client_ == nullptr || client_->has_disconnected());
+    record.ledger = deliveries.ledger.text(client_ == nullptr || client_->has_disconnected()) +
+                    deliveries.retained.text(store.message_bytes_max() / 16);
   constexpr std::size_t header_bytes = 128;
   std::string json = session_json(record, store.origin());
   // Such a will is still published unless the server crashes.
@@ -279,7 +281,7 @@ void mqtt_session::end() {
     record.ended_at = worker.unix_ms();
     save();
   }
-  if (!record.is_clean && deliveries.ledger.has_open_messages()) {
+  if (!record.is_clean && deliveries.has_open_messages()) {
     deliveries.hand_over();
     if (!is_saved) save();
   }

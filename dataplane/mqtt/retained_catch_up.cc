@@ -76,7 +76,7 @@ void retained_catch_up::load(std::uint64_t last, instant checked_at) {
       return true;
     // A consumer with a backlog may still deliver the message.
     if (!has_backlog || to->second.has_failed || to->second.qos == 0 || found.flags.qos == 0)
-      session_.deliveries.send_retained(to->first, to->second.qos, found);
+      session_.deliveries.send_retained(to->first, to->second.qos, found, sequence);
     return true;
   };
   const auto on_done = [=, this](const api_response& outcome) {

@@ -73,7 +73,7 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
     while (!is_stopped_ && !is_empty_ && next_ < query_.patterns.size() &&
            (active_ == 0 || has_room()))
       look_up(next_++);
-    if (query_.on_started) std::exchange(query_.on_started, {})();
+    if (query_.on_started) std::exchange(query_.on_started, {})(committed_);
     if (!outcome_.failed()) outcome_.sequence = committed_;
     if (active_ == 0) query_.done(outcome_);
   }
@@ -225,6 +225,15 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   void load_range(const std::shared_ptr<search>& own, std::uint64_t from, std::uint64_t end) {
     if (from >= end || is_stopped_) return;
     ++own->requests;
+    if (store_.worker.now - replayed_at_ < replay_pause_max && is_congested()) {
+      // Other subscribers must not wait for this one.
+      if (own->shared != nullptr) own->shared->is_usable = false;
+      return store_.worker.after(2ms, counted_step([=, this] {
+                                   load_range(own, from, end);
+                                   end_request(*own, {});
+                                 }));
+    }
+    replayed_at_ = store_.worker.now;
     store_.load_next(
         retained_stream, own->subject, from, counted([=, this](const api_response& found) {
           if (const std::uint64_t at = found.message.sequence; at >= from && at < end) {

@@ -9,9 +9,10 @@ struct retained_query {
   /// `pattern` is the index of the pattern that has matched. returns: whether to go on.
   std::function<bool(std::size_t pattern, const mqtt::message&, std::uint64_t sequence)> visit;
   response_handler done;
-  std::function<bool()> is_congested{};  ///< delays cached messages
-  continuation on_started{};  ///< called when the earlier writes are stored, and the lookups begin
-  std::uint64_t after = 0;    ///< only higher sequences are visited
+  std::function<bool()> is_congested{};  ///< delays cached messages, and those of a large stream
+  /// Gets the last sequence when the earlier writes are stored, and the lookups begin.
+  std::function<void(std::uint64_t last)> on_started{};
+  std::uint64_t after = 0;  ///< only higher sequences are visited
 };
 
 /// Reads `$MQTT_rmsgs` for one store. The matches of a wildcard are cached. Each visit asks for the

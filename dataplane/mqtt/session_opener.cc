@@ -132,6 +132,7 @@ void session_opener::claim(std::uint64_t replaced, const std::optional<session_r
   session_.unreleased = is_resumed ? UINT16_MAX + 1 : 0;
   session_.deliveries.had_ledger = !is_resumed || !record_.ledger.empty();
   session_.deliveries.ledger = delivery_ledger::read(record_.ledger);
+  session_.deliveries.retained = retained_ledger::read(record_.ledger, session_.deliveries.ledger);
   session_.claim(replaced, [=, this](const api_response& response) {
     // After a timeout, the next attempt may find this connection's own record.
     if (response.failed() && response.error != api_error::timeout) abandoned_will_.reset();

@@ -277,6 +277,7 @@ void stored_deliveries::on_acknowledged(packet_type type, std::uint16_t id) {
     return;
   if (known->at == stage::sent) --in_flight_;
   acknowledged_position_ = std::max(acknowledged_position_, known->first_position);
+  if (known->consumer.empty() && retained.close(id)) session_.save_ledger();
   const auto member = members.find(known->consumer);
   const auto freed = member == members.end() ? nullptr : member->second->shared_from_this();
   if (type == pubrec) {

@@ -2,6 +2,7 @@
 
 #include "dataplane/mqtt/mqtt_store.hh"
 #include "protocol/mqtt/ledger.hh"
+#include "protocol/mqtt/retained_ledger.hh"
 
 namespace wirebird::mqtt {
 
@@ -19,7 +20,7 @@ struct stored_offer {
 
 /// The messages that a session sends from JetStream, until the client has acknowledged them. With
 /// QoS 2, neither PUBLISH nor PUBREL leaves before the ledger that records it is stored. All
-/// functions but send_queued() and the last two require that the session has its client.
+/// functions but send_queued() and the last three require that the session has its client.
 class stored_deliveries : session_part {
  public:
   using session_part::session_part;
@@ -42,7 +43,12 @@ class stored_deliveries : session_part {
   [[nodiscard]] bool may_queue(std::size_t bytes) const noexcept;
   /// Whether JetStream will repeat a message before a progress report could reach it.
   [[nodiscard]] bool is_ending(instant offered_at) const noexcept;
-  void send_retained(std::string_view sid, std::uint8_t qos, const mqtt::message&);
+  /// `sequence`: of the message in `$MQTT_rmsgs`.
+  void send_retained(const std::string& sid, std::uint8_t qos, const mqtt::message&,
+                     std::uint64_t sequence);
+  /// The subscription has got all its retained messages. `is_recorded`: the record lists its
+  /// lookup.
+  void finish_lookup(const std::string& sid, bool is_recorded);
   /// A live message of this topic is sent, so a retained one that still waits is outdated.
   void drop_waiting_retained(std::string_view topic);
   /// Whether a live message may have to call that function.
@@ -62,12 +68,17 @@ class stored_deliveries : session_part {
   void free_window(const std::string& consumer);
   /// Sends the PUBRELs that an earlier connection has left open.
   void resume();
+  /// Whether the last write of a connection has something to note for the next one.
+  [[nodiscard]] bool has_open_messages() const {
+    return ledger.has_open_messages() || !retained.empty();
+  }
   /// Leaves the open PUBRELs where a nats-server looks for them.
   void hand_over();
   /// Gives the unacknowledged messages of shared subscriptions to the other members.
   void return_shared();
 
   delivery_ledger ledger;
+  retained_ledger retained;
   bool had_ledger = false;                       ///< false if nats-server has had the session last
   std::map<std::string, group_member*> members;  ///< by consumer; they add and remove themselves
 
@@ -87,7 +98,9 @@ class stored_deliveries : session_part {
   struct waiting_retained {
     std::string sid;
     std::uint8_t qos;
+    std::uint16_t restored_id;  ///< from an earlier connection, or 0
     mqtt::message message;
+    std::uint64_t sequence;
     std::size_t bytes;
   };
   /// The Receive Maximum of an MQTT 5 client.
@@ -107,7 +120,12 @@ class stored_deliveries : session_part {
   void discard(std::uint16_t id);
   [[nodiscard]] bool has_quota() const noexcept;
   void use_quota(std::uint16_t id);
-  void write_retained(std::string_view sid, std::uint8_t qos, const mqtt::message&);
+  void write_retained(const std::string& sid, std::uint8_t qos, const mqtt::message&,
+                      std::uint64_t sequence, std::uint16_t restored_id = 0);
+  /// The client does not get this retained message with an identifier.
+  void skip_retained(const std::string& sid, std::uint64_t sequence, std::uint16_t restored_id);
+  /// Ends the exchange of an earlier connection whose message is not repeated. Accepts any number.
+  void free_restored(std::uint16_t id);
   void send_waiting_retained();
   [[nodiscard]] bool may_write();
   void write_front();

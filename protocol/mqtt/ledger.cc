@@ -23,26 +23,7 @@ constexpr std::size_t restored_ranges_max = 4096;
 /// The list only saves a search, so it must not make the record too large.
 constexpr std::size_t listed_waiting_max = 4096;
 
-std::string_view take_until(std::string_view& rest, char separator) noexcept {
-  const std::string_view part = rest.substr(0, rest.find(separator));
-  rest.remove_prefix(std::min(part.size() + 1, rest.size()));
-  return part;
-}
-
 }  // namespace
-
-void delivery_ledger::progress::add_range(std::uint64_t first, std::uint64_t last) {
-  auto next = received.upper_bound(first);
-  if (next != received.begin() && std::prev(next)->second + 1 >= first) first = (--next)->first;
-  for (; next != received.end() && next->first <= last + 1; next = received.erase(next))
-    last = std::max(last, next->second);
-  received.emplace_hint(next, first, last);
-}
-
-bool delivery_ledger::progress::covers(std::uint64_t sequence) const {
-  const auto behind = received.upper_bound(sequence);
-  return behind != received.begin() && std::prev(behind)->second >= sequence;
-}
 
 std::uint16_t delivery_ledger::add(entry added) {
   if (entries_.size() >= UINT16_MAX) return 0;
@@ -52,7 +33,7 @@ std::uint16_t delivery_ledger::add(entry added) {
     progress& of = consumers_[added.consumer];
     of.ids[added.message.sequence] = last_id_;
     // A stream that was restored from a backup uses its sequences again.
-    if (added.message.time > of.newest_time && of.covers(added.message.sequence))
+    if (added.message.time > of.newest_time && covers(of.received, added.message.sequence))
       of.received.clear();
     of.newest_time = std::max(of.newest_time, added.message.time);
   }
@@ -124,7 +105,7 @@ delivery_ledger::entry& delivery_ledger::release(std::uint16_t id) {
     progress& of = consumers_[known.consumer];
     const std::size_t before = of.received.size();
     of.ids.erase(known.message.sequence);
-    of.add_range(known.message.sequence, known.message.sequence);
+    add_range(of.received, known.message.sequence, known.message.sequence);
     if (of.received.size() > before) ++of.new_ranges;
     if (of.received.size() > of.restored_ranges + added_ranges_max) {
       const auto oldest = of.received.upper_bound(of.restored_to);
@@ -134,11 +115,18 @@ delivery_ledger::entry& delivery_ledger::release(std::uint16_t id) {
   return known = {.qos = 2, .at = stage::released};
 }
 
+bool delivery_ledger::restore_retained(std::uint16_t id, std::uint8_t qos) {
+  const auto [known, is_new] = entries_.try_emplace(id);
+  if (!is_new && (qos != 2 || known->second.at != stage::released)) return false;
+  known->second = {.qos = qos, .at = stage::restored};
+  return true;
+}
+
 bool delivery_ledger::was_received(const std::string& consumer,
                                    const delivery_info& message) const {
   const auto of = consumers_.find(consumer);
   return of != consumers_.end() && message.time <= of->second.newest_time &&
-         of->second.covers(message.sequence);
+         covers(of->second.received, message.sequence);
 }
 
 bool delivery_ledger::take_wants_floor(const std::string& consumer) {
@@ -150,7 +138,7 @@ bool delivery_ledger::take_wants_floor(const std::string& consumer) {
 
 void delivery_ledger::set_floor(const std::string& consumer, std::uint64_t sequence) {
   if (const auto of = consumers_.find(consumer); of != consumers_.end())
-    of->second.add_range(0, sequence);
+    add_range(of->second.received, 0, sequence);
 }
 
 void delivery_ledger::forget(const std::string& consumer) {
@@ -165,9 +153,9 @@ void delivery_ledger::forget(const std::string& consumer) {
 std::string delivery_ledger::text(bool with_qos1) const {
   if (last_id_ == 0 && entries_.empty()) return {};
   std::string out = "last";
-  const auto put = [&out](std::uint64_t number) { out.append(" ").append(std::to_string(number)); };
+  const auto put = [&out](std::uint64_t number) { append_word(out, number); };
   put(last_id_);
-  // A message without a consumer cannot be sent again, so only its identifier has to be freed.
+  // Unless a retained_ledger knows a message without a consumer, its identifier has to be freed.
   out.append("\nreleased");
   for (const auto& [id, each] : entries_)
     if (each.qos == 2 && each.consumer.empty()) put(id);
@@ -184,16 +172,11 @@ std::string delivery_ledger::text(bool with_qos1) const {
     }
     out.append("\nreceived ").append(name);
     put(of.newest_time);
-    std::uint64_t previous = 0;
-    for (const auto& [first, last] : of.received) {
-      put(first - previous);
-      put(last - first);
-      previous = last;
-    }
+    append_ranges(out, of.received);
     listed += of.waiting.size();
     if (!with_qos1 || of.waiting.empty() || listed > listed_waiting_max) continue;
     out.append("\nwaiting ").append(name);
-    previous = 0;
+    std::uint64_t previous = 0;
     for (const std::uint64_t sequence : of.waiting)
       put(sequence - std::exchange(previous, sequence));
   }
@@ -229,7 +212,7 @@ void delivery_ledger::read_line(std::string_view line) {
   while (!line.empty()) {
     const std::uint64_t first = of.restored_to + number();
     of.restored_to = first + number();
-    of.add_range(first, of.restored_to);
+    add_range(of.received, first, of.restored_to);
     if (of.received.size() > restored_ranges_max) of.received.erase(of.received.begin());
   }
   of.new_ranges = of.restored_ranges = of.received.size();

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "protocol/mqtt/jetstream.hh"
+#include "protocol/mqtt/ledger_text.hh"
 
 #include <chrono>
 #include <vector>
@@ -24,7 +25,7 @@ class delivery_ledger {
     released,  ///< PUBREC has arrived, and PUBCOMP has not
   };
   struct entry {
-    std::string consumer{};  ///< empty for a retained message, which is never sent again
+    std::string consumer{};  ///< empty for a retained message
     delivery_info message{};
     std::uint8_t qos = 0;
     stage at = stage::queued;
@@ -55,6 +56,9 @@ class delivery_ledger {
   void erase(std::uint16_t id);
   /// Notes the message as received, and keeps the identifier in use. An unknown one is added.
   entry& release(std::uint16_t id);
+  /// An earlier connection has sent a retained message with this identifier, and got no answer.
+  /// returns: false if another message has the identifier.
+  [[nodiscard]] bool restore_retained(std::uint16_t id, std::uint8_t qos);
   [[nodiscard]] const std::map<std::uint16_t, entry>& entries() const noexcept { return entries_; }
 
   [[nodiscard]] bool was_received(const std::string& consumer, const delivery_info&) const;
@@ -73,13 +77,10 @@ class delivery_ledger {
 
  private:
   struct progress {
-    void add_range(std::uint64_t first, std::uint64_t last);
-    [[nodiscard]] bool covers(std::uint64_t sequence) const;
-
-    std::map<std::uint64_t, std::uint16_t> ids;       ///< by sequence
-    std::map<std::uint64_t, std::uint64_t> received;  ///< the first and last sequence of each range
-    std::vector<std::uint64_t> waiting;               ///< see set_waiting()
-    std::uint64_t newest_time = 0;                    ///< of any message that was added
+    std::map<std::uint64_t, std::uint16_t> ids;  ///< by sequence
+    sequence_ranges received;
+    std::vector<std::uint64_t> waiting;  ///< see set_waiting()
+    std::uint64_t newest_time = 0;       ///< of any message that was added
     /// The ranges of earlier connections are kept longest: their acknowledgements may be lost.
     std::uint64_t restored_to = 0;
     std::size_t restored_ranges = 0;
