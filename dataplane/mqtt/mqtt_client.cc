@@ -1,5 +1,7 @@
 #include "dataplane/mqtt/mqtt_client.hh"
 
+#include "dataplane/mqtt/suspended_filters.hh"
+
 #include <algorithm>
 #include <vector>
 
@@ -158,6 +160,17 @@ void mqtt_client::on_login() {
                                            port->credentials().name, session_expiry_);
   if (will_ != nullptr) session->store_will(will_->seal(*this));
   session->open(starts_clean_);
+}
+
+void mqtt_client::on_permissions_changed() {
+  if (session == nullptr) return;
+  session->groups.update_announcements();
+  session->soon([this] {
+    if (will_ != nullptr)
+      if (std::string sealed = will_->seal(*this); sealed.empty() != session->record.will.empty())
+        session->store_will(std::move(sealed));
+    suspend_or_resume_filters(*session);
+  });
 }
 
 void mqtt_client::accept(bool has_session) {

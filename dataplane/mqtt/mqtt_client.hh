@@ -18,9 +18,7 @@ class mqtt_client final : public broker::client_dialect, private timer {
 
   void parse(const slice& piece, std::string_view& input) override;
   void on_login() override;
-  void on_permissions_changed() override {
-    if (session != nullptr) session->groups.update_announcements();
-  }
+  void on_permissions_changed() override;
   void on_workers_caught_up() override { std::exchange(after_workers_, {})(); }
   void on_output_taken() override {
     if (session != nullptr && session->client() != nullptr) session->deliveries.on_output_taken();
@@ -59,6 +57,10 @@ class mqtt_client final : public broker::client_dialect, private timer {
   }
   [[nodiscard]] bool takes_messages() const noexcept {
     return !port->is_peer_gone() && !is_replaced_ && !is_mute_ && !has_disconnected();
+  }
+  /// Whether the server may start a subscribe_job of its own through answer_queue::run_alone().
+  [[nodiscard]] bool is_between_packets() const noexcept {
+    return phase_ == phase::connected && reader.is_gate_open() && !after_workers_;
   }
   [[nodiscard]] bool is_mute() const noexcept { return is_mute_; }
   [[nodiscard]] bool is_replaced() const noexcept { return is_replaced_; }

@@ -127,6 +127,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   std::unique_ptr<retained_catch_up> catch_up;  ///< null unless it has subscribed recently
   std::size_t unreleased = 0;  ///< QoS 2 messages of this connection that may lack their PUBREL
   bool has_no_local = false;   ///< a filter of this connection has, or has had, No Local
+  bool awaits_filter_review = false;  ///< suspend_or_resume_filters() will try again
 
  private:
   /// What has been started after the end of the client.

@@ -24,6 +24,7 @@ std::vector<filter_part> parts_of(const topic_filter& filter) {
 }
 
 void subscribe_job::start(const std::vector<filter_packet>& packets) {
+  is_for_login_ = client_->awaits_connack();
   for (const filter_packet& each : packets) {
     requests_.emplace_back(each.id, each.filters.size());
     std::ranges::copy(each.filters, std::back_inserter(filters_));
@@ -288,6 +289,7 @@ void subscribe_job::acknowledge() {
   if (std::exchange(is_acknowledged_, true)) return;
   client_->reader.set_gate(gate::open);
   if (is_resuming()) {
+    if (!is_for_login_) return;
     client_->resume_reading();
     if (client_ != nullptr) client_->accept(true);
     return session_.deliveries.resume();

@@ -25,7 +25,8 @@ class subscribe_job : session_part {
  public:
   using session_part::session_part;
 
-  /// The filters of a resumed session come as one packet with the identifier 0.
+  /// The filters of a resumed session come as one packet with the identifier 0, and so do suspended
+  /// filters.
   void start(const std::vector<filter_packet>&);
 
  private:
@@ -68,6 +69,7 @@ class subscribe_job : session_part {
   std::vector<filter_part> granted_;
   std::vector<early_match> early_matches_;  ///< they wait until the record lists their lookup
   std::size_t early_bytes_ = 0;
+  bool is_for_login_ = false;
   bool has_recorded_lookup_ = false;
   bool has_changed_ = false;
   bool has_joined_ = false;  ///< a shared subscription
