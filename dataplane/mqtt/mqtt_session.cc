@@ -60,6 +60,7 @@ void mqtt_session::accept(bool is_resumed) {
 
 handover_answer mqtt_session::on_successor(const handover_request& request) {
   using enum handover_answer;
+  write_at_ = {};  // this successor waits for the last write, and needs no gap
   if (claimed_ == 0) return is_writing_ ? busy : free;
   // The claim of a successor with an outdated record fails, and the successor asks again.
   if (claimed_ > request.sequence) return free;

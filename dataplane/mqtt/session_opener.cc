@@ -50,7 +50,10 @@ void session_opener::load() {
   });
   store_.streams.ensure(session_.while_connected([this, on_loaded](const api_response& response) {
     if (response.failed()) return retry("create the streams", response);
-    session_.when_free([this, on_loaded] { store_.load_session(session_.hash, on_loaded); });
+    session_.when_free([this, on_loaded] {
+      if (std::exchange(expects_no_record_, false)) return claim(0, std::nullopt);
+      store_.load_session(session_.hash, on_loaded);
+    });
   }));
 }
 
