@@ -3,6 +3,7 @@ mqtt_sources = [
   'packet_reader.cc', 'mqtt_client.cc', 'client_publisher.cc', 'answer_queue.cc',
   'client_subscriber.cc', 'message_copies.cc', 'mqtt_store.cc', 'stored_deliveries.cc',
   'delivery_order.cc', 'delivery_budget.cc', 'consumer_feed.cc', 'backlog_turns.cc',
+  'client_publisher_release.cc',
 ]
 # No load spends noticeable time in these files. See `cold_args` in the root's meson.build.
 mqtt_cold_sources = [
