@@ -14,6 +14,7 @@ mqtt_cold_sources = [
   'shared_group.cc', 'stored_deliveries_retained.cc', 'stream_setup.cc', 'subscribe_job.cc',
   'import_queue.cc', 'import_quota.cc', 'server_quota.cc', 'will_keys.cc', 'imported_copies.cc',
   'consumer_check.cc', 'lost_servers.cc', 'mqtt_session_will.cc', 'suspended_filters.cc',
+  'retained_index.cc',
 ]
 mqtt_target = {'include_directories': root_include, 'dependencies': [accounts_dep, login_dep],
   'override_options': as_one_unit}

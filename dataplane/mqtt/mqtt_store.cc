@@ -89,6 +89,7 @@ void mqtt_store::on_connected() {
 
 void mqtt_store::on_disconnected() {
   const api_response lost{api_error::no_responders, "no memory for JetStream's messages"};
+  worker.soon([this] { retained_subjects.drop(); });
   // A session leaves the map only in a later continuation.
   for (const auto& [hash, each] : sessions) each->fail("read from JetStream", lost);
 }
@@ -244,7 +245,7 @@ void mqtt_store::append_session(internal_message message, std::string_view claim
 /// A write with an impossible condition stores nothing, and its error names the last sequence.
 void mqtt_store::await_writes(const stream_names& in, response_handler handler) {
   const bool is_for_sessions = in.name == session_stream.name;
-  append({is_for_sessions ? session_subject("barrier") : in.subject("$MQTT.barrier"),
+  append({is_for_sessions ? session_subject("barrier") : in.subject(barrier_subject),
           {},
           header_writer().add("Nats-Expected-Last-Sequence", "999999999999999999").finish()},
          std::move(handler));

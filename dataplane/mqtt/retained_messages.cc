@@ -34,6 +34,7 @@ void retain(mqtt_store& store, mqtt::message message, response_handler done) {
       if (!response.failed()) announce_deletion(store, subject, response.sequence);
       next(response);
     };
+  store.retained_subjects.note_write(message.subject);
   store.append({retained_stream.subject(message.subject), message.payload,
                 retained_headers(message).finish()},
                std::move(done));

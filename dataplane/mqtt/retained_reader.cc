@@ -33,13 +33,23 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   job(retained_reader& reader, retained_query query) : reader_(reader), query_(std::move(query)) {}
 
   void start() {
+    store_.retained_subjects.ask(query_.patterns, [self = shared_from_this()](bool may_match) {
+      may_match ? self->begin() : self->finish_without_match();
+    });
+  }
+
+ private:
+  void finish_without_match() {
+    is_empty_ = true;
+    advance();
+  }
+  void begin() {
     store_.await_writes(retained_stream, counted([this](const api_response& response) {
                           written_ = last_sequence_in(response);
                         }));
     load_state();
   }
 
- private:
   struct search {
     std::size_t pattern;
     std::string subject;
@@ -110,6 +120,7 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
                   is_empty_ = state["messages"] == "0";
                   listed_ = subjects_in(state);
                   reader_.note_stream_size(number_in(state["bytes"]));
+                  store_.retained_subjects.note_lookup(number_in(state["bytes"]));
                   window_ = reader_.is_small_ ? small_stream_window : large_stream_window;
                   version_.assign(state["last_seq"])
                       .append(members["created"])

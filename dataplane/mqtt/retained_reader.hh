@@ -23,7 +23,8 @@ class retained_reader {
 
   /// Visits the retained messages that match, in no particular order. That includes the messages
   /// that are on their way to the stream, whose live copies a new subscription has missed.
-  /// The `sequence` of the outcome is the last one that the visit has covered.
+  /// The `sequence` of the outcome is the last one that the visit has covered, or 0 if the
+  /// retained_index has ruled out a match.
   void visit(retained_query);
   void note_stream_size(std::uint64_t bytes) noexcept;
 
