@@ -13,7 +13,7 @@
 namespace wirebird::mqtt {
 
 /// Merges the consumers of one session, and passes their messages to stored_deliveries in the order
-/// of the stream. DELIVERY.md explains the method.
+/// of the stream. ORDER.md explains the method.
 ///
 /// A message leaves only when it is within the limit() of every consumer, and when its live copy
 /// has arrived or a check has covered it. A message that may leave at once is not copied. If
