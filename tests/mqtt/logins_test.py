@@ -6,7 +6,7 @@ from tests.auth.token_lab import Service, Trust
 from tests.harness import (Client, certificates, cleanup, expect, folder, main, minting, mqtt,
                            on_both, wait_for)
 from tests.harness.mqtt import NOT_AUTHORIZED, REFUSED
-from tests.mqtt.brokers import Broker, accounts, consumers, exchange, wait_until_offline
+from tests.mqtt.brokers import Broker, accounts, exchange, wait_until_offline
 
 SECRET_HASH = '$2a$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW'
 STORAGE = {'disk_storage': 10 ** 8, 'mem_storage': 10 ** 7, 'streams': -1, 'consumer': -1}

@@ -1,11 +1,12 @@
 #include "protocol/mqtt/ledger.hh"
-#include "protocol/mqtt/retained_ledger.hh"
 
-#include <gtest/gtest.h>
+#include "protocol/mqtt/retained_ledger.hh"
 
 #include <cstdint>
 #include <string>
 #include <vector>
+
+#include <gtest/gtest.h>
 
 namespace wirebird::protocol::mqtt {
 
@@ -51,7 +52,8 @@ TEST(owed_retained, a_finished_lookup_owes_its_open_messages_with_their_identifi
 }
 
 TEST(owed_retained, a_text_without_room_repeats_the_whole_lookup) {
-  EXPECT_EQ(due_after_reconnect(interrupted_lookup().text(1)).size(), 8U);
+  const retained_ledger before = interrupted_lookup();
+  EXPECT_EQ(due_after_reconnect(before.text(before.text(1000).size() - 1)).size(), 8U);
 }
 
 TEST(owed_retained, a_damaged_text_owes_nothing_beyond_the_lookup) {
