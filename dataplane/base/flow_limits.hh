@@ -172,7 +172,7 @@ inline constexpr duration pace_report_interval = 10ms;
 /// A subscriber that has taken nothing for this part of the write deadline counts as stopped.
 inline constexpr int stopped_fraction_of_deadline = 2;
 /// A client's silence may instead last so many times as long as the longest one that it has ended
-/// since its output was last empty, up to a limit. That covers steps of 2 MB at 70 kB/s.
+/// since it last caught up, up to a limit. That covers steps of 2 MB at 70 kB/s.
 inline constexpr int patience_factor = 4;
 inline constexpr duration patience_max = 30s;
 /// A shorter silence cannot raise the patience above half of the default write deadline.

@@ -58,7 +58,7 @@ class back_pressure {
   void on_silence_ended(duration length) noexcept {
     longest_silence_ = std::max(longest_silence_, length);
   }
-  /// returns: the longest of those since its output was last empty.
+  /// returns: the longest of those since it last caught up.
   [[nodiscard]] duration longest_silence() const noexcept { return longest_silence_; }
   void release_publishers();
   /// The subscriber closes.
