@@ -2,6 +2,7 @@
 #include "dataplane/broker/memory/arrival_speed.hh"
 #include "tests/broker/route/route_peers.hh"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -40,6 +41,21 @@ TEST(uploads, a_client_with_one_message_after_another_gives_way_to_one_that_wait
   first.send(std::string(899'999, 'x') + "\r\nPUB a 900000\r\nx");
   EXPECT_EQ(around.counts().in_msgs.value(), 1U);
   EXPECT_TRUE(first.on_wire().paused);
+}
+
+/// Whole claims would be 11 MB, but the messages hold at most 7 MB of the 9 MB for them.
+TEST(uploads, that_begin_one_after_another_do_not_wait_while_they_fit) {
+  constexpr std::size_t parts = 15;
+  world around(arena_of_mebibytes(32));
+  std::vector<client> cameras;
+  while (cameras.size() < 3 * parts) {
+    cameras.emplace_back(around.connect_quiet()).send("PUB a 750000\r\n");
+    for (std::size_t age = std::min(parts, cameras.size()); age > 0; --age)
+      cameras[cameras.size() - age].send(std::string(50'000, 'x') + (age == parts ? "\r\n" : ""));
+    around.advance(200ms);
+  }
+  EXPECT_EQ(around.counts().in_msgs.value(), 2 * parts + 1);
+  EXPECT_EQ(around.counts().reads_paused_no_memory.value(), 0U);
 }
 
 TEST(arrival_speed, is_fast_from_a_lead_of_32_kib_also_after_a_pause) {

@@ -5,6 +5,7 @@
 #include "dataplane/broker/memory/stored_message.hh"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 namespace wirebird::broker {
@@ -32,6 +33,43 @@ bool is_fast(const publisher& from, stored_message& message, instant now) noexce
   return unread >= message.missing() ||
          message.speed.is_fast(message.total_size() - message.missing(),
                                static_cast<std::uint32_t>(unread), now);
+}
+
+/// returns: the most by which a message that lacks so much and all claimants grow until it is
+/// complete, if their lines are equally fast. Those that finish earlier give their memory back.
+std::size_t peak_growth(intrusive_list<stored_message, claim_tag>& claimants,
+                        std::uint32_t missing) noexcept {
+  constexpr std::uint32_t step_count = 16;
+  constexpr std::int64_t counted_claims_max = 1024;
+  struct finishing {
+    std::int64_t messages = 0;
+    std::int64_t held_bytes = 0;
+  };
+  std::array<finishing, step_count> steps{};
+  const std::uint32_t step_bytes = missing / step_count + 1;
+  std::int64_t growing = 1;
+  intrusive_list<stored_message, claim_tag> counted;
+  for (; growing <= counted_claims_max && !claimants.empty(); ++growing) {
+    stored_message& other = claimants.pop_front();
+    counted.push_back(other);
+    if (const std::uint32_t last = other.missing() / step_bytes; last < step_count) {
+      ++steps[last].messages;
+      steps[last].held_bytes += other.total_size() - other.missing() + (last + 1) * step_bytes;
+    }
+  }
+  const bool has_counted_all = claimants.empty();
+  counted.splice_back(claimants);
+  claimants.splice_back(counted);
+  if (!has_counted_all) return UINT32_MAX;
+  std::int64_t growth = 0;
+  std::int64_t peak = 0;
+  for (const finishing& each : steps) {
+    growth += growing * step_bytes;
+    peak = std::max(peak, growth);
+    growth -= each.held_bytes;
+    growing -= each.messages;
+  }
+  return static_cast<std::size_t>(peak);
 }
 
 }  // namespace
@@ -64,11 +102,12 @@ bool input_waits::may_gather(publisher& asking, stored_message& message, instant
                                       ? budget_.room_for_smaller(message.total_size())
                                       : 0;
   if (has_turn(asking, message, for_smaller, now)) return true;
-  if (link != link_class::none || is_fast(asking, message, now))
+  if ((link != link_class::none && link != link_class::leaf) || is_fast(asking, message, now))
     return budget_.message_room(payer) > for_smaller + message.missing() ||
            take_reserve(asking, message);
-  // A slow message would keep the reserve from fast ones, so it gets it only as its last resort.
-  return (!budget_.has_claims(payer) || budget_.is_too_large_to_claim(message.missing())) &&
+  // A slow client would keep the reserve from fast ones, so it gets it only as its last resort.
+  return (link == link_class::leaf || !budget_.has_claims(payer) ||
+          budget_.is_too_large_to_claim(message.missing())) &&
          take_reserve(asking, message);
 }
 
@@ -76,14 +115,21 @@ bool input_waits::has_turn(const publisher& asking, stored_message& message,
                            std::size_t for_smaller, instant now) noexcept {
   if (has_claim(message)) {
     if (has_grown_since_claim(message)) set_claim(message, message.missing(), now);
-    return budget_.message_room(nullptr) > for_smaller;
+    // Claims can add up to more than there is, so each block leaves room as a last one does.
+    return budget_.needs_no_claim(nullptr, 0, for_smaller);
   }
   account_state* const payer = asking.terms().account;
   const std::uint32_t missing = message.missing();
   if (budget_.needs_no_claim(payer, missing, for_smaller)) return true;
   // A client that sends one message after another must not keep its place for ever.
   if (std::exchange(last_claimant_, 0) == asking.id() && !waiting_.empty()) return false;
-  if (!budget_.may_claim(payer, missing, for_smaller)) return false;
+  if (!budget_.may_claim(payer, missing, for_smaller)) {
+    const std::size_t room = budget_.message_room(payer);
+    const std::size_t kept = for_smaller + budget_.reserve_bytes();
+    const std::size_t factor = budget_.is_divided() ? 2 : 1;
+    if (room <= kept + missing || room <= kept + factor * peak_growth(claimants_, missing))
+      return false;
+  }
   message.claim.payer = payer;
   set_claim(message, missing, now);
   claimants_.push_back(message);
