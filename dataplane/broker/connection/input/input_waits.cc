@@ -16,6 +16,9 @@ constexpr std::size_t counted_unread_max = std::size_t{64} << 20U;
 /// A claim ends unless its message grows by so much in this time, which any usable line achieves.
 constexpr std::uint32_t claim_progress_bytes = 1024;
 constexpr duration claim_time = std::chrono::seconds(1);
+constexpr duration lead_age_max = std::chrono::milliseconds(250);
+/// Fast messages leave each claimant room to grow by this much, the default `max_payload`.
+constexpr std::uint32_t protected_growth_bytes = std::uint32_t{1} << 20U;
 
 bool has_claim(const stored_message& message) noexcept {
   return message.list_hook<claim_tag>::is_linked();
@@ -25,14 +28,21 @@ bool has_grown_since_claim(const stored_message& message) noexcept {
   return message.claim.bytes - message.missing() >= claim_progress_bytes;
 }
 
-/// Whether the message would hold its memory only for a moment.
-bool is_fast(const publisher& from, stored_message& message, instant now) noexcept {
+/// returns: the bytes that have arrived and are not read yet.
+std::size_t unread_bytes_of(const publisher& from) noexcept {
   const std::size_t admitted = from.admitted_bytes();  // see publisher::on_memory()
-  const std::size_t unread =
-      std::max(from.transport()->pending().bytes, admitted <= counted_unread_max ? admitted : 0);
-  return unread >= message.missing() ||
-         message.speed.is_fast(message.total_size() - message.missing(),
-                               static_cast<std::uint32_t>(unread), now);
+  return std::max(from.transport()->pending().bytes, admitted <= counted_unread_max ? admitted : 0);
+}
+
+/// Whether the message would hold its memory only for a moment.
+bool is_fast(stored_message& message, std::size_t unread, instant now) noexcept {
+  if (unread >= message.missing()) return true;
+  const std::uint32_t read = message.total_size() - message.missing();
+  const auto arrived = static_cast<std::uint32_t>(read + unread);
+  if (!message.speed.is_fast(read, arrived - read, now)) return false;
+  // A pause of the worker makes slow messages seem fast too, so the lead must be a recent one.
+  arrival_speed earlier = message.speed;
+  return earlier.is_fast(arrived, 0, now - lead_age_max);
 }
 
 /// returns: the most by which a message that lacks so much and all claimants grow until it is
@@ -102,13 +112,24 @@ bool input_waits::may_gather(publisher& asking, stored_message& message, instant
                                       ? budget_.room_for_smaller(message.total_size())
                                       : 0;
   if (has_turn(asking, message, for_smaller, now)) return true;
-  if ((link != link_class::none && link != link_class::leaf) || is_fast(asking, message, now))
-    return budget_.message_room(payer) > for_smaller + message.missing() ||
+  const std::size_t room = budget_.message_room(payer);
+  const bool fits = room > for_smaller + message.missing();
+  if (link != link_class::none && link != link_class::leaf)
+    return fits || take_reserve(asking, message);
+  if (const std::size_t unread = unread_bytes_of(asking); is_fast(message, unread, now)) {
+    // After a pause of the worker, all slow messages seem fast. They must not take so much of the
+    // claimed memory that no claimant can finish.
+    return (fits && (unread >= message.missing() ||
+                     room > for_smaller / 2 + peak_growth(claimants_, protected_growth_bytes))) ||
            take_reserve(asking, message);
+  }
   // A slow client would keep the reserve from fast ones, so it gets it only as its last resort.
-  return (link == link_class::leaf || !budget_.has_claims(payer) ||
-          budget_.is_too_large_to_claim(message.missing())) &&
-         take_reserve(asking, message);
+  // That includes a message that needs more memory than a claimant gives back.
+  const bool needs_reserve = link == link_class::leaf || claimants_.empty() ||
+                             !budget_.has_claims(payer) ||
+                             budget_.is_too_large_to_claim(message.missing()) ||
+                             message.missing() / 5 > claimants_.front().total_size() / 4;
+  return needs_reserve && take_reserve(asking, message);
 }
 
 bool input_waits::has_turn(const publisher& asking, stored_message& message,
