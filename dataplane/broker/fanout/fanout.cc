@@ -1,5 +1,6 @@
 #include "dataplane/broker/fanout/fanout.hh"
 
+#include "dataplane/broker/connection/publisher.hh"
 #include "dataplane/broker/fanout/fanout_direct.hh"
 #include "dataplane/broker/message/special_headers.hh"
 
@@ -36,6 +37,13 @@ fanout::~fanout() {
 [[gnu::noinline, gnu::flatten]] bool fanout::publish(publication& message, match_result& plan,
                                                      const audience& those, instant now) {
   with_.output.assert_may_publish();
+  // A module may publish for a paused client, and others may have begun to wait since that pause.
+  if (const publisher* const from = message.from.here; !unfinished_.empty() && from != nullptr &&
+                                                       from->is_paused_for(pause_reason::fanout) &&
+                                                       !holds(*from)) [[unlikely]]
+    unfinished_.for_each([this, from](unfinished& one) {
+      if (one.at.waits == waiter::connection && one.message.from.here == from) last_waiting_ = &one;
+    });
   protocol::batch_item& item = message.item;
   const std::uint32_t count = item.count;
   const bool has_groups = plan.groups() > 0 && (!those.queues || !those.queues->empty());
