@@ -69,11 +69,11 @@ TEST_F(shared_windows, lose_nothing_to_a_paused_peer_that_ignores_its_window) {
 }
 
 TEST_F(shared_windows, close_early_for_paused_peers_while_there_is_much_unread_input) {
-  for (std::uint16_t peer = 1; peer <= 40; ++peer) {
+  for (std::uint16_t peer = 1; peer <= 80; ++peer) {
     join(peer);
     user.below->pause_reading();
     while (upload(peer, 2) >= 2 * segment_bytes) continue;
-    EXPECT_GE(acknowledged_, peer == 1 ? 200'000U : 56'000U);
+    EXPECT_GE(acknowledged_, peer == 1 ? 200'000U : peer <= 20 ? 56'000U : 2 * segment_bytes);
   }
   EXPECT_LE(acknowledged_, 64U * 1024);
   EXPECT_EQ(stack_->counts().receive_dropped.value(), 0U);

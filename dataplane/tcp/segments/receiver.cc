@@ -1,14 +1,19 @@
 #include "dataplane/tcp/segments/receiver.hh"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 namespace wirebird::tcp {
 namespace {
 
-/// What a paused connection may leave unread while there is much input. Hundreds of them then fit
-/// into the memory, and a handler can still tell from this much whether the peer is fast.
+/// What a connection may leave unread while there is much input. Hundreds of them then fit into the
+/// memory, and a handler can still tell from this much whether the peer is fast.
 constexpr std::uint32_t crowded_unread_bytes = 64 * 1024;
+/// It is at most this part of the free memory, so that windows close before segments are dropped.
+constexpr std::size_t crowded_fraction_of_free = 32;
+/// Up to this round trip, such a window still carries 64 MB/s.
+constexpr duration near_round_trip = std::chrono::milliseconds(1);
 
 }  // namespace
 
@@ -268,11 +273,21 @@ receiver::~receiver() {
   env_.window_growth_left += (buffer_.capacity() - usual) * limits::footprint_per_byte;
 }
 
+// A near peer gets the limit before it is paused, because a window cannot be taken back.
+inline std::uint32_t receiver::crowded_window() const noexcept {
+  if (!(paused_ || yields_) || !env_.has_much_input()) [[likely]]
+    return 0;
+  const std::size_t free_bytes = env_.input.limit_bytes() - env_.input.used_bytes();
+  const auto part = static_cast<std::uint32_t>(
+      std::min<std::size_t>(free_bytes / crowded_fraction_of_free, crowded_unread_bytes));
+  return std::max(part, 4 * full_segment(agreed_));
+}
+
 // Behind a backlog, a window that opened with every quantum would make the peer's segments small.
 std::uint32_t receiver::window_step(std::uint32_t mss) const noexcept {
   const std::uint32_t window = std::min(buffer_.capacity(), credit_.window());
-  // A large step would leave much of crowded_unread_bytes unused.
-  if (paused_ && env_.has_much_input()) return std::min(window / 2, mss);
+  // A large step would leave much of a crowded window unused.
+  if (const std::uint32_t most = crowded_window()) return std::min({window / 2, most / 2, mss});
   if (window < buffer_.capacity() && unread_bytes() > left_bytes_)
     return std::clamp(frame::attached_bytes_max, window / 4, window / 2);
   return has_backlog() ? window / 4 : std::min(window / 2, mss);
@@ -292,7 +307,7 @@ sequence receiver::possible_edge() const noexcept {
   // The beginning of a message takes no credit, because the message may be larger than the credit.
   // Nor does the input of a paused connection: a job that exits would lose what it could not send.
   std::uint32_t allowed = credit_.window() + (paused_ ? unread_bytes() : left_bytes_);
-  if (paused_ && env_.has_much_input()) allowed = std::min(allowed, crowded_unread_bytes);
+  if (const std::uint32_t most = crowded_window()) allowed = std::min(allowed, most + left_bytes_);
   return next_ + std::min({buffer_.free_bytes(), allowed - std::min(allowed, unread_bytes()),
                            limits::window_unscaled_max << shift()});
 }
@@ -320,6 +335,7 @@ bool receiver::opens_window(std::uint32_t mss) noexcept {
     meter.on_throttled(now);
   const bool has_quiet_clients =
       env_.tasks.has_quiet_clients() && now < env_.credit.quiet_at() + stream::policy::active_time;
+  yields_ = env_.has_much_input() && over.round_trip <= near_round_trip;
   env_.credit.renew(credit_, over, has_quiet_clients, now);
 }
 

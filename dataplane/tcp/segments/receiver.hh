@@ -152,6 +152,8 @@ class receiver {
   void offer_front(stream::handler&, std::size_t bytes, instant now);
   /// returns: the least distance by which the right edge of the window moves.
   [[nodiscard]] std::uint32_t window_step(std::uint32_t mss) const noexcept;
+  /// returns: what the peer may leave unread while input is crowded; 0 if no such limit applies.
+  [[nodiscard]] std::uint32_t crowded_window() const noexcept;
   void discard() noexcept;
   [[nodiscard]] bool has_repetition() const noexcept { return repeated_.begin != repeated_.end; }
   [[nodiscard]] sequence possible_edge() const noexcept;
@@ -178,6 +180,7 @@ class receiver {
   bool ack_owed_ = false;
   bool awaits_link_ = false;
   bool is_paced_ = false;  ///< reserved_edge_ is valid
+  bool yields_ = false;    ///< the peer is near, and there was much input at the last renewal
   bool paused_ = false;
   bool offering_ = false;  ///< on_bytes() is running: its bytes must stay
   bool closed_ = false;
