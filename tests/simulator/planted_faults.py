@@ -84,6 +84,15 @@ LOAD_FAULTS: dict[str, Faults] = {
         'pings_during_uploads': ('broker/connection/keepalive.cc', 'continues_upload',
                                  'return false;', 'isolation'),
     },
+    'crowded_input': {
+        'open_windows': ('tcp/segments/receiver.cc', 'receiver::crowded_window', 'return 0;',
+                         'closed windows'),
+    },
+    'paused_worker': {
+        'lasting_lead': (INPUT, 'bool is_fast',
+                         'return unread >= message.missing() || message.speed.is_fast('
+                         'message.total_size() - message.missing(), unread, now);', 'progress'),
+    },
     'takes_steps': {
         'no_patience': ('broker/connection/subscriber.cc', 'subscriber::patience', 'return 5s;',
                         'isolation'),

@@ -29,13 +29,26 @@ std::uint64_t source_slot(std::uint64_t name) noexcept {
   return name >> name_source_shift << name_source_shift | name % sender_slots;
 }
 
+bool has_thin_rate(const send_window& window) noexcept {
+  constexpr std::uint64_t thin_bytes_per_second = 5'000'000;
+  return window.allowance() != 0 && window.rate() != 0 && window.rate() < thin_bytes_per_second;
+}
+
 /// The sender buffers a burst for a thin line whatever the allowance, until the link lags. On such
 /// a line, a wait for that buffer would outlast the 10 s that libraries allow for a flush. A peer
 /// that is only busy for a moment does not count.
 bool is_thin_line(const send_window& window, duration full_for) noexcept {
-  constexpr std::uint64_t thin_bytes_per_second = 5'000'000;
-  return window.allowance() != 0 && full_for >= pace_period && window.rate() != 0 &&
-         window.rate() < thin_bytes_per_second;
+  return full_for >= pace_period && has_thin_rate(window);
+}
+
+/// Takes what a light sender may have sent meanwhile off a sender's bucket.
+void drain_bucket(std::uint64_t& bytes, instant& drained_at, instant now) noexcept {
+  const auto elapsed = std::chrono::floor<std::chrono::milliseconds>(now - drained_at);
+  const std::uint64_t drained =
+      static_cast<std::uint64_t>(elapsed.count()) * light_sender_bytes_per_ms;
+  drained_at += elapsed;
+  // The cap lets a heavy sender count as light again once one burst has drained.
+  bytes = std::min(bytes - std::min(bytes, drained), 2 * light_burst_bytes);
 }
 
 }  // namespace
@@ -184,7 +197,12 @@ void outbound_pacing::on_full_window(const publisher_ref& from, std::uint64_t by
   laggard full{with_allowance(route_window_id(peer_, link_.id()), allowance_), window_.rate(),
                backlog_pace::unlimited, window_.time_left(now), wait_cause::window};
   if (full.wait_max <= duration::zero()) {
-    if (bytes <= window_burst_bytes || from.does_not_wait) return;
+    // Small messages continue, unless their sum would overrun a small peer that has only paused.
+    sender& own = slot_of(named_);
+    drain_bucket(own.bytes, own.drained_at, now);
+    const bool overruns =
+        allowance_ != 0 && under_way() > 2 * allowance_ && own.bytes > 2 * window_burst_bytes;
+    if ((bytes <= window_burst_bytes && !overruns) || from.does_not_wait) return;
     full.cause = wait_cause::overdue_window;
     full.rate = 1;
     full.wait_max = std::min(stopped_after() - window_.silence(now), shared_wait_max);
@@ -217,7 +235,10 @@ void outbound_pacing::send_sync(instant now) {
 }
 
 bool outbound_pacing::on_ack(std::uint64_t position, instant now) {
+  const bool had_thin_rate = has_thin_rate(window_);
   if (!window_.on_ack(position, now)) return false;
+  // The first ACKs after a pause of the peer show such a rate too, so it has to last.
+  if (!had_thin_rate && has_thin_rate(window_)) congested_since_ = now;
   const std::uint64_t end = link_.output().end_position();
   if (window_.needs_sync(end)) send_sync(now);
   if (window_workers_ == 0) return true;
@@ -234,12 +255,7 @@ void outbound_pacing::on_peer_sync(std::uint64_t position, instant now) {
 }
 
 bool outbound_pacing::check_leaf_wait(sender& of, laggard& behind, instant now) {
-  const auto elapsed = std::chrono::floor<std::chrono::milliseconds>(now - of.drained_at);
-  const std::uint64_t drained =
-      static_cast<std::uint64_t>(elapsed.count()) * light_sender_bytes_per_ms;
-  of.drained_at += elapsed;
-  // The cap lets a heavy sender count as light again once one burst has drained.
-  of.bytes = std::min(of.bytes - std::min(of.bytes, drained), 2 * light_burst_bytes);
+  drain_bucket(of.bytes, of.drained_at, now);
   // The bursts of hundreds of light senders would overrun the peer's subscriber.
   const bool are_many =
       spared_bytes_ > (window_.allowance() != 0 ? window_.allowance() / 4 : gate_bytes_min);
