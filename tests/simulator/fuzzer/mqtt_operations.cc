@@ -35,7 +35,7 @@ void fuzzed_run::open_device(unsigned slot, choices& draw) {
   mqtt_options session{.receive_maximum = draw.among<std::uint16_t>({0, 100, 1}),
                        .is_checked = slot == 0};
   if (!session.is_checked) {
-    session.client_id = "device" + std::to_string(slot);
+    session.client_id = "shared" + std::to_string(slot);
     session.is_clean = !draw.one_in(2);
     session.connect_properties = draw.among({"\x11\0\0\0\x05"s,  // the session expires after 5 s
                                              ""s, "\x11\xff\xff\xff\xff"s,  // or never
