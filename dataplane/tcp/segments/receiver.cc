@@ -295,7 +295,7 @@ std::uint32_t receiver::window_step(std::uint32_t mss) const noexcept {
 
 std::uint16_t receiver::advertise(std::uint32_t mss) noexcept {
   const sequence possible = possible_edge();
-  if (bytes_between(edge_, possible) >= window_step(mss)) edge_ = possible;
+  if (possible != edge_ && bytes_between(edge_, possible) >= window_step(mss)) edge_ = possible;
   const std::uint32_t window = bytes_between(next_, edge_) >> shift();
   return static_cast<std::uint16_t>(std::min(window, limits::window_unscaled_max));
 }
