@@ -235,6 +235,7 @@ tso_chain ethdev_queue::chain_for(leaving_packet& packet) const noexcept {
 [[gnu::always_inline]] inline std::uint16_t ethdev_queue::offer(
     const std::array<rte_mbuf*, burst_frames>& chains, std::uint16_t fit) noexcept {
   std::array<rte_mbuf*, burst_frames> burst;
+  burst.front() = placeholder_;  // memif reads the first mbuf even of an empty burst
   std::copy_n(chains.begin(), fit, burst.begin());
   std::uint16_t sent = ring_ == nullptr
                            ? rte_eth_tx_burst(place_.device, place_.index, burst.data(), fit)
