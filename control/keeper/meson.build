@@ -12,7 +12,7 @@ keeper_lib = static_library('keeper',
   'commit/call_filter.cc', 'commit/description_files.cc', 'commit/disk_threads.cc',
   'commit/group_commit.cc', 'commit/store_changes.cc', 'commit/store_files.cc',
   'commit/store_place.cc', 'commit/sync_rounds.cc', 'commit/write_barrier.cc',
-  'commit/consumer_states.cc',
+  'commit/consumer_states.cc', 'will_secret.cc',
   include_directories: root_include, cpp_args: control_args,
   dependencies: keeper_deps, override_options: control_groups)
 keeper_dep = declare_dependency(link_with: [keeper_lib, client_lib], dependencies: keeper_deps)

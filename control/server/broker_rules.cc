@@ -70,7 +70,10 @@ void add_mqtt_rules(broker::options& rules, const config::options& options,
   if (!logins.by_tokens && !logins.callout && !from.logins.has_credentials() &&
       (logins.kinds_by_certificate & auth::mqtt) == 0)
     for (const auth::user& each : logins.users) made->users.emplace(each.name, each.may);
-  if (previous != nullptr && previous->mqtt != nullptr) made->takeovers = previous->mqtt->takeovers;
+  if (previous != nullptr && previous->mqtt != nullptr) {
+    made->takeovers = previous->mqtt->takeovers;
+    made->wills = previous->mqtt->wills;
+  }
   rules.mqtt = made;
 }
 

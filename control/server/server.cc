@@ -1,6 +1,7 @@
 #include "control/server/server.hh"
 
 #include "control/config/source_lists.hh"
+#include "control/keeper/will_secret.hh"
 #include "control/server/access_summary.hh"
 #include "control/server/broker_rules.hh"
 #include "control/server/engine/engine_memory.hh"
@@ -46,6 +47,15 @@ void open_send_rings(const worker_pool& workers) {
 
 void warn_of_small_window(const budget& resources, log& sink) {
   if (const auto warning = jetstream_window_warning(resources)) sink.warning(*warning);
+}
+
+void add_will_secret(const broker::options& rules, const std::string& store_dir, log& sink) {
+  if (rules.mqtt == nullptr) return;
+  const loaded_will_secret loaded = load_will_secret(store_dir);
+  if (!loaded.warning.empty()) sink.warning(loaded.warning);
+  rules.mqtt->wills->secret = loaded.secret;
+  rules.mqtt->wills->is_kept = loaded.is_kept;
+  rules.mqtt->wills->is_old = loaded.is_old;
 }
 
 placement place_workers(const config::options& options, const std::string& idle_notice, log& sink) {
@@ -100,6 +110,7 @@ int server::run(bool tries_io_uring, const std::string& idle_notice) {
   if (const result<> opened = accounts_.open(options_); !opened) return fail(opened.error());
   const auto has_signal = [this] { return !signals_.received.empty(); };
   if (const result<> up = engine_.start(first.identity, has_signal); !up) return fail(up.error());
+  add_will_secret(first.rules, engine_.store_dir(), log_);
   if (!privileges_.notice().empty()) log_.warning(privileges_.notice());
   for (const std::string& notice : transport_.notices()) log_.warning(notice);
   for (const std::string& path : transport_.paths()) log_.info("Packets come through " + path);

@@ -91,11 +91,11 @@ bool broker::receive(instant now) {
   if (state_->flow.over_share != nullptr || state_->flow.replies_lack_room)
     state_->flow.make_room_for_replies(now);
   state_->flow.weigh_output();
-  // A server of a cluster adopts the wills of other servers even if it has had no MQTT client.
+  // A server publishes the wills that a crash has left even if it has had no MQTT client.
   if (state_->mqtt != nullptr)
     state_->mqtt->now = now;
-  else if (state_->rules.mqtt != nullptr && state_->names.is_clustered() &&
-           state_->peers.self() == 0 && state_->mqtt_clients.make_module != nullptr)
+  else if (state_->rules.mqtt != nullptr && state_->peers.self() == 0 &&
+           state_->mqtt_clients.make_module != nullptr)
     std::ignore = start_mqtt(now);
   const bool judged = state_->logins.poll(now);
   return state_->arrivals.receive(now) || judged;

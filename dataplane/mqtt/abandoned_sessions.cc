@@ -1,5 +1,6 @@
 #include "dataplane/mqtt/abandoned_sessions.hh"
 
+#include "dataplane/mqtt/last_will.hh"
 #include "dataplane/mqtt/mqtt_session.hh"
 
 namespace wirebird::mqtt {
@@ -11,7 +12,7 @@ constexpr std::size_t remote_scan_records_max = 5000;
 
 void delete_session(mqtt_store& store, const session_record& record, std::uint64_t sequence) {
   if (std::ranges::any_of(record.filters, [](const auto& each) { return is_shared(each.first); }))
-    return mqtt_session::expire(store, record, sequence);
+    return mqtt_session::finish_absent(store, record, sequence, nullptr, true);
   store.delete_consumers(record);
   // The client may be back, and its QoS 2 state has the same names. If such state exists, the
   // record stays, so that the next login discards both.
@@ -26,7 +27,50 @@ void delete_session(mqtt_store& store, const session_record& record, std::uint64
 
 void watch_expiry(mqtt_store& store, session_record record, std::uint64_t sequence) {
   if (record.ended_at == 0) record.ended_at = store.worker.unix_ms();
-  store.absent.watch(store.rules().short_hash(record.client_id), sequence, record.expiry());
+  // The server that has the will goes first, because this one may lack its key.
+  constexpr std::uint64_t will_lead_ms = 30'000;
+  store.absent.watch(store.rules().short_hash(record.client_id), sequence,
+                     record.expiry() + (record.will.empty() ? 0 : will_lead_ms));
+}
+
+/// A running server may have the same name or key. This request matches none of its sessions.
+void when_owner_is_gone(mqtt_store& store, const session_record& of, const continuation& next) {
+  if (of.owner.empty()) return;
+  store.handover.ask(of.owner, "none", {}, store.rules().api_timeout,
+                     [next](handover_answer answer) {
+                       if (answer == handover_answer::unreachable) next();
+                     });
+}
+
+/// After a crash, the end of the connection has no time, so the delay begins now.
+void watch_will(mqtt_store& store, session_record record, std::uint64_t sequence,
+                const last_will& will) {
+  const std::uint64_t now_ms = store.worker.unix_ms();
+  if (record.ended_at == 0 || record.ended_at > now_ms) record.ended_at = now_ms;
+  const duration left =
+      will.delay_in(record) -
+      std::chrono::milliseconds(std::min<std::uint64_t>(
+          now_ms - record.ended_at, static_cast<std::uint64_t>(will.delay_in(record) / 1ms)));
+  when_owner_is_gone(store, record,
+                     [&store, sequence, hash = store.rules().short_hash(record.client_id),
+                      expiry = record.expiry(), due = store.worker.now + left] {
+                       store.absent.watch(hash, sequence, expiry, {.due = due});
+                     });
+}
+
+void scan_wills(mqtt_store& store, std::uint64_t from, std::uint64_t last,
+                const std::function<bool(std::string_view)>& may_run) {
+  store.scan_sessions("*", from, [=, &store](const api_response& found) {
+    if (found.is_outage() && store.client().connect())
+      return store.worker.after(2s, [=, &store] { scan_wills(store, from, last, may_run); });
+    const std::uint64_t sequence = found.message.sequence;
+    if (found.failed() || sequence < from || sequence > last) return;
+    scan_wills(store, sequence + 1, last, may_run);
+    const auto record = read_session(found.message.payload);
+    if (!record || record->will.empty() || may_run(record->owner)) return;
+    if (const auto will = last_will::restore(store, *record))
+      watch_will(store, *record, sequence, *will);
+  });
 }
 
 void scan_sessions(mqtt_store& store, std::uint64_t from, std::size_t left) {
@@ -42,18 +86,17 @@ void scan_sessions(mqtt_store& store, std::uint64_t from, std::size_t left) {
     scan_sessions(store, sequence + 1, left - 1);
     const auto keeps_retain = [](const auto& filter) { return filter.second.keeps_retain; };
     if (record && std::ranges::any_of(record->options, keeps_retain)) store.request_retain_flags();
-    if (record && record->expiry() != 0) return watch_expiry(store, *record, sequence);
-    if (!record || (!record->is_clean && !record->may_expire()) ||
+    if (!record) return;
+    if (record->expiry() != 0) watch_expiry(store, *record, sequence);
+    if (const auto will = last_will::restore(store, *record);
+        will != nullptr && (!will->is_foreign() || store.is_from_this_server(*record)))
+      return watch_will(store, *record, sequence, *will);
+    if (record->expiry() != 0 || (!record->is_clean && !record->may_expire()) ||
         !store.is_from_this_server(*record))
       return;
-    if (record->owner.empty()) return;
-    // A running server may have the same name. This request matches none of its sessions.
-    store.handover.ask(record->owner, "none", {}, store.rules().api_timeout,
-                       [&store, old = *record, sequence](handover_answer answer) {
-                         if (answer != handover_answer::unreachable) return;
-                         if (!old.is_clean) return watch_expiry(store, old, sequence);
-                         delete_session(store, old, sequence);
-                       });
+    when_owner_is_gone(store, *record, [&store, old = *record, sequence] {
+      old.is_clean ? delete_session(store, old, sequence) : watch_expiry(store, old, sequence);
+    });
   });
 }
 
@@ -100,6 +143,15 @@ void probe_consumer_later(mqtt_store& store, const std::string& previous) {
 }
 
 }  // namespace
+
+void find_abandoned_wills(mqtt_store& store, const std::function<bool(std::string_view)>& may_run) {
+  const auto load_state = [&store](response_handler next) {
+    store.call("STREAM.INFO", session_stream, {}, std::move(next));
+  };
+  store.repeat_in_outage(300, load_state, [&store, may_run](const api_response& info) {
+    scan_wills(store, 1, number_at(info.json, "state", "last_seq"), may_run);
+  });
+}
 
 void watch_expired_consumers(mqtt_store& store) {
   probe_consumer_later(store, {});

@@ -4,131 +4,81 @@
 #include "dataplane/mqtt/mqtt_service.hh"
 #include "dataplane/mqtt/mqtt_session.hh"
 
+#include <algorithm>
+
 namespace wirebird::mqtt {
 
-namespace {
-
-/// returns: the headers of a write that fails unless the record still has this sequence.
-std::string only_after(std::uint64_t sequence) {
-  return header_writer().add(expected_sequence_header, std::to_string(sequence)).finish();
+void absent_sessions::publish_delayed(delayed_will& will) {
+  if (will.source == nullptr) return;
+  ++store_.worker.shutdown_holds;
+  std::exchange(will.source, {})->publish(store_, [this](const api_response&) {
+    --store_.worker.shutdown_holds;
+  });
+  if (will.stored == 0) will = {};
 }
 
-}  // namespace
-
-void absent_sessions::publish_delayed(delayed_will& will) {
-  if (will.source) std::exchange(will.source, {})->publish(store_, nullptr);
+void absent_sessions::erase(entry_map::iterator gone) {
+  checks_.erase({gone->second.check_at, gone->first});
+  entries_.erase(gone);
 }
 
 void absent_sessions::watch(const std::string& hash, std::uint64_t sequence, std::uint64_t expiry,
                             delayed_will will) {
-  if (expiry == 0 && !will.source) return;
+  if (expiry == 0 && will.due == never) return;
   const worker_services& worker = store_.worker;
   if (worker.is_heap_full()) return publish_delayed(will);
-  on_claim(hash, sequence);
+  if (const auto known = entries_.find(hash); known != entries_.end()) {
+    const entry& old = known->second;
+    if (old.sequence > sequence || (old.sequence == sequence && old.will.due != never)) return;
+    erase(known);
+  }
   const instant expires_at =
-      expiry == 0 ? instant::max()
+      expiry == 0 ? never
                   : worker.now + std::chrono::seconds(seconds_until(expiry, worker.unix_ms()));
-  if (entries_.emplace(hash, entry{sequence, expires_at, std::move(will)}).second)
-    is_shutting_down_ ? pass_on(hash) : schedule(hash, worker.now);
+  entries_.emplace(hash, entry{sequence, expires_at, std::move(will)});
+  is_shutting_down_ ? end_delay(hash) : schedule(hash, worker.now);
 }
 
 void absent_sessions::on_successor(std::string_view hash, bool resumes) {
   const auto found = entries_.find(hash);
   if (found == entries_.end()) return;
-  delayed_will will = std::exchange(found->second.will, {});
+  delayed_will& will = found->second.will;
   if (!resumes || will.due <= store_.worker.now) publish_delayed(will);
+  will.source.reset();
 }
 
 void absent_sessions::on_claim(std::string_view hash, std::uint64_t sequence) {
   const auto found = entries_.find(hash);
-  if (found == entries_.end() || found->second.sequence >= sequence) return;
-  checks_.erase({found->second.check_at, found->first});
-  entries_.erase(found);
+  if (found != entries_.end() && found->second.sequence < sequence && !found->second.is_claimed)
+    erase(found);
+}
+
+void absent_sessions::on_finished(std::string_view hash) {
+  if (const auto found = entries_.find(hash); found != entries_.end())
+    found->second.will.source.reset();
 }
 
 void absent_sessions::prepare_shutdown() {
   is_shutting_down_ = true;
   checks_.clear();
-  for (const auto& [hash, each] : entries_) pass_on(hash);
+  for (const auto& [hash, each] : entries_) end_delay(hash);
 }
 
-/// The entry stays meanwhile, so that a device which resumes still discards its will.
-void absent_sessions::pass_on(const std::string& hash) {
-  const entry& own = entries_.at(hash);
-  if (!own.will.source) return;
-  const auto on_passed = [this, hash, sequence = own.sequence](bool is_adopted) {
-    const auto found = entries_.find(hash);
-    if (found == entries_.end() || found->second.sequence != sequence) return;
-    delayed_will will = std::exchange(found->second.will, {});
-    if (!is_adopted) publish_delayed(will);
-  };
-  const auto on_outcome = [=, this, sequence = own.sequence](will_transfer::outcome result) {
-    if (result == will_transfer::outcome::unconfirmed)
-      return revoke_transfer(hash, sequence, on_passed);
-    on_passed(result == will_transfer::outcome::adopted);
-  };
-  store_.service.wills.pass(store_, hash, own.sequence, own.will, on_outcome);
-}
-
-void absent_sessions::revoke_transfer(const std::string& hash, std::uint64_t sequence,
-                                      const std::function<void(bool)>& done) {
-  ++store_.worker.shutdown_holds;
-  const auto finish = [this, done, is_open = std::make_shared<bool>(true)](bool has_other_owner) {
-    if (!std::exchange(*is_open, false)) return;
-    done(has_other_owner);
-    --store_.worker.shutdown_holds;
-  };
-  // If JetStream cannot decide, a second will is better than none.
-  store_.worker.after(1s, [finish] { finish(false); });
-  store_.load_session(hash, [=, this](const api_response& found) {
-    const auto record = read_session(found.message.payload);
-    if (!record || found.message.sequence != sequence)
-      return finish(record && record->owner != store_.id());
-    store_.append_session(
-        {store_.session_subject(hash), found.message.payload, only_after(sequence)}, {},
-        [finish](const api_response& written) { finish(written.is_conflict()); });
-  });
-}
-
-void absent_sessions::adopt(const std::string& hash, std::uint64_t sequence,
-                            const delayed_will& will, const std::function<void(bool)>& done,
-                            int attempts) {
-  // The server that stops may just have handed the leadership of the stream over.
-  const auto retry = [=, this](const api_response& failure) {
-    if (!failure.is_outage() || failure.error == api_error::timeout || attempts <= 1)
-      return done(false);
-    store_.worker.after(200ms, [=, this] { adopt(hash, sequence, will, done, attempts - 1); });
-  };
-  store_.load_session(hash, [=, this](const api_response& found) {
-    if (found.failed()) return retry(found);
-    auto record = read_session(found.message.payload);
-    if (!record || found.message.sequence != sequence) return done(false);
-    record->owner = store_.id();
-    record->is_local = store_.is_local();
-    const auto on_written = [=, this, expiry = record->expiry()](const api_response& written) {
-      // The other server may have seen a write whose response is lost. on_record() finds that out.
-      if (written.failed() && written.error != api_error::timeout) return retry(written);
-      watch(hash, std::max(sequence, written.sequence), expiry, will);
-      done(true);
-    };
-    store_.append_session({store_.session_subject(hash), session_json(*record, store_.origin()),
-                           only_after(sequence)},
-                          {}, on_written);
-  });
-}
-
-void absent_sessions::publish_adopted() {
-  for (auto& [hash, each] : entries_)
-    if (each.will.source && each.will.source->is_adopted()) publish_delayed(each.will);
+void absent_sessions::end_delay(const std::string& hash) {
+  delayed_will& will = entries_.at(hash).will;
+  if (will.stored == 0) return publish_delayed(will);
+  if (will.source == nullptr || !(will.source->was_published() ||
+                                  store_.service.keys.outlasts_stop(will.source->is_shared())))
+    check(hash);
 }
 
 void absent_sessions::schedule(const std::string& hash, instant not_before) {
+  if (is_shutting_down_) return;
   entry& own = entries_.at(hash);
-  own.check_at = std::max(not_before, own.will.source ? own.will.due : own.expires_at);
-  if (own.check_at == instant::max()) {
-    entries_.erase(hash);
-    return;
-  }
+  checks_.erase({own.check_at, hash});
+  own.check_at = std::max(not_before, std::min(own.will.due, own.expires_at));
+  if (own.check_at == never && !own.is_claimed) return void(entries_.erase(hash));
+  if (own.check_at == never) own.check_at = not_before;
   checks_.emplace(own.check_at, hash);
   check_later();
 }
@@ -136,46 +86,61 @@ void absent_sessions::schedule(const std::string& hash, instant not_before) {
 void absent_sessions::check_later() {
   if (checks_.empty() || std::exchange(will_check_, true)) return;
   store_.worker.after(250ms, [this] {
-    while (!checks_.empty() && checks_.begin()->first <= store_.worker.now) {
-      const std::string hash = checks_.extract(checks_.begin()).value().second;
-      const auto on_loaded = [this, hash,
-                              sequence = entries_.at(hash).sequence](const api_response& found) {
-        if (!is_shutting_down_ && entries_.contains(hash) && entries_.at(hash).sequence == sequence)
-          on_record(hash, found);
-      };
-      store_.when_free([this, hash, on_loaded] { store_.load_session(hash, on_loaded); });
-    }
+    while (!checks_.empty() && checks_.begin()->first <= store_.worker.now)
+      check(checks_.extract(checks_.begin()).value().second);
     will_check_ = false;
     check_later();
   });
 }
 
+void absent_sessions::check(const std::string& hash) {
+  const std::size_t holds = is_shutting_down_ ? 1 : 0;
+  store_.worker.shutdown_holds += holds;
+  const auto on_loaded = [=, this,
+                          sequence = entries_.at(hash).sequence](const api_response& found) {
+    if ((holds > 0 || !is_shutting_down_) && entries_.contains(hash) &&
+        entries_.at(hash).sequence == sequence)
+      on_record(hash, found);
+    store_.worker.shutdown_holds -= holds;
+  };
+  store_.when_free([this, hash, on_loaded] { store_.load_session(hash, on_loaded); });
+}
+
 void absent_sessions::on_record(const std::string& hash, const api_response& found) {
   const instant now = store_.worker.now;
   entry& own = entries_.at(hash);
-  const auto record = read_session(found.message.payload);
-  // An earlier attempt to expire the session is still waiting for JetStream.
+  delayed_will& will = own.will;
+  // An earlier attempt is still waiting for JetStream.
   if (const auto open = store_.sessions.find(hash);
-      !own.will.source && open != store_.sessions.end() && open->second->client() == nullptr)
-    return schedule(hash, now + 5s);
-  const bool is_adopted = own.will.source && own.will.source->is_adopted();
-  // The stop of the will's first server may have caused an election.
-  if (found.is_outage() && is_adopted && now < own.will.due + election_time_max)
-    return schedule(hash, now + 1s);
-  // A write of the last connection or of adopt() may have succeeded without an answer.
+      own.is_claimed && open != store_.sessions.end() && open->second->client() == nullptr)
+    return schedule(hash, now + retry_interval);
+  own.is_claimed = false;
+  const auto record = read_session(found.message.payload);
+  // A write of the last connection or of an earlier attempt may have succeeded without an answer.
   const bool is_same =
       record && (found.message.sequence == own.sequence ||
-                 ((record->ended_at != 0 || record->is_clean || is_adopted) &&
-                  record->owner == store_.id() && !store_.sessions.contains(hash)));
-  if (is_same || !record || record->is_clean) publish_delayed(own.will);
-  if (!is_same && !found.is_outage()) {
-    entries_.erase(hash);
-    return;
+                 (record->owner == store_.id() && !store_.sessions.contains(hash) &&
+                  (record->ended_at != 0 || record->is_clean ||
+                   (will.stored != 0 && will.stored == digest_of_will(*record)))));
+  if (!is_same) {
+    // A stored will waits for JetStream, because its device may have moved to another server.
+    if ((will.stored == 0 && (!record || record->is_clean)) ||
+        (is_shutting_down_ && found.is_outage()))
+      publish_delayed(will);
+    return found.is_outage() ? schedule(hash, now + retry_interval) : erase(entries_.find(hash));
   }
-  if (is_same && own.expires_at > now) return schedule(hash, now);
-  if (is_same) mqtt_session::expire(store_, *record, found.message.sequence);
-  // The next check finds no record, or repeats the attempt.
-  schedule(hash, now + 5s);
+  if (record->will.empty()) {
+    publish_delayed(will);
+    will = {};
+  } else if (will.source == nullptr && will.stored == 0) {
+    will = {last_will::restore(store_, *record), now, digest_of_will(*record)};
+  }
+  const bool expires = own.expires_at <= now || record->is_clean;
+  if (!expires && record->will.empty()) return schedule(hash, now);
+  own.is_claimed = true;
+  mqtt_session::finish_absent(store_, *record, found.message.sequence, will.source, expires);
+  // The next check finds the work done, or repeats the attempt.
+  schedule(hash, now + retry_interval);
 }
 
 }  // namespace wirebird::mqtt

@@ -156,7 +156,7 @@ void client_publisher::publish_one(const publish_packet& packet, const std::stri
                         .flags = packet.flags,
                         .user = port_.credentials().user,
                         .properties = std::move(lines)};
-  const std::string headers = qos == 2 ? unreleased_headers(message, subject) : std::string();
+  std::string headers = qos == 2 ? unreleased_headers(message, subject) : std::string();
   if (const std::size_t size = headers.size() + packet.payload.size();
       qos == 2 && size > port_.max_payload())
     return refuse_size(packet, size, port_.max_payload());
@@ -180,8 +180,10 @@ void client_publisher::publish_one(const publish_packet& packet, const std::stri
   } else if (is_permitted) {
     ++client_.session->unreleased;
     const std::string place = client_.session->unreleased_subject(std::to_string(packet.id));
+    const response_handler note = hold(packet.id, headers, message.payload);
     store.append({place, message.payload, headers},
-                 [&store, place, next = answers.await(true)](const api_response& response) {
+                 [&store, place, note, next = answers.await(true)](const api_response& response) {
+                   note(response);
                    if (!is_stored_already(response)) return next(response);
                    confirm_unreleased(store, place, store.deadline(), next);
                  });
@@ -246,109 +248,6 @@ bool client_publisher::is_permitted_response(const mqtt::message& message, std::
 
 std::string client_publisher::reply_for(const mqtt::message& message) {
   return has_response_topic(message) ? inbox().reply_for(message) : std::string();
-}
-
-struct client_publisher::release_batch {
-  struct entry {
-    std::uint16_t id = 0;
-    bool is_finished = false;
-    std::optional<reason_code> answer{};
-  };
-
-  std::vector<entry> entries;
-  std::size_t answered = 0;
-};
-
-void client_publisher::release(const std::vector<std::uint16_t>& ids) {
-  auto batch = std::make_shared<release_batch>();
-  for (const std::uint16_t id : ids) batch->entries.push_back({id});
-  load_released({std::move(batch)});
-}
-
-/// A load needs no sync, so one at a time costs little. It keeps the order and bounds the memory.
-void client_publisher::load_released(const open_release& own) {
-  mqtt_session& session = *client_.session;
-  const auto on_loaded = session.while_connected([this, own, &session](const api_response& found) {
-    if (found.error == api_error::message_not_found)
-      complete_release(own, reason_code::packet_id_not_found);
-    else if (!found.failed())
-      store_released(own, found.message);
-    else if (session.fail_unless_ended("load a message", found))
-      complete_release(own, std::nullopt);
-    if (session.client() == nullptr || own.index + 1 == own.batch->entries.size()) return;
-    const auto next = [this, own] { load_released({own.batch, own.index + 1}); };
-    session.store.is_busy() ? session.when_free(next) : next();
-  });
-  const std::string id = std::to_string(own.batch->entries[own.index].id);
-  session.store.load_last(unreleased_stream, session.unreleased_subject(id), on_loaded);
-}
-
-/// The message is copied before it is deleted, so a crash cannot lose it, and JetStream discards a
-/// second copy by its ID. These steps go on if the client leaves, and `on_released` keeps the
-/// session.
-void client_publisher::store_released(const open_release& own, const stream_message& stored) {
-  mqtt_session& session = *client_.session;
-  mqtt_store& store = session.store;
-  const std::string copy_id = std::to_string(stored.sequence) + "@" + stored.time;
-  const auto is_published = std::make_shared<bool>(false);
-  const auto on_released = session.before_successor([=, &session](const api_response& outcome) {
-    if (outcome.failed() && *is_published) session.store.announce_published(copy_id);
-    if (outcome.failed())
-      session.fail_unless_ended("release a message", outcome);
-    else if (session.unreleased > 0)
-      --session.unreleased;
-    if (session.client() != nullptr)
-      session.client()->publisher.complete_release(own, reason_code::success);
-  });
-  const auto remove = [on_released, &store,
-                       sequence = stored.sequence](const api_response& copied) {
-    if (copied.failed()) return on_released(copied);
-    store.delete_message(unreleased_stream, sequence, on_released);
-  };
-  std::optional<mqtt::message> found = read_unreleased(stored);
-  if (!found || !may_publish(*found, own.batch->entries[own.index].id) ||
-      has_expired(expiry_in(stored.headers), worker_.unix_ms()))
-    return remove({});
-  found->user = port_.credentials().user;
-  note_retain(*found);
-  const auto on_copied = [=, &session, &store, content = *found](const api_response& copied) {
-    // A request without an answer may have succeeded, and then its repetition is a duplicate.
-    if (copied.failed() && copied.error != api_error::timeout) return remove(copied);
-    *is_published = true;
-    const message_copies copies(store, content, copy_id);
-    if (mqtt_client* const client = session.client();
-        !copied.is_duplicate && !store.is_published(copy_id))
-      client == nullptr ? copies.publish(store.client(), {})
-                        : copies.publish(*client->port, client->publisher.reply_for(content));
-    // The live copy has promised the copies of the importers, whatever has become of this one.
-    if (copied.failed()) {
-      copies.store_imported(ignore_response);
-      return remove(copied);
-    }
-    copies.store_imported([remove, &store, content](const api_response& exported) {
-      if (exported.failed() || !is_to_be_retained(content)) return remove(exported);
-      retain(store, content, remove);
-    });
-  };
-  store.append(
-      {message_stream.subject(found->subject), found->payload, stored_headers(*found, copy_id)},
-      on_copied);
-}
-
-void client_publisher::complete_release(const open_release& own,
-                                        std::optional<reason_code> answer) {
-  auto& [entries, answered] = *own.batch;
-  entries[own.index].is_finished = true;
-  entries[own.index].answer = answer;
-  for (; answered < entries.size() && entries[answered].is_finished; ++answered) {
-    const release_batch::entry& next = entries[answered];
-    if (!next.answer) continue;
-    const bool hides_code =
-        !client_.is_version_5() || (v5_ && v5_->permitted_responses.erase(next.id) > 0);
-    client_.send(ack_packet(packet_type::pubcomp, next.id,
-                            hides_code ? reason_code::success : *next.answer));
-  }
-  if (answered == entries.size()) client_.reader.set_gate(gate::open);
 }
 
 }  // namespace wirebird::mqtt

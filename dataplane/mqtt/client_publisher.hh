@@ -23,8 +23,8 @@ class client_publisher : client_part {
 
   /// Takes the PUBLISH at the front of the input, and perhaps more like it.
   void on_publish(const fixed_header&, std::string_view& input);
-  /// Consecutive PUBRELs with different identifiers. Their messages are stored in this order, and
-  /// share their waits for the disk. Opens the gate when all are finished.
+  /// Consecutive PUBRELs with different identifiers. Their messages are stored in this order. On a
+  /// server without links, they share their waits for the disk. Opens the gate at the end.
   void release(const std::vector<std::uint16_t>& ids);
   [[nodiscard]] request_inbox& inbox() { return version_5().inbox; }
 
@@ -48,6 +48,12 @@ class client_publisher : client_part {
     std::set<std::uint16_t> permitted_responses{};
   };
 
+  /// Copies of messages in `$MQTT_qos2in`, which save their PUBRELs a load.
+  struct held_messages {
+    /// By packet identifier, with the end of their use. The sequence is 0 until it is stored.
+    std::map<std::uint16_t, std::pair<stream_message, instant>> messages;
+    heap_charge charge;
+  };
   struct release_batch;
   /// One PUBREL of a batch.
   struct open_release {
@@ -68,12 +74,29 @@ class client_publisher : client_part {
   [[nodiscard]] bool is_permitted_response(const mqtt::message&, std::uint16_t id);
   /// returns: an empty text unless the message is a request.
   [[nodiscard]] std::string reply_for(const mqtt::message&);
+
+  /// Keeps a message with QoS 2 if there is room, and then adds a header to it.
+  /// returns: the handler for the response to its write.
+  [[nodiscard]] response_handler hold(std::uint16_t id, std::string& headers,
+                                      const std::string& payload);
+  [[nodiscard]] std::optional<stream_message> take_held(std::uint16_t id);
+  void advance(const std::shared_ptr<release_batch>&);
   void load_released(const open_release&);
-  void store_released(const open_release&, const stream_message&);
+  void on_released_loaded(const open_release&, const stream_message&);
+  /// returns: false if the copy has to wait for an answer to an earlier one.
+  [[nodiscard]] bool copy_released(const open_release&);
+  static void publish_released(mqtt_session&, const open_release&, const api_response& copied);
+  /// returns: the last step, which must be called once. It deletes the message unless it gets a
+  /// failure. `is_published`: live subscribers have the message.
+  [[nodiscard]] static response_handler remover_of(mqtt_session&, const open_release&,
+                                                   bool is_published);
   /// `answer`: nothing if the client gets no PUBCOMP.
   void complete_release(const open_release&, std::optional<reason_code> answer);
 
   std::unique_ptr<version_5_state> v5_;  ///< null until it is needed
+  std::unique_ptr<held_messages> held_;  ///< null rather than empty
+  /// The device will repeat a PUBREL on its next connection, so later ones must not overtake it.
+  bool has_failed_release_ = false;
 };
 
 }  // namespace wirebird::mqtt

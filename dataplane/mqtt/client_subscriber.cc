@@ -1,3 +1,4 @@
+#include "dataplane/auth/permission.hh"
 #include "dataplane/mqtt/mqtt_client.hh"
 #include "protocol/loss_notice.hh"
 #include "protocol/subject.hh"
@@ -57,6 +58,14 @@ std::string client_subscriber::filter_answer(packet_type type, const filter_pack
                   "the answer to its filters exceeds its Maximum Packet Size");
   });
   return {};
+}
+
+bool client_subscriber::may_subscribe(std::string_view subject, const std::string& sid,
+                                      std::uint8_t qos) const {
+  const auth::permissions* const may = port_.permissions();
+  return may == nullptr ||
+         ((qos == 0 || may_use_consumers()) &&
+          auth::may_subscribe(*may, subject, queue_of(sid)) != auth::subscribe_verdict::refused);
 }
 
 /// A wider rule, such as `$MQTT.>`, only keeps the user away from the stored state.

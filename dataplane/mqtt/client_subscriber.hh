@@ -23,6 +23,9 @@ class client_subscriber : client_part {
   /// soon.
   [[nodiscard]] std::string filter_answer(packet_type, const filter_packet&);
 
+  /// Whether its permissions would admit that call of subscribe(). A refusal is not logged.
+  [[nodiscard]] bool may_subscribe(std::string_view subject, const std::string& sid,
+                                   std::uint8_t qos) const;
   /// Whether its permissions admit subscriptions with QoS 1 and 2.
   [[nodiscard]] bool may_use_consumers() const noexcept;
   /// For a stored message, which has not passed the checks of the fan-out.

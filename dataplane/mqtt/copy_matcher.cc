@@ -180,8 +180,10 @@ void copy_matcher::check(const std::string& consumer, instant arrived_by, std::u
     const auto receiver = held_.front().receiver.lock();
     const std::uint64_t last = std::min(delivered, state.delivered);
     const bool is_in_transit =
-        state.unacknowledged >
-            (receiver == nullptr ? 0 : receiver->deliveries.ledger.count_of(consumer)) &&
+        state.unacknowledged > (receiver == nullptr
+                                    ? 0
+                                    : receiver->deliveries.ledger.count_of(consumer) +
+                                          receiver->order.count_of(sid_)) &&
         state.ack_floor < last && worker_.now < arrived_by + copy_transit_max;
     worker_.after(copy_check_interval, [=, this, kept = self] {
       if (is_in_transit) return check(consumer, arrived_by, last);

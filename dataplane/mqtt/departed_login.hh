@@ -22,7 +22,7 @@ struct departed_login {
   std::shared_ptr<const auth::user> user;               ///< null: the client needed no login
 };
 
-/// Adds what another server needs to notice that the user is removed, revoked or restricted.
+/// Adds what another process needs to notice that the user is removed, revoked or restricted.
 /// Credentials never leave the server that has checked them.
 void describe_user(protocol::json_object_writer&, const mqtt_store&, const auth::user&);
 /// returns: null if the description is invalid.

@@ -255,7 +255,7 @@ void group_member::on_message(const internal_message& message, std::string_view 
 
 void group_member::deliver(const internal_message& message, instant offered_at) {
   if (session_.granted_qos(group.sid()) != 0)
-    return session_.deliveries.on_message(group.sid(), consumer_, 1, message, offered_at);
+    return session_.deliveries.on_job(group.sid(), consumer_, message, offered_at);
   store_.send({message.reply});
   if (!has_expired(expiry_in(message.headers), worker_.unix_ms()))
     client_->subscriber.send_live(

@@ -1,3 +1,4 @@
+#include "dataplane/accounts/imported_subjects.hh"
 #include "dataplane/auth/permission.hh"
 #include "dataplane/base/check.hh"
 #include "dataplane/mqtt/message_copies.hh"
@@ -7,22 +8,6 @@
 #include "protocol/subject.hh"
 
 namespace wirebird::mqtt {
-
-namespace {
-
-/// returns: the handler for a write of the will, which a shutdown waits for.
-response_handler await_will(worker_services& worker, mqtt_session* session) {
-  // A session that has ended makes the shutdown wait anyway.
-  const std::size_t holds = session == nullptr || session->client() != nullptr ? 1 : 0;
-  worker.shutdown_holds += holds;
-  const auto on_stored = [&worker, holds](const api_response& response) {
-    if (response.failed()) worker.counts.mqtt_storage_errors.add();
-    worker.shutdown_holds -= holds;
-  };
-  return session == nullptr ? response_handler(on_stored) : session->before_successor(on_stored);
-}
-
-}  // namespace
 
 std::shared_ptr<last_will> last_will::read(mqtt_client& client, const connect_packet& packet) {
   const publish_packet& given = *packet.will;
@@ -62,8 +47,7 @@ void last_will::release(mqtt_client& client, bool may_delay) {
           {shared_from_this(),
            std::min<instant>(client.worker.now + delay, login_->end(session.store.account))});
   }
-  client.worker.soon(session.before_successor(
-      [self = shared_from_this(), &session] { self->publish(session.store, &session); }));
+  session.publish_will(shared_from_this());
 }
 
 bool last_will::reserve_memory(const mqtt_store& store, std::size_t more_bytes) {
@@ -79,37 +63,75 @@ bool last_will::reserve_memory(const mqtt_store& store, std::size_t more_bytes) 
   return true;
 }
 
-protocol::json_object_writer last_will::describe(const mqtt_store& store) const {
+/// The text is a line of JSON, followed by the properties and the payload.
+std::string last_will::seal(mqtt_client& client) {
+  WIREBIRD_ASSERT(client.session != nullptr);
+  const mqtt_store& store = client.session->store;
+  mqtt::message sealed = content;
+  sealed.subject = store.mapped(content.subject);
+  const auth::permissions* const may = client.port->permissions();
+  if (sealed.subject.empty() || client.port->is_reserved(content.subject) ||
+      (may != nullptr && !auth::may_publish(*may, sealed.subject)))
+    return {};
+  client.publisher.note_retain(sealed);
+  constexpr std::size_t later_lines_bytes = 128;  // the ID, the expiry and the publisher
+  if (id_.empty() && content.flags.qos > 0 &&
+      live_size(sealed) + later_lines_bytes <= store.message_bytes_max())
+    id_ = unique_name(client.worker);
   protocol::json_object_writer out;
-  add_members(out, "qos", unsigned{content.flags.qos}, "retain", content.flags.retains);
+  add_members(out, "subject", sealed.subject, "flags", sealed.flags.bits(), "id", id_, "delay",
+              delay_seconds_, "property_bytes", sealed.properties.size());
   // As in the header of the retained message.
-  if (is_to_be_retained(content)) out.add("source", content.user);
+  if (is_to_be_retained(sealed)) out.add("source", sealed.user);
   if (expiry_seconds_) out.add("expiry", *expiry_seconds_);
-  if (user_ != nullptr) describe_user(out, store, *user_);
-  return out;
+  if (const auto user = client.port->user())
+    describe_user(out, store, *user);
+  else
+    out.add("anonymous", true);
+  // No other server may publish what the permissions of routes keep from it.
+  is_shared_ =
+      accounts::permits_imported(store.worker.rules.route.exports, nullptr, sealed.subject);
+  return client.service.keys.seal(
+      store, client.session->record.client_id,
+      std::move(out).finish() + '\n' + sealed.properties + sealed.payload, is_shared_);
 }
 
-std::shared_ptr<last_will> last_will::adopt(mqtt_store& store, const internal_message& received,
-                                            std::string_view description) {
+std::shared_ptr<last_will> last_will::restore(const mqtt_store& store,
+                                              const session_record& record) {
   using protocol::json_member;
+  const auto opened = store.service.keys.open(store, record);
+  if (!opened) return nullptr;
+  std::string_view body = opened->text;
+  const std::string_view json = body.substr(0, body.find('\n'));
+  body.remove_prefix(std::min(json.size() + 1, body.size()));
   auto will = std::make_shared<last_will>();
   mqtt::message& content = will->content;
-  content = {std::string(received.subject), std::string(received.payload)};
-  if (const std::size_t frame = header_writer().finish().size(); received.headers.size() > frame)
-    content.properties = received.headers.substr(frame - 2, received.headers.size() - frame);
-  std::uint64_t qos = 0;
+  std::uint64_t flags = 0;
+  std::uint64_t delay = 0;
+  std::uint64_t property_bytes = 0;
   std::uint64_t expiry = UINT64_MAX;
-  const std::array wanted{json_member{"qos", &qos}, json_member{"retain", &content.flags.retains},
-                          json_member{"source", &content.user}, json_member{"expiry", &expiry}};
-  will->user_ = read_described_user(store, description);
-  if (!protocol::read_json_object(description, wanted) || qos > 2 || will->user_ == nullptr ||
-      content.subject.size() > subject_bytes_max || !protocol::is_well_formed(content.subject) ||
-      !described_user_may_publish(store, *will->user_, content.subject) ||
-      !will->reserve_memory(store, description.size()))
+  const std::array wanted{json_member{"subject", &content.subject},
+                          json_member{"flags", &flags},
+                          json_member{"id", &will->id_},
+                          json_member{"delay", &delay},
+                          json_member{"property_bytes", &property_bytes},
+                          json_member{"source", &content.user},
+                          json_member{"expiry", &expiry},
+                          json_member{"anonymous", &will->is_anonymous_}};
+  will->user_ = read_described_user(store, json);
+  if (!protocol::read_json_object(json, wanted) || will->user_ == nullptr) return nullptr;
+  content.flags = publish_flags::of(static_cast<unsigned>(flags));
+  if (content.flags.qos > 2 || content.subject.size() > subject_bytes_max ||
+      !protocol::is_well_formed(content.subject) ||
+      (!opened->is_own && !accounts::permits_imported(store.worker.rules.route.imports,
+                                                      store.account.definition(), content.subject)))
     return nullptr;
-  content.flags.qos = static_cast<std::uint8_t>(qos);
+  content.properties = body.substr(0, property_bytes);
+  content.payload = body.substr(content.properties.size());
+  will->delay_seconds_ = static_cast<std::uint32_t>(delay);
   if (expiry <= UINT32_MAX) will->expiry_seconds_ = static_cast<std::uint32_t>(expiry);
-  will->is_mapped_ = will->is_adopted_ = true;
+  will->is_mapped_ = will->is_restored_ = true;
+  will->is_foreign_ = !opened->is_own;
   will->refuse_ = [&worker = store.worker](std::string_view subject) {
     worker.counts.publishes_refused.add();
     worker.log("Publish Violation - Will from a stopped server, Subject " + worker.quote(subject));
@@ -122,19 +144,33 @@ bool last_will::authorize(mqtt_store& store) {
   if (content.subject.empty()) return false;
   if ((user_ != nullptr && user_->may && !auth::may_publish(*user_->may, content.subject)) ||
       (login_ != nullptr && !login_->may_publish(store, content.subject)) ||
-      (is_adopted_ && !described_user_may_publish(store, *user_, content.subject)))
+      (is_restored_ && !described_user_may_publish(store, *user_, content.subject)) ||
+      (is_anonymous_ && store.worker.rules.mqtt_login.required))
     refuse_(std::exchange(content.subject, {}));
   return !content.subject.empty();
 }
 
-void last_will::publish(mqtt_store& store, mqtt_session* session) {
-  if (!store.client().connect() || !authorize(store)) return;
-  if (expiry_seconds_)
+void last_will::publish(mqtt_store& store, const response_handler& done) {
+  if (!store.client().connect()) return done({api_error::no_responders, "the server has stopped"});
+  if (!authorize(store)) return done({});
+  const bool is_first = !std::exchange(was_published_, true);
+  if (is_first && expiry_seconds_)
     content.properties.insert(0, expiry_line(*expiry_seconds_, store.worker.unix_ms()));
-  const message_copies copies(store, content);
-  copies.publish(store.client(), {});
-  if (is_to_be_retained(content)) retain(store, content, await_will(store.worker, session));
-  if (content.flags.qos > 0) copies.store_all(await_will(store.worker, session));
+  const message_copies copies(store, content, id_);
+  if (is_first) copies.publish(store.client(), {});
+  // A successor has to wait for both writes, even if one of them fails.
+  const auto outcome = std::make_shared<std::pair<int, api_response>>(1, api_response());
+  const auto on_stored = [&worker = store.worker, outcome, done](const api_response& response) {
+    if (response.failed()) {
+      worker.counts.mqtt_storage_errors.add();
+      outcome->second = {response.error, response.description};
+    }
+    if (--outcome->first == 0) done(outcome->second);
+  };
+  outcome->first += (is_to_be_retained(content) ? 1 : 0) + (content.flags.qos > 0 ? 1 : 0);
+  if (is_to_be_retained(content)) retain(store, content, on_stored);
+  if (content.flags.qos > 0) copies.store_all(on_stored);
+  on_stored({});
 }
 
 }  // namespace wirebird::mqtt

@@ -5,31 +5,36 @@
 namespace wirebird::mqtt {
 
 /// The will of a client. The client may be gone by the time that a fan-out can begin, so its store
-/// publishes the will.
+/// publishes the will. The session record has a sealed copy, for the case that this process ends.
 class last_will : public std::enable_shared_from_this<last_will> {
  public:
   /// Closes the client if the will is invalid.
   [[nodiscard]] static std::shared_ptr<last_will> read(mqtt_client&, const connect_packet&);
+  /// returns: the text for the record; an empty one if the client may not publish the will.
+  /// requires: a session.
+  [[nodiscard]] std::string seal(mqtt_client&);
+  /// returns: null unless the record has a will that this server can open.
+  [[nodiscard]] static std::shared_ptr<last_will> restore(const mqtt_store&, const session_record&);
+
   /// Publishes it in a later step, or after its Will Delay Interval. requires: a session.
   void release(mqtt_client&, bool may_delay);
-  /// `session`: its successor waits until the will is stored; null for a delayed will.
-  void publish(mqtt_store&, mqtt_session* session);
-  /// Applies the account's mappings once, and checks the login. A refusal is logged, and final.
-  [[nodiscard]] bool authorize(mqtt_store&);
+  /// Calls `done` once, perhaps within this call. After a failure, another call repeats only the
+  /// writes to JetStream.
+  void publish(mqtt_store&, const response_handler& done);
   [[nodiscard]] std::chrono::seconds delay_in(const session_record& of) const noexcept {
-    return std::chrono::seconds(std::min(delay_seconds_, of.expiry_seconds));
+    return std::chrono::seconds(of.is_clean ? 0 : std::min(delay_seconds_, of.expiry_seconds));
   }
-
-  /// returns: what adopt() needs beside the subject, the properties and the payload.
-  [[nodiscard]] protocol::json_object_writer describe(const mqtt_store&) const;
-  /// For a will that another server has authorized. returns: null if this one cannot keep it.
-  [[nodiscard]] static std::shared_ptr<last_will> adopt(mqtt_store&, const internal_message&,
-                                                        std::string_view description);
-  [[nodiscard]] bool is_adopted() const noexcept { return is_adopted_; }
+  [[nodiscard]] bool was_published() const noexcept { return was_published_; }
+  /// Whether the other servers of the cluster can open its sealed copy.
+  [[nodiscard]] bool is_shared() const noexcept { return is_shared_; }
+  /// Whether another server has sealed it.
+  [[nodiscard]] bool is_foreign() const noexcept { return is_foreign_; }
 
   mqtt::message content;
 
  private:
+  /// Applies the account's mappings once, and checks the login. A refusal is logged, and final.
+  [[nodiscard]] bool authorize(mqtt_store&);
   /// Charges the account for a will that waits. returns: false without memory.
   [[nodiscard]] bool reserve_memory(const mqtt_store&, std::size_t more_bytes);
 
@@ -38,9 +43,14 @@ class last_will : public std::enable_shared_from_this<last_will> {
   std::unique_ptr<departed_login> login_;  ///< null unless the will has a delay
   std::shared_ptr<const auth::user> user_;
   std::function<void(std::string_view subject)> refuse_;
+  std::string id_;  ///< the `Nats-Msg-Id` of its stored copy, so that a repetition does no harm
   heap_charge charge_;
   bool is_mapped_ = false;
-  bool is_adopted_ = false;
+  bool is_restored_ = false;
+  bool is_anonymous_ = false;  ///< it is restored, and its client needed no login
+  bool is_shared_ = false;
+  bool is_foreign_ = false;
+  bool was_published_ = false;
 };
 
 }  // namespace wirebird::mqtt

@@ -2,6 +2,8 @@
 mqtt_sources = [
   'packet_reader.cc', 'mqtt_client.cc', 'client_publisher.cc', 'answer_queue.cc',
   'client_subscriber.cc', 'message_copies.cc', 'mqtt_store.cc', 'stored_deliveries.cc',
+  'delivery_order.cc', 'delivery_budget.cc', 'consumer_feed.cc', 'backlog_turns.cc',
+  'client_publisher_release.cc',
 ]
 # No load spends noticeable time in these files. See `cold_args` in the root's meson.build.
 mqtt_cold_sources = [
@@ -9,8 +11,10 @@ mqtt_cold_sources = [
   'abandoned_sessions.cc', 'absent_sessions.cc', 'departed_login.cc', 'group_directory.cc',
   'group_member.cc', 'last_will.cc', 'mqtt_service.cc', 'request_inbox.cc', 'retained_catch_up.cc',
   'retained_reader.cc', 'session_groups.cc', 'session_handover.cc', 'session_opener.cc',
-  'shared_group.cc', 'stored_deliveries_recovery.cc', 'stream_setup.cc', 'subscribe_job.cc',
-  'import_queue.cc', 'import_quota.cc', 'server_quota.cc', 'will_transfer.cc', 'imported_copies.cc',
+  'shared_group.cc', 'stored_deliveries_retained.cc', 'stream_setup.cc', 'subscribe_job.cc',
+  'import_queue.cc', 'import_quota.cc', 'server_quota.cc', 'will_keys.cc', 'imported_copies.cc',
+  'consumer_check.cc', 'lost_servers.cc', 'mqtt_session_will.cc', 'suspended_filters.cc',
+  'retained_index.cc',
 ]
 mqtt_target = {'include_directories': root_include, 'dependencies': [accounts_dep, login_dep],
   'override_options': as_one_unit}

@@ -10,6 +10,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <string>
 #include <string_view>
 
 namespace wirebird::broker {
@@ -100,6 +101,15 @@ struct cipher_inputs {
   std::string associated;                ///< is authenticated, but not a part of the result
 };
 
+/// The source of the keys with which this server seals wills. The server sets the first three
+/// members before its workers start.
+struct will_secret {
+  std::string secret;                     ///< empty: no will is stored
+  bool is_kept = false;                   ///< the next process of this server gets the same one
+  bool is_old = false;                    ///< an earlier process has had it
+  std::atomic<bool> has_watcher = false;  ///< a worker looks for the wills of lost servers
+};
+
 /// What a worker knows about the block `mqtt`. Defaults are nats-server's.
 struct mqtt_rules : protocol::broker_mqtt_options {
   duration ack_wait = std::chrono::seconds(30);
@@ -111,7 +121,8 @@ struct mqtt_rules : protocol::broker_mqtt_options {
   std::string domain;                   ///< `js_domain`
   std::string own_domain;               ///< of this server's JetStream
   std::vector<std::pair<std::string, std::string>> account_domains;  ///< `default_js_domain`
-  /// The users that keep their retained messages at a reload. Empty: all do.
+  /// The permissions for the stored wills and retained messages of users. Empty: the name in a
+  /// CONNECT does not identify a configured user.
   std::map<std::string, std::optional<auth::permissions>> users;
   /// Applies `pinned_certs` of the listener. The certificate may be null. Empty: any is admitted.
   std::function<bool(const stream::peer_certificate*, auth::connection_kind)> admits_certificate;
@@ -121,6 +132,7 @@ struct mqtt_rules : protocol::broker_mqtt_options {
   std::optional<std::string> (*decrypt)(const cipher_inputs&, std::string_view) = nullptr;
   std::shared_ptr<recent_takeovers> takeovers = std::make_shared<recent_takeovers>();
   std::shared_ptr<connect_queue> connects = std::make_shared<connect_queue>();
+  std::shared_ptr<will_secret> wills = std::make_shared<will_secret>();
   /// For delete_abandoned_sessions(). A collision or a reload only repeats a scan.
   using account_marks = std::array<std::atomic<std::uint64_t>, 256>;
   std::shared_ptr<account_marks> scanned_accounts = std::make_shared<account_marks>();

@@ -1,5 +1,7 @@
 #include "dataplane/mqtt/mqtt_client.hh"
 
+#include "dataplane/mqtt/suspended_filters.hh"
+
 #include <algorithm>
 #include <vector>
 
@@ -156,12 +158,24 @@ void mqtt_client::on_login() {
   port->pause();
   session = std::make_shared<mqtt_session>(service.store_of(port->account()), this,
                                            port->credentials().name, session_expiry_);
+  if (will_ != nullptr) session->store_will(will_->seal(*this));
   session->open(starts_clean_);
+}
+
+void mqtt_client::on_permissions_changed() {
+  if (session == nullptr) return;
+  session->groups.update_announcements();
+  session->soon([this] {
+    if (will_ != nullptr)
+      if (std::string sealed = will_->seal(*this); sealed.empty() != session->record.will.empty())
+        session->store_will(std::move(sealed));
+    suspend_or_resume_filters(*session);
+  });
 }
 
 void mqtt_client::accept(bool has_session) {
   if (!awaits_connack()) return;
-  if (service.is_stopping && has_retained_will()) return close(close_reason::server_shutdown);
+  if (service.is_stopping && has_open_will()) return close(close_reason::server_shutdown);
   phase_ = phase::connected;
   if (silence_max_ != duration::zero()) worker.timers.arm(*this, worker.now + silence_max_);
   if (!is_version_5()) return send(connack_packet(level_, has_session, {}));
@@ -212,7 +226,8 @@ void mqtt_client::on_disconnect(std::string_view body) {
   if (properties.session_expiry) session->set_expiry(*properties.session_expiry);
   if (code == reason_code::success) drop_will();
   phase_ = phase::disconnected;
-  if (!session->deliveries.ledger.entries().empty()) session->save_ledger();
+  session->consumers.stop_listening();
+  if (session->deliveries.has_open_messages()) session->save_ledger();
   // Reading goes on, so that the end of TLS or WebSocket does not count as discarded input.
   const auto finish = [this] { session->soon([this] { close(close_reason::client_closed); }); };
   answers.add([this, finish] { session->when_saved(finish); });
@@ -283,13 +298,17 @@ void mqtt_client::stop_jobs() {
   session->soon([this] { session->groups.stop_deliveries(); });
 }
 
-bool mqtt_client::publish_retained_will() {
-  if (awaits_connack() || !has_retained_will()) return false;
-  if (will_->delay_in(session->record) > 0s) {
-    using enum will_transfer::readiness;
-    const auto adopter = service.wills.readiness_for(session->store);
-    if (adopter == ready) close(close_reason::server_shutdown);
-    if (adopter != impossible) return true;
+void mqtt_client::drop_will() {
+  if (std::exchange(will_, {}) != nullptr && session != nullptr) session->store_will({});
+}
+
+bool mqtt_client::release_will_for_shutdown() {
+  if (is_stopped_) return session->is_finishing_will();
+  if (awaits_connack() || !has_open_will()) return false;
+  if (will_->delay_in(session->record) > 0s && !session->record.will.empty() &&
+      service.keys.outlasts_stop(will_->is_shared())) {
+    close(close_reason::server_shutdown);
+    return true;
   }
   is_stopped_ = true;
   std::exchange(will_, {})->release(*this, false);
@@ -316,11 +335,9 @@ void mqtt_client::on_closing(close_reason reason, instant now) {
   send_last_packet(reason);
   leave_connect_queue();
   // The input that a successor has cut off may end with DISCONNECT.
-  if (is_replaced_ && reader.has_unread_input()) drop_will();
+  if (awaits_connack() || (is_replaced_ && reader.has_unread_input())) drop_will();
   worker.counts.input_discarded_bytes.add(reader.deferred_bytes());
-  if (will_ != nullptr && !awaits_connack() &&
-      (reason != close_reason::duplicate_client_id || is_version_5()))
-    std::exchange(will_, {})->release(*this, true);
+  if (will_ != nullptr) std::exchange(will_, {})->release(*this, true);
   if (session != nullptr) session->end();
 }
 

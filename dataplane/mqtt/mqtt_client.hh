@@ -18,10 +18,11 @@ class mqtt_client final : public broker::client_dialect, private timer {
 
   void parse(const slice& piece, std::string_view& input) override;
   void on_login() override;
-  void on_permissions_changed() override {
-    if (session != nullptr) session->groups.update_announcements();
-  }
+  void on_permissions_changed() override;
   void on_workers_caught_up() override { std::exchange(after_workers_, {})(); }
+  void on_output_taken() override {
+    if (session != nullptr && session->client() != nullptr) session->deliveries.on_output_taken();
+  }
   bool is_busy() const noexcept override {
     return !answers.empty() || after_workers_ || reader.is_waiting();
   }
@@ -56,6 +57,10 @@ class mqtt_client final : public broker::client_dialect, private timer {
   }
   [[nodiscard]] bool takes_messages() const noexcept {
     return !port->is_peer_gone() && !is_replaced_ && !is_mute_ && !has_disconnected();
+  }
+  /// Whether the server may start a subscribe_job of its own through answer_queue::run_alone().
+  [[nodiscard]] bool is_between_packets() const noexcept {
+    return phase_ == phase::connected && reader.is_gate_open() && !after_workers_;
   }
   [[nodiscard]] bool is_mute() const noexcept { return is_mute_; }
   [[nodiscard]] bool is_replaced() const noexcept { return is_replaced_; }
@@ -95,10 +100,10 @@ class mqtt_client final : public broker::client_dialect, private timer {
   void leave_connect_queue() noexcept {
     if (connects_ != nullptr) std::exchange(connects_, {})->leave(ticket_);
   }
-  void drop_will() noexcept { will_.reset(); }
-  /// For a shutdown, while the device is still connected. If another server can wait out the delay
-  /// of the will, this closes the client instead. returns: false once it has no such will.
-  [[nodiscard]] bool publish_retained_will();
+  void drop_will();
+  /// Publishes the will while the device is still connected. If a server can wait out the delay of
+  /// the will, this closes the client instead. returns: false once nothing is left to do.
+  [[nodiscard]] bool release_will_for_shutdown();
 
   mqtt_service& service;
   worker_services& worker;
@@ -116,9 +121,7 @@ class mqtt_client final : public broker::client_dialect, private timer {
  private:
   enum class phase : std::uint8_t { expecting, connecting, connected, disconnected };
 
-  [[nodiscard]] bool has_retained_will() const noexcept {
-    return will_ != nullptr && will_->content.flags.retains && !has_ended();
-  }
+  [[nodiscard]] bool has_open_will() const noexcept { return will_ != nullptr && !has_ended(); }
   void on_connect(const connect_packet&);
   void on_filters(packet_type, std::string_view body, std::string_view& rest);
   void on_acknowledgement(packet_type, std::string_view body, std::string_view& rest);

@@ -1,7 +1,6 @@
 #include "dataplane/mqtt/mqtt_service.hh"
 
 #include "dataplane/mqtt/mqtt_client.hh"
-#include "dataplane/mqtt/retained_messages.hh"
 
 namespace wirebird::mqtt {
 
@@ -30,25 +29,32 @@ mqtt_store& mqtt_service::store_of(accounts::account_id id) {
 void mqtt_service::on_reload(const auth::user_mapping& users) {
   last_reload = users.weak_from_this().lock();
   for (auto& [account, store] : stores_) store.imports.on_reload();
-  worker.soon([this] {
-    for (auto& [account, store] : stores_) delete_forbidden_retained(store);
-  });
 }
 
 void mqtt_service::prepare_shutdown(duration limit) {
   ++worker.shutdown_holds;
-  worker.soon([this, limit] {
-    wills.prepare_shutdown();
-    publish_retained_wills(worker.now + limit, limit);
+  worker.soon([this, limit] { publish_wills(worker.now + limit, limit); });
+}
+
+void mqtt_service::confirm_sessions() {
+  if (std::exchange(is_confirming_, true)) return;
+  const auto confirm = [this] {
+    for (auto& [account, store] : stores_)
+      for (const auto& [hash, session] : store.sessions) session->confirm_ownership();
+  };
+  confirm();
+  // The first answers may come from a leader that has not learnt of its successor yet.
+  worker.after(election_time_max, [this, confirm] {
+    is_confirming_ = false;
+    confirm();
   });
 }
 
 /// A will follows the last input of its device, and takes effect before that device can reconnect.
-void mqtt_service::publish_retained_wills(instant input_deadline, duration limit) {
+void mqtt_service::publish_wills(instant input_deadline, duration limit) {
   constexpr std::size_t wills_per_turn = 256;
   if (!is_stopping && (worker.shutdown_holds <= 1 || worker.now >= input_deadline)) {
     is_stopping = true;
-    wills.warn_adopters();
     for (auto& [account, store] : stores_) store.absent.prepare_shutdown();
   }
   bool is_finished = is_stopping;
@@ -56,11 +62,11 @@ void mqtt_service::publish_retained_wills(instant input_deadline, duration limit
     std::size_t left = is_stopping && !store.is_busy() ? wills_per_turn : 0;
     for (auto each = store.sessions.begin(); each != store.sessions.end() && left > 0; ++each)
       if (mqtt_client* const client = each->second->client())
-        if (client->publish_retained_will()) --left;
+        if (client->release_will_for_shutdown()) --left;
     is_finished = is_finished && left == wills_per_turn;
   }
   if (is_finished) return delete_clean_consumers(limit);
-  worker.after(1ms, [=, this] { publish_retained_wills(input_deadline, limit); });
+  worker.after(1ms, [=, this] { publish_wills(input_deadline, limit); });
 }
 
 void mqtt_service::delete_clean_consumers(duration limit) {

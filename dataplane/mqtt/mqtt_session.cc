@@ -22,17 +22,6 @@ mqtt_session::mqtt_session(mqtt_store& in, mqtt_client* owner, std::string_view 
   if (owner == nullptr) connected_.cancel();
 }
 
-/// Claims the record as a clean session, which then ends. A device that connects meanwhile waits.
-void mqtt_session::expire(mqtt_store& in, const session_record& old, std::uint64_t sequence) {
-  const auto session = std::make_shared<mqtt_session>(in, nullptr, old.client_id, 0U);
-  in.sessions.emplace(session->hash, session);
-  ++in.worker.shutdown_holds;
-  session->record.filters = old.filters;
-  session->record.consumers = old.consumers;
-  session->unreleased = 1;
-  session->claim(sequence, ignore_response);
-}
-
 void mqtt_session::open(bool starts_clean) {
   store.sessions.emplace(hash, shared_from_this());
   opener_ = std::make_unique<session_opener>(*this, starts_clean);
@@ -52,7 +41,7 @@ void mqtt_session::claim(std::uint64_t replaced, response_handler done) {
     }
     next(response);
   };
-  write_record(replaced, client_ != nullptr, before_successor(on_written));
+  write_record(replaced, client_ != nullptr || !record.will.empty(), before_successor(on_written));
 }
 
 void mqtt_session::accept(bool is_resumed) {
@@ -71,6 +60,7 @@ void mqtt_session::accept(bool is_resumed) {
 
 handover_answer mqtt_session::on_successor(const handover_request& request) {
   using enum handover_answer;
+  write_at_ = {};  // this successor waits for the last write, and needs no gap
   if (claimed_ == 0) return is_writing_ ? busy : free;
   // The claim of a successor with an outdated record fails, and the successor asks again.
   if (claimed_ > request.sequence) return free;
@@ -138,6 +128,7 @@ void mqtt_session::unsubscribe(const std::vector<filter_packet>& packets) {
         client_->port->unsubscribe(part.sid);
         groups.remove_member(part.sid);
         stop_storing(part.sid);
+        deliveries.retained.erase(part.sid);
         if (catch_up != nullptr) catch_up->remove(part.sid);
       }
     }
@@ -248,10 +239,25 @@ void mqtt_session::write() {
 }
 
 void mqtt_session::write_record(std::uint64_t replaced, bool claims, response_handler done) {
-  if (!record.is_clean)
-    record.ledger = deliveries.ledger.text(client_ == nullptr || client_->has_disconnected());
+  if (!record.is_clean && !is_absent_)
+    record.ledger = deliveries.ledger.text(client_ == nullptr || client_->has_disconnected()) +
+                    deliveries.retained.text(store.message_bytes_max() / 16);
+  constexpr std::size_t header_bytes = 128;
+  std::string json = session_json(record, store.origin());
+  // Such a will is still published unless the server crashes.
+  if (!record.will.empty() && json.size() + header_bytes > store.message_bytes_max()) {
+    record.will.clear();
+    json = session_json(record, store.origin());
+  }
+  if (!record.will.empty())
+    stored_will_ = digest_of_will(record);
+  else if (stored_will_ != 0)
+    done = [this, next = std::move(done)](const api_response& response) {
+      if (!response.failed()) stored_will_ = 0;
+      next(response);
+    };
   store.append_session(
-      {store.session_subject(hash), session_json(record, store.origin()),
+      {store.session_subject(hash), json,
        header_writer().add(expected_sequence_header, std::to_string(replaced)).finish()},
       claims ? std::string_view(hash) : std::string_view(), std::move(done));
 }
@@ -271,11 +277,12 @@ void mqtt_session::end() {
   stop_deliveries();
   groups.remove_members();
   deliveries.return_shared();
-  if (record.may_expire() && sequence_ != 0) {
+  share.release();
+  if ((record.may_expire() || (will_ != nullptr && !record.will.empty())) && sequence_ != 0) {
     record.ended_at = worker.unix_ms();
     save();
   }
-  if (!record.is_clean && !deliveries.ledger.entries().empty()) {
+  if (!record.is_clean && deliveries.has_open_messages()) {
     deliveries.hand_over();
     if (!is_saved) save();
   }
@@ -311,14 +318,16 @@ void mqtt_session::delete_exchanges(const session_record& of, const response_han
 void mqtt_session::clean_up() {
   if (sequence_ != 0) {
     groups.leave_unrecorded();
-    store.absent.watch(hash, sequence_, record.expiry(),
-                       will_ ? std::move(*will_) : delayed_will());
+    if (!record.is_clean || will_ != nullptr) watch_absence();
   }
   if (!record.is_clean) return consumers.delete_unsaved();
   // Without a claim, the consumers still belong to the session that it wanted to resume.
   if (claimed_ != 0) consumers.delete_all();
-  if (sequence_ == 0) return;
-  delete_exchanges(record, [this, done = before_successor(ignore_response)](const auto& purged) {
+  if (sequence_ == 0 || will_ != nullptr) return;
+  const auto done = before_successor([this](const api_response& deleted) {
+    if (deleted.is_outage()) watch_absence();
+  });
+  delete_exchanges(record, [this, done](const api_response& purged) {
     if (purged.failed()) return done(purged);
     groups.when_left([this, done] {
       store.when_free([this, done] { store.delete_message(session_stream, sequence_, done); });

@@ -1,5 +1,7 @@
 #pragma once
 
+#include "dataplane/mqtt/delivery_budget.hh"
+#include "dataplane/mqtt/delivery_order.hh"
 #include "dataplane/mqtt/retained_catch_up.hh"
 #include "dataplane/mqtt/session_consumers.hh"
 #include "dataplane/mqtt/session_groups.hh"
@@ -15,8 +17,11 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
  public:
   /// A session with an expiry of 0 is clean: it ends with its connection.
   mqtt_session(mqtt_store&, mqtt_client*, std::string_view client_id, std::uint32_t expiry_seconds);
-  /// Deletes a session without a connection, unless its record has changed.
-  static void expire(mqtt_store&, const session_record&, std::uint64_t sequence);
+  /// For a session without a connection, unless its record has changed. This claims the record,
+  /// publishes the will, which may be null, and removes the record's will. `expires`: the whole
+  /// session is deleted.
+  static void finish_absent(mqtt_store&, const session_record&, std::uint64_t sequence,
+                            const std::shared_ptr<last_will>&, bool expires);
 
   /// Takes the session over, and sends CONNACK. The client reads nothing until then.
   void open(bool starts_clean);
@@ -26,8 +31,17 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   /// The client is closed. This cancels the work that while_connected() guards.
   void end();
   void set_expiry(std::uint32_t seconds);
-  /// Before end(). requires: the session is not clean.
+  /// Replaces the sealed will of the record. An empty text removes it.
+  void store_will(std::string sealed);
+  /// Publishes the will in a later step, and then removes it from the record. A successor waits.
+  void publish_will(const std::shared_ptr<last_will>&);
+  [[nodiscard]] bool is_finishing_will() const noexcept {
+    return is_publishing_will_ || (is_writing_ && stored_will_ != 0);
+  }
+  /// The will passes to absent_sessions when this object ends.
   void delay_will(delayed_will will) { will_ = std::make_unique<delayed_will>(std::move(will)); }
+  /// Closes the client if another server has claimed the record to publish its will.
+  void confirm_ownership();
   /// returns: null after end().
   [[nodiscard]] mqtt_client* const& client() const noexcept { return client_; }
 
@@ -104,6 +118,8 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   worker_services& worker;
   const std::string hash;  ///< of the client ID
   session_record record;   ///< save() has to follow a change
+  delivery_order order{*this};
+  delivery_share share{*this};
   stored_deliveries deliveries{*this};
   session_consumers consumers{*this};
   session_groups groups{*this};
@@ -111,6 +127,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   std::unique_ptr<retained_catch_up> catch_up;  ///< null unless it has subscribed recently
   std::size_t unreleased = 0;  ///< QoS 2 messages of this connection that may lack their PUBREL
   bool has_no_local = false;   ///< a filter of this connection has, or has had, No Local
+  bool awaits_filter_review = false;  ///< suspend_or_resume_filters() will try again
 
  private:
   /// What has been started after the end of the client.
@@ -122,6 +139,7 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   void write_record(std::uint64_t replaced, bool claims, response_handler);
   void wind_down();
   void clean_up();
+  void watch_absence();
 
   mqtt_client* client_;
   broker::work_handle connected_;
@@ -133,9 +151,12 @@ class mqtt_session : public std::enable_shared_from_this<mqtt_session> {
   std::vector<continuation> after_write_;
   std::vector<continuation> after_next_write_;
   std::unique_ptr<delayed_will> will_;
-  unsigned open_work_ = 0;  ///< see before_successor()
+  std::size_t stored_will_ = 0;  ///< the digest_of_will() that the stored record may have
+  unsigned open_work_ = 0;       ///< see before_successor()
   ending ending_ = ending::nothing;
+  const bool is_absent_ = client_ == nullptr;  ///< it has never had a client
   bool is_writing_ = false;
+  bool is_publishing_will_ = false;
 };
 
 }  // namespace wirebird::mqtt

@@ -34,7 +34,7 @@ mqtt_store::mqtt_store(mqtt_service& of, broker::account_port& in)
       worker(of.worker),
       account(in),
       origin_(rules().short_hash(worker.server().name)),
-      id_(rules().short_hash(worker.server().id, process_tag_size) + unique_name(worker, 8)),
+      id_(process_tag(rules(), worker.server().id) + unique_name(worker, 8)),
       reply_prefix_(std::string(reply_root).append(id_).append(".")),
       domain_(rules().domain),
       last_number_(retain_flags_sid) {
@@ -42,6 +42,15 @@ mqtt_store::mqtt_store(mqtt_service& of, broker::account_port& in)
     if (name == in.name() && !usual.empty()) domain_ = usual;
   if (domain_.empty()) domain_ = rules().own_domain;
   if (domain_ != rules().own_domain) api_prefix_ = "$JS." + domain_ + ".API.";
+}
+
+std::string mqtt_store::process_tag(const mqtt_rules& rules, std::string_view server_id) {
+  return rules.short_hash(server_id, process_tag_size);
+}
+
+std::size_t mqtt_store::message_bytes_max() const noexcept {
+  const std::int64_t own = worker.limits.max_payload;
+  return static_cast<std::size_t>(is_local() ? own : std::min(own, worker.hub_max_payload()));
 }
 
 std::string mqtt_store::mapped(std::string_view subject) const {
@@ -80,6 +89,7 @@ void mqtt_store::on_connected() {
 
 void mqtt_store::on_disconnected() {
   const api_response lost{api_error::no_responders, "no memory for JetStream's messages"};
+  worker.soon([this] { retained_subjects.drop(); });
   // A session leaves the map only in a later continuation.
   for (const auto& [hash, each] : sessions) each->fail("read from JetStream", lost);
 }
@@ -235,7 +245,7 @@ void mqtt_store::append_session(internal_message message, std::string_view claim
 /// A write with an impossible condition stores nothing, and its error names the last sequence.
 void mqtt_store::await_writes(const stream_names& in, response_handler handler) {
   const bool is_for_sessions = in.name == session_stream.name;
-  append({is_for_sessions ? session_subject("barrier") : in.subject("$MQTT.barrier"),
+  append({is_for_sessions ? session_subject("barrier") : in.subject(barrier_subject),
           {},
           header_writer().add("Nats-Expected-Last-Sequence", "999999999999999999").finish()},
          std::move(handler));

@@ -1,8 +1,10 @@
 #pragma once
 
 #include "dataplane/mqtt/absent_sessions.hh"
+#include "dataplane/mqtt/backlog_turns.hh"
 #include "dataplane/mqtt/group_directory.hh"
 #include "dataplane/mqtt/import_queue.hh"
+#include "dataplane/mqtt/retained_index.hh"
 #include "dataplane/mqtt/retained_reader.hh"
 #include "dataplane/mqtt/session_handover.hh"
 #include "dataplane/mqtt/stream_setup.hh"
@@ -17,6 +19,8 @@ namespace wirebird::mqtt {
 inline constexpr duration clean_consumer_expiry = std::chrono::hours(24);
 /// JetStream starts an election after 4 to 9 s, and may need a second one.
 inline constexpr duration election_time_max = 20s;
+/// Follows the prefix of a stream in the write of await_writes().
+inline constexpr std::string_view barrier_subject = "$MQTT.barrier";
 
 /// `tag`: of the envelope in which the message was posted; empty for any other message.
 using message_handler = std::function<void(const internal_message&, std::string_view tag)>;
@@ -149,6 +153,10 @@ class mqtt_store final : broker::local_client::listener {
   }
   /// Unique among all stores of all servers.
   [[nodiscard]] const std::string& id() const noexcept { return id_; }
+  /// returns: the beginning of the IDs of that server's stores.
+  [[nodiscard]] static std::string process_tag(const mqtt_rules&, std::string_view server_id);
+  /// A larger write would close the leaf connection to the hub that stores it.
+  [[nodiscard]] std::size_t message_bytes_max() const noexcept;
   /// Whether this server is part of the JetStream that it uses.
   [[nodiscard]] bool is_local() const noexcept;
   /// Whether a worker of this process has written the record.
@@ -172,7 +180,10 @@ class mqtt_store final : broker::local_client::listener {
   absent_sessions absent{*this};
   group_directory groups{*this};
   retained_reader retained{*this};
+  retained_index retained_subjects{*this};
   import_queue imports{*this};
+  backlog_turns turns{worker};
+  std::size_t delivery_bytes = 0;  ///< the account's part of the delivery_budget
   /// The sessions that have a client or unfinished work, by the hash of the client ID. They add and
   /// remove themselves.
   std::multimap<std::string, std::shared_ptr<mqtt_session>, std::less<>> sessions;

@@ -18,6 +18,7 @@ class packet_reader : client_part {
 
   void parse(const slice& piece, std::string_view& input);
   void set_gate(gate);
+  [[nodiscard]] bool is_gate_open() const noexcept { return gate_ == gate::open; }
   /// Defers further packets. returns: the function that ends the wait.
   [[nodiscard]] continuation wait_for_store();
   void schedule_deferred(duration delay = {});

@@ -66,7 +66,7 @@ void retained_catch_up::load(std::uint64_t last, instant checked_at) {
     after = std::min(after, each.covered);
   }
   if (sids.empty() || has_forgotten_) return finish(last, checked_at);
-  const bool has_backlog = !session_.deliveries.ledger.entries().empty();
+  const bool has_backlog = !session_.deliveries.ledger.entries().empty() || !session_.order.empty();
   const auto send = [=, this](std::size_t index, const mqtt::message& found,
                               std::uint64_t sequence) {
     if (!client_->takes_messages() || has_forgotten_) return false;
@@ -76,7 +76,7 @@ void retained_catch_up::load(std::uint64_t last, instant checked_at) {
       return true;
     // A consumer with a backlog may still deliver the message.
     if (!has_backlog || to->second.has_failed || to->second.qos == 0 || found.flags.qos == 0)
-      session_.deliveries.send_retained(to->first, to->second.qos, found);
+      session_.deliveries.send_retained(to->first, to->second.qos, found, sequence);
     return true;
   };
   const auto on_done = [=, this](const api_response& outcome) {

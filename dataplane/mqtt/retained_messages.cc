@@ -15,19 +15,6 @@ void announce_deletion(mqtt_store& store, std::string_view subject, std::uint64_
       1s, [&store, marker] { store.delete_message(retained_stream, marker, ignore_response); });
 }
 
-/// `replaced`: the sequence that the present message must have; empty: any.
-void write_retained(mqtt_store& store, const mqtt::message& message, std::string_view replaced,
-                    response_handler done) {
-  if (message.payload.empty())
-    done = [&store, subject = message.subject, next = std::move(done)](const auto& response) {
-      if (!response.failed()) announce_deletion(store, subject, response.sequence);
-      next(response);
-    };
-  store.append({retained_stream.subject(message.subject), message.payload,
-                retained_headers(message).add(expected_sequence_header, replaced).finish()},
-               std::move(done));
-}
-
 }  // namespace
 
 /// Sparkplug forbids the flag on a birth, and nats-server ignores both then.
@@ -42,26 +29,29 @@ void retain(mqtt_store& store, mqtt::message message, response_handler done) {
     if (!message.payload.empty()) store.send({message.subject, message.payload});
   }
   message.origin = store.origin();
-  write_retained(store, message, {}, std::move(done));
+  if (message.payload.empty())
+    done = [&store, subject = message.subject, next = std::move(done)](const auto& response) {
+      if (!response.failed()) announce_deletion(store, subject, response.sequence);
+      next(response);
+    };
+  store.retained_subjects.note_write(message.subject);
+  store.append({retained_stream.subject(message.subject), message.payload,
+                retained_headers(message).finish()},
+               std::move(done));
 }
 
-void delete_forbidden_retained(mqtt_store& store) {
-  const auto rules = store.worker.rules.mqtt;
-  if (rules->users.empty()) return;
-  const auto review = [&store, rules](std::size_t, const mqtt::message& found,
-                                      std::uint64_t sequence) {
-    if (found.user.empty() || found.origin != store.origin()) return true;
-    std::string_view published = found.subject;
-    if (sparkplug_kind_of(published) == sparkplug_kind::birth_certificate)
-      published.remove_prefix(certificate_prefix.size());
-    const auto user = rules->users.find(found.user);
-    if (user == rules->users.end() ||
-        (user->second && !auth::may_publish(*user->second, published)))
-      write_retained(store, {found.subject, {}, found.flags, found.user, found.origin},
-                     std::to_string(sequence), ignore_response);
-    return true;
-  };
-  store.retained.visit({{">"}, review, ignore_response});
+bool is_withheld(const mqtt_store& store, const mqtt::message& found) {
+  const auto& users = store.rules().users;
+  const auto user = found.user.empty() ? users.end() : users.find(found.user);
+  if (user == users.end() || !user->second) return false;
+  // Behind a leaf connection, another user may have the same name.
+  if (found.origin != store.origin() && store.worker.has_links() &&
+      store.worker.server().cluster.empty())
+    return false;
+  std::string_view published = found.subject;
+  if (sparkplug_kind_of(published) == sparkplug_kind::birth_certificate)
+    published.remove_prefix(certificate_prefix.size());
+  return !auth::may_publish(*user->second, published);
 }
 
 }  // namespace wirebird::mqtt

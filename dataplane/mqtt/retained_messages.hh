@@ -2,7 +2,7 @@
 
 #include "dataplane/mqtt/mqtt_store.hh"
 
-/// Writes to `$MQTT_rmsgs`.
+/// The rules for the messages of `$MQTT_rmsgs`.
 namespace wirebird::mqtt {
 
 /// Whether the message has the flag, or is a Sparkplug B birth.
@@ -10,7 +10,8 @@ namespace wirebird::mqtt {
 /// requires: is_to_be_retained().
 void retain(mqtt_store&, mqtt::message, response_handler);
 
-/// Deletes what this server has retained for users that may no longer publish it.
-void delete_forbidden_retained(mqtt_store&);
+/// Whether the publisher of a retained message is a configured user that may no longer publish it.
+/// The message stays in the stream, so that it returns with the permission.
+[[nodiscard]] bool is_withheld(const mqtt_store&, const mqtt::message&);
 
 }  // namespace wirebird::mqtt

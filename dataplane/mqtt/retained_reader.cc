@@ -33,15 +33,23 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   job(retained_reader& reader, retained_query query) : reader_(reader), query_(std::move(query)) {}
 
   void start() {
+    store_.retained_subjects.ask(query_.patterns, [self = shared_from_this()](bool may_match) {
+      may_match ? self->begin() : self->finish_without_match();
+    });
+  }
+
+ private:
+  void finish_without_match() {
+    is_empty_ = true;
+    advance();
+  }
+  void begin() {
     store_.await_writes(retained_stream, counted([this](const api_response& response) {
-                          const std::string_view text = response.description;
-                          if (response.error == api_error::wrong_sequence)
-                            written_ = number_in(text.substr(text.rfind(' ') + 1));
+                          written_ = last_sequence_in(response);
                         }));
     load_state();
   }
 
- private:
   struct search {
     std::size_t pattern;
     std::string subject;
@@ -75,7 +83,7 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
     while (!is_stopped_ && !is_empty_ && next_ < query_.patterns.size() &&
            (active_ == 0 || has_room()))
       look_up(next_++);
-    if (query_.on_started) std::exchange(query_.on_started, {})();
+    if (query_.on_started) std::exchange(query_.on_started, {})(committed_);
     if (!outcome_.failed()) outcome_.sequence = committed_;
     if (active_ == 0) query_.done(outcome_);
   }
@@ -112,6 +120,7 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
                   is_empty_ = state["messages"] == "0";
                   listed_ = subjects_in(state);
                   reader_.note_stream_size(number_in(state["bytes"]));
+                  store_.retained_subjects.note_lookup(number_in(state["bytes"]));
                   window_ = reader_.is_small_ ? small_stream_window : large_stream_window;
                   version_.assign(state["last_seq"])
                       .append(members["created"])
@@ -227,6 +236,15 @@ class retained_reader::job : public std::enable_shared_from_this<job> {
   void load_range(const std::shared_ptr<search>& own, std::uint64_t from, std::uint64_t end) {
     if (from >= end || is_stopped_) return;
     ++own->requests;
+    if (store_.worker.now - replayed_at_ < replay_pause_max && is_congested()) {
+      // Other subscribers must not wait for this one.
+      if (own->shared != nullptr) own->shared->is_usable = false;
+      return store_.worker.after(2ms, counted_step([=, this] {
+                                   load_range(own, from, end);
+                                   end_request(*own, {});
+                                 }));
+    }
+    replayed_at_ = store_.worker.now;
     store_.load_next(
         retained_stream, own->subject, from, counted([=, this](const api_response& found) {
           if (const std::uint64_t at = found.message.sequence; at >= from && at < end) {

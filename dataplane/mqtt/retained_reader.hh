@@ -9,9 +9,10 @@ struct retained_query {
   /// `pattern` is the index of the pattern that has matched. returns: whether to go on.
   std::function<bool(std::size_t pattern, const mqtt::message&, std::uint64_t sequence)> visit;
   response_handler done;
-  std::function<bool()> is_congested{};  ///< delays cached messages
-  continuation on_started{};  ///< called when the earlier writes are stored, and the lookups begin
-  std::uint64_t after = 0;    ///< only higher sequences are visited
+  std::function<bool()> is_congested{};  ///< delays cached messages, and those of a large stream
+  /// Gets the last sequence when the earlier writes are stored, and the lookups begin.
+  std::function<void(std::uint64_t last)> on_started{};
+  std::uint64_t after = 0;  ///< only higher sequences are visited
 };
 
 /// Reads `$MQTT_rmsgs` for one store. The matches of a wildcard are cached. Each visit asks for the
@@ -22,7 +23,8 @@ class retained_reader {
 
   /// Visits the retained messages that match, in no particular order. That includes the messages
   /// that are on their way to the stream, whose live copies a new subscription has missed.
-  /// The `sequence` of the outcome is the last one that the visit has covered.
+  /// The `sequence` of the outcome is the last one that the visit has covered, or 0 if the
+  /// retained_index has ruled out a match.
   void visit(retained_query);
   void note_stream_size(std::uint64_t bytes) noexcept;
 

@@ -38,14 +38,11 @@ bool session_consumers::are_too_many() const {
   for (const auto& [sid, each] : requested_) identifiers += each.max_ack_pending;
   if (identifiers <= UINT16_MAX) return false;
   if (record_.consumers.size() >= session_consumers_max) return true;
-  std::int64_t limit = worker_.limits.max_payload;
-  // A record above the `max_payload` of a hub would close the leaf connection.
-  if (!store_.is_local()) limit = std::min(limit, worker_.hub_max_payload());
   std::size_t bytes = 0;
   for (const auto& [sid, each] : requested_) bytes += recorded_bytes(sid, each);
   for (const auto& [sid, each] : record_.consumers) bytes += recorded_bytes(sid, each);
   // The rest is for unacknowledged messages and filters with QoS 0.
-  return bytes > static_cast<std::size_t>(limit) / 8 * 7;
+  return bytes > store_.message_bytes_max() / 8 * 7;
 }
 
 void session_consumers::create(const filter_part& part, const continuation& done) {
@@ -85,7 +82,7 @@ void session_consumers::request(const std::string& sid, const consumer_record& c
 }
 
 void session_consumers::drop(const std::string& sid) {
-  if (const auto listener = listeners_.extract(sid)) store_.stop_listening(listener.mapped());
+  session_.order.stop(sid);
   copies_.erase(sid);
   record_.backlog_ends.erase(sid);
   const auto consumer = record_.consumers.extract(sid);
@@ -155,31 +152,39 @@ void session_consumers::restore_clean() {
   });
 }
 
-void session_consumers::listen(const std::string& sid) {
+void session_consumers::listen(const std::string& sid, bool resumes) {
   if (session_.groups.uses_consumer(sid)) renew_later();
   if (!client_->takes_messages()) return;
   if (group_member* const member = session_.groups.member_for(sid)) return member->start();
   const auto consumer = record_.consumers.find(sid);
-  if (consumer == record_.consumers.end() || listeners_.contains(sid)) return;
+  if (consumer == record_.consumers.end()) return;
   if (consumer->second.is_volatile) renew_later();
-  // drop() ends the listener before this entry.
-  const auto on_message = [this, entry = &*consumer](const internal_message& stored, auto) {
+  if (sid != pubrel_sid) {
+    count_copy(sid, copy_event::consumer_created);
+    return session_.order.start(sid, resumes);
+  }
+  const auto on_pubrel = [this](const internal_message& stored, std::string_view) {
     if (!client_->takes_messages()) return session_.stop_deliveries();
-    if (entry->first == pubrel_sid) return session_.deliveries.on_stored_pubrel(stored);
-    std::uint8_t qos = session_.granted_qos(entry->first);
-    if (qos == refused_qos) return;
-    // The client has got the live copies of the messages behind the backlog.
-    if (const auto end = record_.backlog_ends.find(entry->first); end != record_.backlog_ends.end())
-      if (const auto info = read_ack_subject(stored.reply))
-        qos = info->sequence <= end->second ? 1 : 0;
-    session_.deliveries.on_message(entry->first, entry->second.name, qos, stored, worker_.now);
+    session_.deliveries.on_stored_pubrel(stored);
   };
-  count_copy(sid, copy_event::consumer_created);
-  listeners_[sid] = store_.listen(consumer->second.deliver_subject, on_message);
+  if (pubrel_listener_ == 0)
+    pubrel_listener_ = store_.listen(consumer->second.deliver_subject, on_pubrel);
 }
 
 void session_consumers::stop_listening() {
-  for (const auto& [sid, number] : std::exchange(listeners_, {})) store_.stop_listening(number);
+  if (pubrel_listener_ != 0) store_.stop_listening(std::exchange(pubrel_listener_, 0));
+  session_.order.stop_all();
+}
+
+bool session_consumers::is_permitted(const std::string& sid) const {
+  return client_->port->is_subscribed(sid) && client_->subscriber.may_use_consumers();
+}
+
+std::uint8_t session_consumers::qos_of(const std::string& sid, std::uint64_t sequence) const {
+  const auto end = record_.backlog_ends.find(sid);
+  if (end == record_.backlog_ends.end()) return session_.granted_qos(sid);
+  // The client has got the live copies of the messages behind the backlog.
+  return sequence <= end->second ? 1 : 0;
 }
 
 copy_matcher& session_consumers::copies_of(std::string_view sid) {
@@ -190,9 +195,11 @@ copy_matcher& session_consumers::copies_of(std::string_view sid) {
 
 bool session_consumers::on_live(const broker::live_message& live, stored_copy copy) {
   // With QoS 2, a duplicate is worse than the loss of a delivery with QoS 0.
-  if (copy == stored_copy::possible && (worker_.now >= history_complete_at || live.qos < 2))
-    return copies_of(live.sid).hold(session_, copy, live.content);
-  count_copy(live.sid, copy_event::live_dropped, live.content);
+  if (copy == stored_copy::certain || (worker_.now < history_complete_at && live.qos == 2))
+    count_copy(live.sid, copy_event::live_dropped, live.content);
+  else if (!copies_of(live.sid).hold(session_, copy, live.content))
+    return false;
+  if (client_->takes_messages()) session_.order.announce(live.sid, live.content);
   return true;
 }
 

@@ -26,10 +26,14 @@ class session_consumers : session_part {
   /// Creates those consumers again, which does no harm to existing ones.
   void restore_clean();
 
-  /// Starts the deliveries of the subscription, also of a shared one.
-  void listen(const std::string& sid);
-  [[nodiscard]] bool is_listening(const std::string& sid) const { return listeners_.contains(sid); }
+  /// Starts the deliveries of the subscription, also of a shared one. `resumes`: as in
+  /// delivery_order::start().
+  void listen(const std::string& sid, bool resumes = false);
   void stop_listening();
+  /// Whether the client may get the stored messages of the subscription.
+  [[nodiscard]] bool is_permitted(const std::string& sid) const;
+  /// returns: the QoS that the subscription gives the message with this sequence.
+  [[nodiscard]] std::uint8_t qos_of(const std::string& sid, std::uint64_t sequence) const;
   /// As client_dialect::offer(), for a message that the consumer may deliver too.
   [[nodiscard]] bool on_live(const broker::live_message&, stored_copy);
   /// Counts a copy of a message, if any copy of this subscription may need pairing.
@@ -57,9 +61,9 @@ class session_consumers : session_part {
   std::map<std::string, consumer_record> requested_;  ///< new ones, by sid
   std::vector<std::string> unsaved_;                  ///< sids that no written record has
   std::vector<std::string> obsolete_;                 ///< names to delete after the next write
-  std::map<std::string, std::uint64_t> listeners_;    ///< by sid
   std::map<std::string, std::shared_ptr<copy_matcher>, std::less<>> copies_;  ///< by sid
   std::size_t awaited_copies_ = 0;  ///< stored ones, see count_copy()
+  std::uint64_t pubrel_listener_ = 0;
   bool will_renew_ = false;
 };
 

@@ -2,6 +2,22 @@
 
 namespace wirebird::mqtt {
 
+namespace {
+
+/// returns: null unless the new connection has to publish the will of the record.
+std::shared_ptr<last_will> due_will_in(const mqtt_store& store, const session_record& old,
+                                       bool is_resumed) {
+  auto will = last_will::restore(store, old);
+  if (will == nullptr || !is_resumed) return will;
+  const auto delay_ms = static_cast<std::uint64_t>(will->delay_in(old) / 1ms);
+  // After a crash, the end of the connection has no time.
+  const bool is_due =
+      delay_ms == 0 || (old.ended_at != 0 && old.ended_at + delay_ms <= store.worker.unix_ms());
+  return is_due ? will : nullptr;
+}
+
+}  // namespace
+
 void session_opener::wait_for_turn() {
   if (const unsigned ahead = client_->connects_ahead(); ahead > 0) {
     // A client far back in the queue checks less often, so that a long queue causes few timers.
@@ -34,7 +50,10 @@ void session_opener::load() {
   });
   store_.streams.ensure(session_.while_connected([this, on_loaded](const api_response& response) {
     if (response.failed()) return retry("create the streams", response);
-    session_.when_free([this, on_loaded] { store_.load_session(session_.hash, on_loaded); });
+    session_.when_free([this, on_loaded] {
+      if (std::exchange(expects_no_record_, false)) return claim(0, std::nullopt);
+      store_.load_session(session_.hash, on_loaded);
+    });
   }));
 }
 
@@ -102,7 +121,13 @@ void session_opener::claim(std::uint64_t replaced, const std::optional<session_r
   const bool is_resumed =
       old && !old->is_clean && !starts_clean_ && !has_expired(old->expiry(), worker_.unix_ms());
   const std::uint32_t expiry = record_.expiry_seconds;
+  if (old && (store_.has_restarted_since(*old) || old->owner == unreachable_owner_))
+    abandoned_will_ = due_will_in(store_, *old, is_resumed);
+  else if (!old || old->owner != store_.id())
+    abandoned_will_.reset();
+  std::string will = std::move(record_.will);
   record_ = is_resumed ? *old : session_record{record_.client_id};
+  record_.will = std::move(will);
   record_.is_clean = expiry == 0;
   record_.expiry_seconds = expiry;
   record_.ended_at = 0;
@@ -110,12 +135,29 @@ void session_opener::claim(std::uint64_t replaced, const std::optional<session_r
   session_.unreleased = is_resumed ? UINT16_MAX + 1 : 0;
   session_.deliveries.had_ledger = !is_resumed || !record_.ledger.empty();
   session_.deliveries.ledger = delivery_ledger::read(record_.ledger);
+  session_.deliveries.retained = retained_ledger::read(record_.ledger, session_.deliveries.ledger);
   session_.claim(replaced, [=, this](const api_response& response) {
+    // After a timeout, the next attempt may find this connection's own record.
+    if (response.failed() && response.error != api_error::timeout) abandoned_will_.reset();
     if (response.failed()) return retry("store the session", response);
     if (client_ != nullptr) client_->leave_connect_queue();
-    if (old && !is_resumed) return discard(*old);
-    if (client_ != nullptr) session_.accept(is_resumed);
+    publish_abandoned_will([=, this] {
+      if (old && !is_resumed) return discard(*old);
+      if (client_ != nullptr) session_.accept(is_resumed);
+    });
   });
+}
+
+/// The loss of that server may have caused an election for the streams of the will.
+void session_opener::publish_abandoned_will(const continuation& next) {
+  if (abandoned_will_ == nullptr) return next();
+  const auto on_stored = [this, next](const api_response& stored) {
+    if (!stored.is_outage() || worker_.now >= refuse_at_ || store_.service.is_stopping)
+      return next();
+    worker_.after(250ms, session_.before_successor([this, next] { publish_abandoned_will(next); }));
+  };
+  // accept() destroys this object, perhaps within the call.
+  std::shared_ptr(abandoned_will_)->publish(store_, session_.before_successor(on_stored));
 }
 
 void session_opener::discard(const session_record& old) {

@@ -28,13 +28,18 @@ class session_opener : session_part {
   [[nodiscard]] bool is_flapping() const;
   void refuse_as_flapping();
   void claim(std::uint64_t replaced, const std::optional<session_record>& old);
+  void publish_abandoned_will(const continuation& next);
   void discard(const session_record&);
   void retry(std::string_view action, const api_response&);
 
   const bool starts_clean_;
   const instant refuse_at_ = store_.deadline(3);  ///< limits the wait for all predecessors
   instant give_up_at_{};                          ///< limits the retries of JetStream requests
+  /// A clean session leaves no record, so the first attempt saves the load. Behind links, the
+  /// conflict of a wrong guess would cost a longer round trip than the load.
+  bool expects_no_record_ = starts_clean_ && record_.is_clean && !worker_.has_links();
   std::string unreachable_owner_;
+  std::shared_ptr<last_will> abandoned_will_;  ///< of a connection whose server is gone
 };
 
 }  // namespace wirebird::mqtt

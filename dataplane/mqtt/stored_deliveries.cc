@@ -6,13 +6,6 @@
 
 namespace wirebird::mqtt {
 
-namespace {
-
-/// About what the ledger and its index need for one identifier.
-constexpr std::size_t ledger_entry_bytes = 320;
-
-}  // namespace
-
 void stored_deliveries::acknowledge(std::string_view ack_subject) {
   if (!ack_subject.empty()) store_.send({ack_subject});
 }
@@ -22,55 +15,101 @@ bool stored_deliveries::may_queue(std::size_t bytes) const noexcept {
          worker_.may_take(std::max(charge_.bytes(), store_.account.charged_bytes()), bytes);
 }
 
-void stored_deliveries::on_message(const std::string& sid, const std::string& consumer,
-                                   std::uint8_t qos, const internal_message& message,
-                                   instant offered_at) {
-  const auto info = read_ack_subject(message.reply);
-  client_subscriber& subscriber = client_->subscriber;
-  if (info && recovery_ != nullptr) count_recovered(consumer, info->sequence);
-  // A reload may have forbidden the subscription. Its messages then stay in the stream.
-  if (!info || !message.subject.starts_with(message_stream.prefix) ||
-      !client_->port->is_subscribed(sid) || !subscriber.may_use_consumers())
-    return;
+bool stored_deliveries::screen(stored_offer& offer, bool has_arrived) {
+  const internal_message& message = offer.message;
   const std::string_view subject = message.subject.substr(message_stream.prefix.size());
-  qos = std::min(qos, qos_in(message.headers));
-  std::uint16_t id = ledger.id_of(consumer, info->sequence);
-  if (qos == 0 || !subscriber.may_receive(sid, subject) ||
+  offer.qos = std::min(offer.qos, qos_in(message.headers));
+  if (offer.qos == 0 || !client_->subscriber.may_receive(offer.sid, subject) ||
       (has_imported_header(message.headers) &&
        (is_confined(message.headers) ||
         !accounts::permits_imported(worker_.rules.route.imports, store_.account.definition(),
-                                    subject))))
-    return acknowledge(message.reply);
-  if (id == 0 && !is_shared(sid))
-    session_.consumers.count_copy(sid, copy_event::delivered,
+                                    subject)))) {
+    acknowledge(message.reply);
+    return false;
+  }
+  const std::uint16_t id = ledger.id_of(offer.consumer, offer.info.sequence);
+  if (id == 0 && has_arrived && !is_shared(offer.sid))
+    session_.consumers.count_copy(offer.sid, copy_event::delivered,
                                   {subject, message.payload, message.headers});
   session_.note_delivered(subject);
-  if (id == 0 && ledger.was_received(consumer, *info))
-    return session_.when_saved([this, reply = std::string(message.reply)] { acknowledge(reply); });
-  // JetStream offers the message again after `ack_wait`.
-  if (!may_queue(message.payload.size())) return;
+  if (id != 0) {
+    if (ledger.find(id)->at == stage::restored) return true;
+    repeat(id, offer);
+    return false;
+  }
+  if (!ledger.was_received(offer.consumer, offer.info)) return true;
+  session_.when_saved([this, reply = std::string(message.reply)] { acknowledge(reply); });
+  return false;
+}
 
+std::string stored_deliveries::packet_for(const stored_offer& offer, publish_flags flags,
+                                          std::uint16_t id) {
+  const internal_message& stored = offer.message;
   std::string buffer;
-  const outgoing_message outgoing{
-      sid, subscriber.stamped({subject, message.payload, message.headers}, buffer)};
-  if (id == 0) {
-    id = ledger.add({consumer, *info, qos, stage::queued, std::string(message.reply),
-                     offered_at.time_since_epoch()});
-    if (id != 0) enqueue(id, {qos, false, info->deliveries > 1}, outgoing);
-    return;
-  }
+  const internal_message content = client_->subscriber.stamped(
+      {stored.subject.substr(message_stream.prefix.size()), stored.payload, stored.headers},
+      buffer);
+  return client_->subscriber.packet_for({offer.sid, content}, flags, id);
+}
+
+void stored_deliveries::repeat(std::uint16_t id, const stored_offer& offer) {
   delivery_ledger::entry& known = *ledger.find(id);
-  known.ack_subject = message.reply;
-  known.offered_at = offered_at.time_since_epoch();
+  known.ack_subject = offer.message.reply;
+  known.offered_at = offer.offered_at.time_since_epoch();
   // MQTT 5 repeats a packet only on a new connection.
-  if (known.at == stage::sent && !client_->is_version_5()) {
-    known.last_position = ++sent_position_;
-    subscriber.send_message(subscriber.packet_for(outgoing, {known.qos, false, true}, id),
-                            outgoing.content.payload.size());
-  } else if (known.at == stage::restored) {
+  if (known.at != stage::sent || client_->is_version_5() ||
+      !session_.share.has_room_for_repetition())
+    return;
+  known.last_position = ++sent_position_;
+  const std::string packet = packet_for(offer, {known.qos, false, true}, id);
+  session_.share.on_written(packet.size());
+  client_->subscriber.send_message(packet, offer.message.payload.size());
+}
+
+void stored_deliveries::add(const stored_offer& offer) {
+  publish_flags flags{offer.qos, false, offer.info.deliveries > 1};
+  std::uint16_t id = ledger.id_of(offer.consumer, offer.info.sequence);
+  if (id == 0) {
+    id = ledger.add({offer.consumer, offer.info, offer.qos, stage::queued,
+                     std::string(offer.message.reply), offer.offered_at.time_since_epoch()});
+    // JetStream offers the message again after `ack_wait`.
+    if (id == 0) return;
+  } else {
+    delivery_ledger::entry& known = *ledger.find(id);
+    known.ack_subject = offer.message.reply;
+    known.offered_at = offer.offered_at.time_since_epoch();
     known.at = stage::queued;
-    enqueue(id, {known.qos, false, true}, outgoing);
+    flags = {known.qos, false, true};
   }
+  std::string packet = packet_for(offer, flags, id);
+  if (packet.empty()) {
+    discard(id);
+    return send_queued();
+  }
+  // A delivery that has begun does not expire. An entry of an earlier connection has no count.
+  const bool must_finish =
+      flags.is_duplicate && (flags.qos == 2 || ledger.find(id)->message.deliveries == 0);
+  const bool is_job = is_shared(offer.sid);
+  queued_bytes_ += packet.size();
+  is_job ? ++queued_jobs_ : session_.share.encoded_bytes += packet.size();
+  queue_.push_back({id, flags.qos < 2, is_job, offer.message.payload.size(), std::move(packet),
+                    must_finish ? 0 : expiry_in(offer.message.headers)});
+  if (flags.qos == 2)
+    session_.save_ledger([this, added = &queue_.back()] {
+      added->is_recorded = true;
+      send_soon();
+    });
+  send_queued();
+}
+
+void stored_deliveries::on_job(const std::string& sid, const std::string& consumer,
+                               const internal_message& message, instant offered_at) {
+  const auto info = read_ack_subject(message.reply);
+  // A reload may have forbidden the subscription. Its messages then stay in the stream.
+  if (!info || !session_.consumers.is_permitted(sid)) return;
+  stored_offer offer{sid, consumer, 1, message, *info, offered_at};
+  // JetStream offers the message again after `ack_wait`.
+  screen(offer, true) && may_queue(message.payload.size()) ? add(offer) : send_queued();
 }
 
 bool stored_deliveries::is_ending(instant offered_at) const noexcept {
@@ -111,7 +150,7 @@ void stored_deliveries::report_progress() {
   }
   for (const std::uint16_t id : taken_over) ledger.erase(id);
   in_flight_ -= taken_over.size();
-  if (!taken_over.empty()) session_.soon([this] { send_queued(); });
+  if (!taken_over.empty()) send_soon();
   reported_position_ = acknowledged_position_;
   for (const auto& [consumer, member] : members)
     for (auto& [sequence, each] : member->waiting)
@@ -135,128 +174,87 @@ void stored_deliveries::use_quota(std::uint16_t id) {
   quota_->used.insert(id);
 }
 
-/// These are not held to `max_ack_pending`, because the client's acknowledgements may lie behind
-/// its next SUBSCRIBE. Without a free identifier they have QoS 0, as in nats-server.
-void stored_deliveries::send_retained(std::string_view sid, std::uint8_t qos,
-                                      const mqtt::message& message) {
-  qos = std::min(qos, message.flags.qos);
-  if (qos == 2 && store_.rules().rejects_qos2) return;
-  const std::size_t bytes = ledger_entry_bytes + sid.size() + 2 * message.subject.size() +
-                            message.properties.size() + message.payload.size();
-  if (qos == 0 || has_quota()) return write_retained(sid, qos, message);
-  if (!may_queue(bytes) || client_->subscriber.has_newer_message(message.subject))
-    return write_retained(sid, 0, message);
-  std::string topic;
-  topic_of_subject(message.subject, topic);
-  quota_->retained.emplace(std::move(topic),
-                           waiting_retained{std::string(sid), qos, message, bytes});
-  queued_bytes_ += bytes;
-  if (!std::exchange(quota_->has_retained, true)) client_->subscriber.settle_all();
-}
-
-void stored_deliveries::drop_waiting_retained(std::string_view topic) {
-  if (quota_ == nullptr) return;
-  for (auto [each, end] = quota_->retained.equal_range(topic); each != end;
-       each = quota_->retained.erase(each))
-    queued_bytes_ -= each->second.bytes;
-}
-
-void stored_deliveries::write_retained(std::string_view sid, std::uint8_t qos,
-                                       const mqtt::message& message) {
-  client_subscriber& subscriber = client_->subscriber;
-  const std::string headers = block_of(message.properties);
-  if (!subscriber.may_receive(sid, message.subject) ||
-      subscriber.has_newer_message(message.subject) ||
-      has_expired(expiry_in(headers), worker_.unix_ms()))
-    return;
-  const std::size_t size = message.payload.size();
-  std::uint16_t id = 0;
-  if (qos > 0 && may_queue(size)) id = ledger.add({.qos = qos, .at = stage::sent});
-  if (id == 0) qos = 0;
-  std::string packet =
-      subscriber.packet_for({sid, {message.subject, message.payload, headers}}, {qos, true}, id);
-  if (packet.empty()) return ledger.erase(id);
-  if (id != 0) use_quota(id);
-  if (qos < 2) return client_->subscriber.send_message(packet, size);
-  queued_bytes_ += size;
-  if (quota_ != nullptr) ++quota_->unsent_retained;
-  session_.save_ledger([this, size, id, subject = message.subject, bytes = std::move(packet)] {
-    queued_bytes_ -= size;
-    if (quota_ != nullptr && --quota_->unsent_retained == 0)
-      session_.soon([this] { send_queued(); });
-    if (!client_->subscriber.has_newer_message(subject))
-      return client_->subscriber.send_message(bytes, size);
-    // The client may have acknowledged the identifier without the message.
-    if (const auto* const known = ledger.find(id); known == nullptr || known->at != stage::sent)
-      return;
-    ledger.erase(id);
-    --in_flight_;
-    if (quota_ != nullptr) quota_->used.erase(id);
-  });
-}
-
 void stored_deliveries::release() {
   is_held_ = false;
   send_queued();
 }
 
-void stored_deliveries::enqueue(std::uint16_t id, publish_flags flags,
-                                const outgoing_message& message) {
-  std::string packet = client_->subscriber.packet_for(message, flags, id);
-  if (packet.empty()) return discard(id);
-  // A delivery that has begun does not expire. An entry of an earlier connection has no count.
-  const bool must_finish =
-      flags.is_duplicate && (flags.qos == 2 || ledger.find(id)->message.deliveries == 0);
-  queue_.push_back({id, flags.qos < 2, message.content.payload.size(), std::move(packet),
-                    must_finish ? 0 : expiry_in(message.content.headers)});
-  queued_bytes_ += queue_.back().bytes.size();
-  if (flags.qos < 2) return send_queued();
-  session_.save_ledger([this, added = &queue_.back()] {
-    added->is_recorded = true;
+/// Jobs do not count, so that a busy group cannot keep the other messages out of the queue.
+std::size_t stored_deliveries::free_slots() const noexcept {
+  const auto left_of = [queued = queue_.size() - queued_jobs_](std::size_t all, std::size_t used) {
+    return all - std::min(all, used + queued);
+  };
+  return std::min(left_of(store_.rules().max_ack_pending, in_flight_),
+                  left_of(client_->receive_maximum, quota_ == nullptr ? 0 : quota_->used.size()));
+}
+
+void stored_deliveries::send_soon() {
+  if (std::exchange(will_send_, true)) return;
+  session_.soon([this] {
+    will_send_ = false;
     send_queued();
   });
 }
 
+void stored_deliveries::on_output_taken() {
+  if (!session_.share.has_output()) return;
+  session_.share.update();
+  if (!queue_.empty() || !session_.order.empty()) send_soon();
+}
+
 void stored_deliveries::send_queued() {
   constexpr std::size_t charge_step = 16 * 1024;
-  const std::size_t window = store_.rules().max_ack_pending;
-  while (quota_ != nullptr && !quota_->retained.empty() && client_ != nullptr && has_quota()) {
-    const waiting_retained next =
-        std::move(quota_->retained.extract(quota_->retained.begin()).mapped());
-    queued_bytes_ -= next.bytes;
-    write_retained(next.sid, next.qos, next.message);
+  if (client_ == nullptr || std::exchange(is_sending_, true)) return;
+  if (awaits_quota()) send_waiting_retained();
+  while (client_ != nullptr) {
+    session_.order.advance();
+    if (!may_write()) break;
+    while (may_write()) write_front();
+    if (session_.order.empty()) break;
   }
-  if (awaits_quota() && quota_->retained.empty()) {
-    quota_->has_retained = false;
-    session_.soon([this] { client_->subscriber.settle_all(); });
-  }
-  for (; !is_held_ && !queue_.empty() && queue_.front().is_recorded && in_flight_ < window &&
-         client_ != nullptr && (quota_ == nullptr || (has_quota() && quota_->unsent_retained == 0));
-       queue_.pop_front()) {
-    queued_packet& next = queue_.front();
-    queued_bytes_ -= next.bytes.size();
-    delivery_ledger::entry& known = *ledger.find(next.id);
-    // Another member of its group may get this message.
-    if (known.consumer.starts_with(shared_consumer_prefix) &&
-        is_ending(instant(known.offered_at))) {
-      ledger.erase(next.id);
-      continue;
-    }
-    if (next.expiry != 0) {
-      const std::uint32_t left = seconds_until(next.expiry, worker_.unix_ms());
-      if (left == 0) {
-        discard(next.id);
-        continue;
-      }
-      if (client_->is_version_5()) set_message_expiry(next.bytes, left);
-    }
-    known.at = stage::sent;
-    known.first_position = known.last_position = ++sent_position_;
-    use_quota(next.id);
-    client_->subscriber.send_message(next.bytes, next.payload_bytes);
-  }
-  const std::size_t bytes = queued_bytes_ + ledger.entries().size() * ledger_entry_bytes;
+  is_sending_ = false;
+  if (client_ == nullptr) return;
+  session_.share.update();
+  // Bytes that are in flight by now make room without any notice.
+  if (may_write()) send_soon();
+  const std::size_t bytes =
+      queued_bytes_ + ledger.entries().size() * ledger_entry_bytes + session_.order.heap_bytes();
   store_.account.charge(charge_, bytes - bytes % charge_step);
+}
+
+bool stored_deliveries::may_write() {
+  if (queue_.empty() || !queue_.front().is_recorded || is_held_ || client_ == nullptr ||
+      in_flight_ >= store_.rules().max_ack_pending || !session_.share.has_room_in_output() ||
+      (quota_ != nullptr && (!has_quota() || quota_->unsent_retained > 0)))
+    return false;
+  if (!client_->port->is_paused_for_memory()) return true;
+  // Nothing announces the end of that pause.
+  if (!std::exchange(will_retry_, true))
+    session_.after(5ms, [this] {
+      will_retry_ = false;
+      send_queued();
+    });
+  return false;
+}
+
+void stored_deliveries::write_front() {
+  queued_packet next = std::move(queue_.front());
+  queue_.pop_front();
+  queued_bytes_ -= next.bytes.size();
+  next.is_job ? --queued_jobs_ : session_.share.encoded_bytes -= next.bytes.size();
+  delivery_ledger::entry& known = *ledger.find(next.id);
+  // Another member of its group may get this message.
+  if (next.is_job && is_ending(instant(known.offered_at))) return ledger.erase(next.id);
+  if (next.expiry != 0) {
+    const std::uint32_t left = seconds_until(next.expiry, worker_.unix_ms());
+    if (left == 0) return discard(next.id);
+    if (client_->is_version_5()) set_message_expiry(next.bytes, left);
+  }
+  known.at = stage::sent;
+  known.first_position = known.last_position = ++sent_position_;
+  use_quota(next.id);
+  session_.share.on_written(next.bytes.size());
+  client_->subscriber.send_message(next.bytes, next.payload_bytes);
 }
 
 bool stored_deliveries::may_be_answered(std::uint16_t id, packet_type type) {
@@ -279,6 +277,7 @@ void stored_deliveries::on_acknowledged(packet_type type, std::uint16_t id) {
     return;
   if (known->at == stage::sent) --in_flight_;
   acknowledged_position_ = std::max(acknowledged_position_, known->first_position);
+  if (known->consumer.empty() && retained.close(id)) session_.save_ledger();
   const auto member = members.find(known->consumer);
   const auto freed = member == members.end() ? nullptr : member->second->shared_from_this();
   if (type == pubrec) {
@@ -353,7 +352,7 @@ void stored_deliveries::free_window(const std::string& consumer) {
     ledger.find(id)->at = stage::restored;
     --in_flight_;
   }
-  session_.soon([this] { send_queued(); });
+  send_soon();
 }
 
 void stored_deliveries::resume() {

@@ -24,6 +24,7 @@ std::vector<filter_part> parts_of(const topic_filter& filter) {
 }
 
 void subscribe_job::start(const std::vector<filter_packet>& packets) {
+  is_for_login_ = client_->awaits_connack();
   for (const filter_packet& each : packets) {
     requests_.emplace_back(each.id, each.filters.size());
     std::ranges::copy(each.filters, std::back_inserter(filters_));
@@ -170,7 +171,8 @@ void subscribe_job::grant(const topic_filter& filter) {
       session_.stop_storing(part.sid);
     else if (is_resuming())
       session_.consumers.watch_backlog(part.sid, backlog->second);
-    part.wants_retained = wants_retained && !is_shared(filter.subject);
+    part.wants_retained = is_resuming() ? session_.deliveries.retained.contains(part.sid)
+                                        : wants_retained && !is_shared(filter.subject);
     granted_.push_back(std::move(part));
   }
   const auto known = record_.filters.try_emplace(filter.subject, refused_qos).first;
@@ -196,22 +198,17 @@ void subscribe_job::refuse(topic_filter& filter, reason_code reason) {
 void subscribe_job::load_retained() {
   // The index of a pattern is also that of its subscription.
   std::ranges::stable_sort(granted_, std::greater(), &filter_part::wants_retained);
-  if (is_resuming() || granted_.empty() || !granted_.front().wants_retained ||
-      !client_->takes_messages())
+  if (granted_.empty() || !granted_.front().wants_retained || !client_->takes_messages())
     return session_.when_saved([this] { finish(); });
   std::vector<std::string> patterns;
   patterns.reserve(granted_.size());
   for (const filter_part& part : granted_) {
     // A repeated filter has a running consumer, whose messages may be newer than those loaded now.
-    if (session_.consumers.is_listening(part.sid)) session_.deliveries.hold();
+    if (session_.order.has_started(part.sid)) session_.deliveries.hold();
     if (part.wants_retained) patterns.push_back(part.subject);
   }
   const auto send = [this](std::size_t part, const mqtt::message& found, std::uint64_t sequence) {
-    acknowledge();
-    if (client_ == nullptr || !client_->takes_messages()) return false;
-    if (session_.catch_up != nullptr) session_.catch_up->on_loaded(sequence);
-    session_.deliveries.send_retained(granted_[part].sid, granted_[part].qos, found);
-    return true;
+    return on_retained(part, found, sequence);
   };
   const auto is_congested = [this] {
     // Messages with QoS 2 join the output when the record is written.
@@ -219,30 +216,80 @@ void subscribe_job::load_retained() {
     // A replay stays well below `max_pending`, which it could otherwise exceed before the client
     // has had a chance to read.
     return client_->takes_messages() &&
-           client_->port->output_bytes() + queued >
+           client_->port->output_bytes() + queued + early_bytes_ >
                std::min(worker_.rules.max_pending / 4, retained_backlog_bytes_max);
   };
-  const auto on_loaded = [this](const api_response& outcome) {
-    if (outcome.failed()) client_->report("load retained messages", outcome);
-    for (const filter_part& part : granted_)
-      if (part.wants_retained && session_.catch_up != nullptr)
-        session_.catch_up->add(part.sid,
-                               {part.subject, part.qos, outcome.sequence, outcome.failed()});
-    session_.when_saved([this] { finish(); });
-  };
-  // Otherwise SUBACK waits for the first match, so that the client's next message is not found.
-  const auto on_started = [this] {
+  const auto on_loaded = [this](const api_response& outcome) { on_retained_loaded(outcome); };
+  const auto on_started = [this](std::uint64_t last) {
+    for (const filter_part& part : granted_) {
+      if (!part.wants_retained || is_resuming()) continue;
+      retained_ledger& owed = session_.deliveries.retained;
+      part.qos > 0 && !record_.is_clean ? owed.begin(part.sid, last) : owed.erase(part.sid);
+    }
+    // Otherwise SUBACK waits for the first match, so that the client's next message is not found.
     if (granted_.size() > prompt_suback_filters) acknowledge();
   };
+  has_recorded_lookup_ = is_resuming();
   store_.retained.visit(
       {std::move(patterns), session_.while_connected(send), session_.while_connected(on_loaded),
        session_.while_connected(is_congested), session_.while_connected(on_started)});
+}
+
+bool subscribe_job::on_retained(std::size_t part, const mqtt::message& found,
+                                std::uint64_t sequence) {
+  const retained_ledger& owed = session_.deliveries.retained;
+  const std::string& sid = granted_[part].sid;
+  if (is_resuming() && (found.flags.qos == 0 || !owed.is_due(sid, sequence))) return true;
+  // After a crash, only the record shows that the client may lack retained messages.
+  const bool records =
+      found.flags.qos > 0 && owed.contains(sid) && !std::exchange(has_recorded_lookup_, true);
+  if (records) session_.save([this] { send_early_matches(); });
+  if (records || !early_matches_.empty()) {
+    early_matches_.push_back({part, found, sequence});
+    early_bytes_ += sizeof(early_match) + found.subject.size() + found.payload.size();
+    if (early_bytes_ > retained_backlog_bytes_max || !worker_.has_spare_heap())
+      send_early_matches();
+  } else {
+    send_retained(part, found, sequence);
+  }
+  return client_ != nullptr && client_->takes_messages();
+}
+
+void subscribe_job::send_early_matches() {
+  early_bytes_ = 0;
+  for (const early_match& each : std::exchange(early_matches_, {}))
+    if (client_ != nullptr) send_retained(each.part, each.message, each.sequence);
+}
+
+void subscribe_job::send_retained(std::size_t part, const mqtt::message& found,
+                                  std::uint64_t sequence) {
+  acknowledge();
+  if (client_ == nullptr || !client_->takes_messages()) return;
+  if (session_.catch_up != nullptr) session_.catch_up->on_loaded(sequence);
+  session_.deliveries.send_retained(granted_[part].sid, granted_[part].qos, found, sequence);
+}
+
+void subscribe_job::on_retained_loaded(const api_response& outcome) {
+  // The device would not subscribe again, so it has to connect again.
+  if (is_resuming() && !session_.goes_on_after("load retained messages", outcome)) return;
+  if (!is_resuming() && outcome.failed()) client_->report("load retained messages", outcome);
+  for (const filter_part& part : granted_)
+    if (part.wants_retained && session_.catch_up != nullptr && !is_resuming())
+      session_.catch_up->add(part.sid,
+                             {part.subject, part.qos, outcome.sequence, outcome.failed()});
+  session_.when_saved([this, is_complete = !outcome.is_outage()] {
+    for (const filter_part& part : granted_)
+      if (part.wants_retained && is_complete && client_->takes_messages())
+        session_.deliveries.finish_lookup(part.sid, has_recorded_lookup_);
+    session_.when_saved([this] { finish(); });
+  });
 }
 
 void subscribe_job::acknowledge() {
   if (std::exchange(is_acknowledged_, true)) return;
   client_->reader.set_gate(gate::open);
   if (is_resuming()) {
+    if (!is_for_login_) return;
     client_->resume_reading();
     if (client_ != nullptr) client_->accept(true);
     return session_.deliveries.resume();
@@ -261,22 +308,22 @@ void subscribe_job::acknowledge() {
 void subscribe_job::finish() {
   acknowledge();
   if (client_ == nullptr) return;
-  const auto listen = [this] {
-    session_.consumers.listen(pubrel_sid);
-    for (const filter_part& part : granted_) session_.consumers.listen(part.sid);
-  };
-  const auto end = [&session = session_] {
+  session_.consumers.listen(pubrel_sid);
+  for (const filter_part& part : granted_)
+    if (!is_shared(part.sid)) session_.consumers.listen(part.sid, is_resuming());
+  // The jobs of groups and the live messages follow what an earlier connection has left open.
+  const auto end = [this, &session = session_] {
+    for (const filter_part& part : granted_)
+      if (is_shared(part.sid) && client_ != nullptr) session.consumers.listen(part.sid);
     session.job.reset();
     session.deliveries.release();
     if (session.client() != nullptr) session.client()->answers.end_answer();
   };
-  std::vector<std::string> resumed;
-  if (is_resuming() && client_->takes_messages())
-    for (const filter_part& part : granted_)
-      if (const auto found = record_.consumers.find(part.sid); found != record_.consumers.end())
-        resumed.push_back(found->second.name);
-  if (!resumed.empty()) return session_.deliveries.recover(resumed, listen, end);
-  listen();
+  const auto has_started = [this](const auto& part) {
+    return session_.order.has_started(part.sid);
+  };
+  if (is_resuming() && std::ranges::any_of(granted_, has_started))
+    return session_.order.recover(end);
   end();
 }
 

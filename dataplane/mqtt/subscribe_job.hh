@@ -25,10 +25,17 @@ class subscribe_job : session_part {
  public:
   using session_part::session_part;
 
-  /// The filters of a resumed session come as one packet with the identifier 0.
+  /// The filters of a resumed session come as one packet with the identifier 0, and so do suspended
+  /// filters.
   void start(const std::vector<filter_packet>&);
 
  private:
+  struct early_match {
+    std::size_t part;
+    mqtt::message message;
+    std::uint64_t sequence;
+  };
+
   [[nodiscard]] bool is_resuming() const noexcept { return requests_.front().first == 0; }
   [[nodiscard]] std::vector<filter_part> consumer_parts_of(const topic_filter&) const;
   void add_filters();
@@ -44,6 +51,11 @@ class subscribe_job : session_part {
   void grant(const topic_filter&);
   void refuse(topic_filter&, reason_code);
   void load_retained();
+  /// returns: whether the lookup goes on.
+  [[nodiscard]] bool on_retained(std::size_t part, const mqtt::message&, std::uint64_t sequence);
+  void send_retained(std::size_t part, const mqtt::message&, std::uint64_t sequence);
+  void send_early_matches();
+  void on_retained_loaded(const api_response&);
   void acknowledge();
   void finish();
 
@@ -55,6 +67,10 @@ class subscribe_job : session_part {
   std::set<std::string> requested_;  ///< the sids of those consumers
   std::size_t open_requests_ = 0;
   std::vector<filter_part> granted_;
+  std::vector<early_match> early_matches_;  ///< they wait until the record lists their lookup
+  std::size_t early_bytes_ = 0;
+  bool is_for_login_ = false;
+  bool has_recorded_lookup_ = false;
   bool has_changed_ = false;
   bool has_joined_ = false;  ///< a shared subscription
   bool is_acknowledged_ = false;

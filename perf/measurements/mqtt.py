@@ -126,9 +126,49 @@ def dashboards(options: Options, program: str) -> Figures:
             1000 * meter.cpu_seconds()}
 
 
+def cpu_per_operation(label: str, target: float, server: Broker, count: int,
+                      operation: Callable[[int], object]) -> Figures:
+    meter = usage.Meter(server)
+    for number in range(count):
+        operation(number)
+    return {Metric(f'CPU per MQTT {label}, with the engine', 'µs', target):
+            1e6 * meter.cpu_seconds() / count}
+
+
+@processes.scope()
+def qos2(options: Options, program: str) -> Figures:
+    device, ids = (server := start(options, program)).device(), range(1, 21)
+
+    def publish(_: int) -> None:
+        device.send(b''.join(mqtt.publish_packet('t', 128 * 'x', 2, id=each) for each in ids))
+        for each in ids:
+            device.reply(mqtt.PUBREC, each)
+        device.send(b''.join(mqtt.packet(mqtt.PUBREL, mqtt.word(each)) for each in ids))
+        for each in ids:
+            device.reply(mqtt.PUBCOMP, each)
+    return cpu_per_operation(f'burst of {len(ids)} at QoS 2', 1, server, scaled(options, 500),
+                             publish)
+
+
+@processes.scope()
+def subscribe(options: Options, program: str) -> Figures:
+    retain(server := start(options, program), 100)
+    device = server.device()
+    return cpu_per_operation('SUBSCRIBE', 0.5, server, scaled(options, 10_000),
+                             lambda number: device.subscribe(f'devices/{number}/state'))
+
+
+@processes.scope()
+def connect(options: Options, program: str) -> Figures:
+    (server := start(options, program)).device()
+    return cpu_per_operation('connection', 1, server, scaled(options, 3000),
+                             lambda number: server.device(f'd{number}').disconnect())
+
+
 PARTS: dict[str, Callable[[Options, str], Figures]] = {
     'qos0': functools.partial(qos0, 1, 2_000_000), 'fan-out': functools.partial(qos0, 1000, 5000),
-    'qos1': qos1, 'idle': idle, 'filters': functools.partial(distant, 0),
+    'qos1': qos1, 'qos2': qos2, 'subscribe': subscribe, 'connect': connect,
+    'idle': idle, 'filters': functools.partial(distant, 0),
     'few-retained': functools.partial(distant, 50),
     'many-retained': functools.partial(distant, 3000), 'dashboards': dashboards}
 

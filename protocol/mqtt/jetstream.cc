@@ -131,9 +131,18 @@ api_response read_response(std::string_view header_block, std::string_view json)
   return response;
 }
 
+std::uint64_t last_sequence_in(const api_response& response) noexcept {
+  const std::string_view text = response.description;
+  return response.error == api_error::wrong_sequence ? number_in(text.substr(text.rfind(' ') + 1))
+                                                     : 0;
+}
+
 consumer_state read_consumer_state(std::string_view json) {
   consumer_state found;
-  const std::array of_delivered{json_member{"stream_seq", &found.delivered}};
+  const std::array of_delivered{json_member{"stream_seq", &found.delivered},
+                                json_member{"consumer_seq", &found.deliveries}};
+  const std::array of_configuration{json_member{"filter_subject", &found.filter}};
+  const json_members configuration_members{of_configuration};
   const std::array of_floor{json_member{"stream_seq", &found.ack_floor}};
   const json_members delivered_members{of_delivered};
   const json_members floor_members{of_floor};
@@ -141,6 +150,7 @@ consumer_state read_consumer_state(std::string_view json) {
                           json_member{"num_ack_pending", &found.unacknowledged},
                           json_member{"delivered", &delivered_members},
                           json_member{"ack_floor", &floor_members},
+                          json_member{"config", &configuration_members},
                           json_member{"push_bound", &found.has_subscriber}};
   return !json.empty() && read_json_object(json, wanted) ? found : consumer_state();
 }
@@ -154,7 +164,8 @@ std::optional<delivery_info> read_ack_subject(std::string_view subject) noexcept
     if (count < parts.size()) parts[count++] = token;
   if (count != 9 && count != parts.size()) return std::nullopt;
   return delivery_info{number_in(parts[count - 5]), number_in(parts[count - 4]),
-                       number_in(parts[count - 2])};
+                       number_in(parts[count - 2]), number_in(parts[count - 3]),
+                       number_in(parts[count - 1])};
 }
 
 }  // namespace wirebird::protocol::mqtt

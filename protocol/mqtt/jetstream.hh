@@ -86,12 +86,18 @@ struct api_response {
 
 [[nodiscard]] api_response read_response(std::string_view header_block, std::string_view json);
 
+/// returns: the stream's last sequence if a write has failed for expecting another one; otherwise
+/// 0.
+[[nodiscard]] std::uint64_t last_sequence_in(const api_response&) noexcept;
+
 /// From the response to CONSUMER.INFO.
 struct consumer_state {
   std::uint64_t undelivered = 0;
   std::uint64_t unacknowledged = 0;
   std::uint64_t delivered = 0;  ///< this and the next are sequences of the stream
   std::uint64_t ack_floor = 0;
+  std::uint64_t deliveries = 0;  ///< the consumer's own number of its last delivery
+  std::string filter{};
   bool has_subscriber = false;
 
   /// Whether a message up to this sequence of the stream may still lack its acknowledgement.
@@ -110,6 +116,8 @@ struct delivery_info {
   std::uint64_t deliveries = 0;
   std::uint64_t sequence = 0;  ///< in the stream
   std::uint64_t time = 0;      ///< when the stream stored it
+  std::uint64_t delivery = 0;  ///< the consumer counts all its deliveries, also repeated ones
+  std::uint64_t undelivered = 0;
 };
 
 [[nodiscard]] std::optional<delivery_info> read_ack_subject(std::string_view) noexcept;

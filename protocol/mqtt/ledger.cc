@@ -1,13 +1,16 @@
-// The text has one line for each kind of list. Sequences of ranges are differences.
+// The text has one line for each kind of list. Sequences of ranges and of waiting messages are
+// differences.
 //
 //     last ID
 //     released ID...
 //     sent CONSUMER (ID QOS SEQUENCE)...
 //     received CONSUMER TIME (FIRST LAST)...
+//     waiting CONSUMER SEQUENCE...
 #include "protocol/mqtt/ledger.hh"
 
 #include <algorithm>
 #include <iterator>
+#include <utility>
 
 namespace wirebird::protocol::mqtt {
 
@@ -17,27 +20,10 @@ constexpr std::size_t ranges_per_floor = 64;
 /// These limits are reached only while an unacknowledged message holds the floor back.
 constexpr std::size_t added_ranges_max = 2048;
 constexpr std::size_t restored_ranges_max = 4096;
-
-std::string_view take_until(std::string_view& rest, char separator) noexcept {
-  const std::string_view part = rest.substr(0, rest.find(separator));
-  rest.remove_prefix(std::min(part.size() + 1, rest.size()));
-  return part;
-}
+/// The list only saves a search, so it must not make the record too large.
+constexpr std::size_t listed_waiting_max = 4096;
 
 }  // namespace
-
-void delivery_ledger::progress::add_range(std::uint64_t first, std::uint64_t last) {
-  auto next = received.upper_bound(first);
-  if (next != received.begin() && std::prev(next)->second + 1 >= first) first = (--next)->first;
-  for (; next != received.end() && next->first <= last + 1; next = received.erase(next))
-    last = std::max(last, next->second);
-  received.emplace_hint(next, first, last);
-}
-
-bool delivery_ledger::progress::covers(std::uint64_t sequence) const {
-  const auto behind = received.upper_bound(sequence);
-  return behind != received.begin() && std::prev(behind)->second >= sequence;
-}
 
 std::uint16_t delivery_ledger::add(entry added) {
   if (entries_.size() >= UINT16_MAX) return 0;
@@ -47,7 +33,7 @@ std::uint16_t delivery_ledger::add(entry added) {
     progress& of = consumers_[added.consumer];
     of.ids[added.message.sequence] = last_id_;
     // A stream that was restored from a backup uses its sequences again.
-    if (added.message.time > of.newest_time && of.covers(added.message.sequence))
+    if (added.message.time > of.newest_time && covers(of.received, added.message.sequence))
       of.received.clear();
     of.newest_time = std::max(of.newest_time, added.message.time);
   }
@@ -67,6 +53,41 @@ std::size_t delivery_ledger::count_of(const std::string& consumer) const {
   return of == consumers_.end() ? 0 : of->second.ids.size();
 }
 
+bool delivery_ledger::is_offered(const std::string& consumer, std::uint64_t sequence) const {
+  const std::uint16_t id = id_of(consumer, sequence);
+  return id != 0 && !entries_.at(id).ack_subject.empty();
+}
+
+std::size_t delivery_ledger::count_offered(const std::string& consumer, std::uint64_t last) const {
+  const auto of = consumers_.find(consumer);
+  if (of == consumers_.end()) return 0;
+  return static_cast<std::size_t>(std::ranges::count_if(of->second.ids, [&](const auto& each) {
+    return each.first <= last && !entries_.at(each.second).ack_subject.empty();
+  }));
+}
+
+void delivery_ledger::set_waiting(const std::string& consumer,
+                                  std::vector<std::uint64_t> sequences) {
+  consumers_[consumer].waiting = std::move(sequences);
+}
+
+std::vector<std::uint64_t> delivery_ledger::take_unoffered(const std::string& consumer) {
+  const auto of = consumers_.find(consumer);
+  if (of == consumers_.end()) return {};
+  std::vector<std::uint64_t> sequences = std::exchange(of->second.waiting, {});
+  std::erase_if(sequences, [&of](std::uint64_t each) { return of->second.ids.contains(each); });
+  for (const auto& [sequence, id] : of->second.ids)
+    if (entries_.at(id).ack_subject.empty()) sequences.push_back(sequence);
+  std::ranges::sort(sequences);
+  return sequences;
+}
+
+bool delivery_ledger::has_open_messages() const {
+  return !entries_.empty() || std::ranges::any_of(consumers_, [](const auto& each) {
+    return !each.second.waiting.empty();
+  });
+}
+
 delivery_ledger::entry* delivery_ledger::find(std::uint16_t id) noexcept {
   const auto found = entries_.find(id);
   return found == entries_.end() ? nullptr : &found->second;
@@ -84,7 +105,7 @@ delivery_ledger::entry& delivery_ledger::release(std::uint16_t id) {
     progress& of = consumers_[known.consumer];
     const std::size_t before = of.received.size();
     of.ids.erase(known.message.sequence);
-    of.add_range(known.message.sequence, known.message.sequence);
+    add_range(of.received, known.message.sequence, known.message.sequence);
     if (of.received.size() > before) ++of.new_ranges;
     if (of.received.size() > of.restored_ranges + added_ranges_max) {
       const auto oldest = of.received.upper_bound(of.restored_to);
@@ -94,11 +115,18 @@ delivery_ledger::entry& delivery_ledger::release(std::uint16_t id) {
   return known = {.qos = 2, .at = stage::released};
 }
 
+bool delivery_ledger::restore_retained(std::uint16_t id, std::uint8_t qos) {
+  const auto [known, is_new] = entries_.try_emplace(id);
+  if (!is_new && (qos != 2 || known->second.at != stage::released)) return false;
+  known->second = {.qos = qos, .at = stage::restored};
+  return true;
+}
+
 bool delivery_ledger::was_received(const std::string& consumer,
                                    const delivery_info& message) const {
   const auto of = consumers_.find(consumer);
   return of != consumers_.end() && message.time <= of->second.newest_time &&
-         of->second.covers(message.sequence);
+         covers(of->second.received, message.sequence);
 }
 
 bool delivery_ledger::take_wants_floor(const std::string& consumer) {
@@ -110,7 +138,7 @@ bool delivery_ledger::take_wants_floor(const std::string& consumer) {
 
 void delivery_ledger::set_floor(const std::string& consumer, std::uint64_t sequence) {
   if (const auto of = consumers_.find(consumer); of != consumers_.end())
-    of->second.add_range(0, sequence);
+    add_range(of->second.received, 0, sequence);
 }
 
 void delivery_ledger::forget(const std::string& consumer) {
@@ -125,12 +153,13 @@ void delivery_ledger::forget(const std::string& consumer) {
 std::string delivery_ledger::text(bool with_qos1) const {
   if (last_id_ == 0 && entries_.empty()) return {};
   std::string out = "last";
-  const auto put = [&out](std::uint64_t number) { out.append(" ").append(std::to_string(number)); };
+  const auto put = [&out](std::uint64_t number) { append_word(out, number); };
   put(last_id_);
-  // A message without a consumer cannot be sent again, so only its identifier has to be freed.
+  // Unless a retained_ledger knows a message without a consumer, its identifier has to be freed.
   out.append("\nreleased");
   for (const auto& [id, each] : entries_)
     if (each.qos == 2 && each.consumer.empty()) put(id);
+  std::size_t listed = 0;
   for (const auto& [name, of] : consumers_) {
     if (name.starts_with(shared_consumer_prefix)) continue;
     out.append("\nsent ").append(name);
@@ -143,12 +172,13 @@ std::string delivery_ledger::text(bool with_qos1) const {
     }
     out.append("\nreceived ").append(name);
     put(of.newest_time);
+    append_ranges(out, of.received);
+    listed += of.waiting.size();
+    if (!with_qos1 || of.waiting.empty() || listed > listed_waiting_max) continue;
+    out.append("\nwaiting ").append(name);
     std::uint64_t previous = 0;
-    for (const auto& [first, last] : of.received) {
-      put(first - previous);
-      put(last - first);
-      previous = last;
-    }
+    for (const std::uint64_t sequence : of.waiting)
+      put(sequence - std::exchange(previous, sequence));
   }
   return out;
 }
@@ -174,13 +204,15 @@ void delivery_ledger::read_line(std::string_view line) {
     if (id != 0 && !entries_.contains(id) && consumers_[consumer].ids.emplace(sequence, id).second)
       entries_[id] = {consumer, {.sequence = sequence}, qos, stage::restored};
   }
+  for (std::uint64_t sequence = 0; kind == "waiting" && !line.empty();)
+    consumers_[consumer].waiting.push_back(sequence += number());
   if (kind != "received") return;
   progress& of = consumers_[consumer];
   of.newest_time = number();
   while (!line.empty()) {
     const std::uint64_t first = of.restored_to + number();
     of.restored_to = first + number();
-    of.add_range(first, of.restored_to);
+    add_range(of.received, first, of.restored_to);
     if (of.received.size() > restored_ranges_max) of.received.erase(of.received.begin());
   }
   of.new_ranges = of.restored_ranges = of.received.size();

@@ -1,8 +1,10 @@
 #pragma once
 
 #include "protocol/mqtt/jetstream.hh"
+#include "protocol/mqtt/ledger_text.hh"
 
 #include <chrono>
+#include <vector>
 
 namespace wirebird::protocol::mqtt {
 
@@ -23,7 +25,7 @@ class delivery_ledger {
     released,  ///< PUBREC has arrived, and PUBCOMP has not
   };
   struct entry {
-    std::string consumer{};  ///< empty for a retained message, which is never sent again
+    std::string consumer{};  ///< empty for a retained message
     delivery_info message{};
     std::uint8_t qos = 0;
     stage at = stage::queued;
@@ -40,10 +42,23 @@ class delivery_ledger {
   [[nodiscard]] std::uint16_t id_of(const std::string& consumer, std::uint64_t sequence) const;
   /// returns: how many messages of the consumer have an identifier.
   [[nodiscard]] std::size_t count_of(const std::string& consumer) const;
+  /// Whether the message has an identifier, and JetStream has offered it to this connection.
+  [[nodiscard]] bool is_offered(const std::string& consumer, std::uint64_t sequence) const;
+  /// returns: the number of such messages up to this sequence.
+  [[nodiscard]] std::size_t count_offered(const std::string& consumer, std::uint64_t last) const;
+  /// Notes the ascending sequences of unacknowledged messages that have got no identifier.
+  void set_waiting(const std::string& consumer, std::vector<std::uint64_t> sequences);
+  /// Forgets those. returns: them and the other messages that is_offered() denies, in their order.
+  [[nodiscard]] std::vector<std::uint64_t> take_unoffered(const std::string& consumer);
+  /// Whether a final text would list any message.
+  [[nodiscard]] bool has_open_messages() const;
   [[nodiscard]] entry* find(std::uint16_t id) noexcept;
   void erase(std::uint16_t id);
   /// Notes the message as received, and keeps the identifier in use. An unknown one is added.
   entry& release(std::uint16_t id);
+  /// An earlier connection has sent a retained message with this identifier, and got no answer.
+  /// returns: false if another message has the identifier.
+  [[nodiscard]] bool restore_retained(std::uint16_t id, std::uint8_t qos);
   [[nodiscard]] const std::map<std::uint16_t, entry>& entries() const noexcept { return entries_; }
 
   [[nodiscard]] bool was_received(const std::string& consumer, const delivery_info&) const;
@@ -54,19 +69,18 @@ class delivery_ledger {
   /// The consumer is deleted. Its identifiers stay in use until the client acknowledges them.
   void forget(const std::string& consumer);
 
-  /// Entries with QoS 1 are outdated by the next PUBACK, so only a final text should have them.
+  /// Entries with QoS 1 and waiting messages are outdated by the next PUBACK, so only a final text
+  /// should have them.
   [[nodiscard]] std::string text(bool with_qos1) const;
   /// Ignores what it cannot read.
   [[nodiscard]] static delivery_ledger read(std::string_view text);
 
  private:
   struct progress {
-    void add_range(std::uint64_t first, std::uint64_t last);
-    [[nodiscard]] bool covers(std::uint64_t sequence) const;
-
-    std::map<std::uint64_t, std::uint16_t> ids;       ///< by sequence
-    std::map<std::uint64_t, std::uint64_t> received;  ///< the first and last sequence of each range
-    std::uint64_t newest_time = 0;                    ///< of any message that was added
+    std::map<std::uint64_t, std::uint16_t> ids;  ///< by sequence
+    sequence_ranges received;
+    std::vector<std::uint64_t> waiting;  ///< see set_waiting()
+    std::uint64_t newest_time = 0;       ///< of any message that was added
     /// The ranges of earlier connections are kept longest: their acknowledgements may be lost.
     std::uint64_t restored_to = 0;
     std::size_t restored_ranges = 0;

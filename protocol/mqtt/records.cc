@@ -186,6 +186,7 @@ std::optional<session_record> read_session(std::string_view json) {
                           json_member{"wirebird_owner", &found.owner},
                           json_member{"wirebird_expiry", &expiry},
                           json_member{"wirebird_ended", &found.ended_at},
+                          json_member{"wirebird_will", &found.will},
                           json_member{"wirebird_local", &found.is_local}};
   if (!read_json_object(json, wanted)) return std::nullopt;
   if (found.owner.size() > owner_bytes_max || !is_usable_subject(found.owner) ||
@@ -247,6 +248,7 @@ std::string session_json(const session_record& record, std::string_view origin) 
   if (!backlogs.empty()) out.add_json("wirebird_backlogs", backlogs + "}");
   if (record.may_expire()) out.add("wirebird_expiry", std::uint64_t{record.expiry_seconds});
   out.add_unless_zero("wirebird_ended", record.ended_at);
+  out.add_if_set("wirebird_will", record.will);
   return std::move(out).finish();
 }
 

@@ -104,7 +104,8 @@ struct session_record {
   /// By sid: a subscription that was lowered to QoS 0 keeps its consumer up to this sequence.
   std::map<std::string, std::uint64_t> backlog_ends{};
   std::uint32_t expiry_seconds = never_expires;
-  std::uint64_t ended_at = 0;  ///< in Unix milliseconds; 0 while connected, or without an expiry
+  std::uint64_t ended_at = 0;  ///< in Unix milliseconds; 0 while connected, or if no timer needs it
+  std::string will{};          ///< sealed; empty once it is published or discarded
 
   [[nodiscard]] bool may_expire() const noexcept {
     return !is_clean && expiry_seconds != never_expires;

@@ -3,6 +3,7 @@
 #include "protocol/mqtt/ledger.hh"
 #include "protocol/mqtt/property_headers.hh"
 #include "protocol/mqtt/records.hh"
+#include "protocol/mqtt/retained_ledger.hh"
 #include "protocol/mqtt/topics.hh"
 #include "protocol/subject.hh"
 
@@ -121,6 +122,8 @@ void read_records(const std::string& text) {
   const std::size_t open = ledger.entries().size();
   if (open > 0) ledger.release(ledger.entries().rbegin()->first);
   require(mqtt::delivery_ledger::read(ledger.text(true)).entries().size() == open);
+  const std::string owed = mqtt::retained_ledger::read(session->ledger, ledger).text(SIZE_MAX);
+  require(mqtt::retained_ledger::read(owed, ledger).empty() == owed.empty());
 }
 
 }  // namespace

@@ -150,6 +150,14 @@ def wait_until_acknowledged(client, name=None):
         for stream in ('$MQTT_msgs', '$MQTT_out') for each in consumers(client, name, stream)))
 
 
+def api_calls(server):
+    """The calls to JetStream so far, apart from those of this function."""
+    server.own_calls = getattr(server, 'own_calls', 0) + 1
+    total = engines.call(client := server.client(), 'INFO')['api']['total']
+    client.close()
+    return total - server.own_calls
+
+
 def count_of(client, stream):
     return engines.call(client, 'STREAM.INFO.' + stream)['state']['messages']
 

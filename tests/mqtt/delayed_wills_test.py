@@ -1,14 +1,11 @@
 """A delayed will is published only while the login of its device is valid, also after a stop."""
 
-import base64
 import time
 
 from tests.auth.token_lab import Trust
 from tests.engine import engines
-from tests.harness import (certificates, cleanup, expect, free_port, main, minting, retry, settle,
-                           wait_for)
+from tests.harness import certificates, expect, free_port, main, minting, settle, wait_for
 from tests.harness.mqtt5 import Device5
-from tests.harness.pauses import PauseWatch
 from tests.mqtt.brokers import Broker, accounts
 from tests.mqtt.logins_test import SECRET_HASH, STORAGE, bearer, operator_settings
 
@@ -129,96 +126,42 @@ def start_nodes(rules=''):
     return nodes
 
 
-def expect_unreadable(envelope):
-    size, rest = envelope.subject.split('.', 6)[5:]
-    description = base64.b64decode(rest[:int(size)])
-    assert b'"user"' not in description and envelope.body != rest.split('.')[-1], envelope
-
-
-def stop(node, others):
-    """Returns for how long the machine has held up the other nodes meanwhile."""
-    with PauseWatch(others) as pause:
-        node.stop()
-    return pause.seconds
-
-
-def excuse_early_wills(pause):
-    """A node that stops must publish its wills if no peer offers to take them within 1.5 s."""
-    assert pause >= 0.5, f'wills were published early, although the machine paused for {pause} s'
-    return False
-
-
 def test_a_node_that_stays_waits_out_the_delay():
-    retry('a stop without a pause of the machine', check_adopted_wills)
-
-
-def check_adopted_wills():
-    """Returns False if a pause of the machine has made the stop publish wills early."""
-    cleanup.close()
     first, second, third = start_nodes()
     watcher = third.client('a').subscribe('s.*')
-    observer = third.client('a').subscribe('$MQTT.JSA.*.GL.>')
     settle([watcher], [first.client('a')])
     devices = {
         name: first.device5(name, 'u' if name == 'denied' else 'a', session=3600, will=(
             's/' + name, name, 1, True, {'delay': 2 if name == 'due' else 3600}))
-        for name in ('resumes', 'left', 'clean', 'denied', 'due', 'last')}
+        for name in ('resumes', 'left', 'clean', 'denied', 'due')}
     devices['left'].leave(4)
-    pause = stop(first, [second, third])
+    first.stop()
     expect(devices['resumes'].reason(), 0x8b)
-    if watcher.take().body != 'due' or watcher.flush().messages:
-        return excuse_early_wills(pause)
+    expect((watcher.take().body, watcher.flush().messages), ('due', []))
     for name in 'resumes', 'left':
         second.device_soon(name, 'a', clean=False)
-    expect_unreadable(envelope := observer.take(lambda each: each.subject.endswith('s.last')))
-    # The adopter answers each authentic envelope, even if it refuses the will.
-    answers = third.client('a').subscribe('$MQTT.JSA.*.WA')
-    settle([answers], [second.client('a')])
-    observer.publish(envelope.subject, 'fake')
-    observer.publish(envelope.subject.removesuffix('last') + 'else', envelope.body)
-    observer.flush()
     for each in second, third:
         assert each.reload_with('publish: "s.*"', 'publish: other')
     for name in 'denied', 'clean':
         second.device_soon(name, 'a')
     expect(watcher.take().body, 'clean')
     third.wait_for_retained('s/+', {'s/due': 'due', 's/clean': 'clean'}, user='a')
-    # One node has no quorum, so the remaining will cannot wait.
-    second.stop()
-    expect(watcher.take().body, 'last')
-    expect(watcher.flush().messages + answers.flush().messages, [])
-    return True
+    expect(watcher.flush().messages, [])
 
 
-def test_a_will_without_a_confirmation_is_published_once():
-    retry('a stop without a pause of the machine', check_unconfirmed_wills)
-
-
-def check_unconfirmed_wills():
-    """The routes lose all confirmations, and the envelope of one will."""
-    cleanup.close()
-    first, second, third = start_nodes(
-        'permissions { export: {deny: ["$MQTT.JSA.*.WA", s.lost]} }')
-    watcher = second.client('a').subscribe('$MQTT.rmsgs.s.*')
-    settle([watcher], [first.client('a')])
-    for name in 'adopted', 'lost':
+def test_a_will_that_no_other_node_may_publish_does_not_wait():
+    first, second, _ = start_nodes('permissions { export: {deny: s.local} }')
+    for name in 'shared', 'local':
         first.device5(name, 'a', session=3600,
                       will=('s/' + name, name, 1, True, {'delay': 3600})).leave(4)
-    pause = stop(first, [second, third])
-    if watcher.take().body != 'lost' or watcher.flush().messages:
-        return excuse_early_wills(pause)
-    for name in 'lost', 'adopted':
-        second.device_soon(name, 'a')
-    expect((watcher.take().body, watcher.flush().messages), ('adopted', []))
-    return True
+    first.stop()
+    second.device_soon(user='a')
+    second.wait_for_retained('s/+', {'s/local': 'local'}, user='a')
+    second.device_soon('shared', 'a')
+    second.wait_for_retained('s/+', {'s/local': 'local', 's/shared': 'shared'}, user='a')
 
 
-def test_a_node_without_a_client_of_an_operators_account_adopts_its_wills():
-    retry('a stop without a pause of the machine', check_wills_of_tokens)
-
-
-def check_wills_of_tokens():
-    cleanup.close()
+def test_the_will_of_a_stopped_node_needs_its_token():
     trust, key = Trust(), minting.Key('U')
     first, *others = start_cluster(lambda: operator_settings(trust))
 
@@ -233,11 +176,10 @@ def check_wills_of_tokens():
     for name, own in ('revoked', bearer(account, key)), ('valid', token):
         first.device5(name, own, session=3600, will=(
             's/' + name, name, 1, True, {'delay': 3600, 'response': 'back'})).leave(4)
-    pause = stop(first, others)
+    first.stop()
     connected = [each.device_soon('', 'x', bearer(account, key)) for each in others]
     watcher = others[0].device5('', token).subscribe('s/+', qos=1)
-    if watcher.flush().messages:
-        return excuse_early_wills(pause)
+    expect(watcher.flush().messages, [])
     push(others, trust.account(account, limits=STORAGE, revocations={key.public: 2 ** 32}))
     for each in connected:
         each.ending()
@@ -245,7 +187,6 @@ def check_wills_of_tokens():
         others[0].device_soon(name, 'x', token)
     will = watcher.take()
     expect((will.body, will.retain, will.properties['response']), ('valid', False, 'back'))
-    return True
 
 
 if __name__ == '__main__':

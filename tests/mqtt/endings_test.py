@@ -170,7 +170,7 @@ def test_a_successor_waits_for_a_server_of_the_same_name():
     expect(bodies_before('back', watcher), numbers(200) + ['will'])
 
 
-def test_a_shutdown_stores_the_retained_wills_of_connected_devices():
+def test_a_shutdown_publishes_the_wills_of_connected_devices():
     server = Broker(mqtt=PATIENT)
     server.device('reader', clean=False).subscribe('s/+', qos=1).disconnect()
     devices = {f's/{qos}': server.device(will=(f's/{qos}', 'offline', qos, True))
@@ -184,9 +184,12 @@ def test_a_shutdown_stores_the_retained_wills_of_connected_devices():
     server.stop()
     expect(devices['s/5'].reason(), 0x8b)
     server = Broker(mqtt=PATIENT, store=server.store)
-    server.wait_for_retained('s/+', dict.fromkeys(devices, 'offline') | {'s/plain': 'online'})
+    server.wait_for_retained('s/+', dict.fromkeys(devices, 'offline') |
+                             dict.fromkeys(['s/plain', 's/5'], 'online'))
     reader = server.device('reader', clean=False).publish('s/end', 'end', 1)
-    expect(bodies_before('end', reader), 2 * ['offline'])
+    expect(bodies_before('end', reader), 3 * ['offline'])
+    server.device('d')  # A clean start ends the delay of a will.
+    server.wait_for_retained('s/5', {'s/5': 'offline'})
 
 
 if __name__ == '__main__':

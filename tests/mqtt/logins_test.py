@@ -6,7 +6,7 @@ from tests.auth.token_lab import Service, Trust
 from tests.harness import (Client, certificates, cleanup, expect, folder, main, minting, mqtt,
                            on_both, wait_for)
 from tests.harness.mqtt import NOT_AUTHORIZED, REFUSED
-from tests.mqtt.brokers import Broker, accounts, consumers, exchange, wait_until_offline
+from tests.mqtt.brokers import Broker, accounts, exchange, wait_until_offline
 
 SECRET_HASH = '$2a$04$abcdefghijklmnopqrstuu2r9OfJnfCsdneAXAGHnS4UpFFP8WIrW'
 STORAGE = {'disk_storage': 10 ** 8, 'mem_storage': 10 ** 7, 'streams': -1, 'consumer': -1}
@@ -237,7 +237,7 @@ def test_permissions_hold_for_live_stored_and_retained_messages(binary):
 
 
 @on_both
-def test_a_reload_deletes_retained_messages_that_are_no_longer_permitted(binary):
+def test_a_reload_hides_retained_messages_that_are_no_longer_permitted(binary):
     server = Broker(binary, accounts('permissions { publish: ["kept", "gone"] }'))
     server.device(user='u').publish('kept', 'x', 1, True).publish('gone', 'x', 1, True)
     server.wait_for_retained('#', {'kept': 'x', 'gone': 'x'}, user='a')
@@ -302,7 +302,7 @@ def test_denied_delivery_subjects_suspend_existing_subscriptions():
     device = server.device('d', 'u', clean=False).subscribe('t', qos=1).subscribe('zero')
     assert server.reload_with('$MQTT.>', '$MQTT.sub.*')
     expect(device.publish('t', 'kept', 1).granted('zero', qos=1), [REFUSED])
-    wait_for('a redelivery', lambda: consumers(client)[0]['num_redelivered'])
+    wait_until_offline(client, 'd')
     expect(device.publish('zero', 'x', 1).take().topic, 'zero')
     device.disconnect()
     device = server.device('d', 'u', clean=False)

@@ -2,7 +2,7 @@ foreach name : ['messages', 'sessions', 'logins', 'operations', 'bad_input', 'cl
     'access', 'denied_copies', 'markers', 'group_names',
     'stores', 'crashes', 'random', 'endings', 'slow_storage', 'qos', 'devices', 'replicas',
     'forwarding', 'slow_caller', 'mosquitto', 'version5', 'shared', 'delayed_wills',
-    'work_queue', 'imports']
+    'work_queue', 'imports', 'backlog', 'wills', 'retained', 'model']
   test('mqtt_' + name, find_program('python3'), args: files(name + '_test.py'),
     env: engine_environment, depends: [wirebird_exe, control_exe], suite: ['system', 'mqtt'],
     timeout: 300)
@@ -17,7 +17,7 @@ if get_option('buildtype') == 'release' and get_option('march') == 'auto'
 endif
 # This links no broker. The fakes derive from classes that have no type information.
 test('mqtt_unit', executable('mqtt_unit_test', 'unit/session_test.cc', 'unit/store_test.cc',
-    'unit/import_test.cc', 'unit/group_test.cc',
+    'unit/import_test.cc', 'unit/group_test.cc', 'unit/ledger_test.cc',
     include_directories: root_include, cpp_args: [test_args, '-fno-rtti'],
     dependencies: [mqtt_dep, broker_dep, gtest_dep], override_options: in_test_groups),
   suite: 'unit')

@@ -21,8 +21,8 @@ class Mosquitto:
         self.mqtt_port, config = server.free_port(), server.folder() / 'mosquitto.conf'
         config.write_text(f'listener {self.mqtt_port} 127.0.0.1\nallow_anonymous true\n'
                           f'set_tcp_nodelay true\nlog_dest none\n{more}\n')
-        child = server.cleanup.enter_context(subprocess.Popen([program, '-c', config]))
-        server.cleanup.callback(child.kill)
+        self.child = server.cleanup.enter_context(subprocess.Popen([program, '-c', config]))
+        server.cleanup.callback(self.child.kill)
         server.wait_for('Mosquitto', self.is_listening)
 
     def is_listening(self):

@@ -65,6 +65,8 @@ class Conversation:
         old, clean = session.device, self.random.random() < 0.3
         if old and session.was_taken_over:
             return
+        if old and session.will:  # nats-server would discard it
+            return
         # Nothing tells when a will has been stored, except its delivery.
         session.will = (*self.new_message()[:2], 0, False) if self.random.random() < 0.5 else None
         session.device = self.one_of(self.servers).device(

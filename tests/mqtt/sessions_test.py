@@ -65,7 +65,7 @@ def test_the_pings_of_nats_clients_do_not_apply(binary):
 
 
 @on_both
-def test_a_second_login_takes_over_without_a_will(binary):
+def test_a_second_login_takes_over(binary):
     server = Broker(binary, workers=4)
     watcher = server.device().subscribe('will')
     for number in range(8):
@@ -78,6 +78,8 @@ def test_a_second_login_takes_over_without_a_will(binary):
             new.subscribe(name, qos=1)
         for body in 'one', 'two':
             expect(new.publish(name, body, 1).take().body, body)
+        if binary == WIREBIRD:  # nats-server discards the will
+            expect(watcher.take().body, name)
     expect(watcher.publish('will', 'end').take().body, 'end')
 
 

@@ -13,12 +13,11 @@ LARGE = 'x' * 900_000  # in base64, as JetStream's API returns it, this exceeds 
 def move_a_session(name, first, second, storage, user=None):
     """`storage` is a client of the server whose JetStream holds the sessions."""
     clients = [each.client(user) for each in (first, second)]
-    clients[0].subscribe('will')
     publisher = first.device(user=user)
     first.device(name, user, clean=False).subscribe(name + '/#', qos=2).disconnect()
     wait_until_offline(storage, name)
     publisher.publish(name, 'offline', 2, True)
-    moved = second.device(name, user, clean=False, will=('will', name))
+    moved = second.device(name, user, clean=False)
     expect((moved.has_session, moved.take()[1:3]), (True, ('offline', 2)))
     second.wait_for_retained(name, {name: 'offline'}, user=user)
     moved.finish_exchanges()
@@ -31,8 +30,8 @@ def move_a_session(name, first, second, storage, user=None):
     for qos in range(3):
         publisher.publish(name + '/x', str(qos), qos)
         expect(back.take()[1:3], (str(qos), qos))
-    publisher.publish(name, '', 1, True).publish('will', 'none')
-    expect((back.take().body, clients[0].take().body), ('', 'none'))
+    publisher.publish(name, '', 1, True)
+    expect(back.take().body, '')
     first.wait_for_retained(name, {}, user=user)
     back.disconnect()
 

@@ -8,7 +8,7 @@ from tests.engine import engines
 from tests.harness import WIREBIRD, expect, folder, main, newest, on_both
 from tests.harness.programs import ROOT
 from tests.mqtt.brokers import Broker, hash_of, stored
-from tests.released import import_stores, mqtt5_stores
+from tests.released import import_stores, mqtt5_stores, will_stores
 from tests.released.mqtt_stores import SETUPS, check, fill
 
 
@@ -42,6 +42,20 @@ def test_the_stored_imports_of_releases():
         with tarfile.open(path) as archive:
             archive.extractall(root := folder())
         import_stores.check(Broker(more=import_stores.ACCOUNTS, store=root / 'store'))
+
+
+def test_the_stored_wills_of_releases():
+    paths = sorted(ROOT.glob('tests/released/*-wills.tar.xz'))
+    assert paths
+    for path in paths:
+        with tarfile.open(path) as archive:
+            archive.extractall(root := folder(), filter='data')
+        will_stores.check(Broker(store=root / 'store'))
+
+
+def test_nats_server_resumes_sessions_with_wills_and_unfinished_deliveries():
+    will_stores.fill(before := Broker(mqtt='ack_wait: "1s"'))
+    will_stores.check_sessions(Broker(newest(), store=before.store))
 
 
 def layout_of(client):

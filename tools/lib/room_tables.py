@@ -144,7 +144,8 @@ BROKER_VOCABULARY = tuple(f'dataplane/broker/{name}.hh' for name in (
 INTERFACES = {
     'keeper': ('control/keeper/keeper.hh', 'control/keeper/keeper_messages.hh',
                'control/keeper/engine_program.hh', 'control/keeper/engine_setup.hh',
-               'control/keeper/account_requests.hh', 'control/keeper/store_choice.hh'),
+               'control/keeper/account_requests.hh', 'control/keeper/store_choice.hh',
+               'control/keeper/will_secret.hh'),
     'broker': ('dataplane/broker/broker.hh',) + BROKER_VOCABULARY,
     'mqtt': ('dataplane/mqtt/mqtt.hh',),
 }

@@ -53,6 +53,8 @@ class storage_engine {
   void set_accounts(jetstream_accounts, std::uint64_t version);
   [[nodiscard]] const engine_progress& progress() const noexcept { return progress_; }
   [[nodiscard]] token_server& tokens() noexcept { return plan_.tokens(); }
+  /// After start(). returns: an empty text if there is no engine.
+  [[nodiscard]] std::string store_dir() const { return is_on() ? plan_.inputs.store_dir : ""; }
   /// After open().
   [[nodiscard]] const std::set<std::string>& stored_accounts() const noexcept {
     return plan_.stored_accounts;

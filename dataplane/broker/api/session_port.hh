@@ -33,6 +33,13 @@ struct live_message : outgoing_message {
 /// Each hook makes it call the function of client_dialect with that name. They apply in this order.
 enum class delivery_hook : std::uint8_t { offer, encode, withhold };
 
+/// Positions in all the output of a connection.
+struct output_range {
+  std::uint64_t begin;  ///< of what the peer has not acknowledged
+  std::uint64_t sent;   ///< the bytes before this one are in flight
+  std::uint64_t end;
+};
+
 /// The sid of the subscription that session_port::subscribe_to_inbox() makes.
 inline constexpr std::string_view inbox_sid = "_INBOX responses";
 
@@ -134,6 +141,8 @@ class session_port : public message_source {
   virtual void permit_response(std::string_view reply, std::string_view headers) = 0;
   /// returns: the output that the peer has not acknowledged.
   [[nodiscard]] virtual std::size_t output_bytes() const noexcept = 0;
+  /// requires: is_open().
+  [[nodiscard]] virtual output_range output_positions() const noexcept = 0;
   /// Output is dropped, and the client is open only for the input that has arrived.
   [[nodiscard]] virtual bool is_peer_gone() const noexcept = 0;
 
@@ -168,6 +177,8 @@ class client_dialect {
   /// The subscriptions have been checked against new permissions.
   virtual void on_permissions_changed() = 0;
   virtual void on_workers_caught_up() = 0;
+  /// The output has become shorter. This must neither send nor publish.
+  virtual void on_output_taken() = 0;
   /// Whether packets that have been read still need the connection, which delays an orderly close.
   [[nodiscard]] virtual bool is_busy() const noexcept = 0;
 

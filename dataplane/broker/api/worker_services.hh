@@ -74,6 +74,8 @@ class worker_services : public worker_state {
     return may_take(committed_heap_bytes(), more);
   }
   [[nodiscard]] bool is_heap_full() const noexcept { return !may_take(0, 0); }
+  /// What the output of all connections of this worker may take.
+  [[nodiscard]] virtual std::size_t output_bytes_max() const noexcept = 0;
 
   [[nodiscard]] virtual reply_store& replies() noexcept = 0;
   /// The result lives as long as this object.

@@ -105,7 +105,11 @@ void client_login::follow_imports() {
 
 void client_login::begin_review() {
   streams_version_ = owner_.account().streams_version;
-  if (owner_.subscriptions_.size() == 0) return;
+  if (owner_.subscriptions_.size() == 0) {
+    // An MQTT client may have filters that wait for their permission.
+    if (owner_.dialect_ != nullptr) owner_.dialect_->on_permissions_changed();
+    return;
+  }
   restart_review();
   if (!list_hook<review_tag>::is_linked()) owner_.with_.host.reviews.push_back(*this);
   owner_.flow_.tasks.wake(review_, stream::work_class::background);

@@ -164,6 +164,11 @@ void client_session::on_closing(close_reason reason, instant now) {
   if (!with_.peers.alone()) with_.peers.publish();
 }
 
+void client_session::on_progress(instant now) {
+  publisher::on_progress(now);
+  if (dialect_ != nullptr) dialect_->on_output_taken();
+}
+
 void client_session::on_ended(stream::end_reason reason, instant now) {
   if (is_open()) on_closing(close_reason_of(reason), now);
   forget_connection();

@@ -78,6 +78,7 @@ class client_session final : public publisher {
 
   // stream::handler and subscriber.
   void on_bytes(slice_queue& unread, instant now) override;
+  void on_progress(instant now) override;
   void on_ended(stream::end_reason, instant now) override;
   void prefetch_state() const noexcept override;
   void expect_bytes(byte_view) noexcept override;

@@ -3,6 +3,7 @@
 #include "dataplane/broker/api/session_port.hh"
 #include "dataplane/broker/bridge/import_targets.hh"
 #include "dataplane/broker/client/client_session.hh"
+#include "dataplane/broker/memory/memory_shares.hh"
 
 #include <deque>
 
@@ -35,6 +36,9 @@ class mqtt_host final : public worker_services, private timer, private stream::t
   }
   bool may_take(std::size_t held, std::size_t more) const noexcept override {
     return with.flow.heap.may_take(held, more);
+  }
+  std::size_t output_bytes_max() const noexcept override {
+    return shares_of(with.flow.memory.limit_bytes()).output;
   }
   reply_store& replies() noexcept override { return *with.flow.replies; }
   account_port& account(account_id) override;

@@ -192,6 +192,11 @@ class mqtt_port final : public session_port {
   std::size_t output_bytes() const noexcept override {
     return std::as_const(owner_).output().size();
   }
+  output_range output_positions() const noexcept override {
+    const stream::send_queue& output = std::as_const(owner_).output();
+    const std::uint64_t begin = output.begin_position();
+    return {begin, begin + owner_.connection_->sent_bytes(), output.end_position()};
+  }
   bool is_peer_gone() const noexcept override { return owner_.is_peer_gone(); }
 
   void log_error(std::string_view text) override {

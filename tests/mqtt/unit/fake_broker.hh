@@ -104,6 +104,7 @@ class fake_worker final : worker_data, public worker_services, public broker::ac
   void after_other_workers(continuation next) override { soon(std::move(next)); }
   bool was_stalled_at(instant) const noexcept override { return false; }
   bool may_take(std::size_t, std::size_t) const noexcept override { return has_memory; }
+  std::size_t output_bytes_max() const noexcept override { return output_share; }
   broker::reply_store& replies() noexcept override { return *reply_entries; }
   account_port& account(accounts::account_id) override { return *this; }
   broker::server_description server() const noexcept override {
@@ -148,6 +149,7 @@ class fake_worker final : worker_data, public worker_services, public broker::ac
   std::vector<std::string> logged;
   bool is_in_fanout = false;
   bool has_memory = true;
+  static constexpr std::size_t output_share = std::size_t{1} << 20;
   /// What other workers announce, by the last token of the subject.
   std::map<std::string_view, std::vector<std::string>> announced;
 
@@ -226,12 +228,19 @@ struct fake_port final : broker::session_port {
   bool may_receive(view sid, view) const override { return is_subscribed(sid); }
   bool may_receive_all(view sid) const noexcept override { return is_subscribed(sid); }
 
-  void send(view bytes) override { output.append(is_open() ? bytes : view()); }
+  void send(view bytes) override {
+    if (!is_open()) return;
+    output.append(bytes);
+    written_bytes += bytes.size();
+  }
   void send_last(view bytes) override { output.append(bytes); }
   void count_delivered(std::size_t) override {}
   void note_request(view) override {}
   void permit_response(view reply, view headers) override { permits.emplace(reply, headers); }
   std::size_t output_bytes() const noexcept override { return output.size(); }
+  broker::output_range output_positions() const noexcept override {
+    return {written_bytes - output.size(), written_bytes - output.size(), written_bytes};
+  }
   bool is_peer_gone() const noexcept override { return false; }
 
   void log_error(view) override {}
@@ -263,6 +272,7 @@ struct fake_port final : broker::session_port {
   std::map<std::string, std::string> permits;  ///< the headers of requests, by reply subject
   std::string input;
   std::string output;
+  std::uint64_t written_bytes = 0;
   std::optional<close_reason> closed_for;
   bool paused = false;
   bool uses_keepalive = false;

@@ -40,7 +40,9 @@ struct device {
     port->input += bytes;
     port->read();
     port->worker.run(wait);
-    return std::exchange(port->output, {});
+    std::string taken = std::exchange(port->output, {});
+    dialect->on_output_taken();
+    return taken;
   }
   std::string subscribe(char qos, const std::string& filter = "t") const {
     return send(packet(0x82, "\0\1"s + field(filter) + qos));

@@ -90,6 +90,7 @@ worker::snapshot first_snapshot(const node& self, const account_options& all) {
     mqtt->sha256 = agent::sha256;
     mqtt->encrypt = agent::aead::encrypt;
     mqtt->decrypt = agent::aead::decrypt;
+    mqtt->wills->secret = "secret of " + self.name;
     rules.mqtt = mqtt;
   }
   if (self.options.configure) self.options.configure(rules);

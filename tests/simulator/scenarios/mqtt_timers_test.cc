@@ -99,13 +99,16 @@ TEST_F(mqtt_timers, the_delayed_wills_of_one_account_leave_memory_for_other_acco
   constexpr std::size_t devices = 120;
   const std::string will(60'000, 'x');
   visit(0, {"first", 1});
-  sim[0].reload(
-      [](broker::options& rules) { rules.heap_bytes_max = 2 * (heap_bytes() + free_bytes); });
-  sim.run(1s);
+  const std::size_t limit = heap_bytes() + free_bytes;
   stored_stream& published = stream("$MQTT_rmsgs");
   for (std::size_t i = 0; i < devices; ++i) {
+    // The engine shares the heap of this process, and keeps each will in a session record.
+    published.messages.clear();
+    std::size_t stored = 0;
+    for (const auto& [sequence, each] : stream("$MQTT_sess").messages)
+      stored += each.payload.size();
+    sim[0].reload([=](broker::options& rules) { rules.heap_bytes_max = 2 * (limit + stored); });
     visit(0, {std::to_string(i), 60, "t", will});
-    published.messages.clear();  // the engine shares the heap of this process
   }
   const std::size_t delayed_bytes = (devices - published.last_sequence) * will.size();
   EXPECT_LE(delayed_bytes, free_bytes / 2);

@@ -272,8 +272,11 @@ void jetstream::deliver(const std::string& names, const stored_stream& stream,
            {std::uint64_t{attempt.count}, sequence, ++to.deliveries,
             static_cast<std::uint64_t>(found.stored.time_since_epoch().count())})
         reply.append(".").append(std::to_string(each));
-      link_->publish({to.deliver_subject, reply.append(".0@").append(found.subject), found.headers,
-                      found.payload});
+      // The broker only needs to know whether further messages follow.
+      const bool has_more = sequence < to.delivered && attempt.count == 1;
+      reply.append(has_more || stream.next_of(to.filter, to.delivered + 1) != 0 ? ".1@" : ".0@");
+      link_->publish(
+          {to.deliver_subject, reply.append(found.subject), found.headers, found.payload});
     }
     wake_at(attempt.repeat_at);
   }
