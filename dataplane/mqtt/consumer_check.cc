@@ -35,6 +35,14 @@ void consumer_check::start(mqtt_session& session, consumer_feed& feed, std::uint
   feed.has_delivered = false;
   const auto check = std::make_shared<consumer_check>(session, feed);
   const auto on_info = check->guarded([=, own = check.get()](const api_response& info) {
+    if (info.is_outage() && !is_stream_up) {
+      // The rules of a link may block both requests for good, but they admit the session's writes.
+      const auto on_probe =
+          [own, failure = api_response{info.error, info.description}](const api_response& probe) {
+            own->on_failure(failure, !probe.is_outage());
+          };
+      return own->store_.await_writes(session_stream, own->guarded(on_probe));
+    }
     if (info.failed()) return own->on_failure(info, is_stream_up);
     own->state_ = read_consumer_state(info.json);
     own->on_state(highest);
@@ -51,6 +59,7 @@ void consumer_check::on_failure(const api_response& response, bool is_stream_up)
   if (response.is_outage()) {
     feed.failing_since = is_stream_up ? std::min(feed.failing_since, worker_.now) : worker_.now;
     if (worker_.now - feed.failing_since < election_time_max) return finish();
+    client_->report("check a consumer", response);
   }
   give_up();
   feed.may_have_lost = false;

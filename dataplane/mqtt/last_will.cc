@@ -9,6 +9,19 @@
 
 namespace wirebird::mqtt {
 
+namespace {
+
+/// Changes with the user's configured password. It tells nothing without this server's secret.
+std::string password_check_of(const mqtt_rules& rules, const auth::user* user) {
+  constexpr std::size_t check_size = 12;
+  const bool is_listed = user != nullptr && rules.users.contains(user->name);
+  const auto found = rules.password_hashes.find(is_listed ? user->name : std::string());
+  if (found == rules.password_hashes.end()) return {};
+  return rules.short_hash(found->second + rules.wills->secret, check_size);
+}
+
+}  // namespace
+
 std::shared_ptr<last_will> last_will::read(mqtt_client& client, const connect_packet& packet) {
   const publish_packet& given = *packet.will;
   auto will = std::make_shared<last_will>();
@@ -88,6 +101,7 @@ std::string last_will::seal(mqtt_client& client) {
     describe_user(out, store, *user);
   else
     out.add("anonymous", true);
+  out.add("password_check", password_check_of(store.rules(), client.port->user().get()));
   // No other server may publish what the permissions of routes keep from it.
   is_shared_ =
       accounts::permits_imported(store.worker.rules.route.exports, nullptr, sealed.subject);
@@ -110,7 +124,9 @@ std::shared_ptr<last_will> last_will::restore(const mqtt_store& store,
   std::uint64_t delay = 0;
   std::uint64_t property_bytes = 0;
   std::uint64_t expiry = UINT64_MAX;
+  std::string password_check;
   const std::array wanted{json_member{"subject", &content.subject},
+                          json_member{"password_check", &password_check},
                           json_member{"flags", &flags},
                           json_member{"id", &will->id_},
                           json_member{"delay", &delay},
@@ -136,6 +152,10 @@ std::shared_ptr<last_will> last_will::restore(const mqtt_store& store,
     worker.counts.publishes_refused.add();
     worker.log("Publish Violation - Will from a stopped server, Subject " + worker.quote(subject));
   };
+  // Another server may have another bcrypt hash for the same password.
+  if (opened->is_own && !password_check.empty() &&
+      password_check != password_check_of(store.rules(), will->user_.get()))
+    will->refuse_(std::exchange(content.subject, {}));
   return will;
 }
 

@@ -124,6 +124,9 @@ struct mqtt_rules : protocol::broker_mqtt_options {
   /// The permissions for the stored wills and retained messages of users. Empty: the name in a
   /// CONNECT does not identify a configured user.
   std::map<std::string, std::optional<auth::permissions>> users;
+  /// A hash of the configured password of each of those users. The empty name has that of the token
+  /// or the login that all other clients share.
+  std::map<std::string, std::string> password_hashes;
   /// Applies `pinned_certs` of the listener. The certificate may be null. Empty: any is admitted.
   std::function<bool(const stream::peer_certificate*, auth::connection_kind)> admits_certificate;
   std::array<std::uint8_t, 32> (*sha256)(std::string_view) = nullptr;

@@ -81,6 +81,21 @@ def test_a_removed_user_and_an_edited_record_publish_nothing():
     expect(wills_before_the_end(server, 'a'), ['s/intact'])
 
 
+def test_a_changed_password_or_token_publishes_nothing():
+    for old, new, logins, wanted in (
+            (accounts(), accounts().replace('password: u', 'password: new'), 'au', ['s/a']),
+            (*(f'authorization {{ timeout: 60, token: {each} }}' for each in 'ua'), 'u', [])):
+        server = Broker(more=old, mqtt=OPTIONS)
+        server.device('reader', logins[0], clean=False).subscribe('s/+', qos=1).disconnect()
+        for user in logins:
+            connect(server, user, user, clean=False)
+        server.kill()
+        server = Broker(more=new, mqtt=OPTIONS, store=server.store)
+        for name in logins:
+            server.device_soon(name, 'a').disconnect()
+        expect(wills_before_the_end(server, 'a'), wanted)
+
+
 def start_three():
     """The first node has no JetStream, and reaches the others only through the returned cables."""
     def start(name, port, targets, jetstream):
