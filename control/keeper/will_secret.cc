@@ -50,6 +50,15 @@ std::string keep_will_secret(const store_directory& directory, loaded_will_secre
   return is_synced ? "" : std::strerror(errno);
 }
 
+/// A container may have its volume below `store_dir`, and then loses the file at its end.
+bool has_streams_elsewhere(const store_directory& directory) {
+  struct stat own{};
+  struct stat streams{};
+  return fstat(directory.place.get(), &own) == 0 &&
+         fstatat(directory.place.get(), "jetstream", &streams, 0) == 0 &&
+         own.st_dev != streams.st_dev;
+}
+
 }  // namespace
 
 loaded_will_secret load_will_secret(const std::string& store_dir) {
@@ -62,8 +71,9 @@ loaded_will_secret load_will_secret(const std::string& store_dir) {
   const store_directory directory = reach_store(path, user_named(""), false);
   const std::string error =
       directory.error.empty() ? keep_will_secret(directory, own) : directory.error;
-  own.is_kept = error.empty();
-  if (!own.is_kept)
+  if (error.empty())
+    own.is_kept = !has_streams_elsewhere(directory);
+  else
     own.warning = "Cannot use " + (path / will_secret_file).string() + ": " + error +
                   ". After a crash, this server cannot publish the wills of MQTT clients";
   return own;

@@ -7,7 +7,7 @@ namespace wirebird::agent {
 /// The secret with which a server seals the wills of MQTT sessions.
 struct loaded_will_secret {
   std::string secret;
-  bool is_kept = false;  ///< the next process gets the same secret
+  bool is_kept = false;  ///< the next process with these streams gets the same secret
   bool is_old = false;   ///< an earlier process had it
   std::string warning{};
 };

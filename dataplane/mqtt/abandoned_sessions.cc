@@ -91,6 +91,12 @@ void scan_sessions(mqtt_store& store, std::uint64_t from, std::size_t left) {
     if (const auto will = last_will::restore(store, *record);
         will != nullptr && (!will->is_foreign() || store.is_from_this_server(*record)))
       return watch_will(store, *record, sequence, *will);
+    if (will_secret& own = *store.rules().wills;
+        !record->will.empty() && store.is_from_this_server(*record) && store.is_local() &&
+        !own.has_missed_key.exchange(true))
+      store.worker.log(
+          "Cannot open the stored will of an MQTT session of this server. Keep the "
+          "file mqtt-wills.key together with the store");
     if (record->expiry() != 0 || (!record->is_clean && !record->may_expire()) ||
         !store.is_from_this_server(*record))
       return;

@@ -133,7 +133,7 @@ void absent_sessions::on_record(const std::string& hash, const api_response& fou
     publish_delayed(will);
     will = {};
   } else if (will.source == nullptr && will.stored == 0) {
-    will = {last_will::restore(store_, *record), now, digest_of_will(*record)};
+    will = {last_will::restore(store_, *record, true), now, digest_of_will(*record)};
   }
   const bool expires = own.expires_at <= now || record->is_clean;
   if (!expires && record->will.empty()) return schedule(hash, now);

@@ -5,11 +5,21 @@
 #include "dataplane/mqtt/mqtt_client.hh"
 #include "dataplane/mqtt/retained_messages.hh"
 #include "protocol/json_reader.hh"
+#include "protocol/rfc3339.hh"
 #include "protocol/subject.hh"
 
 namespace wirebird::mqtt {
 
 namespace {
+
+/// Marks the retained copy of a will, which is no sign of life.
+constexpr std::string_view will_header = "Nmqtt-Will";
+
+/// Without their `Z`, JetStream's times sort as texts.
+bool is_stored_before(const stream_message& stored, std::uint64_t unix_ms) {
+  const std::string limit = protocol::rfc3339_time(std::chrono::milliseconds(unix_ms));
+  return stored.time.substr(0, stored.time.find('Z')) < limit.substr(0, limit.find('Z'));
+}
 
 /// Changes with the user's configured password. It tells nothing without this server's secret.
 std::string password_check_of(const mqtt_rules& rules, const auth::user* user) {
@@ -101,6 +111,7 @@ std::string last_will::seal(mqtt_client& client) {
     describe_user(out, store, *user);
   else
     out.add("anonymous", true);
+  add_members(out, "origin", store.origin(), "began", store.worker.unix_ms());
   out.add("password_check", password_check_of(store.rules(), client.port->user().get()));
   // No other server may publish what the permissions of routes keep from it.
   is_shared_ =
@@ -110,8 +121,8 @@ std::string last_will::seal(mqtt_client& client) {
       std::move(out).finish() + '\n' + sealed.properties + sealed.payload, is_shared_);
 }
 
-std::shared_ptr<last_will> last_will::restore(const mqtt_store& store,
-                                              const session_record& record) {
+std::shared_ptr<last_will> last_will::restore(const mqtt_store& store, const session_record& record,
+                                              bool is_late) {
   using protocol::json_member;
   const auto opened = store.service.keys.open(store, record);
   if (!opened) return nullptr;
@@ -125,8 +136,11 @@ std::shared_ptr<last_will> last_will::restore(const mqtt_store& store,
   std::uint64_t property_bytes = 0;
   std::uint64_t expiry = UINT64_MAX;
   std::string password_check;
+  lost_connection lost;
   const std::array wanted{json_member{"subject", &content.subject},
                           json_member{"password_check", &password_check},
+                          json_member{"origin", &lost.origin},
+                          json_member{"began", &lost.began},
                           json_member{"flags", &flags},
                           json_member{"id", &will->id_},
                           json_member{"delay", &delay},
@@ -152,6 +166,15 @@ std::shared_ptr<last_will> last_will::restore(const mqtt_store& store,
     worker.counts.publishes_refused.add();
     worker.log("Publish Violation - Will from a stopped server, Subject " + worker.quote(subject));
   };
+  if (is_late && content.flags.retains && is_to_be_retained(content)) {
+    const std::uint64_t now = store.worker.unix_ms();
+    const std::uint64_t started = store.rules().wills->started_at;
+    const auto absence = std::min(now, static_cast<std::uint64_t>(server_loss_time / 1ms));
+    lost.ended = lost.origin != store.origin() ? now - absence
+                 : lost.began < started        ? started
+                                               : now;
+    will->lost_ = std::make_unique<lost_connection>(std::move(lost));
+  }
   // Another server may have another bcrypt hash for the same password.
   if (opened->is_own && !password_check.empty() &&
       password_check != password_check_of(store.rules(), will->user_.get()))
@@ -173,6 +196,40 @@ bool last_will::authorize(mqtt_store& store) {
 void last_will::publish(mqtt_store& store, const response_handler& done) {
   if (!store.client().connect()) return done({api_error::no_responders, "the server has stopped"});
   if (!authorize(store)) return done({});
+  if (lost_ == nullptr) return write(store, {}, done);
+  store.load_last(retained_stream, retained_stream.subject(content.subject),
+                  [self = shared_from_this(), &store, done](const api_response& found) {
+                    found.is_outage() ? done(found) : self->on_retained_value(store, found, done);
+                  });
+}
+
+void last_will::on_retained_value(mqtt_store& store, const api_response& found,
+                                  const response_handler& done) {
+  // After a power cut, the clock may be far behind, so that an old value seems to be a new one.
+  constexpr std::uint64_t clock_difference_ms = 5000;
+  const stream_message& stored = found.message;
+  const auto value = read_retained(stored);
+  if (value && value->user == content.user && header_value(stored.headers, will_header).empty() &&
+      !is_stored_before(stored, value->origin == lost_->origin ? lost_->ended : lost_->began) &&
+      is_stored_before(stored, store.worker.unix_ms() + clock_difference_ms)) {
+    if (!was_published_) return done({});
+    // The value has come between the last attempt's load and its will, so subscribers need it
+    // again.
+    const message_copies copies(store, *value);
+    copies.publish(store.client(), {});
+    return value->flags.qos > 0 ? copies.store_all(done) : done({});
+  }
+  if (lost_->attempts_left == 0) return write(store, {}, done);
+  --lost_->attempts_left;
+  write(store,
+        std::string(expected_sequence_header) + ":" + std::to_string(stored.sequence) + "\r\n",
+        [self = shared_from_this(), &store, done](const api_response& outcome) {
+          outcome.is_conflict() ? self->publish(store, done) : done(outcome);
+        });
+}
+
+void last_will::write(mqtt_store& store, const std::string& condition,
+                      const response_handler& done) {
   const bool is_first = !std::exchange(was_published_, true);
   if (is_first && expiry_seconds_)
     content.properties.insert(0, expiry_line(*expiry_seconds_, store.worker.unix_ms()));
@@ -182,13 +239,20 @@ void last_will::publish(mqtt_store& store, const response_handler& done) {
   const auto outcome = std::make_shared<std::pair<int, api_response>>(1, api_response());
   const auto on_stored = [&worker = store.worker, outcome, done](const api_response& response) {
     if (response.failed()) {
-      worker.counts.mqtt_storage_errors.add();
+      if (!response.is_conflict()) worker.counts.mqtt_storage_errors.add();
       outcome->second = {response.error, response.description};
     }
     if (--outcome->first == 0) done(outcome->second);
   };
   outcome->first += (is_to_be_retained(content) ? 1 : 0) + (content.flags.qos > 0 ? 1 : 0);
-  if (is_to_be_retained(content)) retain(store, content, on_stored);
+  if (is_to_be_retained(content)) {
+    constexpr std::size_t header_bytes = 512;  // beside the topic and the user
+    mqtt::message value = content;
+    if (live_size(value) + value.subject.size() + value.user.size() + header_bytes <=
+        store.message_bytes_max())
+      value.properties.insert(0, std::string(will_header) + ":1\r\n" + condition);
+    retain(store, std::move(value), on_stored);
+  }
   if (content.flags.qos > 0) copies.store_all(on_stored);
   on_stored({});
 }

@@ -14,7 +14,10 @@ class last_will : public std::enable_shared_from_this<last_will> {
   /// requires: a session.
   [[nodiscard]] std::string seal(mqtt_client&);
   /// returns: null unless the record has a will that this server can open.
-  [[nodiscard]] static std::shared_ptr<last_will> restore(const mqtt_store&, const session_record&);
+  /// `is_late`: the device may be back under another client ID, so a retained will yields to a
+  /// newer value of its user.
+  [[nodiscard]] static std::shared_ptr<last_will> restore(const mqtt_store&, const session_record&,
+                                                          bool is_late = false);
 
   /// Publishes it in a later step, or after its Will Delay Interval. requires: a session.
   void release(mqtt_client&, bool may_delay);
@@ -33,6 +36,17 @@ class last_will : public std::enable_shared_from_this<last_will> {
   mqtt::message content;
 
  private:
+  /// Tells the retained values of the lost connection from later ones. Times are Unix milliseconds.
+  struct lost_connection {
+    std::string origin;          ///< of its server
+    std::uint64_t began = 0;     ///< applies to the values of other servers
+    std::uint64_t ended = 0;     ///< at the latest; applies to those of its own server
+    unsigned attempts_left = 3;  ///< of a conditional write
+  };
+
+  void on_retained_value(mqtt_store&, const api_response&, const response_handler& done);
+  /// `condition`: a header line for the retained copy, or an empty text.
+  void write(mqtt_store&, const std::string& condition, const response_handler& done);
   /// Applies the account's mappings once, and checks the login. A refusal is logged, and final.
   [[nodiscard]] bool authorize(mqtt_store&);
   /// Charges the account for a will that waits. returns: false without memory.
@@ -41,6 +55,7 @@ class last_will : public std::enable_shared_from_this<last_will> {
   std::uint32_t delay_seconds_ = 0;
   std::optional<std::uint32_t> expiry_seconds_;
   std::unique_ptr<departed_login> login_;  ///< null unless the will has a delay
+  std::unique_ptr<lost_connection> lost_;  ///< null unless the will yields to a newer value
   std::shared_ptr<const auth::user> user_;
   std::function<void(std::string_view subject)> refuse_;
   std::string id_;  ///< the `Nats-Msg-Id` of its stored copy, so that a repetition does no harm

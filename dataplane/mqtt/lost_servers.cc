@@ -14,8 +14,6 @@ namespace wirebird::mqtt {
 namespace {
 
 constexpr duration peer_check_interval = 1s;
-/// Routes reconnect well within this time, and most devices have found another server.
-constexpr duration server_loss_time = 10s;
 constexpr std::size_t lost_servers_max = 256;
 /// An account whose streams return even later is searched at its first login.
 constexpr duration account_search_time = std::chrono::minutes(10);
@@ -64,7 +62,9 @@ struct lost_servers::account_search : std::enable_shared_from_this<account_searc
 
 lost_servers::lost_servers(mqtt_service& service) : service_(service), worker_(service.worker) {
   will_secret& own = *worker_.rules.mqtt->wills;
-  if (own.secret.empty() || own.has_watcher.exchange(true)) return;
+  std::uint64_t unset = 0;
+  if (own.secret.empty() || !own.started_at.compare_exchange_strong(unset, worker_.unix_ms() | 1U))
+    return;
   // The setup of the streams goes on to look for what an earlier process has left.
   if (own.is_old) worker_.soon([this] { search_accounts([](mqtt_store&) {}); });
   if (!worker_.server().cluster.empty()) worker_.soon([this] { watch(); });

@@ -10,6 +10,9 @@
 
 namespace wirebird::mqtt {
 
+/// Routes reconnect well within this time, and most devices have found another server.
+inline constexpr duration server_loss_time = 10s;
+
 /// Notices the servers whose stored wills are due: an earlier process of this server, and a server
 /// of the cluster that has been gone for a while. The search for those wills is made by one of the
 /// servers that stay. Only one worker of a server has an active object.

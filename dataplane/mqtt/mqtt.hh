@@ -104,10 +104,13 @@ struct cipher_inputs {
 /// The source of the keys with which this server seals wills. The server sets the first three
 /// members before its workers start.
 struct will_secret {
-  std::string secret;                     ///< empty: no will is stored
-  bool is_kept = false;                   ///< the next process of this server gets the same one
-  bool is_old = false;                    ///< an earlier process has had it
-  std::atomic<bool> has_watcher = false;  ///< a worker looks for the wills of lost servers
+  std::string secret;    ///< empty: no will is stored
+  bool is_kept = false;  ///< the next process of this server gets the same one
+  bool is_old = false;   ///< an earlier process has had it
+  /// In Unix milliseconds, before the first MQTT client. The worker that sets it watches for lost
+  /// servers.
+  std::atomic<std::uint64_t> started_at = 0;
+  std::atomic<bool> has_missed_key = false;  ///< that is logged once
 };
 
 /// What a worker knows about the block `mqtt`. Defaults are nats-server's.

@@ -2,6 +2,7 @@
 
 #include "dataplane/auth/permission.hh"
 #include "dataplane/base/check.hh"
+#include "dataplane/mqtt/mqtt_service.hh"
 
 namespace wirebird::mqtt {
 
@@ -44,14 +45,13 @@ bool is_withheld(const mqtt_store& store, const mqtt::message& found) {
   const auto& users = store.rules().users;
   const auto user = found.user.empty() ? users.end() : users.find(found.user);
   if (user == users.end() || !user->second) return false;
-  // Behind a leaf connection, another user may have the same name.
-  if (found.origin != store.origin() && store.worker.has_links() &&
-      store.worker.server().cluster.empty())
-    return false;
   std::string_view published = found.subject;
   if (sparkplug_kind_of(published) == sparkplug_kind::birth_certificate)
     published.remove_prefix(certificate_prefix.size());
-  return !auth::may_publish(*user->second, published);
+  if (auth::may_publish(*user->second, published)) return false;
+  // Outside the cluster, another user may have the same name.
+  return found.origin == store.origin() || !store.worker.has_links() ||
+         store.service.keys.has_peer(found.origin);
 }
 
 }  // namespace wirebird::mqtt

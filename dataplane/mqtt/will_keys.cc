@@ -79,9 +79,11 @@ std::optional<will_keys::opened_will> will_keys::open(const mqtt_store& store,
   return opened_will{std::move(*text), own != nullptr};
 }
 
-/// Without links, no subscriber is left that could miss the will.
+/// The other servers keep the key only in memory, and they may all be stopping too. Without links,
+/// no subscriber is left that could miss the will.
 bool will_keys::outlasts_stop(bool is_shared) const {
-  return worker_.has_links() ? is_shared && !peers().empty() : worker_.rules.mqtt->wills->is_kept;
+  return worker_.rules.mqtt->wills->is_kept &&
+         (!worker_.has_links() || (is_shared && !peers().empty()));
 }
 
 std::string will_keys::cluster_prefix() const {
@@ -110,7 +112,9 @@ void will_keys::on_disconnected() {
 
 /// A cluster without a configured name may change its name.
 void will_keys::announce_server() {
-  const std::string name = cluster_prefix().append(worker_.server().id);
+  const broker::server_description server = worker_.server();
+  const std::string name =
+      cluster_prefix().append(server.id) + "." + worker_.rules.mqtt->short_hash(server.name);
   if (client_ == nullptr || name == announced_ || !client_->connect()) return;
   if (!std::exchange(announced_, name).empty()) client_->unsubscribe(servers_sid);
   client_->subscribe(servers_subject, servers_sid, announced_);
@@ -121,9 +125,18 @@ std::set<std::string> will_keys::peers() const {
   if (system_ == nullptr) return ids;
   const std::string prefix = cluster_prefix();
   for (const std::string& each : system_->queues(servers_subject, servers_subject))
-    if (each.starts_with(prefix)) ids.insert(each.substr(prefix.size()));
+    if (each.starts_with(prefix))
+      ids.insert(each.substr(prefix.size(), each.rfind('.') - prefix.size()));
   ids.erase(std::string(worker_.server().id));
   return ids;
+}
+
+bool will_keys::has_peer(const std::string& origin) const {
+  const auto is_meant = [prefix = cluster_prefix(), end = "." + origin](const std::string& each) {
+    return each.starts_with(prefix) && each.ends_with(end);
+  };
+  return system_ != nullptr &&
+         std::ranges::any_of(system_->queues(servers_subject, servers_subject), is_meant);
 }
 
 void will_keys::share(const std::vector<std::string>& returned) {

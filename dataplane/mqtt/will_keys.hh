@@ -40,6 +40,8 @@ class will_keys final : broker::local_client::listener {
   void announce_server();
   /// returns: the IDs of the other servers of the cluster that announce themselves now.
   [[nodiscard]] std::set<std::string> peers() const;
+  /// Whether one of them has this mqtt_store::origin().
+  [[nodiscard]] bool has_peer(const std::string& origin) const;
   /// Sends all shared keys to the cluster. `returned`: servers whose wills may have been published.
   void share(const std::vector<std::string>& returned);
 

@@ -5,7 +5,7 @@ import json
 from tests.engine import engines
 from tests.harness import expect, free_port, main, settle, wait_for
 from tests.links.cable import Cable
-from tests.mqtt.brokers import Broker, accounts, hash_of, stored
+from tests.mqtt.brokers import Broker, accounts, count_of, hash_of, stored
 
 OPTIONS = 'js_api_timeout: "60s"'
 
@@ -57,6 +57,27 @@ def test_a_restart_publishes_the_wills_of_a_crash_once():
     for name in 'stored', 'resumes', 'delayed':  # A clean start ends the delay of a will.
         server.device(name).disconnect()
     expect(wills_before_the_end(server), ['s/delayed'])
+
+
+def test_a_late_will_yields_only_to_a_newer_value():
+    server = Broker(mqtt=OPTIONS)
+    for topic, body in ('s/back', 'offline'), ('s/shared', 'one'), ('s/shared', 'two'):
+        server.device5(body, session=3600, will=(topic, body, 1, True, {'delay': 3})).publish(
+            topic, 'old', 1, True)
+    server.device('reader', clean=False).subscribe('s/+', qos=1).disconnect()
+    server.kill()
+    server = Broker(mqtt=OPTIONS, store=server.store)
+    reader = server.device('reader', clean=False).publish('s/back', 'online', 1, True)
+    client = server.client()
+    wait_for('all wills', lambda: not any(
+        'wirebird_will' in stored(client, '$MQTT_sess', '$MQTT.sess.' + hash_of(each))[1]
+        for each in ('offline', 'one', 'two')))
+    reader.publish('s/end', 'end', 1)
+    received = list(iter(lambda: reader.take().body, 'end'))
+    # On a slow machine, the will may precede the new value.
+    expect([each for each in received[received.index('online'):] if each == 'offline'], [])
+    assert {'one', 'two'} <= set(received)
+    server.wait_for_retained('s/back', {'s/back': 'online'})
 
 
 def test_a_removed_user_and_an_edited_record_publish_nothing():
@@ -124,15 +145,27 @@ def test_a_cluster_publishes_the_will_of_a_lost_server_once():
         connect(first, name, 'a', clean=name == 'clean')
     connect(first, 'polite', 'a', clean=False).disconnect()
     first.device('polite', 'a', clean=False).disconnect()
+    first.device('', 'a', will=('s/unnamed', 'offline', 1, True)).publish('s/unnamed', 'x', 1, True)
     first.kill()
+    others[0].device_soon('', 'a').publish('s/unnamed', 'online', 1, True).disconnect()
     moved = connect(others[0], 'moves', 'a', clean=False)
-    others[0].wait_for_retained('s/+', {'s/clean': 'offline', 's/stored': 'offline',
-                                        's/moves': 'online', 's/polite': 'online'}, user='a')
+    wait_for('the search', lambda: count_of(watcher, '$MQTT_sess') == 4)  # the persistent ones
+    others[0].wait_for_retained('s/+', dict.fromkeys(['s/clean', 's/stored'], 'offline') |
+                                dict.fromkeys(['s/moves', 's/polite', 's/unnamed'], 'online'),
+                                user='a')
     wills = ['s/clean', 's/moves', 's/stored']
     expect(wills_before_the_end(others[1], 'a'), wills)
     expect(sorted(each.subject.replace('.', '/') for each in watcher.flush().messages
                   if each.body == 'offline' and each.subject != 's.end'), wills)
     moved.ping()
+
+
+def test_a_node_without_a_store_leaves_no_will_behind():
+    first, others, _ = start_three()
+    first.device_soon(user='a').disconnect()
+    first.device5('d', 'a', session=3600, will=('s/d', 'offline', 1, True, {'delay': 3600}))
+    first.stop()
+    others[0].wait_for_retained('s/d', {'s/d': 'offline'}, user='a')
 
 
 def test_a_healed_partition_ends_online():
