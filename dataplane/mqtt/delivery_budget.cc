@@ -12,6 +12,7 @@ namespace {
 
 /// A session may always hold this much, so that an alarm does not wait for the backlogs of others.
 constexpr std::size_t unbudgeted_bytes = 2048;
+constexpr std::size_t reserved_bytes_max = std::size_t{64} * 1024;
 /// This fills a line of 400 Mbit/s to a JetStream that is 80 ms away.
 constexpr std::size_t read_ahead_bytes_max = std::size_t{4} * 1024 * 1024;
 
@@ -26,8 +27,12 @@ bool delivery_budget::has_room(const mqtt_store& of) const noexcept {
 
 std::size_t delivery_budget::spare_bytes(const mqtt_store& of) const noexcept {
   const std::size_t half = limit_bytes_ / 2;
-  return std::min((half - std::min(half, of.delivery_bytes + used_bytes_)) / 8,
-                  read_ahead_bytes_max);
+  const auto left_of = [used = of.delivery_bytes + used_bytes_](std::size_t all) {
+    return all - std::min(all, used);
+  };
+  // Stalled devices may fill the budget for long. A reserve beyond it lets smaller messages pass.
+  return std::max(std::min(left_of(half) / 8, read_ahead_bytes_max),
+                  std::min(left_of(limit_bytes_ + half) / 128, reserved_bytes_max));
 }
 
 bool delivery_budget::is_free(const mqtt_store& of) const noexcept {

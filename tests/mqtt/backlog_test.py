@@ -3,6 +3,7 @@
 WIREBIRD_FLEET=10000 sets the number of devices that return together."""
 
 import os
+import socket
 
 from tests.engine import engines
 from tests.harness import WIREBIRD, expect, main, mqtt, settle
@@ -69,6 +70,20 @@ def test_a_fleet_returns_together():
         expect(device.reply(mqtt.CONNACK), b'\1\0')
         expect_all(device, range(20))
     expect(server.json_of('/varz')['slow_consumers'], 0)
+
+
+def test_stalled_devices_do_not_hold_up_the_commands_of_others():
+    server = Broker(more='write_deadline: "1h"', mqtt=OPTIONS, jetstream=UNSYNCED, workers=1,
+                    flags=['--memory_limit', '200MB'])
+    for _ in range(40):
+        device = server.dial()
+        device.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+        device.login()
+        device.subscribe('firmware', qos=1)
+    healthy, writer = server.device().subscribe('command', qos=1), server.device()
+    for _ in range(6):
+        writer.publish('firmware', 900_000 * 'x', 1).publish('command', 5000 * 'y', 1)
+        expect(healthy.take().topic, 'command')
 
 
 def check_order(writing, reading):
