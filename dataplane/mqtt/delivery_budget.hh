@@ -18,8 +18,8 @@ class delivery_budget {
  public:
   explicit delivery_budget(worker_services&) noexcept;
 
-  /// returns: what a session may hold to save round trips. Half of the account's part is never
-  /// used for that.
+  /// returns: what a session may hold without a turn. While stalled sessions fill the budget,
+  /// this comes from a reserve of half its size.
   [[nodiscard]] std::size_t spare_bytes(const mqtt_store&) const noexcept;
   /// Whether a session can take a message without overtaking one that waits.
   [[nodiscard]] bool is_free(const mqtt_store&) const noexcept;
