@@ -37,15 +37,17 @@ broker::login_rules for_unix_socket(broker::login_rules rules, const auth::rules
   return rules;
 }
 
-void add_password_hashes(mqtt::mqtt_rules& to, const auth::rules& logins,
-                         const auth::listener_logins& own) {
+void add_mqtt_users(mqtt::mqtt_rules& to, const auth::rules& logins,
+                    const auth::listener_logins& own) {
   constexpr std::size_t hash_size = 32;
-  for (const auth::user& each : logins.users)
-    if (to.users.contains(each.name))
-      to.password_hashes[each.name] = to.short_hash(each.password.reveal(), hash_size);
+  if (!logins.by_tokens && !logins.callout && !own.has_credentials() &&
+      (logins.kinds_by_certificate & auth::mqtt) == 0)
+    for (const auth::user& each : logins.users)
+      to.users.try_emplace(each.name, each.account, each.may,
+                           to.short_hash(each.password.reveal(), hash_size));
   std::string shared(own.has_credentials() ? own.token.reveal() : logins.token.reveal());
   shared.append("\n").append(own.holder.name).append("\n").append(own.holder.password.reveal());
-  to.password_hashes[""] = to.short_hash(shared, hash_size);
+  to.shared_password_hash = to.short_hash(shared, hash_size);
 }
 
 void add_mqtt_rules(broker::options& rules, const config::options& options,
@@ -78,10 +80,7 @@ void add_mqtt_rules(broker::options& rules, const config::options& options,
           const stream::peer_certificate* shown, auth::connection_kind kind) {
         return tls::objection_to(shown, kind == auth::mqtt ? own : web, false).empty();
       };
-  if (!logins.by_tokens && !logins.callout && !from.logins.has_credentials() &&
-      (logins.kinds_by_certificate & auth::mqtt) == 0)
-    for (const auth::user& each : logins.users) made->users.emplace(each.name, each.may);
-  add_password_hashes(*made, logins, from.logins);
+  add_mqtt_users(*made, logins, from.logins);
   if (previous != nullptr && previous->mqtt != nullptr) {
     made->takeovers = previous->mqtt->takeovers;
     made->wills = previous->mqtt->wills;

@@ -113,7 +113,8 @@ bool described_user_may_publish(const mqtt_store& store, const auth::user& user,
   if (user.name.empty()) return true;
   const auto found = store.rules().users.find(user.name);
   return found != store.rules().users.end() &&
-         (!found->second || auth::may_publish(*found->second, subject));
+         store.worker.rules.account_table->id_of(found->second.account) == store.account.id() &&
+         (!found->second.may || auth::may_publish(*found->second.may, subject));
 }
 
 }  // namespace wirebird::mqtt

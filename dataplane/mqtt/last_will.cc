@@ -24,10 +24,10 @@ bool is_stored_before(const stream_message& stored, std::uint64_t unix_ms) {
 /// Changes with the user's configured password. It tells nothing without this server's secret.
 std::string password_check_of(const mqtt_rules& rules, const auth::user* user) {
   constexpr std::size_t check_size = 12;
-  const bool is_listed = user != nullptr && rules.users.contains(user->name);
-  const auto found = rules.password_hashes.find(is_listed ? user->name : std::string());
-  if (found == rules.password_hashes.end()) return {};
-  return rules.short_hash(found->second + rules.wills->secret, check_size);
+  const auto found = user == nullptr ? rules.users.end() : rules.users.find(user->name);
+  const std::string& hash =
+      found == rules.users.end() ? rules.shared_password_hash : found->second.password_hash;
+  return rules.short_hash(hash + rules.wills->secret, check_size);
 }
 
 }  // namespace

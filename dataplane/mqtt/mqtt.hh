@@ -113,6 +113,13 @@ struct will_secret {
   std::atomic<bool> has_missed_key = false;  ///< that is logged once
 };
 
+/// What decides whether the stored wills and retained messages of a user may be published.
+struct configured_user {
+  std::string account;
+  std::optional<auth::permissions> may;
+  std::string password_hash;
+};
+
 /// What a worker knows about the block `mqtt`. Defaults are nats-server's.
 struct mqtt_rules : protocol::broker_mqtt_options {
   duration ack_wait = std::chrono::seconds(30);
@@ -124,12 +131,10 @@ struct mqtt_rules : protocol::broker_mqtt_options {
   std::string domain;                   ///< `js_domain`
   std::string own_domain;               ///< of this server's JetStream
   std::vector<std::pair<std::string, std::string>> account_domains;  ///< `default_js_domain`
-  /// The permissions for the stored wills and retained messages of users. Empty: the name in a
-  /// CONNECT does not identify a configured user.
-  std::map<std::string, std::optional<auth::permissions>> users;
-  /// A hash of the configured password of each of those users. The empty name has that of the token
-  /// or the login that all other clients share.
-  std::map<std::string, std::string> password_hashes;
+  /// Empty: the name in a CONNECT does not identify a configured user.
+  std::map<std::string, configured_user> users;
+  /// A hash of the token or the login that all other clients share.
+  std::string shared_password_hash;
   /// Applies `pinned_certs` of the listener. The certificate may be null. Empty: any is admitted.
   std::function<bool(const stream::peer_certificate*, auth::connection_kind)> admits_certificate;
   std::array<std::uint8_t, 32> (*sha256)(std::string_view) = nullptr;

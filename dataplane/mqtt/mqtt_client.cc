@@ -334,8 +334,10 @@ void mqtt_client::on_closing(close_reason reason, instant now) {
   disarm();
   send_last_packet(reason);
   leave_connect_queue();
-  // The input that a successor has cut off may end with DISCONNECT.
-  if (awaits_connack() || (is_replaced_ && reader.has_unread_input())) drop_will();
+  // If the device has closed the connection, the input that a successor has cut off may end with
+  // DISCONNECT.
+  const bool was_open = reason == close_reason::duplicate_client_id && !has_ended();
+  if (awaits_connack() || (is_replaced_ && !was_open && reader.has_unread_input())) drop_will();
   worker.counts.input_discarded_bytes.add(reader.deferred_bytes());
   if (will_ != nullptr) std::exchange(will_, {})->release(*this, true);
   if (session != nullptr) session->end();

@@ -44,11 +44,11 @@ void retain(mqtt_store& store, mqtt::message message, response_handler done) {
 bool is_withheld(const mqtt_store& store, const mqtt::message& found) {
   const auto& users = store.rules().users;
   const auto user = found.user.empty() ? users.end() : users.find(found.user);
-  if (user == users.end() || !user->second) return false;
+  if (user == users.end() || !user->second.may) return false;
   std::string_view published = found.subject;
   if (sparkplug_kind_of(published) == sparkplug_kind::birth_certificate)
     published.remove_prefix(certificate_prefix.size());
-  if (auth::may_publish(*user->second, published)) return false;
+  if (auth::may_publish(*user->second.may, published)) return false;
   // Outside the cluster, another user may have the same name.
   return found.origin == store.origin() || !store.worker.has_links() ||
          store.service.keys.has_peer(found.origin);

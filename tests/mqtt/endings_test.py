@@ -132,6 +132,16 @@ def test_what_outlasts_the_wait_of_a_successor_is_discarded_and_counted():
         server.samples('broker_input_discarded_bytes_total')) == len(rest))
 
 
+def test_an_open_connection_whose_input_is_discarded_has_its_will():
+    server = Broker(more=accounts('rate_limit: {bytes_per_sec: 1}'), mqtt='js_api_timeout: "2s"')
+    watcher = server.client('a').subscribe('t')
+    device = server.device_soon('d', 'u', will=('t', 'will')).publish('t', 'x' * 1000)
+    watcher.take()
+    device.send(burst('t', 10, 0))
+    server.device_soon('d', 'a').publish('t', 'back')
+    expect(bodies_before('back', watcher), ['will'])
+
+
 def test_a_shutdown_stores_the_last_packets_and_the_will():
     server = Broker(mqtt=PATIENT)
     server.device('reader', clean=False).subscribe('t', qos=1).disconnect()

@@ -102,8 +102,10 @@ def test_a_removed_user_and_an_edited_record_publish_nothing():
     expect(wills_before_the_end(server, 'a'), ['s/intact'])
 
 
-def test_a_changed_password_or_token_publishes_nothing():
+def test_a_changed_password_account_or_token_publishes_nothing():
+    moved = accounts().replace('user: u', 'user: other').replace('b, password: b', 'u, password: u')
     for old, new, logins, wanted in (
+            (accounts(), moved, 'au', ['s/a']),
             (accounts(), accounts().replace('password: u', 'password: new'), 'au', ['s/a']),
             (*(f'authorization {{ timeout: 60, token: {each} }}' for each in 'ua'), 'u', [])):
         server = Broker(more=old, mqtt=OPTIONS)
