@@ -203,7 +203,7 @@ std::optional<int> server::run_turn() {
   for (const std::string& line : refused_sources_.take_warnings(worker::read_clock()))
     log_.warning(line);
   if (!serve_ocsp()) return exit_after_revocation;
-  workers_.write_events();
+  loop_.wake_at(workers_.write_events());
   if (route_registry* const routes = cluster_.routes()) routes->take_events();
   for (const int signal : std::exchange(signals_.received, {}))
     if (const auto exit_code = obey(signal)) return exit_code;

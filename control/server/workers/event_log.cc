@@ -19,6 +19,7 @@ namespace {
 
 constexpr std::size_t name_bytes_max = 128;
 constexpr std::size_t text_bytes_max = 33 * 1024;  ///< the longest line of the trace, and some room
+constexpr unsigned waiting_events_max = 256;
 
 const char* id_label(broker::link_class of, bool is_websocket, bool is_mqtt) noexcept {
   if (is_mqtt) return is_websocket ? "mid_ws:" : "mid:";
@@ -115,7 +116,16 @@ void event_log::push(head event, const broker::client_identity& client,
   }
   events_.commit();
   events_.publish();
-  wake_main_thread();
+  if (!may_wait(event.what)) wake_main_thread();
+}
+
+/// A wake-up of the main thread and of control costs a fifth as much as a whole connection.
+bool event_log::may_wait(kind what) noexcept {
+  if ((what != kind::created && what != kind::closed) || debug_.load(std::memory_order_relaxed) ||
+      ++routine_events_ % waiting_events_max == 0)
+    return false;
+  // Either this reads false, or the write_all() that sets it to false reads the event.
+  return is_polled_.fetch_or(0) != 0;
 }
 
 void event_log::wake_main_thread() noexcept {
@@ -185,7 +195,9 @@ void event_log::write_all(instant now) {
   std::uint64_t rings = 0;
   [[maybe_unused]] const auto taken = read(bell_.get(), &rings, sizeof rings);
   has_rung_.exchange(false);
+  is_polled_.exchange(0);
   const std::uint64_t end = events_.arrived();
+  if (events_.taken() != end) is_polled_.exchange(1);
   while (events_.taken() != end) {
     write(events_.front(), now);
     events_.pop();

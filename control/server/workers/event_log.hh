@@ -20,7 +20,7 @@ namespace wirebird::agent {
 
 /// Queue of one worker's events for the log and for wirebird-control. The worker copies the facts
 /// of an event into a ring and never waits; the main thread formats them. A full ring drops events
-/// and counts them.
+/// and counts them. While is_polled(), a new or closed connection need not wake the main thread.
 class event_log final : public broker::event_sink {
  public:
   /// All arguments outlive this object. `limit`: the limit of client errors, shared by all workers.
@@ -50,6 +50,9 @@ class event_log final : public broker::event_sink {
   [[nodiscard]] int descriptor() const noexcept { return bell_.get(); }
   /// Writes the events that had arrived when the call began. `now`: their time, as far as is known.
   void write_all(instant now);
+  /// Whether write_all() is due again within `poll_interval`, because the last call found events.
+  [[nodiscard]] bool is_polled() const noexcept { return is_polled_.load() != 0; }
+  static constexpr duration poll_interval = std::chrono::milliseconds(20);
   /// Whether to pass on events that only the debug log shows.
   void show_debug(bool wanted) noexcept { debug_.store(wanted, std::memory_order_relaxed); }
 
@@ -85,6 +88,7 @@ class event_log final : public broker::event_sink {
   };
 
   void push(head, const broker::client_identity&, std::string_view text = {}) noexcept;
+  [[nodiscard]] bool may_wait(kind) noexcept;
   void wake_main_thread() noexcept;
   void write(byte_view record, instant now);
   /// Whether the log or control shows each connection.
@@ -100,6 +104,8 @@ class event_log final : public broker::event_sink {
   counter dropped_;
   std::uint64_t dropped_told_ = 0;
   std::atomic<bool> has_rung_{false};  ///< since the main thread last read the bell
+  std::atomic<unsigned> is_polled_{0};
+  unsigned routine_events_ = 0;  ///< the worker's count of new and closed connections
   owned_descriptor bell_;
 };
 

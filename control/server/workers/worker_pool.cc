@@ -1,5 +1,6 @@
 #include "control/server/workers/worker_pool.hh"
 
+#include "control/os/event_loop.hh"
 #include "control/server/network/identity.hh"
 #include "control/server/placement/on_node.hh"
 #include "control/server/placement/real_time.hh"
@@ -208,10 +209,15 @@ lame_duck::worker_progress worker_pool::leave_progress() const {
   return sum;
 }
 
-void worker_pool::write_events() {
+instant worker_pool::write_events() {
   const instant now = worker::read_clock();
   write_left_out(now);
-  for (const auto& each : workers_) each->events.write_all(now);
+  instant due = never;
+  for (const auto& each : workers_) {
+    each->events.write_all(now);
+    if (each->events.is_polled()) due = event_loop::now() + event_log::poll_interval;
+  }
+  return due;
 }
 
 void worker_pool::write_last_events() {

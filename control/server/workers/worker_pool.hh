@@ -63,7 +63,8 @@ class worker_pool {
   /// The sum over all workers.
   [[nodiscard]] lame_duck::worker_progress leave_progress() const;
   /// Turns waiting events into lines of the log and events for wirebird-control.
-  void write_events();
+  /// returns: the time at which the next call is due even without a wake-up.
+  instant write_events();
   /// The same at the end, with the numbers of omitted errors. requires: stop().
   void write_last_events();
   /// Whether write_events() is due again soon even without a new event.
