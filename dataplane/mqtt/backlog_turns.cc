@@ -13,6 +13,8 @@ constexpr std::size_t burst_bytes_max = std::size_t{8} * 1024 * 1024;
 /// With this, the turns have at most two default windows, even if the messages are much larger than
 /// the recent ones.
 constexpr std::size_t assumed_message_bytes_min = 4096;
+/// The places of so many messages take less memory than their session, so they need no budget.
+constexpr std::size_t short_backlog_max = 64;
 
 }  // namespace
 
@@ -46,10 +48,12 @@ void backlog_turns::change_place_bytes(std::size_t before, std::size_t after) {
 }
 
 bool backlog_turns::may_begin() const noexcept {
-  if (waiting_.empty() ||
+  if (waiting_.empty()) return false;
+  const std::size_t smallest = waiting_.begin()->first.first;
+  if (smallest > short_backlog_max &&
       place_bytes_ > worker_.rules.heap_bytes_max / 8 / worker_.server().workers)
     return false;
-  const std::size_t messages = expected_messages_ + waiting_.begin()->first.first;
+  const std::size_t messages = expected_messages_ + smallest;
   return expected_messages_ == 0 || messages <= burst_bytes_max / message_bytes_;
 }
 

@@ -21,15 +21,17 @@ constexpr std::size_t read_ahead_bytes_max = std::size_t{4} * 1024 * 1024;
 delivery_budget::delivery_budget(worker_services& worker) noexcept
     : worker_(worker), limit_bytes_(worker.output_bytes_max() / 2) {}
 
+std::size_t delivery_budget::load_of(const mqtt_store& of) const noexcept {
+  return of.delivery_bytes / 4 + used_bytes_;
+}
+
 bool delivery_budget::has_room(const mqtt_store& of) const noexcept {
-  return of.delivery_bytes + used_bytes_ < limit_bytes_;
+  return load_of(of) < limit_bytes_;
 }
 
 std::size_t delivery_budget::spare_bytes(const mqtt_store& of) const noexcept {
   const std::size_t half = limit_bytes_ / 2;
-  const auto left_of = [used = of.delivery_bytes + used_bytes_](std::size_t all) {
-    return all - std::min(all, used);
-  };
+  const auto left_of = [used = load_of(of)](std::size_t all) { return all - std::min(all, used); };
   // Stalled devices may fill the budget for long. A reserve beyond it lets smaller messages pass.
   return std::max(std::min(left_of(half) / 8, read_ahead_bytes_max),
                   std::min(left_of(limit_bytes_ + half) / 128, reserved_bytes_max));
@@ -39,8 +41,10 @@ bool delivery_budget::is_free(const mqtt_store& of) const noexcept {
   return has_room(of) && !waiting_.contains(of.account.id());
 }
 
-void delivery_budget::wait(mqtt_session& session) {
-  waiting_[session.store.account.id()].push_back(session.weak_from_this());
+void delivery_budget::wait(mqtt_session& session, std::size_t message_bytes) {
+  waiting_sessions& all = waiting_[session.store.account.id()];
+  all.by_turn.emplace(all.fair_bytes + message_bytes,
+                      std::pair(session.weak_from_this(), message_bytes));
   if (has_room(session.store)) serve_soon();
 }
 
@@ -57,10 +61,12 @@ void delivery_budget::serve_soon() {
   worker_.soon([this] {
     will_serve_ = false;
     for (auto each = waiting_.begin(); each != waiting_.end();) {
-      auto& sessions = each->second;
-      const auto next = sessions.front().lock();
+      auto& [sessions, fair_bytes] = each->second;
+      const auto [weak, bytes] = sessions.begin()->second;
+      const auto next = weak.lock();
       if (next == nullptr || has_room(next->store)) {
-        sessions.pop_front();
+        fair_bytes += bytes / sessions.size() + 1;
+        sessions.erase(sessions.begin());
         if (next != nullptr && next->client() != nullptr) next->share.on_turn();
         serve_soon();
       }
@@ -82,7 +88,7 @@ bool delivery_share::admits(std::size_t bytes) {
     return true;
   if (waiting >= window_bytes_) return false;
   if (has_turn_ || budget().is_free(store_)) return true;
-  if (!std::exchange(is_waiting_, true)) budget().wait(session_);
+  if (!std::exchange(is_waiting_, true)) budget().wait(session_, bytes);
   return false;
 }
 

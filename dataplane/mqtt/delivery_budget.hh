@@ -4,7 +4,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <memory>
 
@@ -12,8 +11,9 @@ namespace wirebird::mqtt {
 
 /// Bounds the stored messages that are on their way to the clients of one worker: those that are
 /// requested from JetStream, those that are encoded, and those in an output. Together they take
-/// half of the worker's memory for output, and an account may hold as much of that as is still
-/// free. Beyond that, the sessions of an account take turns.
+/// half of the worker's memory for output, and an account may hold four times as much of that as
+/// is still free. Beyond that, the sessions of an account take turns, in which each gets about the
+/// same number of bytes. So a smaller message passes the larger ones that wait.
 class delivery_budget {
  public:
   explicit delivery_budget(worker_services&) noexcept;
@@ -24,18 +24,26 @@ class delivery_budget {
   /// Whether a session can take a message without overtaking one that waits.
   [[nodiscard]] bool is_free(const mqtt_store&) const noexcept;
   /// Calls delivery_share::on_turn() in a later step.
-  void wait(mqtt_session&);
+  void wait(mqtt_session&, std::size_t message_bytes);
   /// A session now holds `after` bytes in place of `before`.
   void change(mqtt_store&, std::size_t before, std::size_t after);
 
  private:
+  struct waiting_sessions {
+    /// With the sizes of their messages, by the value of `fair_bytes` at which those are due.
+    std::multimap<std::uint64_t, std::pair<std::weak_ptr<mqtt_session>, std::size_t>> by_turn;
+    std::uint64_t fair_bytes = 0;  ///< what each would have got if all had shared the past turns
+  };
+
+  /// returns: the bytes that count against the limit for this account.
+  [[nodiscard]] std::size_t load_of(const mqtt_store&) const noexcept;
   [[nodiscard]] bool has_room(const mqtt_store&) const noexcept;
   void serve_soon();
 
   worker_services& worker_;
   const std::size_t limit_bytes_;
   std::size_t used_bytes_ = 0;
-  std::map<accounts::account_id, std::deque<std::weak_ptr<mqtt_session>>> waiting_;
+  std::map<accounts::account_id, waiting_sessions> waiting_;
   bool will_serve_ = false;
 };
 

@@ -17,7 +17,7 @@ if get_option('buildtype') == 'release' and get_option('march') == 'auto'
 endif
 # This links no broker. The fakes derive from classes that have no type information.
 test('mqtt_unit', executable('mqtt_unit_test', 'unit/session_test.cc', 'unit/store_test.cc',
-    'unit/import_test.cc', 'unit/group_test.cc', 'unit/ledger_test.cc',
+    'unit/import_test.cc', 'unit/group_test.cc', 'unit/ledger_test.cc', 'unit/turns_test.cc',
     include_directories: root_include, cpp_args: [test_args, '-fno-rtti'],
     dependencies: [mqtt_dep, broker_dep, gtest_dep], override_options: in_test_groups),
   suite: 'unit')

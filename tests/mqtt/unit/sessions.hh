@@ -23,16 +23,17 @@ inline std::string publish(publish_flags flags, std::uint16_t id, std::string_vi
   return bytes;
 }
 
-/// An MQTT 3.1.1 client with the ID `device` and the will `gone`.
+/// An MQTT 3.1.1 client with the will `gone`.
 struct device {
-  device(mqtt_service& service, fake_worker& worker, bool is_clean) {
+  device(mqtt_service& service, fake_worker& worker, bool is_clean,
+         const std::string& id = "device") {
     auto made = std::make_unique<fake_port>(worker);
     port = made.get();
     dialect = service.accept(std::move(made));
     port->dialect = dialect.get();
     const std::string level_flags_keep_alive{4, static_cast<char>(is_clean ? 6 : 4), 0, 60};
-    first_answer = send(packet(0x10, field("MQTT") + level_flags_keep_alive + field("device") +
-                                         field("will") + field("gone")));
+    first_answer = send(packet(
+        0x10, field("MQTT") + level_flags_keep_alive + field(id) + field("will") + field("gone")));
   }
 
   /// returns: what the server has sent since the last call.
