@@ -178,21 +178,41 @@ void client_publisher::publish_one(const publish_packet& packet, const std::stri
   if (copies) {
     copies->store_all(answers.await(true));
   } else if (is_permitted) {
-    ++client_.session->unreleased;
-    const std::string place = client_.session->unreleased_subject(std::to_string(packet.id));
-    const response_handler note = hold(packet.id, headers, message.payload);
-    store.append({place, message.payload, headers},
-                 [&store, place, note, next = answers.await(true)](const api_response& response) {
-                   note(response);
-                   if (!is_stored_already(response)) return next(response);
-                   confirm_unreleased(store, place, store.deadline(), next);
-                 });
+    keep_unreleased(packet.id, std::move(headers), message.payload);
   }
   answers.run();
   if (store.is_busy())
     store.when_free(client_.reader.wait_for_store());
   else if (import_queue* const busy = copies ? copies->busy_importer() : nullptr)
     busy->when_free(client_.reader.wait_for_store());
+}
+
+/// No later connection can release the message of a clean session, so it needs no storage. While
+/// the stream has messages of the session, only the stream can recognise their repetitions.
+void client_publisher::keep_unreleased(std::uint16_t id, std::string headers,
+                                       const std::string& payload) {
+  mqtt_session& session = *client_.session;
+  mqtt_store& store = session.store;
+  const bool is_repeated = held_ != nullptr && held_->messages.contains(id);
+  if (is_repeated
+          ? held_->messages[id].second == never
+          : session.record.is_clean && session.unreleased == 0 && hold(id, headers, payload, never))
+    return;
+  // Only Wirebird knows the header, and the servers behind links may be others.
+  const bool is_held =
+      !is_repeated && !worker_.has_links() && hold(id, headers, payload, store.deadline());
+  const auto note = session.while_connected([this, id](std::uint64_t sequence) {
+    if (held_ != nullptr && held_->messages.contains(id))
+      held_->messages[id].first.sequence = sequence;
+  });
+  ++session.unreleased;
+  const std::string place = session.unreleased_subject(std::to_string(id));
+  store.append({place, payload, headers},
+               [=, &store, next = client_.answers.await(true)](const api_response& response) {
+                 if (is_held && !response.failed()) note(response.sequence);
+                 if (!is_stored_already(response)) return next(response);
+                 confirm_unreleased(store, place, store.deadline(), next);
+               });
 }
 
 void client_publisher::retain_unacknowledged(const mqtt::message& message) {

@@ -48,9 +48,10 @@ class client_publisher : client_part {
     std::set<std::uint16_t> permitted_responses{};
   };
 
-  /// Copies of messages in `$MQTT_qos2in`, which save their PUBRELs a load.
+  /// Messages with QoS 2 that wait for their PUBREL, which then needs no load from `$MQTT_qos2in`.
   struct held_messages {
-    /// By packet identifier, with the end of their use. The sequence is 0 until it is stored.
+    /// By packet identifier, with the end of their use. The sequence is 0 until it is stored. A
+    /// message that is not to be stored has no end.
     std::map<std::uint16_t, std::pair<stream_message, instant>> messages;
     heap_charge charge;
   };
@@ -75,10 +76,11 @@ class client_publisher : client_part {
   /// returns: an empty text unless the message is a request.
   [[nodiscard]] std::string reply_for(const mqtt::message&);
 
-  /// Keeps a message with QoS 2 if there is room, and then adds a header to it.
-  /// returns: the handler for the response to its write.
-  [[nodiscard]] response_handler hold(std::uint16_t id, std::string& headers,
-                                      const std::string& payload);
+  /// Keeps a message with QoS 2 until its PUBREL.
+  void keep_unreleased(std::uint16_t id, std::string headers, const std::string& payload);
+  /// Keeps it in memory if there is room, and then adds a header to it. returns: whether it has.
+  [[nodiscard]] bool hold(std::uint16_t id, std::string& headers, const std::string& payload,
+                          instant until);
   [[nodiscard]] std::optional<stream_message> take_held(std::uint16_t id);
   void advance(const std::shared_ptr<release_batch>&);
   void load_released(const open_release&);

@@ -39,7 +39,7 @@ struct client_publisher::release_batch {
     std::uint16_t id = 0;
     step at = step::unloaded;
     std::optional<reason_code> answer{};
-    std::uint64_t sequence = 0;  ///< in `$MQTT_qos2in`
+    std::uint64_t sequence = 0;  ///< in `$MQTT_qos2in`; 0: the message was only in memory
     std::string copy_id{};
     mqtt::message content{};
   };
@@ -53,25 +53,19 @@ struct client_publisher::release_batch {
   std::size_t answered = 0;
 };
 
-/// Only Wirebird knows the header, and the servers behind links may be others.
-response_handler client_publisher::hold(std::uint16_t id, std::string& headers,
-                                        const std::string& payload) {
-  mqtt_session& session = *client_.session;
-  mqtt_store& store = session.store;
+bool client_publisher::hold(std::uint16_t id, std::string& headers, const std::string& payload,
+                            instant until) {
+  mqtt_store& store = client_.session->store;
   const std::size_t bytes = held_bytes_of(headers, payload);
   const std::size_t before = held_ == nullptr ? 0 : held_->charge.bytes();
-  if (worker_.has_links() || before + bytes > held_bytes_max || !worker_.has_spare_heap(bytes) ||
-      bytes > std::min(port_.max_payload(), store.message_bytes_max()) ||
-      (held_ != nullptr && held_->messages.contains(id)))
-    return ignore_response;
+  if (before + bytes > held_bytes_max || !worker_.has_spare_heap(bytes) ||
+      bytes > std::min(port_.max_payload(), store.message_bytes_max()))
+    return false;
   if (held_ == nullptr) held_ = std::make_unique<held_messages>();
-  add_header(headers, unreleased_id_header, store.id() + std::to_string(store.last_request()));
-  held_->messages[id] = {{.headers = headers, .payload = payload}, store.deadline()};
+  add_header(headers, unreleased_id_header, unique_name(worker_));
+  held_->messages[id] = {{.headers = headers, .payload = payload}, until};
   store.account.charge(held_->charge, before + held_bytes_of(headers, payload));
-  return session.while_connected([this, id](const api_response& stored) {
-    if (!stored.failed() && held_ != nullptr && held_->messages.contains(id))
-      held_->messages[id].first.sequence = stored.sequence;
-  });
+  return true;
 }
 
 std::optional<stream_message> client_publisher::take_held(std::uint16_t id) {
@@ -80,7 +74,7 @@ std::optional<stream_message> client_publisher::take_held(std::uint16_t id) {
   client_.session->store.account.charge(
       held_->charge, held_->charge.bytes() - held_bytes_of(stored.headers, stored.payload));
   if (held_->messages.empty()) held_.reset();
-  if (stored.sequence == 0 || worker_.now > until) return std::nullopt;
+  if (until != never && (stored.sequence == 0 || worker_.now > until)) return std::nullopt;
   return std::move(stored);
 }
 
@@ -215,19 +209,19 @@ void client_publisher::publish_released(mqtt_session& session, const open_releas
 
 response_handler client_publisher::remover_of(mqtt_session& session, const open_release& own,
                                               bool is_published) {
+  const std::uint64_t sequence = own.batch->entries[own.index].sequence;
   const auto on_released = session.before_successor([=, &session](const api_response& outcome) {
     if (outcome.failed() && is_published)
       session.store.announce_published(own.batch->entries[own.index].copy_id);
     if (outcome.failed())
       session.fail_unless_ended("release a message", outcome);
-    else if (session.unreleased > 0)
+    else if (sequence != 0 && session.unreleased > 0)
       --session.unreleased;
     if (session.client() != nullptr)
       session.client()->publisher.complete_release(own, reason_code::success);
   });
-  return [on_released, &store = session.store,
-          sequence = own.batch->entries[own.index].sequence](const api_response& copied) {
-    if (copied.failed()) return on_released(copied);
+  return [on_released, sequence, &store = session.store](const api_response& copied) {
+    if (copied.failed() || sequence == 0) return on_released(copied);
     store.delete_message(unreleased_stream, sequence, on_released);
   };
 }

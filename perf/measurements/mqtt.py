@@ -136,8 +136,8 @@ def cpu_per_operation(label: str, target: float, server: Broker, count: int,
 
 
 @processes.scope()
-def qos2(options: Options, program: str) -> Figures:
-    device, ids = (server := start(options, program)).device(), range(1, 21)
+def qos2(is_clean: bool, options: Options, program: str) -> Figures:
+    device, ids = (server := start(options, program)).device('d', clean=is_clean), range(1, 21)
 
     def publish(_: int) -> None:
         device.send(b''.join(mqtt.publish_packet('t', 128 * 'x', 2, id=each) for each in ids))
@@ -146,8 +146,8 @@ def qos2(options: Options, program: str) -> Figures:
         device.send(b''.join(mqtt.packet(mqtt.PUBREL, mqtt.word(each)) for each in ids))
         for each in ids:
             device.reply(mqtt.PUBCOMP, each)
-    return cpu_per_operation(f'burst of {len(ids)} at QoS 2', 1, server, scaled(options, 500),
-                             publish)
+    label = f'burst of {len(ids)} at QoS 2 in a {"clean" if is_clean else "persistent"} session'
+    return cpu_per_operation(label, 1, server, scaled(options, 500), publish)
 
 
 @processes.scope()
@@ -167,7 +167,8 @@ def connect(options: Options, program: str) -> Figures:
 
 PARTS: dict[str, Callable[[Options, str], Figures]] = {
     'qos0': functools.partial(qos0, 1, 2_000_000), 'fan-out': functools.partial(qos0, 1000, 5000),
-    'qos1': qos1, 'qos2': qos2, 'subscribe': subscribe, 'connect': connect,
+    'qos1': qos1, 'qos2': functools.partial(qos2, True),
+    'qos2-persistent': functools.partial(qos2, False), 'subscribe': subscribe, 'connect': connect,
     'idle': idle, 'filters': functools.partial(distant, 0),
     'few-retained': functools.partial(distant, 50),
     'many-retained': functools.partial(distant, 3000), 'dashboards': dashboards}

@@ -7,8 +7,8 @@ import socket
 
 from tests.engine import engines
 from tests.harness import WIREBIRD, expect, main, mqtt, settle
-from tests.mqtt.brokers import (UNSYNCED, Broker, api_calls, cluster, consumers, hub_and_leaf,
-                                wait_until_acknowledged)
+from tests.mqtt.brokers import (UNSYNCED, Broker, api_calls, cluster, consumers, count_of,
+                                hub_and_leaf, wait_until_acknowledged)
 
 # No repetition after a timeout may hide a lost message.
 OPTIONS = 'ack_wait: "1h", js_api_timeout: "60s", stream_replicas: 1\n'
@@ -182,6 +182,30 @@ def test_no_release_overtakes_one_that_has_failed():
         server.device('w', clean=False).send(releases)
         expect_all(reader, ids[2:])
         expect(reader.finish_exchanges().messages, [])
+
+
+def test_a_clean_session_releases_each_message_once_wherever_it_has_waited():
+    """A client's share of the memory takes two of the large messages, so the third is stored."""
+    server = Broker(mqtt=OPTIONS)
+    reader, writer = server.device().subscribe('t', qos=2), server.device()
+
+    def publish(*numbers):
+        for each in numbers:
+            writer.send(mqtt.publish_packet('t', str(each).ljust(50_000), 2, id=each % 10))
+            writer.reply(mqtt.PUBREC, each % 10)
+
+    def release(*numbers):
+        for each in numbers:
+            writer.answer(mqtt.PUBREL, each % 10).reply(mqtt.PUBCOMP, each % 10)
+        expect_all(reader, numbers)
+    publish(1, 2, 3, 21)
+    expect(count_of(server.client(), '$MQTT_qos2in'), 1)
+    release(1, 2)
+    publish(23, 4)
+    release(3, 4)
+    publish(11, 13)
+    release(11, 13)
+    expect((reader.finish_exchanges().messages, count_of(server.client(), '$MQTT_qos2in')), ([], 0))
 
 
 def test_publishers_that_release_together_keep_their_own_order():

@@ -125,7 +125,7 @@ def test_each_stage_of_a_qos_2_delivery_survives_sigkill():
 def test_only_qos_0_goes_on_while_the_engine_stalls():
     server = Broker(mqtt='js_api_timeout: "3s"')
     live, subscriber = server.device(), server.device().subscribe('live')
-    waiting = [server.device() for _ in range(3)]
+    waiting = [server.device(f'd{each}', clean=each != 1) for each in range(3)]
     waiting[2].send(publish_packet('t', 'x', 2, id=1))
     waiting[2].reply(PUBREC)
     with server.engine_stopped():

@@ -18,7 +18,7 @@ def kinds_with(client, body):
 
 def publish_both_topics(server, readers):
     """Makes every kind of copy. `readers` are NATS clients, which have them all on return."""
-    sender, nats = server.device('sender', 'a'), server.client('a')
+    sender, nats = server.device('sender', 'a', clean=False), server.client('a')
     listener = server.device('listener', 'a', clean=False).subscribe('pay/+', 'open/+', qos=2)
     for topic, body in ('pay/card', 'SECRET'), ('open/door', 'PUBLIC'):
         for qos in 0, 1, 2:

@@ -42,7 +42,7 @@ def test_a_leaf_connection_keeps_the_stored_copy_in_its_domain():
 
 def test_the_streams_of_another_domain_acknowledge_nothing():
     sites = Sites()
-    edge, source = sites.edge(jetstream='domain: edge'), sites.hub.device()
+    edge, source = sites.edge(jetstream='domain: edge'), sites.hub.device('d', clean=False)
     edge.device()
     watcher = sites.hub.client().subscribe('t')
     settle([watcher], [edge.client()])

@@ -121,6 +121,10 @@ def test_a_clean_login_and_a_release_load_nothing():
     device = server.device()
     expect(api_calls(server), before)
     device.publish('t', 'x', 2)
+    expect(api_calls(server), before)
+    device = server.device('d', clean=False)
+    before = api_calls(server)
+    device.publish('t', 'x', 2)
     expect(api_calls(server), before + 1)  # the deletion
 
 
