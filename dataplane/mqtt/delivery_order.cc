@@ -79,7 +79,7 @@ void delivery_order::recover(continuation done) {
   recovered_ = std::make_shared<continuation>(std::move(done));
   // The answers to the client's packets wait meanwhile.
   session_.after(1s, [this, own = std::weak_ptr(recovered_)] {
-    if (!own.expired()) session_.when_saved(*std::exchange(recovered_, {}));
+    if (recovered_ && recovered_ == own.lock()) session_.when_saved(*std::exchange(recovered_, {}));
   });
   check();
 }
