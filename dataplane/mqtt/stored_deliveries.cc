@@ -6,6 +6,19 @@
 
 namespace wirebird::mqtt {
 
+namespace {
+
+constexpr std::size_t open_in_shortage_max = 4;
+
+/// Each unacknowledged message has an entry in the ledger. These entries must leave room for other
+/// sessions and subscriptions.
+bool is_heap_short(const mqtt_store& store) noexcept {
+  const std::size_t part = store.worker.rules.heap_bytes_max / 8;
+  return !store.worker.may_take(part + std::max(part, store.account.charged_bytes()), 0);
+}
+
+}  // namespace
+
 void stored_deliveries::acknowledge(std::string_view ack_subject) {
   if (!ack_subject.empty()) store_.send({ack_subject});
 }
@@ -181,7 +194,9 @@ void stored_deliveries::release() {
 
 /// Jobs do not count, so that a busy group cannot keep the other messages out of the queue.
 std::size_t stored_deliveries::free_slots() const noexcept {
-  const auto left_of = [queued = queue_.size() - queued_jobs_](std::size_t all, std::size_t used) {
+  const std::size_t queued = queue_.size() - queued_jobs_;
+  if (in_flight_ + queued >= open_in_shortage_max && is_heap_short(store_)) return 0;
+  const auto left_of = [queued](std::size_t all, std::size_t used) {
     return all - std::min(all, used + queued);
   };
   return std::min(left_of(store_.rules().max_ack_pending, in_flight_),

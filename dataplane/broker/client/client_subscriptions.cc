@@ -36,6 +36,8 @@ subscription* client_subscriptions::find(std::string_view sid, std::uint64_t has
 bool client_subscriptions::has_room_for(const subscriber& owner,
                                         const protocol::subscribe_op& op) const noexcept {
   const delivery_terms& terms = owner.terms();
+  // An internal client subscribes for sessions that were admitted, and all of them depend on it.
+  if (terms.is_control && !with_.heap.is_overfull()) return true;
   const std::size_t of_account =
       terms.is_control ? 0 : with_.tenants.charged_heap_bytes(*terms.account);
   return with_.heap.may_take(std::max(held_bytes_, of_account),

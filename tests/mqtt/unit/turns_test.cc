@@ -1,6 +1,8 @@
 #include "tests/mqtt/unit/sessions.hh"
 
+#include <algorithm>
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -25,6 +27,42 @@ TEST_F(turns, a_short_backlog_starts_while_places_fill_their_memory) {
   all.change_place_bytes(full, 0);
   worker.run();
   EXPECT_EQ(begun, (std::vector<std::string>{"short", "long"}));
+}
+
+TEST_F(turns, a_consumer_answers_just_when_its_resumed_session_stops_waiting) {
+  const device first = connect(false);
+  first.subscribe(1);
+  first.send(packet(0xe0, ""));
+  worker.is_stopped = true;
+  const device second = connect(false);
+  const auto is_query = [](const kept_message& each) {
+    return each.subject.contains("CONSUMER.INFO");
+  };
+  for (int round = 0; round < 20 && std::ranges::none_of(worker.held, is_query); ++round) {
+    worker.release_requests();
+    worker.run();
+  }
+  ASSERT_TRUE(std::ranges::any_of(worker.held, is_query));
+  worker.run(999ms);
+  worker.now += 1ms;
+  worker.is_stopped = false;
+  worker.release_requests();
+  deliver(7, "kept");
+  EXPECT_EQ(second.send(), connack(true) + publish({1}, 1, "kept"));
+}
+
+TEST_F(turns, a_session_has_few_open_messages_while_the_heap_is_short) {
+  const device reader = connect();
+  reader.subscribe(1);
+  std::string four;
+  for (std::uint16_t id = 1; id <= 4; ++id) four += publish({1}, id, "x");
+  worker.has_memory = false;
+  for (unsigned sequence = 1; sequence <= 6; ++sequence) deliver(sequence, "x");
+  EXPECT_EQ(reader.send(), four);
+  worker.has_memory = true;
+  EXPECT_EQ(reader.send(packet(0x40, "\0\1"s)), "");
+  for (unsigned sequence = 5; sequence <= 6; ++sequence) deliver(sequence, "x", 2);
+  EXPECT_EQ(reader.send(), publish({1}, 5, "x") + publish({1}, 6, "x"));
 }
 
 TEST_F(turns, a_smaller_message_passes_a_larger_one_that_waits_for_memory) {
