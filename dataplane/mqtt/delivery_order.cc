@@ -292,6 +292,7 @@ void delivery_order::request_missing(consumer_feed& feed) {
   for (place& each : *feed.places | std::views::take(requested_places_max)) {
     const bool is_due = index++ < slots;
     if (each.is_requested) continue;
+    if (!is_due && !worker_.has_spare_heap()) return;
     const bool is_next = index == 1 && is_due && each.message == nullptr;
     if (!(is_next ? session_.share.admits(each.bytes)
                   : session_.share.admits_ahead(ahead, each.bytes, is_due)))

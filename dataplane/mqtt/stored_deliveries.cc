@@ -194,12 +194,12 @@ void stored_deliveries::release() {
 
 /// Jobs do not count, so that a busy group cannot keep the other messages out of the queue.
 std::size_t stored_deliveries::free_slots() const noexcept {
-  const std::size_t queued = queue_.size() - queued_jobs_;
-  if (in_flight_ + queued >= open_in_shortage_max && is_heap_short(store_)) return 0;
-  const auto left_of = [queued](std::size_t all, std::size_t used) {
+  const auto left_of = [queued = queue_.size() - queued_jobs_](std::size_t all, std::size_t used) {
     return all - std::min(all, used + queued);
   };
-  return std::min(left_of(store_.rules().max_ack_pending, in_flight_),
+  const std::size_t usual = store_.rules().max_ack_pending;
+  const std::size_t window = is_heap_short(store_) ? std::min(usual, open_in_shortage_max) : usual;
+  return std::min(left_of(window, in_flight_),
                   left_of(client_->receive_maximum, quota_ == nullptr ? 0 : quota_->used.size()));
 }
 
