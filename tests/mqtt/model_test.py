@@ -1,4 +1,4 @@
-"""Plays a random story against a model of the MQTT specification. The story draws sessions,
+"""Checks a random scenario against a model of the MQTT specification. It draws sessions,
 filters, QoS, Receive Maximum, broken connections, reloads, pauses and kills.
 
 Mosquitto plays the same stories, which shows that the model asks no more than the specification.
@@ -27,7 +27,7 @@ Copy = collections.namedtuple('Copy', 'topic body qos retain')
 
 
 class Peer:
-    """Mosquitto. The methods are the events of a story, and do nothing where a broker has none."""
+    """Mosquitto. The methods are a scenario's events, and do nothing where a broker has none."""
     user, can_restart = None, False
     drops_will_at_resumption = True  # against section 3.1.2.5
 
