@@ -70,6 +70,7 @@ def test_a_fleet_returns_together():
         expect(device.reply(mqtt.CONNACK), b'\1\0')
         expect_all(device, range(20))
     expect(server.json_of('/varz')['slow_consumers'], 0)
+    server.kill()  # The engine would need minutes to stop the consumers of a large fleet.
 
 
 def test_stalled_devices_do_not_hold_up_the_commands_of_others():
