@@ -14,19 +14,22 @@ CPUS = sorted(os.sched_getaffinity(0))[:2]
 FIRST, SECOND = CPUS[0], CPUS[-1]
 WARNING = 'gives up its real-time priority'
 POLICIES = {'--fifo': os.SCHED_FIFO, '--rr': os.SCHED_RR}
+# Like RestrictRealtime in the systemd unit, this refuses each change to a real-time policy.
+RESTRICTED = ('prlimit', '--rtprio=0', 'setpriv', '--bounding-set=-sys_nice',
+              '--inh-caps=-sys_nice')
 
 
-def real_time(cpus, policy='--fifo'):
+def real_time(cpus, policy='--fifo', wrapper=()):
     """The words that start the server. The kernel kills it if a thread spins for two minutes."""
     if len(CPUS) < 2 or not is_privileged() or subprocess.call(['chrt', policy, '1', 'true']):
         raise Skipped('important: needs two CPUs, and root with real-time priority')
     return ('prlimit', '--rttime=120000000', 'taskset', '-c', ','.join(map(str, cpus)),
-            'chrt', policy, '1', WIREBIRD)
+            'chrt', policy, '1', *wrapper, WIREBIRD)
 
 
-def start(cpus, *flags, policy='--fifo'):
+def start(cpus, *flags, policy='--fifo', wrapper=()):
     program = folder() / 'wirebird-in-real-time'
-    program.write_text(f'#!/bin/sh\nexec {shlex.join(real_time(cpus, policy))} "$@"\n')
+    program.write_text(f'#!/bin/sh\nexec {shlex.join(real_time(cpus, policy, wrapper))} "$@"\n')
     program.chmod(0o700)
     return Server(program, *flags, config='')
 
@@ -85,6 +88,15 @@ def test_adaptive_workers_on_every_cpu_keep_the_priority_and_take_turns_with_oth
         expect(server.read_log().count('keeps its real-time priority, but under SCHED_RR'), 1)
         workers, others = threads_of(server)
         expect({each for each, _ in workers + others}, {os.SCHED_RR})
+
+
+def test_adaptive_workers_that_may_not_change_to_round_robin_lose_the_priority():
+    for policy, kept in ('--fifo', os.SCHED_OTHER), ('--rr', os.SCHED_RR):
+        with start([SECOND], '--idle', 'adaptive', policy=policy, wrapper=RESTRICTED) as server:
+            expect_served(server)
+            expect(server.has_logged(WARNING), kept == os.SCHED_OTHER)
+            workers, others = threads_of(server)
+            expect({each for each, _ in workers + others} & {kept, *POLICIES.values()}, {kept})
 
 
 def test_the_priority_stays_beside_a_free_cpu_and_for_workers_that_sleep():

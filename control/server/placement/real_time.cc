@@ -36,18 +36,18 @@ std::string avoid_starvation(config::idle_strategy idle, const std::string& caus
   const int policy = sched_getscheduler(0);
   if (!is_real_time(policy) || idle == config::idle_strategy::sleep) return "";
   const std::string name = policy == SCHED_FIFO ? "SCHED_FIFO" : "SCHED_RR";
-  sched_param priority{};
-  if (idle == config::idle_strategy::spin)
-    return std::string(set_policy_of_all_threads(SCHED_OTHER, priority)
-                           ? "The server gives up"
-                           : "The server needs to, but cannot, give up") +
-           " its real-time priority (" + name + "), because " + cause;
-  const bool takes_turns =
-      sched_getparam(0, &priority) == 0 && set_policy_of_all_threads(SCHED_RR, priority);
-  return std::string(takes_turns ? "The server keeps its real-time priority, but under SCHED_RR"
-                                 : "The server needs to, but cannot, change from its real-time "
-                                   "policy SCHED_FIFO to SCHED_RR") +
-         ", because under steady traffic " + cause;
+  const bool is_adaptive = idle != config::idle_strategy::spin;
+  const std::string reason =
+      std::string(", because ") + (is_adaptive ? "under steady traffic " : "") + cause;
+  // The systemd unit sets RestrictRealtime, which refuses any change to a real-time policy.
+  if (sched_param priority{};
+      is_adaptive && (policy == SCHED_RR || (sched_getparam(0, &priority) == 0 &&
+                                             set_policy_of_all_threads(SCHED_RR, priority))))
+    return "The server keeps its real-time priority, but under SCHED_RR" + reason;
+  return std::string(set_policy_of_all_threads(SCHED_OTHER, {})
+                         ? "The server gives up"
+                         : "The server needs to, but cannot, give up") +
+         " its real-time priority (" + name + ")" + reason;
 }
 
 }  // namespace wirebird::agent

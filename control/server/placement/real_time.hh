@@ -17,7 +17,8 @@ namespace wirebird::agent {
 /// Changes the policy of all threads of a real-time process, which later threads and children
 /// inherit. Changing only the workers would let the other threads starve them instead. Workers that
 /// always spin lose the priority. Adaptive ones keep it under SCHED_RR, because they sleep between
-/// messages, and the priority then lets them wake before other programs.
+/// messages, and the priority then lets them wake before other programs. They lose it too if the
+/// process may not change to SCHED_RR.
 /// returns: a warning that ends with `cause`; empty if the process has no real-time policy, or if
 /// its workers never poll.
 [[nodiscard]] std::string avoid_starvation(config::idle_strategy, const std::string& cause);
