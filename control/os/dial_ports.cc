@@ -7,6 +7,7 @@
 #include <set>
 #include <sstream>
 #include <string_view>
+#include <vector>
 
 #include <netinet/in.h>
 
@@ -105,12 +106,10 @@ std::optional<conflict> ephemeral_conflict(const std::filesystem::path& proc) {
 }
 
 std::optional<conflict> listener_conflict(const std::filesystem::path& proc,
-                                          std::optional<std::uint32_t> shared,
-                                          const std::vector<std::uint16_t>& own_ports) {
+                                          std::optional<std::uint32_t> shared) {
   std::set<unsigned> ports;
   for (const char* const table : {"net/tcp", "net/tcp6"})
     add_listening_ports(proc / table, shared, ports);
-  for (const std::uint16_t own : own_ports) ports.erase(own);
   if (ports.empty()) return std::nullopt;
   constexpr std::size_t named_max = 8;
   std::string list;

@@ -4,12 +4,11 @@
 #include <filesystem>
 #include <optional>
 #include <string>
-#include <vector>
 
-/// A server that shares an address with the kernel takes a range of ports for dialling, and the
-/// kernel's sockets then receive nothing on them. These functions find the programs that would
-/// suffer, for the server's log and for `wirebird host check`. They read small files below `proc`,
-/// and report no conflict if a file is missing.
+/// A server that shares an address with the kernel by flow rules, as on NVIDIA's NICs, takes a
+/// range of ports for dialling, and the kernel's sockets then receive nothing on them. These
+/// functions find the programs that would suffer, for the server's log and for `wirebird host
+/// check`. They read small files below `proc`, and report no conflict if a file is missing.
 namespace wirebird::dial_ports {
 
 inline constexpr std::uint16_t first = 61'000;
@@ -24,10 +23,8 @@ struct conflict {
 [[nodiscard]] std::optional<conflict> ephemeral_conflict(const std::filesystem::path& proc);
 
 /// Finds kernel sockets that listen in the range, on a wildcard or on the IPv4 address `shared` (in
-/// the host's byte order). Without `shared`, any address but loopback counts. `own_ports`: those of
-/// the server's listeners.
+/// the host's byte order). Without `shared`, any address but loopback counts.
 [[nodiscard]] std::optional<conflict> listener_conflict(
-    const std::filesystem::path& proc, std::optional<std::uint32_t> shared = std::nullopt,
-    const std::vector<std::uint16_t>& own_ports = {});
+    const std::filesystem::path& proc, std::optional<std::uint32_t> shared = std::nullopt);
 
 }  // namespace wirebird::dial_ports

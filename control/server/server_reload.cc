@@ -220,7 +220,6 @@ void server::commit_to_services(prepared_reload& reload) {
   for (const std::string& error : reload.plan.errors) log_.error(error);
   options_ = std::move(reload.next);
   is_committing_ = false;
-  for (const std::string& warning : transport_.take_dial_ports(options_)) log_.warning(warning);
   cluster_.use(options_);
   engine_.commit(snapshots_.now().identity);
   control_.update(options_, snapshots_.now());

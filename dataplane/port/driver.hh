@@ -7,6 +7,7 @@
 #include "dataplane/port/device/device_watch.hh"
 #include "dataplane/port/eal_log.hh"
 #include "dataplane/port/frame_pool_dpdk.hh"
+#include "dataplane/port/host/port_set.hh"
 #include "dataplane/port/nic_health.hh"
 #include "dataplane/port/offload/leaving_packet.hh"
 #include "dataplane/port/offload/offload_limits.hh"
@@ -16,6 +17,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -118,7 +120,9 @@ class driver {
   virtual void attach_peer() {}
   /// As port::set_rss_table() says.
   [[nodiscard]] virtual bool set_rss_table(std::span<const std::uint16_t>) { return false; }
-  /// As port::take_ports() says. returns: what the device has refused, or an empty text.
+  /// As port::shared_ports() says.
+  [[nodiscard]] virtual std::optional<port_set> shared_ports() const noexcept { return {}; }
+  /// Takes ports by flow rules. returns: what the device has refused, or an empty text.
   [[nodiscard]] virtual std::string take_ports(std::uint16_t /*first*/, std::uint16_t /*last*/) {
     return {};
   }

@@ -5,6 +5,7 @@
 #include "dataplane/port/device/hardware.hh"
 #include "dataplane/port/device/interface_facts.hh"
 #include "dataplane/port/device/send_watchdog.hh"
+#include "dataplane/port/device_path.hh"
 #include "dataplane/port/eal.hh"
 #include "dataplane/port/ethdev/nic.hh"
 #include "dataplane/port/frame_pool_dpdk.hh"
@@ -46,24 +47,12 @@ struct port::parts {
   std::optional<frame_sorter> sorter;              ///< with a host interface
   std::vector<std::unique_ptr<port_queue>> views;  ///< one for each worker
   // Of a PCI device that the kernel uses, too.
-  std::array<std::uint8_t, port_set::bytes> host_ports{};  ///< ours
+  alignas(port_set::alignment) std::array<std::uint8_t, port_set::bytes> host_ports{};  ///< ours
   std::unique_ptr<host_interface> host;
   std::vector<std::unique_ptr<host_queue>> host_views;  ///< in front of the others
 };
 
 namespace {
-
-/// For the log, in the words of `ethtool -K`: `TAP, MTU 1500, offloads: rx tx tso`.
-std::string path_of(const device_facts& device) {
-  const port_capabilities& granted = device.capabilities;
-  std::string offloads;
-  if (granted.verifies_checksums) offloads += " rx";
-  if (granted.fills_checksums) offloads += " tx";
-  if (granted.segments_tcp) offloads += " tso";
-  if (device.limits.lro) offloads += " lro";
-  return device.path + ", MTU " + std::to_string(granted.mtu) +
-         ", offloads:" + (offloads.empty() ? " none" : offloads);
-}
 
 /// A driver that is asked about a device in reset may wait for it for seconds.
 bool answers(const device_watch& watch) noexcept {
@@ -307,9 +296,14 @@ bool port::set_rss_table(std::span<const std::uint16_t> queues) {
   return answers(*parts_->watch) && parts_->device->set_rss_table(queues);
 }
 
+std::optional<port_set> port::shared_ports() const noexcept {
+  if (parts_->host != nullptr) return port_set(parts_->host_ports.data());
+  return parts_->device->shared_ports();
+}
+
 void port::take_ports(std::uint16_t first, std::uint16_t last) {
-  if (parts_->host != nullptr)
-    port_set(parts_->host_ports.data()).add(first, last);
+  if (std::optional<port_set> ours = shared_ports())
+    ours->add(first, last);
   else if (parts_->refusal.empty())
     parts_->refusal = parts_->device->take_ports(first, last);
 }

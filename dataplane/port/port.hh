@@ -4,6 +4,7 @@
 #include "dataplane/base/packet_queue.hh"
 #include "dataplane/base/result.hh"
 #include "dataplane/port/counters.hh"
+#include "dataplane/port/host/port_set.hh"
 #include "dataplane/port/nic_health.hh"
 #include "dataplane/port/nic_spec.hh"
 #include "dataplane/port/own_traffic.hh"
@@ -12,6 +13,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -76,6 +78,9 @@ class port {
   /// With a shared address: from now on these TCP ports are ours. Main thread.
   /// A device that refuses has a fault(). requires: first <= last.
   void take_ports(std::uint16_t first, std::uint16_t last);
+  /// returns: the set by which the XDP program or the workers tell our packets from the kernel's;
+  /// nothing for a device that does so by flow rules, or not at all. lifetime: that of the port.
+  [[nodiscard]] std::optional<port_set> shared_ports() const noexcept;
   /// Main thread; asks the driver.
   [[nodiscard]] device_losses losses() const;
   /// Brings the first queue's counters of losses up to date. Main thread, every now and then.

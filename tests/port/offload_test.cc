@@ -248,7 +248,7 @@ TEST_P(large_segments, are_not_made_without_memory_and_nothing_is_lost) {
 }
 
 TEST_P(large_segments, are_not_made_of_frames_for_the_kernel) {
-  std::array<std::uint8_t, port_set::bytes> no_ports{};
+  alignas(port_set::alignment) std::array<std::uint8_t, port_set::bytes> no_ports{};
   sorter_.emplace(options_for("wbo0").ours, port_set(no_ports.data()));
   EXPECT_EQ(coalesced(on_wire({1400, 1400, 1400})).size(), 3U);
 }

@@ -173,6 +173,31 @@ TEST_F(xdp_program_test, shared_address_brings_icmp_errors_about_our_segments_on
   EXPECT_FALSE(is_ours(to_us(icmp, icmp_about(3, datagram))));
 }
 
+TEST_F(xdp_program_test, port_of_a_dialled_connection_is_ours_for_its_peer_alone) {
+  open(true);
+  constexpr std::uint32_t router = 0x0ADE0001;
+  const auto judged = [this](std::uint32_t peer, std::uint16_t its_port, std::uint16_t our_port) {
+    const bool is_taken =
+        is_ours(in_ethernet(0x0800, in_ip(tcp, peer, ours, segment(its_port, our_port), 8)));
+    const packet_bytes error = icmp_about(3, in_ip(tcp, ours, peer, segment(our_port, its_port)));
+    EXPECT_EQ(is_ours(in_ethernet(0x0800, in_ip(icmp, router, ours, error))), is_taken);
+    return is_taken;
+  };
+  const endpoint hub{ip_address::from_v4(other), 7422};
+  for (const std::uint16_t port : std::array<std::uint16_t, 2>{61'000, 65'535}) {
+    EXPECT_FALSE(judged(other, 7422, port));
+    ASSERT_TRUE(program_->ports().claim(port, hub));
+    EXPECT_FALSE(program_->ports().claim(port, {hub.address, 6222}));
+    EXPECT_TRUE(judged(other, 7422, port));
+    EXPECT_FALSE(judged(other, 5432, port));
+    EXPECT_FALSE(judged(router, 7422, port));
+    EXPECT_FALSE(judged(other, 7422, static_cast<std::uint16_t>(port - 1)));
+    EXPECT_FALSE(judged(other, 7422, static_cast<std::uint16_t>(port - port_set::slots)));
+    program_->ports().release(port, hub);
+    EXPECT_FALSE(judged(other, 7422, port));
+  }
+}
+
 TEST_F(xdp_program_test, priority_tag_is_skipped_and_a_vlan_stays_with_the_kernel) {
   const auto tagged = [](std::uint8_t high, std::uint8_t low) {
     return in_ethernet(

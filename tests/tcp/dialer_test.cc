@@ -128,6 +128,31 @@ TEST_F(dialling, only_ports_that_lead_back_to_the_worker_are_used) {
   EXPECT_FALSE(dial(usable)) << "every port that leads back is in use";
 }
 
+TEST_F(dialling, a_port_of_a_shared_address_stays_claimed_until_its_connection_has_ended) {
+  constexpr std::uint16_t only_free = limits::ephemeral_port_first + 9;
+  std::set<std::uint16_t> claimed;
+  prepare();
+  under_test->claim_through(
+      {here_.address,
+       [&](const four_tuple& of) {
+         return of.local.port == only_free && claimed.insert(of.local.port).second;
+       },
+       [&](const four_tuple& of) { EXPECT_EQ(claimed.erase(of.local.port), 1U); }});
+  ASSERT_TRUE(dial(1));
+  EXPECT_EQ(here_.port, only_free);
+  EXPECT_FALSE(dial(2));
+  EXPECT_EQ(claimed.size(), 1U);
+  skip_for(2s);
+  EXPECT_TRUE(dial(3));
+  EXPECT_EQ(here_.port, only_free);
+}
+
+TEST_F(dialling, an_address_of_our_own_needs_no_claim) {
+  prepare();
+  under_test->claim_through({peer_.address, [](const four_tuple&) { return false; }, {}});
+  EXPECT_TRUE(dial(1));
+}
+
 TEST_F(dialling, a_full_stack_refuses) {
   options small;
   small.connections_max = 1;

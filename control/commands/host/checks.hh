@@ -55,8 +55,9 @@ struct machine {
 [[nodiscard]] std::optional<finding> check_ddp_package(const machine&, const pci_nic&);
 [[nodiscard]] std::optional<finding> check_kernel_bond(const machine&, const pci_nic&);
 [[nodiscard]] std::optional<finding> check_write_combining(const machine&, const pci_nic&);
-/// Warnings about other programs that use the ports from which the server dials; usually none.
-[[nodiscard]] std::vector<finding> check_dial_ports(const system_files&);
+/// Warnings about other programs that use the ports from which the server dials, if a NIC
+/// works beside the kernel's driver; usually none.
+[[nodiscard]] std::vector<finding> check_dial_ports(const machine&);
 
 /// All checks that are not about one NIC.
 [[nodiscard]] std::vector<finding> check_cpus_and_memory(const machine&);

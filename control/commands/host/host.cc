@@ -172,6 +172,7 @@ std::vector<finding> findings_for_transport(const system_files& files, const set
     return findings_for_af_xdp(files, given);
   const machine host = read_machine(files, given);
   std::vector<finding> all = findings_of(host, given);
+  std::ranges::move(check_dial_ports(host), std::back_inserter(all));
   if (!given.nics.empty() || std::ranges::any_of(host.nics, &pci_nic::is_in_user_space)) return all;
   for (finding& one : all) {
     if (one.nic.empty())
@@ -186,8 +187,7 @@ std::vector<finding> findings_for_transport(const system_files& files, const set
 }
 
 int run_check(const system_files& files, const settings& given) {
-  std::vector<finding> all = findings_for_transport(files, given);
-  std::ranges::move(check_dial_ports(files), std::back_inserter(all));
+  const std::vector<finding> all = findings_for_transport(files, given);
   for (const finding& one : all) print_finding(one, given.as_json);
   return std::ranges::count(all, result::fail, &finding::status) > 0 ? exit_failure : exit_done;
 }

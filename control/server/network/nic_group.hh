@@ -20,8 +20,6 @@ struct nic_group {
   net::link_options link;
   port_news news;
   std::shared_ptr<shared_port> port;
-  bool uses_flow_rules = false;  ///< to separate our packets from the kernel's, as NVIDIA's NICs do
-  bool has_dial_ports = false;   ///< they have been taken from the kernel
 
   [[nodiscard]] unsigned first_worker() const noexcept { return workers.front()->number; }
   /// Whether a listener on this address uses the NIC.

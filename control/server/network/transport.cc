@@ -98,30 +98,23 @@ std::string transport::open(const config::options& options, const sockets::optio
       notices_.push_back("Clients do not use the NIC: " + options.host +
                          " is an address of the kernel");
   }
-  for (const std::string& warning : take_dial_ports(options)) notices_.push_back(warning);
+  take_dial_ports();
   return bind(worker::listener_kind::client, options.host, options.port).error_or("");
 }
 
-std::vector<std::string> transport::take_dial_ports(const config::options& options) {
-  // A cluster port or a gateway port is enough, because a server also dials peers that it learns
-  // of.
-  const bool can_dial = !options.is_standalone() || !options.leaf.remotes.empty();
-  std::vector<std::uint16_t> own_ports;
-  for (const served_port& each : bound_) own_ports.push_back(each.port);
-  std::vector<std::string> warnings;
-  for (nic_group& nic : nics_) {
-    // A NIC may refuse a flow rule, which ends the server. That must not happen at a reload.
-    const bool is_needed = nic.link.is_shared && (can_dial || nic.uses_flow_rules);
-    if (!is_needed || std::exchange(nic.has_dial_ports, true)) continue;
+// A NIC may refuse a flow rule, which ends the server. That must not happen at a reload, so even a
+// server that has nothing to dial takes the ports at its start.
+void transport::take_dial_ports() {
+  for (const nic_group& nic : nics_) {
+    if (!nic.link.is_shared || nic.port->nic->shared_ports()) continue;
     take_from_kernel(nic, dial_ports::first, dial_ports::last);
     const ip_address& shared = nic.link.address.address;
     for (const auto& found : {dial_ports::ephemeral_conflict("/proc"),
-                              dial_ports::listener_conflict("/proc", shared.v4(), own_ports)})
+                              dial_ports::listener_conflict("/proc", shared.v4())})
       if (found)
-        warnings.push_back("On the shared address " + to_string(shared) + ", " + found->problem +
+        notices_.push_back("On the shared address " + to_string(shared) + ", " + found->problem +
                            ": " + found->cure);
   }
-  return warnings;
 }
 
 result<> transport::bind(worker::listener_kind kind, const std::string& host, std::uint16_t port) {

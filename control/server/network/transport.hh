@@ -42,10 +42,6 @@ class transport {
   /// Accepts clients from a listening Unix socket, which it takes over. `rings`: null without
   /// shared memory. returns: errno, 0 on success.
   [[nodiscard]] int adopt_unix_socket(int descriptor, std::unique_ptr<sockets::ring_budget> rings);
-  /// Takes the ports for dialling from the kernel on each shared address, once these options let
-  /// the server dial. The ports are never returned. Call it before the first dial; the workers may
-  /// run. returns: warnings about other programs that use the ports that this call has taken.
-  [[nodiscard]] std::vector<std::string> take_dial_ports(const config::options&);
   [[nodiscard]] const sockets::kernel_buffers& buffers() const noexcept { return buffers_; }
   /// Accepts connections of this kind from now on; on a port of our own, once the workers run.
   /// Without bind() it does nothing.
@@ -96,6 +92,9 @@ class transport {
   [[nodiscard]] bool is_on_port(const ip_address&) const;
   /// On a port that shares the kernel's address: takes TCP segments to it from the kernel.
   static void take_from_kernel(const nic_group&, std::uint16_t first, std::uint16_t last);
+  /// Takes all ports for dialling from the kernel where flow rules divide a shared address, and
+  /// warns of other programs that use them. Other devices take one connection at a time.
+  void take_dial_ports();
   [[nodiscard]] int share_listener(worker::listener_kind, int descriptor);
   /// Reads the device's own counters of lost frames.
   static void count_losses(const nic_group&);

@@ -78,6 +78,13 @@ void dial_over_port(worker::worker& one, unsigned number, const steering::flow_d
   one.dials.port_addresses = &plan;
 }
 
+tcp::dialer::flow_claims claims_in(port::port_set ours, const ip_address& shared) {
+  static_assert(tcp::limits::ephemeral_ports <= port::port_set::slots);
+  return {shared,
+          [ours](const tcp::four_tuple& of) { return ours.claim(of.local.port, of.remote); },
+          [ours](const tcp::four_tuple& of) { ours.release(of.local.port, of.remote); }};
+}
+
 /// On the thread of that worker.
 bool is_allowed(worker::worker* one, const ip_address& peer, std::uint16_t port) {
   for (std::size_t i = 0; i < worker::listener_kinds; ++i)
@@ -162,8 +169,7 @@ std::string transport::add_nic(opening_nic& opening, std::size_t nic_count) {
   nics_.push_back({.workers = workers,
                    .link = ours.link,
                    .news = port_news(nic.device_name(), cause_of_missing_route(ours.link)),
-                   .port = made,
-                   .uses_flow_rules = !opening.spec.kernel_interface.empty()});
+                   .port = made});
   std::string& path = paths_.emplace_back(nic.device_name() + ": " + nic.path());
   if (workers.size() > 1)
     path += ", " + std::to_string(nic.queues()) + " queues for " + std::to_string(workers.size()) +
@@ -206,6 +212,8 @@ void transport::start_stacks(const opening_nic& opening, const sockets::options&
     path.tcp.dscps().set_dialled(route_dscp_);
     path.link.share_probes_among(made->workers);
     dial_over_port(one, number, made->director);
+    if (const auto ports = made->nic->shared_ports(); ports && ours.link.is_shared)
+      one.dials.over_port->claim_through(claims_in(*ports, ours.link.address.address));
     if (made->flows) path.tcp.report_flows_to(*made->flows);
     if (made->flows) made->views[number]->place_only_if(std::bind_front(is_allowed, &one));
     if (workers.size() > 1 && number == steering::flow_director::reassembler)

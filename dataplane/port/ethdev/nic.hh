@@ -56,6 +56,7 @@ class nic final : public driver {
   [[nodiscard]] bool set_rss_table(std::span<const std::uint16_t> queues) override {
     return write_rss_table(device_, queues);
   }
+  [[nodiscard]] std::optional<port_set> shared_ports() const noexcept override;
   [[nodiscard]] std::string take_ports(std::uint16_t first, std::uint16_t last) override;
 
  private:

@@ -92,8 +92,11 @@ void nic::attach_peer() {
   if (relay_ != nullptr) relay_->attach();
 }
 
+std::optional<port_set> nic::shared_ports() const noexcept {
+  return xdp_ != nullptr ? std::optional(xdp_->ports()) : std::nullopt;
+}
+
 std::string nic::take_ports(std::uint16_t first, std::uint16_t last) {
-  if (xdp_ != nullptr) xdp_->take_ports(first, last);
   const std::string fault = isolation_ != nullptr ? isolation_->take_ports(first, last) : "";
   if (fault.empty()) return {};
   return "refuses a flow rule for TCP port " + std::to_string(first) + ": " + fault;

@@ -29,17 +29,20 @@ bool quotes_a_packet(byte_view icmp) noexcept {
           icmp[0] == ICMP_PARAMETERPROB);
 }
 
-/// Our end of the TCP connection that an IPv4 packet to us is about; nothing if there is none.
-std::optional<std::uint16_t> port_of_ours(byte_view packet) noexcept {
-  if (const auto segment = inside_ip(packet, IPPROTO_TCP)) {
-    if (segment->size() < 4) return std::nullopt;
-    return load_be16(segment->data() + 2);
-  }
+/// Whether an IPv4 packet to us is about a TCP connection in the set.
+bool is_about(const port_set& ours, byte_view packet) noexcept {
+  const auto peer_at = [](const std::uint8_t* address, const std::uint8_t* port) {
+    return endpoint{ip_address::from_v4(load_be32(address)), load_be16(port)};
+  };
+  if (const auto segment = inside_ip(packet, IPPROTO_TCP))
+    return segment->size() >= 4 &&
+           ours.has(load_be16(segment->data() + 2), peer_at(packet.data() + 12, segment->data()));
   const auto icmp = inside_ip(packet, IPPROTO_ICMP);
-  if (!icmp || !quotes_a_packet(*icmp)) return std::nullopt;
-  const auto quoted = inside_ip(icmp->subspan(icmp_header_size), IPPROTO_TCP);
-  if (!quoted || quoted->size() < 4) return std::nullopt;
-  return load_be16(quoted->data());
+  if (!icmp || !quotes_a_packet(*icmp)) return false;
+  const byte_view sent = icmp->subspan(icmp_header_size);
+  const auto quoted = inside_ip(sent, IPPROTO_TCP);
+  return quoted && quoted->size() >= 4 &&
+         ours.has(load_be16(quoted->data()), peer_at(sent.data() + 16, quoted->data() + 2));
 }
 
 bool is_dhcp_reply(byte_view packet) noexcept {
@@ -65,8 +68,7 @@ frame_taker frame_sorter::taker_of(byte_view ethernet) const noexcept {
   constexpr unsigned fragment_offset = 0x1FFF;
   if ((load_be16(packet.data() + 6) & fragment_offset) != 0)
     return packet[9] == IPPROTO_TCP ? frame_taker::both : frame_taker::kernel;
-  const auto port = port_of_ours(packet);
-  return port && ours_.has(*port) ? frame_taker::us : frame_taker::kernel;
+  return is_about(ours_, packet) ? frame_taker::us : frame_taker::kernel;
 }
 
 frame_taker frame_sorter::taker_of_ipv6(byte_view packet) const noexcept {

@@ -40,9 +40,7 @@ class xdp_device {
   [[nodiscard]] int descriptor(unsigned queue) const noexcept {
     return queue < sockets_.size() ? sockets_[queue] : -1;
   }
-  void take_ports(std::uint16_t first, std::uint16_t last) noexcept {
-    link_->program().ports().add(first, last);
-  }
+  [[nodiscard]] port_set ports() const noexcept { return link_->program().ports(); }
   [[nodiscard]] device_losses losses() const;
 
  private:

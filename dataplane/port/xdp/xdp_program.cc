@@ -32,7 +32,7 @@ enum class label : std::uint8_t { icmp_error, tcp, port, ours, kernels };
 /// (Documentation/bpf/standardization/instruction-set.rst).
 class bpf_text {
  public:
-  enum reg : std::uint8_t { r0, r1, r2, r3, r4, r5, r6, r7 };
+  enum reg : std::uint8_t { r0, r1, r2, r3, r4, r5, r6, r7, r8, r9 };
 
   void load(std::uint8_t size, reg to, reg from, std::int16_t offset) {
     add(BPF_LDX | BPF_MEM | size, to, from, offset, 0);
@@ -52,6 +52,10 @@ class bpf_text {
   void jump_if(std::uint8_t comparison, reg left, std::uint32_t value, label to) {
     jump_to(to, BPF_JMP32 | BPF_K | comparison, left, r0, static_cast<std::int32_t>(value));
   }
+  /// Compares all 64 bits.
+  void jump_if(std::uint8_t comparison, reg left, reg right, label to) {
+    jump_to(to, BPF_JMP | BPF_X | comparison, left, right, 0);
+  }
   /// Leaves out the next `count` instructions.
   void skip(int count) { add(BPF_JMP | BPF_JA, r0, r0, static_cast<std::int16_t>(count), 0); }
   /// Leaves out the next `count` instructions unless the register holds the value.
@@ -63,7 +67,7 @@ class bpf_text {
   void need(reg at, std::int16_t size, reg end) {
     alu(BPF_MOV, r4, at);
     alu(BPF_ADD, r4, size);
-    jump_to(label::kernels, BPF_JMP | BPF_X | BPF_JGT, r4, end, 0);
+    jump_if(BPF_JGT, r4, end, label::kernels);
   }
   void call(std::int32_t function) { add(BPF_JMP | BPF_CALL, r0, r0, 0, function); }
   void end() { add(BPF_JMP | BPF_EXIT, r0, r0, 0, 0); }
@@ -122,11 +126,14 @@ void skip_ip_header(bpf_text& text) {
   text.alu(BPF_ADD, r2, ip_header_max);
 }
 
-/// r2 is at the IP header, r3 the packet's end. Leaves the port that decides in r5, in the
-/// network's order.
+/// r2 is at the IP header, r3 the packet's end. Leaves our port in r5, the peer's address in r8
+/// and its port in r9, all in the network's order.
 void find_port(bpf_text& text) {
   constexpr std::int16_t fragment_at = 6;
   constexpr std::int16_t protocol_at = 9;
+  constexpr std::int16_t source_at = 12;
+  constexpr std::int16_t destination_at = 16;
+  text.load(BPF_W, r8, r2, source_at);
   text.load(BPF_H, r5, r2, fragment_at);
   text.alu(BPF_AND, r5, htons(0x1FFF));
   text.jump_if(BPF_JNE, r5, 0, label::kernels);  // only the first fragment has ports
@@ -145,20 +152,35 @@ void find_port(bpf_text& text) {
   text.alu(BPF_ADD, r2, icmp_header);
   text.load(BPF_B, r5, r2, protocol_at);
   text.jump_if(BPF_JNE, r5, IPPROTO_TCP, label::kernels);
+  text.load(BPF_W, r8, r2, destination_at);
   skip_ip_header(text);
   text.need(r2, ports_end, r3);
   text.load(BPF_H, r5, r2, 0);
+  text.load(BPF_H, r9, r2, 2);
   text.jump(label::port);
 
   text.place(label::tcp);
   text.need(r2, ports_end, r3);
   text.load(BPF_H, r5, r2, 2);
+  text.load(BPF_H, r9, r2, 0);
 }
 
-/// r5 is a port in the network's order: the packet is the kernel's unless the port is ours.
+/// As port_set::has(), with the results of find_port(). Other packets are the kernel's.
 void look_up_port(bpf_text& text, int ports) {
+  for (const bpf_text::reg port : {r9, r5}) {
+    text.alu(BPF_LSH, r8, 16);
+    text.alu(BPF_OR, r8, port);
+  }
   text.to_host_order16(r5);
   text.alu(BPF_AND, r5, 0xFFFF);  // for the verifier, which does not see that it is so
+  text.alu(BPF_MOV, r7, r5);
+  text.alu(BPF_AND, r7, port_set::slots - 1);
+  text.alu(BPF_LSH, r7, 3);
+  text.load_map(r1, BPF_PSEUDO_MAP_VALUE, ports);
+  text.alu(BPF_ADD, r1, r7);
+  text.load(BPF_DW, r1, r1, port_set::slots_at);
+  text.jump_if(BPF_JEQ, r1, r8, label::ours);
+
   text.alu(BPF_MOV, r7, r5);
   text.alu(BPF_RSH, r7, 3);
   text.load_map(r1, BPF_PSEUDO_MAP_VALUE, ports);

@@ -131,8 +131,8 @@ def test_an_ena_gets_write_combining_or_a_warning_where_vfio_needs_no_iommu():
 
 
 def test_check_warns_of_programs_that_use_the_ports_for_dialling():
-    def conflicts():
-        found = findings(tree, 'af_xdp:ens1')
+    def conflicts(nic=NVIDIA):
+        found = findings(tree, nic)
         return {name: found[name] for name in ('local_ports', 'listeners') if name in found}
 
     with machine() as tree:
@@ -148,6 +148,7 @@ def test_check_warns_of_programs_that_use_the_ports_for_dialling():
         assert [one['status'] for one in found.values()] == ['warn', 'warn'], found
         assert found['local_ports']['fix'].endswith('ip_local_reserved_ports=8080,61000-65535')
         assert 'listens on port 61616,' in found['listeners']['detail']
+        assert not conflicts('af_xdp:ens1'), 'only flow rules take the whole range'
         tree.write('proc/sys/net/ipv4/ip_local_reserved_ports', '8080,61000-65535')
         assert list(conflicts()) == ['listeners']
 
