@@ -2,6 +2,7 @@
 
 #include "dataplane/accounts/account.hh"
 #include "dataplane/base/check.hh"
+#include "dataplane/base/time.hh"
 
 #include <atomic>
 #include <cstddef>
@@ -40,6 +41,8 @@ struct account_record {
   /// What the workers remember for its replies (broker/replies/reply_share.hh).
   std::atomic<std::size_t> reply_bytes{0};
   std::atomic<std::uint64_t> largest_reply_holder{0};
+  /// See interest_recovery::take_reconnect() of the broker.
+  std::atomic<instant> reconnects_limited_until{instant::min()};
   /// The log has warned of a user token with auth::misplaces_literal_token().
   std::atomic<bool> has_literal_token_warning{false};
 };

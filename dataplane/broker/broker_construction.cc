@@ -29,8 +29,9 @@ std::string worker_name(const siphash_key& secret, std::string server_id, unsign
 }
 
 links make_links(auto& of, crossing::ending_links* ending) {
-  return {{of.memory, of.timers, of.tasks, of.heap, of.by_id, of.tenants, of.interest, of.linked,
-           of.mirror, of.routes, ending, std::make_unique<message_builder>(of.flow.messages)},
+  return {{of.memory, of.timers, of.tasks, of.heap, of.flow, of.by_id, of.tenants, of.interest,
+           of.linked, of.mirror, of.routes, ending,
+           std::make_unique<message_builder>(of.flow.messages)},
           std::make_unique<fixed_interest>(of.rules, of.tenants, of.linked)};
 }
 

@@ -8,6 +8,7 @@
 #include "dataplane/broker/leaf/leaf_session.hh"
 #include "dataplane/broker/leaf/leaves.hh"
 #include "dataplane/broker/link/links.hh"
+#include "dataplane/broker/memory/link_reserve.hh"
 #include "dataplane/broker/route/routes.hh"
 
 #include <memory>
@@ -58,6 +59,7 @@ struct broker::parts {
   local_accounts tenants{rules.account_table, limits};
   std::vector<char> subject_buffer;  ///< for a transformed subject, until the next transform
   heap_rules heap{rules};
+  link_reserve reserve{ids.subscribed()};
   connection_index by_id;
   bool is_shut_down = false;  ///< no connection of this worker publishes any more
   /// Counts the changes of this worker's interest that routes may announce.
@@ -121,7 +123,7 @@ struct broker::parts {
       latency,
       routed,
       own,
-      {tasks, heap, tenants, interest, shadows, peers, bridge, identity},
+      {tasks, heap, reserve, tenants, interest, shadows, peers, bridge, identity},
       message_builder(flow.messages)};
   intrusive_list<subscriber, metered_tag> unranked;  ///< `metered` of the window that has ended
 

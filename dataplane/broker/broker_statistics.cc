@@ -73,7 +73,11 @@ std::size_t broker::leaf_subscriptions() const noexcept {
 }
 
 refusing_links broker::links_with_refused_interest() const noexcept {
-  return state_->all_links.refusing;
+  const refusing_links& in = state_->all_links.refusing;
+  const refusing_links out = state_->all_links.announcements().incomplete_links();
+  // A link can lack interest in both directions, except a gateway connection, which has only one.
+  return {std::max(in.routes, out.routes), in.gateways + out.gateways,
+          std::max(in.leaves, out.leaves), std::max(in.engine, out.engine)};
 }
 
 std::vector<route_summary> broker::route_summaries() const {

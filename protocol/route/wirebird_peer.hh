@@ -20,9 +20,20 @@ namespace wirebird::protocol {
 /// Adds the keys to the last JSON object of a greeting. Release 0.8.0 reads one for each ability.
 [[nodiscard]] inline std::string with_wirebird_keys(std::string greeting) {
   if (const std::size_t end = greeting.rfind('}'); end != std::string::npos)
-    greeting.insert(end, R"(,"wirebird_groups":true,"wirebird_subgroups":true)"
+    greeting.insert(end, R"(,"wirebird_repeats_interest":true)"
+                         R"(,"wirebird_groups":true,"wirebird_subgroups":true)"
                          R"(,"wirebird_second_copies":true,"wirebird_counts_passes":true)");
   return greeting;
+}
+
+/// The whole text of an INFO that asks the peer to send all its interest again.
+inline constexpr std::string_view interest_request = R"({"wirebird_interest_request":true})";
+
+/// Whether the sender of this greeting answers interest_request. Release 0.8.0 does not.
+[[nodiscard]] inline bool repeats_interest(std::string_view json) {
+  bool has_key = false;
+  const std::array wanted{json_member{"wirebird_repeats_interest", &has_key}};
+  return read_json_object(json, wanted) && has_key;
 }
 
 [[nodiscard]] inline bool is_wirebird_greeting(std::string_view json) {

@@ -1,13 +1,12 @@
 """While an account has used its share of the heap, each kind of link still takes a little interest.
-The operator sees a link that has refused more, until that link closes."""
+The operator sees a link that has refused more, until the link has got that interest again."""
 
 import functools
 import itertools
 import json
-import re
 
 from tests.engine import engines
-from tests.harness import Server, expect, folder, free_port, nodes, settle, wait_for
+from tests.harness import Server, expect, folder, free_port, newest, nodes, settle, wait_for
 
 ACCOUNTS = f'''system_account: SYS, accounts {{ {nodes.SYSTEM}
   SHOP {{ jetstream: true, users: [{{user: shop, password: shop}}] }}
@@ -64,7 +63,7 @@ def expect_report(server, kind, link):
         each.get('status', {}).get('links_with_refused_interest')
         for each in server.json_of('/tierz')['nodes'] if each.get('is_self')
     ] == [dict.fromkeys(KINDS, 0) | {kind: 1}])
-    server.wait_for_line('Free memory, and then reconnect the ' + link)
+    server.wait_for_line('if they are behind the ' + link)
     expect(server.read_log().count('Account SHOP has used its share of the heap'), 1)
     expect(server.get('/healthz').status, 200)
 
@@ -82,8 +81,8 @@ def expect_delivery(publisher, subscriber, wanted):
     subscriber.messages.clear()
 
 
-def wait_for_first_list(publisher, subscriber, wanted):
-    """A new link sends its list in any order, and a later subscription can overtake it."""
+def wait_for_list(publisher, subscriber, wanted):
+    """A peer sends its list in any order, and a later subscription can overtake it."""
     def is_complete():
         missing = set(wanted) - {each.subject for each in subscriber.flush().messages}
         for each in missing:
@@ -91,7 +90,7 @@ def wait_for_first_list(publisher, subscriber, wanted):
         settle([publisher], [subscriber])
         return not missing
 
-    wait_for('the first list of interest', is_complete)
+    wait_for('the list of interest', is_complete)
     subscriber.messages.clear()
 
 
@@ -100,10 +99,19 @@ def subscribe_all(client, wanted):
     expect(client.errors_of(lines), [])
 
 
-def check_link(kind):
+def connections(server):
+    """Returns the ids of the server's links."""
+    gateways = server.json_of('/gatewayz').get('outbound_gateways', {}).values()
+    return sorted([each['rid'] for each in server.json_of('/routez').get('routes') or []] +
+                  [each['id'] for each in server.json_of('/leafz').get('leafs') or []] +
+                  [each['connection']['cid'] for each in gateways])
+
+
+def check_link(kind, is_stock=False):
     own, other = configurations(kind)
     small = Server(config=ACCOUNTS + SMALL + own, workers=2)
-    peer = Server(config=f'server_name: peer\n{ACCOUNTS}{other}', workers=1)
+    config = f'server_name: peer\n{ACCOUNTS}{other}'
+    peer = Server(newest(), config=config) if is_stock else Server(config=config, workers=1)
     publisher, service = small.client('shop'), peer.client('shop')
     settle([publisher, service], [publisher, service])
     few, many = subjects('few', FEW), subjects('many', MANY)
@@ -120,29 +128,22 @@ def check_link(kind):
     expect_delivery(publisher, service, few)
     expect((refusing(small), sum(small.samples('broker_route_interest_refused_total'))), ([], 0))
 
-    leaking = leak(small)
+    leaking, links = leak(small), connections(small)
     subscribe_all(service, many)
     expect_report(small, kind, 'leaf connection' if kind == 'leaf' else f'{kind} of server "')
     end_leak(small, leaking)
-    expect(refusing(small), [kind])
-    if kind == 'leaf':
-        cid = int(re.search(r'reconnect the leaf connection (\d+) of server "peer"', small.log)[1])
-        nodes.operator_of(small).ask(f'SERVER.{small.id}.KICK', cid=cid)
-        wait_for('a new link', lambda: [
-            each for each in small.json_of('/leafz')['leafs'] if each['id'] != cid])
-    else:
-        peer.close()
-        wait_for('the gauge to fall', lambda: not refusing(small))
-        peer = Server(config=f'server_name: peer\n{ACCOUNTS}{other}', workers=1)
-        subscribe_all(service := peer.client('shop'), many)
-    wait_for_first_list(publisher, service, many)
+    wait_for('the gauge to fall', lambda: not refusing(small))
+    if is_stock:
+        wait_for('a new link', lambda: connections(small) not in ([], links))
+    wait_for_list(publisher, service, many)
     expect_delivery(publisher, service, many)
-    expect(refusing(small), [])
+    expect((refusing(small), connections(small) == links), ([], not is_stock))
 
 
 test_route = functools.partial(check_link, 'route')
 test_gateway = functools.partial(check_link, 'gateway')
 test_leaf_connection = functools.partial(check_link, 'leaf')
+test_gateway_to_nats_server = functools.partial(check_link, 'gateway', is_stock=True)
 
 
 def test_leaf_connection_at_the_limit_of_its_account():
@@ -155,18 +156,15 @@ def test_leaf_connection_at_the_limit_of_its_account():
     subscribe_all(service, wanted := subjects('many', 40))
     wait_for('the gauge', lambda: refusing(hub) == ['leaf'])
     hub.wait_for_line('maximum subscriptions exceeded')
+    links = connections(hub)
     assert hub.reload_with('max_subscriptions: 30', 'max_subscriptions: 300')
-    expect(refusing(hub), ['leaf'])
-    [link] = hub.json_of('/leafz')['leafs']
-    nodes.operator_of(hub).ask(f'SERVER.{hub.id}.KICK', cid=link['id'])
-    wait_for('a new link', lambda: [
-        each for each in hub.json_of('/leafz')['leafs'] if each['id'] != link['id']])
-    wait_for_first_list(publisher, service, wanted)
+    wait_for('the gauge to fall', lambda: not refusing(hub))
+    wait_for_list(publisher, service, wanted)
     expect_delivery(publisher, service, wanted)
-    expect(refusing(hub), [])
+    expect((refusing(hub), connections(hub)), ([], links))
 
 
-def test_link_of_the_engine():
+def test_a_leak_costs_the_engine_no_interest():
     node = Server(config=ACCOUNTS + SMALL + engines.settings(folder()), workers=2)
     client = node.client('shop').subscribe('answers')
 
@@ -176,35 +174,13 @@ def test_link_of_the_engine():
                        json.dumps({'name': name, 'subjects': wanted}), 'answers')
         expect(client.take('answers').error_code, None)
 
-    few, many = subjects('few', FEW), subjects('many', MANY)
+    many = subjects('many', MANY)
     engines.call(client, 'INFO')
     leaking = leak(node)
-    add_stream('FEW', few)
-    expect(refusing(node), [])
     add_stream('MANY', many)
-    expect_report(node, 'engine', 'link of the storage engine at 127.0.0.1:')
     end_leak(node, leaking)
-    expect([engines.store_message(client, each) for each in few][-1], FEW)
-    node.kill_child('wirebird-engine')
-    wait_for('the gauge to fall', lambda: not refusing(node))
-    engines.store_when_heard(client, 'few.0.' + PADDING)
-    wait_for('the next engine', lambda: node.json_of('/varz')['wirebird']['engine']['ready'])
     expect([engines.store_message(client, each) for each in many][-1], MANY)
-
-
-def test_interest_in_an_account_that_a_reload_adds_later():
-    own, other = configurations('route')
-    small = Server(config=ACCOUNTS.replace('SHOP', 'FORMER') + SMALL + own, workers=1)
-    service = Server(config=ACCOUNTS + other, workers=1).client('shop')
-    wait_for('the route', small.routes)
-    count = 0
-    while not refusing(small):
-        subscribe_all(service, subjects(f'part{count}', 2000))
-        count += 1
-        assert count < 100
-    expect_report(small, 'route', 'route of server "')
-    assert small.reload_with('FORMER', 'SHOP')
-    expect(refusing(small), ['route'])
+    expect(sum(node.samples('broker_route_interest_refused_total')), 0)
 
 
 if __name__ == '__main__':

@@ -59,7 +59,7 @@ tests:
             exp_annotations: {summary: "The latest reload of a has failed."}
       - {alertname: WirebirdReloadFailed, eval_time: 8m}
 
-  # A link with refused interest is reported until it closes.
+  # A link with refused interest is reported until it has recovered.
   - interval: 1m
     input_series:
       - series: wirebird_links_with_refused_interest{instance="a", kind="route"}

@@ -137,6 +137,7 @@ BROKER_VOCABULARY = tuple(f'dataplane/broker/{name}.hh' for name in (
     'counters', 'limits', 'options', 'types/auth_client', 'types/client_roster',
     'types/close_reason', 'types/events', 'types/leaf_login_times', 'types/leaf_rules',
     'types/link_census', 'types/link_class', 'types/route_events', 'types/summaries',
+    'types/subscription_totals',
     'api/message_taps', 'connection/output/flushed_ages', 'insight/client_ranking',
     'insight/loss_watch', 'insight/message_trace', 'insight/subject_sketch', 'login/quoted',
     'memory/memory_shares', 'subjects/account'))

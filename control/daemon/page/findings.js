@@ -34,7 +34,7 @@ function of_refused_interest(node) {
     finding('bad', 'Node ', node_link(node), ' has ignored subscriptions on',
       ` ${plural(links[kind], link_kinds[kind])}, so`,
       kind === 'engine' ? ' streams and consumers' : ' subscribers on other servers',
-      ' can miss messages. Its log names the cause and each link to reconnect.'));
+      ' can miss messages. Its log names the cause.'));
 }
 
 function of_node(node, tier) {

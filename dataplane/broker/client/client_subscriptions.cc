@@ -7,6 +7,7 @@
 #include "dataplane/broker/connection/slow_consumers/client_backlog.hh"
 #include "dataplane/broker/connection/slow_consumers/interval_client.hh"
 #include "dataplane/broker/lanes/worker_links.hh"
+#include "dataplane/broker/memory/link_reserve.hh"
 #include "dataplane/broker/message/hidden_events.hh"
 #include "dataplane/broker/subjects/account.hh"
 
@@ -36,11 +37,16 @@ subscription* client_subscriptions::find(std::string_view sid, std::uint64_t has
 bool client_subscriptions::has_room_for(const subscriber& owner,
                                         const protocol::subscribe_op& op) const noexcept {
   const delivery_terms& terms = owner.terms();
-  // An internal client subscribes for sessions that were admitted, and all of them depend on it.
-  if (terms.is_control && !with_.heap.is_overfull()) return true;
-  const std::size_t of_account =
-      terms.is_control ? 0 : with_.tenants.charged_heap_bytes(*terms.account);
-  return with_.heap.may_take(std::max(held_bytes_, of_account),
+  std::size_t reserved = 0;
+  if (terms.is_control) {
+    // An internal client subscribes for sessions that were admitted, and all of them depend on it.
+    if (!with_.heap.is_overfull()) return true;
+  } else if (with_.tenants.has_several()) {
+    reserved = with_.tenants.charged_heap_bytes(*terms.account);
+  } else if (with_.heap.has_links()) {
+    reserved = with_.for_links.bytes_beside(held_bytes_, committed_heap_bytes());
+  }
+  return with_.heap.may_take(std::max(held_bytes_, reserved),
                              bytes_of(op.subject, op.queue, op.sid));
 }
 
@@ -49,6 +55,7 @@ void client_subscriptions::hold(const subscriber& owner, std::size_t bytes) noex
   if (bytes != held_bytes_ && !owner.terms().is_control)
     owner.terms().account->record->heap_bytes.fetch_add(bytes - held_bytes_,
                                                         std::memory_order_relaxed);
+  with_.for_links.on_change(bytes - held_bytes_, with_.interest.own_subject_bytes());
   held_bytes_ = bytes;
 }
 
@@ -96,8 +103,9 @@ void client_subscriptions::remove(subscription& leaving) {
     with_.bridge.pulls().on_unsubscribed(leaving.owner->id(),
                                          plain_subject(leaving.subject->text()));
   if (leaving.has_shadows) with_.shadows.remove(leaving, bytes);
-  hold(*leaving.owner, bytes);
+  const subscriber& owner = *leaving.owner;
   with_.interest.retire(leaving);
+  hold(owner, bytes);
 }
 
 void client_subscriptions::remove_some() {

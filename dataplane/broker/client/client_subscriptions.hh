@@ -16,6 +16,7 @@
 namespace wirebird::broker {
 
 class account_bridge;
+class link_reserve;
 class stream_shadows;
 class subscriptions;
 class worker_links;
@@ -27,6 +28,7 @@ class client_subscriptions {
   struct collaborators {
     stream::scheduler& tasks;
     heap_rules& heap;
+    link_reserve& for_links;
     local_accounts& tenants;
     subscriptions& interest;
     stream_shadows& shadows;
@@ -46,7 +48,7 @@ class client_subscriptions {
   [[nodiscard]] std::uint64_t hash_of(std::string_view sid) const noexcept;
   /// returns: null when there is none. `hash`: of the sid.
   [[nodiscard]] subscription* find(std::string_view sid, std::uint64_t hash) const noexcept;
-  /// Whether the heap has room for one more, for the client and for its account.
+  /// Whether the heap has room for one more, for the client, for its account and for the links.
   [[nodiscard]] bool has_room_for(const subscriber& owner,
                                   const protocol::subscribe_op&) const noexcept;
   /// requires: a valid subject, and a sid that is not in use. `hash`: of the sid. `filtered`: the

@@ -229,17 +229,21 @@ session_summary accepted_leaf::describe() const noexcept {
   return self;
 }
 
-void accepted_leaf::on_subscribe(const protocol::route_subscribe_op& op, instant now) {
+std::size_t accepted_leaf::interest_lines_max() const {
   const accounts::account* const defined = only_account()->defined.get();
   std::size_t limit = token_ == nullptr ? SIZE_MAX : token_->subscriptions_max();
   if (defined != nullptr && defined->limits.subscriptions)
     limit = std::min<std::size_t>(limit, *defined->limits.subscriptions);
-  if (wanted() < limit || has_interest(*only_account(), op.subject, op.queue))
+  return limit;
+}
+
+void accepted_leaf::on_subscribe(const protocol::route_subscribe_op& op, instant now) {
+  if (wanted() < interest_lines_max() || has_interest(*only_account(), op.subject, op.queue))
     return leaf_session::on_subscribe(op, now);
   // An error would make the peer close the connection.
   flow_.counts.subscriptions_exceeded.add();
   flow_.events.on_refusal(identity(), "maximum subscriptions exceeded");
-  on_interest_ignored();
+  on_interest_ignored(*only_account(), op);
 }
 
 void accepted_leaf::publish(publication& message, std::string_view queues, instant now) {

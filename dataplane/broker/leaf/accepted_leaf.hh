@@ -47,6 +47,7 @@ class accepted_leaf final : public leaf_session, private login_party {
   void on_connect(std::string_view json, instant now) override;
   void on_info(std::string_view json, instant now) override;
   void on_closed(std::string_view reason) override;
+  [[nodiscard]] std::size_t interest_lines_max() const override;
   void on_subscribe(const protocol::route_subscribe_op&, instant now) override;
   void publish(publication&, std::string_view queues, instant now) override;
 

@@ -1,5 +1,6 @@
 #include "dataplane/broker/link/announcer.hh"
 
+#include "dataplane/broker/connection/output/output_context.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/link/link_session.hh"
 #include "dataplane/broker/subjects/account.hh"
@@ -16,8 +17,6 @@ namespace {
 constexpr std::uint64_t announced_weight_max = 999'999'999;
 /// A walk can stop after so many slots of the table.
 constexpr std::uint32_t slots_per_stride = 8;
-/// A new link may have so many entries copied even if the heap is nearly full.
-constexpr std::size_t small_mirror_entries = 2048;
 
 interest_mirror::scope scope_of(const interest_view& view) noexcept {
   const account_state* const only = view.link->only_account();
@@ -88,8 +87,12 @@ bool is_saturated(const subject_table& table, const share_change& changed) {
 }  // namespace
 
 announcer::announcer(subscriptions& interest, const link_interest& linked, interest_mirror& mirror,
-                     const heap_rules& heap, stream::scheduler& tasks) noexcept
-    : interest_(interest), linked_(linked), mirror_(mirror), heap_(heap), tasks_(tasks) {}
+                     output_context& shared) noexcept
+    : interest_(interest),
+      linked_(linked),
+      mirror_(mirror),
+      filler_(mirror, shared),
+      tasks_(shared.tasks) {}
 
 announcer::~announcer() {
   interest_.announce_through(nullptr, false);
@@ -112,12 +115,12 @@ void announcer::listen(link_session& link) {
   into.shown |= shown_for(link.view(), subject_role::loop_detection);
   mirror_.retain(scope_of(link.view()));
   ++listeners_;
-  if (link.view().of == link_class::route) ++routes_;
+  ++by_kind_.of(link.view().of);
   update_listening();
 }
 
 void announcer::update_listening() noexcept {
-  interest_.announce_through(listeners_ > 0 ? this : nullptr, listeners_ > routes_);
+  interest_.announce_through(listeners_ > 0 ? this : nullptr, listeners_ > by_kind_.routes);
 }
 
 void announcer::remove(link_session& link) noexcept {
@@ -137,7 +140,8 @@ void announcer::remove(link_session& link) noexcept {
   for (walker& each : walking_)
     if (each.link == &link) each.link = nullptr;
   --listeners_;
-  if (link.view().of == link_class::route) --routes_;
+  --by_kind_.of(link.view().of);
+  if (listeners_ == 0) filler_.on_unused();
   update_listening();
 }
 
@@ -221,26 +225,9 @@ void announcer::send_tally(link_session& link, std::string_view table_subject,
   send(tally_.members(shown, view.origin, own_side_of(view, role)), {});
 }
 
-bool announcer::fill_mirror() {
-  // An eighth of the heap stays free for the clients and for the established links.
-  if (mirror_.filled() < small_mirror_entries || heap_.may_take(0, heap_bytes() / 7))
-    return mirror_.fill_some();
-  bool has_failed = false;
-  const auto fail_incomplete = [&](const audience& links) {
-    for (const interest_view& view : links.views) {
-      if (mirror_.is_complete(scope_of(view))) continue;
-      view.link->fail_first_list();
-      has_failed = true;
-    }
-  };
-  fail_incomplete(everywhere_);
-  for (const auto& [account, links] : by_account_) fail_incomplete(links);
-  return !has_failed && mirror_.fill_some();
-}
-
 template <typename ForEachLink>
 bool announcer::walk_some(subject_walk& walk, std::uint32_t slots, ForEachLink&& for_each_link) {
-  if (!fill_mirror()) return false;
+  if (!filler_.fill_some()) return false;
   const subject_table& table = interest_.table();
   const auto send = [&](std::string_view subject, std::string_view queue, const auto& count) {
     bool is_counted = false;

@@ -3,7 +3,9 @@
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/link/interest_tally.hh"
+#include "dataplane/broker/link/mirror_filler.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
+#include "dataplane/broker/types/link_census.hh"
 #include "dataplane/stream/scheduler.hh"
 
 #include <cstddef>
@@ -15,11 +17,10 @@
 
 namespace wirebird::broker {
 
-class heap_rules;
-class interest_mirror;
 class link_session;
 class link_interest;
 struct first_list_tag;
+struct output_context;
 
 /// One line of interest for a peer.
 struct announcement {
@@ -46,8 +47,7 @@ struct interest_view {
 /// walks, so thousands of them that connect together need only a few.
 class announcer final : private share_listener, private stream::task {
  public:
-  announcer(subscriptions&, const link_interest&, interest_mirror&, const heap_rules&,
-            stream::scheduler&) noexcept;
+  announcer(subscriptions&, const link_interest&, interest_mirror&, output_context&) noexcept;
   ~announcer() override;
   announcer(const announcer&) = delete;
   announcer& operator=(const announcer&) = delete;
@@ -59,6 +59,10 @@ class announcer final : private share_listener, private stream::task {
 
   /// Continues a walk for one link alone. returns: whether it is at its end.
   [[nodiscard]] bool send_some(link_session&, subject_walk&);
+  /// returns: the links whose peers lack some interest, because the heap has no room for its copy.
+  [[nodiscard]] refusing_links incomplete_links() const noexcept {
+    return filler_.lacks_entries() ? by_kind_ : refusing_links{};
+  }
 
  private:
   friend class invariant_checks;
@@ -80,9 +84,6 @@ class announcer final : private share_listener, private stream::task {
   void listen(link_session&);
   void update_listening() noexcept;
   void begin_shared_walk();
-  /// Continues the mirror, or closes its new links if the heap is nearly full. returns: whether it
-  /// is complete.
-  [[nodiscard]] bool fill_mirror();
   /// Calls `for_each_link(account, send)` for what the next slots hold; that calls `send(link)`.
   template <typename ForEachLink>
   [[nodiscard]] bool walk_some(subject_walk&, std::uint32_t slots, ForEachLink&& for_each_link);
@@ -92,12 +93,12 @@ class announcer final : private share_listener, private stream::task {
   subscriptions& interest_;
   const link_interest& linked_;
   interest_mirror& mirror_;
-  const heap_rules& heap_;
+  mirror_filler filler_;
   stream::scheduler& tasks_;
   audience everywhere_;  ///< links that carry all accounts
   std::unordered_map<account_id, audience> by_account_;
   std::size_t listeners_ = 0;
-  std::size_t routes_ = 0;  ///< of the listeners
+  refusing_links by_kind_;  ///< the listeners
   intrusive_list<link_session, first_list_tag> waiting_;
   std::vector<walker> walking_;  ///< sorted by account
   subject_walk shared_walk_;

@@ -11,7 +11,6 @@ namespace wirebird::broker {
 
 namespace {
 
-/// The address tells the operator which connection to close, and the id is that of `KICK`.
 std::string refusing_link_text(const client_identity& link) {
   const std::string address = " at " + to_string(link.remote);
   if (link.link == link_class::inner) return "link of the storage engine" + address;
@@ -25,13 +24,11 @@ std::string refusing_link_text(const client_identity& link) {
 void interest_refusals::add(const client_identity& link, std::string_view account_name,
                             const account_state* known) {
   flow_.counts.route_interest_refused.add();
-  count_link(link.link);
   if (std::ranges::find(logged_, known) != logged_.end()) return;
   logged_.push_back(known);
   flow_.events.on_notice("Account " + std::string(account_name) +
-                         " has used its share of the heap: further subscriptions on other "
-                         "servers get no messages from this server. Free memory, and then "
-                         "reconnect the " +
+                         " has used its share of the heap: until memory is free, new subscriptions "
+                         "can miss messages from this server if they are behind the " +
                          refusing_link_text(link));
 }
 
@@ -41,7 +38,8 @@ void interest_refusals::count_link(link_class of) noexcept {
   ++*count_;
 }
 
-void interest_refusals::on_closed() noexcept {
+void interest_refusals::clear() noexcept {
+  logged_.clear();
   if (count_ == nullptr) return;
   WIREBIRD_ASSERT(*count_ > 0);
   --*std::exchange(count_, nullptr);

@@ -111,8 +111,14 @@ bool link_input::take_event(link_session& owner, protocol::route_event found, in
       if (input_.lend_line_buffer(owner, now)) break;
       owner.pause_for_memory(now);
       return false;
-    case protocol::route_event::connect: owner.on_connect(parser.json(), now); break;
-    case protocol::route_event::info: owner.on_info(parser.json(), now); break;
+    case protocol::route_event::connect:
+      owner.recovery_.on_greeting(parser.json());
+      owner.on_connect(parser.json(), now);
+      break;
+    case protocol::route_event::info:
+      owner.recovery_.on_greeting(parser.json());
+      if (!owner.recovery_.take_request(parser.json(), now)) owner.on_info(parser.json(), now);
+      break;
     case protocol::route_event::subscribe: owner.take_subscribe(parser.subscribe(), now); break;
     case protocol::route_event::unsubscribe: owner.on_unsubscribe(parser.unsubscribe(), now); break;
     case protocol::route_event::message:

@@ -17,7 +17,7 @@ links::links(collaborators with, std::unique_ptr<fixed_interest> fixed)
       own_ending_(with_.ending == nullptr ? std::make_unique<crossing::ending_links>() : nullptr),
       ending_(with_.ending == nullptr ? *own_ending_ : *with_.ending),
       limits_(protocol::route_limits),
-      announcer_(with_.interest, with_.linked, with_.mirror, with_.heap, with_.tasks),
+      announcer_(with_.interest, with_.linked, with_.mirror, with_.flow),
       fixed_(std::move(fixed)) {
   limits_.max_payload = storable_payload(limits_.max_payload, with_.memory.limit_bytes());
 }

@@ -30,6 +30,7 @@ class local_accounts;
 class message_builder;
 class route_table;
 struct any_link_tag;
+struct output_context;
 
 /// What the links of one worker to other servers share, whatever their kind: the numbers of routes
 /// in the subject table, and the announcement of this server's interest. It owns no link and
@@ -41,6 +42,7 @@ class links final {
     timer_wheel& timers;
     stream::scheduler& tasks;
     heap_rules& heap;
+    output_context& flow;
     const connection_index& by_id;
     local_accounts& tenants;
     subscriptions& interest;

@@ -22,6 +22,15 @@ struct interest_copies {
 [[nodiscard]] std::size_t subscription_bytes(std::string_view subject, std::string_view queue,
                                              std::string_view sid, interest_copies) noexcept;
 
+/// What the largest holders of interest leave free for all others: an eighth of a full heap.
+[[nodiscard]] constexpr std::size_t large_reserve_of(std::size_t used_bytes) noexcept {
+  return used_bytes / 7;
+}
+/// What the others leave free for new clients and their first subscriptions.
+[[nodiscard]] constexpr std::size_t small_reserve_of(std::size_t used_bytes) noexcept {
+  return used_bytes / 32;
+}
+
 /// Limits what clients hold outside the arena: subscriptions, texts of CONNECT, lists of output.
 /// `options::heap_bytes_max` is for the heap of the whole process. The entries of a reply_store
 /// count as free memory here.
@@ -36,6 +45,11 @@ class heap_rules {
   /// Whether a client that holds `held` bytes may take `more`.
   [[nodiscard]] bool may_take(std::size_t held, std::size_t more) const noexcept {
     return fits(rules_.heap_bytes_max, committed_heap_bytes(), held, more);
+  }
+  [[nodiscard]] std::size_t limit_bytes() const noexcept { return rules_.heap_bytes_max; }
+  /// Whether other servers can link to this one. The storage engine does not count.
+  [[nodiscard]] bool has_links() const noexcept {
+    return !rules_.is_standalone || rules_.leaf != nullptr;
   }
   /// Nothing is left for another client.
   [[nodiscard]] bool is_full() const noexcept {

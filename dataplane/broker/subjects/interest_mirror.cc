@@ -1,5 +1,6 @@
 #include "dataplane/broker/subjects/interest_mirror.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/crossing/worker_set.hh"
 
@@ -45,37 +46,45 @@ void interest_mirror::release(const scope& link) noexcept {
     if (contains(link.shown, static_cast<link_class>(of)) && --sum.links[of] == 0)
       sum.wanted &= static_cast<class_set>(~classes(of));
   if (sum.wanted == before) return;
-  if (sum.complete != before) filled_ = 0;
   sum.complete &= sum.wanted;
   if (sum.wanted == 0 && link.account) by_account_.erase(*link.account);
   deletes_again_ = is_queued();
   tasks_.wake(*this, stream::work_class::background);
 }
 
-bool interest_mirror::fill_some() {
-  if (!is_filling_) return true;
-  const subscriptions::silence unannounced(interest_);
-  const std::uint64_t next =
-      shared_->directory().table.list(shared_->worker(), fill_cursor_, bucket_);
+bool interest_mirror::copy_bucket(std::uint64_t& cursor, bool are_complete, copy_filter& filter) {
+  const std::uint64_t next = shared_->directory().table.list(shared_->worker(), cursor, bucket_);
   for (const crossing::interest_table::entry& entry : bucket_) {
     const std::string subject = shared_interest::subject_of(entry.key);
     const account_id account = account_of(subject);
-    // A complete copy changes only through records, because its links have to hear of each change.
-    const auto missing = static_cast<class_set>(classes_of(account, &demand::wanted) &
-                                                ~classes_of(account, &demand::complete));
+    const class_set complete = classes_of(account, &demand::complete);
+    const auto copied = static_cast<class_set>(
+        are_complete ? complete : classes_of(account, &demand::wanted) & ~complete);
     for (const crossing::interest_holder& holder : entry.holders) {
-      if (holder.worker == shared_->worker() || !contains(missing, link_class{holder.of})) continue;
+      if (holder.worker == shared_->worker() || !contains(copied, link_class{holder.of}) ||
+          !filter.admits(subject))
+        continue;
       if (!set(subject, holder, true)) return false;  // the peer is still on a lane
-      ++filled_;
     }
   }
-  fill_cursor_ = next;
-  if (next != 0) return false;
+  cursor = next;
+  return next == 0;
+}
+
+bool interest_mirror::fill_some(copy_filter& filter) {
+  if (!is_filling_) return true;
+  // The links of a complete copy have to hear of each change, so this leaves their classes alone.
+  const subscriptions::silence unannounced(interest_);
+  if (!copy_bucket(fill_cursor_, false, filter)) return false;
   is_filling_ = false;
-  filled_ = 0;
   everywhere_.complete = everywhere_.wanted;
   for (auto& [account, sum] : by_account_) sum.complete = sum.wanted;
   return true;
+}
+
+bool interest_mirror::refill_some(std::uint64_t& cursor, copy_filter& filter) {
+  WIREBIRD_ASSERT(shared_ != nullptr);
+  return copy_bucket(cursor, true, filter);
 }
 
 void interest_mirror::apply(const crossing::mirrored_interest& change) {

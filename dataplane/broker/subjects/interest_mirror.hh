@@ -28,6 +28,16 @@ class interest_mirror final : private stream::task {
     std::optional<account_id> account;  ///< nothing: all accounts
   };
 
+  /// Leaves entries out of the copy, so that the links do not announce them.
+  class copy_filter {
+   public:
+    /// `subject`: as the subject table has it.
+    [[nodiscard]] virtual bool admits(std::string_view subject) = 0;
+
+   protected:
+    ~copy_filter() = default;
+  };
+
   /// `shared` is null for a single worker, which has nothing to copy.
   interest_mirror(shared_interest* shared, subscriptions& interest, link_interest& linked,
                   stream::scheduler& tasks) noexcept
@@ -37,13 +47,11 @@ class interest_mirror final : private stream::task {
   void retain(const scope&);
   /// Undoes retain(). A background task deletes the copies that no link needs.
   void release(const scope&) noexcept;
-  /// Copies a few more entries without announcing them. returns: whether the copy is complete.
-  [[nodiscard]] bool fill_some();
-  /// returns: the number of entries that an unfinished fill has copied.
-  [[nodiscard]] std::size_t filled() const noexcept { return filled_; }
-  [[nodiscard]] bool is_complete(const scope& of) const noexcept {
-    return (of.shown & ~classes_of(of.account, &demand::complete)) == 0;
-  }
+  /// Copies a few more entries without announcing them. returns: whether the fill is at its end.
+  [[nodiscard]] bool fill_some(copy_filter&);
+  /// Copies and announces a few entries that the filter of an earlier fill may have refused.
+  /// `cursor`: 0 at first. returns: whether the walk is at its end.
+  [[nodiscard]] bool refill_some(std::uint64_t& cursor, copy_filter&);
   void apply(const crossing::mirrored_interest&);
 
  private:
@@ -55,6 +63,12 @@ class interest_mirror final : private stream::task {
 
   /// returns: the union of one set over the demands that cover an account.
   [[nodiscard]] class_set classes_of(std::optional<account_id>, class_set demand::*) const noexcept;
+  [[nodiscard]] bool is_complete(const scope& of) const noexcept {
+    return (of.shown & ~classes_of(of.account, &demand::complete)) == 0;
+  }
+  /// Copies one bucket of the shared table: the classes whose fill has ended, or else the other
+  /// wanted ones. returns: whether that was the last bucket.
+  [[nodiscard]] bool copy_bucket(std::uint64_t& cursor, bool are_complete, copy_filter&);
   /// Deletes some copies.
   void step(instant now) override;
   /// returns: false if the holder is a peer that this worker does not know yet.
@@ -70,7 +84,6 @@ class interest_mirror final : private stream::task {
   std::array<std::uint64_t, link_classes> epochs_{};
   bool is_filling_ = false;
   bool deletes_again_ = false;  ///< a demand has ended during the present walk
-  std::size_t filled_ = 0;
   std::uint64_t fill_cursor_ = 0;
   std::vector<crossing::interest_table::entry> bucket_;
   subject_walk deletion_;

@@ -3,6 +3,7 @@
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/copies/marks.hh"
 #include "dataplane/broker/subjects/reply_targets.hh"
+#include "dataplane/broker/subjects/subject_bytes.hh"
 #include "protocol/local_inbox.hh"
 #include "protocol/subject.hh"
 
@@ -110,6 +111,7 @@ void subscriptions::add(subscription& added, std::string_view subject, std::stri
   const std::uint32_t standby = added.is_standby() ? 1 : 0;
   if (added.is_standby()) ++added.group->standby;
   const counted after = count_beside(added);
+  if (after.all == 1) own_subject_bytes_ += subject_bytes(added);
   tell(added, {after.all - 1, after.filtered - filtered, after.standby - standby}, after);
 }
 
@@ -117,6 +119,7 @@ void subscriptions::retire(subscription& removed) {
   if (!removed.is_shadow) counts_.subscriptions_removed.add();
   const std::uint32_t filtered = removed.filtered ? 1 : 0;
   const counted before = count_beside(removed);
+  if (before.all == 1) own_subject_bytes_ -= subject_bytes(removed);
   const std::uint32_t standby = removed.is_standby() ? --removed.group->standby : before.standby;
   tell(removed, before, {before.all - 1, before.filtered - filtered, standby});
   add_filtered_beside(removed, -filtered);
@@ -193,11 +196,6 @@ void subscriptions::set_stand_in(std::uint64_t peer, subscription* entry) {
   subscription* const gone = stand_ins_.extract(peer).mapped();
   gone->retired = true;
   retired_.push_back({gone, unknown_walk});
-}
-
-subscription* subscriptions::stand_in_for(std::uint64_t peer) const noexcept {
-  const auto found = stand_ins_.find(peer);
-  return found == stand_ins_.end() ? nullptr : found->second;
 }
 
 void subscriptions::add_remote(subscription& made, std::string_view subject,

@@ -141,6 +141,9 @@ class subscriptions {
     services_ = &services;
     worker_ = worker;
   }
+  /// returns: the heap memory of one copy of each subject and queue group that this worker's
+  /// clients have, which is what a peer stores for them.
+  [[nodiscard]] std::size_t own_subject_bytes() const noexcept { return own_subject_bytes_; }
   /// The service imports have changed.
   void clear_cache() noexcept { cache_.clear(); }
   void set_local_groups(const protocol::group_selection& groups) {
@@ -201,7 +204,10 @@ class subscriptions {
   /// it.
   void set_stand_in(std::uint64_t peer, subscription*);
   /// returns: null if the peer is unknown.
-  [[nodiscard]] subscription* stand_in_for(std::uint64_t peer) const noexcept;
+  [[nodiscard]] subscription* stand_in_for(std::uint64_t peer) const noexcept {
+    const auto found = stand_ins_.find(peer);
+    return found == stand_ins_.end() ? nullptr : found->second;
+  }
   [[nodiscard]] bool has_stand_ins() const noexcept { return !stand_ins_.empty(); }
   void tell_links(const share_change& changed) {
     if (cluster_ != nullptr) cluster_->on_share(changed);
@@ -304,6 +310,7 @@ class subscriptions {
   unsigned worker_ = 0;
   std::uint64_t own_worker_ = 0;  ///< its bit, once it has interest of its own
   std::uint64_t walks_ = 0;
+  std::size_t own_subject_bytes_ = 0;
   std::string key_;  ///< for reuse
   denied_subjects denied_;
 };

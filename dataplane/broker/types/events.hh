@@ -6,6 +6,7 @@
 #include "dataplane/broker/types/close_reason.hh"
 #include "dataplane/broker/types/leaf_login_times.hh"
 #include "dataplane/broker/types/link_class.hh"
+#include "dataplane/broker/types/subscription_totals.hh"
 
 #include <atomic>
 #include <cstddef>
@@ -43,6 +44,7 @@ class id_source {
   }
   [[nodiscard]] client_roster& roster() noexcept { return roster_; }
   [[nodiscard]] leaf_login_times& leaf_logins() noexcept { return leaf_logins_; }
+  [[nodiscard]] subscription_totals& subscribed() noexcept { return subscribed_; }
 
  protected:
   ~id_source() = default;
@@ -52,6 +54,7 @@ class id_source {
   std::atomic<std::int64_t> hub_max_payload_{INT64_MAX};
   client_roster roster_;
   leaf_login_times leaf_logins_;
+  subscription_totals subscribed_;
 };
 
 /// A client or link as the log names it. Views are good during the call only.

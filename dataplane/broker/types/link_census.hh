@@ -19,7 +19,7 @@ struct link_census {
   [[nodiscard]] std::size_t total() const noexcept { return routes_and_gateways + leaves + engine; }
 };
 
-/// The number of one worker's open links that have refused interest of their peer, by their kind.
+/// The number of one worker's open links on which interest is missing, by their kind.
 struct refusing_links {
   std::size_t routes = 0;
   std::size_t gateways = 0;

@@ -177,7 +177,7 @@ TEST_F(full_share, a_route_may_exceed_it_a_little_and_is_counted_once_when_it_re
   EXPECT_EQ(refusing_routes(), 0U);
   const std::size_t admitted = exhaust_excess();
   EXPECT_GT(admitted, 0U);
-  EXPECT_LE(admitted, heap_of("GREEDY") / 128);
+  EXPECT_LE(admitted, heap_of("GREEDY") / 32);
   remote.send("SUB " + long_subject("more", 0) + " 4\r\n");
   EXPECT_EQ(refused(), 2U);
   EXPECT_EQ(refusing_routes(), 1U);

@@ -2,6 +2,7 @@
 #include "dataplane/base/heap.hh"
 #include "dataplane/broker/subjects/interest_mirror.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
+#include "dataplane/broker/types/link_census.hh"
 #include "protocol/subject.hh"
 #include "tests/broker/lanes/two_workers.hh"
 #include "tests/broker/route/route_peers.hh"
@@ -178,15 +179,30 @@ TEST_F(shared_subjects, are_copied_only_while_a_worker_has_a_link) {
   }
 }
 
-TEST_F(shared_subjects, close_a_link_whose_copy_would_fill_the_heap) {
-  reader.send(numbered_subs(10'000));
+TEST_F(shared_subjects, leave_the_largest_family_out_of_a_copy_until_the_heap_has_room) {
+  constexpr int leaked = 20'000;
+  constexpr int others = 100;
+  for (int i = 0; i < leaked + others; ++i)
+    reader.send((i < leaked ? "SUB leak." : "SUB other.") + std::to_string(i) + " " +
+                std::to_string(i) + "\r\n");
   options rules;
-  rules.heap_bytes_max = heap_bytes() + 1'000'000;
+  rules.heap_bytes_max = heap_bytes() + heap_bytes() / 7 + 500'000;
   there.broker_->apply(rules, there.identity, false, there.now);
-  EXPECT_FALSE(open_route().is_open());
-  ASSERT_EQ(control.closed.size(), 1U);
-  EXPECT_EQ(control.closed.front().second, "Out of Memory");
-  EXPECT_LT(heap_bytes(), rules.heap_bytes_max);
+  const auto gauge = [this] { return there.broker_->links_with_refused_interest().routes; };
+  client peer = open_route();
+  there.advance(3s);
+  const std::string first = peer.take();
+  EXPECT_EQ(std::ranges::count(first, 'o'), others);
+  EXPECT_LT(std::ranges::count(first, 'k'), leaked / 2);
+  EXPECT_EQ(gauge(), 1U);
+  writer.send("SUB leak.new 1\r\n");
+  EXPECT_EQ(peer.take(), "RS+ $G leak.new\r\n");
+
+  there.broker_->apply(options{}, there.identity, false, there.now);
+  there.advance(2s);
+  EXPECT_EQ(std::ranges::count(first + peer.take(), '+'), leaked + others);
+  EXPECT_EQ(gauge(), 0U);
+  EXPECT_TRUE(peer.is_open());
 }
 
 TEST_F(shared_subjects, ignore_a_change_that_was_meant_for_an_earlier_copy) {
