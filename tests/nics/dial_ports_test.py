@@ -12,7 +12,7 @@ from tests.nics.bench import IPV4, KERNEL_IPV4, OUR_IPV4, running
 HOST, PEER = '10.222.0.2', '10.222.0.1'
 PORT = 61_616  # of another program on the host
 EPHEMERAL, LISTENER = 'sysctl net.ipv4.ip_local_reserved_ports=', 'listens on port '
-REMOTE = f'leafnodes {{ remotes: [{{url: "nats://{PEER}:7422"}}], reconnect: 1 }}'
+REMOTE = f'leafnodes {{ remotes: [{{url: "nats://{PEER}:7422", first_info_timeout: "5m"}}] }}'
 CLUSTER = '--cluster', 'nats://0.0.0.0:6222', '--cluster_name', 'c'
 
 
@@ -57,17 +57,14 @@ def test_the_host_can_use_the_port_of_a_dialled_connection_for_another_peer():
           socket.create_server((PEER, 5432))):
         assert server.reload(REMOTE)
         hub.settimeout(PATIENCE)
-        for _ in range(2):
-            link, (_, port) = hub.accept()
-            assert port >= 61_000
-            with link, host, socket.socket() as other:
-                other.settimeout(PATIENCE)
-                other.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-                other.bind((HOST, port if port != PORT else PORT + 1))
-                other.connect((PEER, 5432))
-                link.settimeout(PATIENCE)
-                link.sendall(b'PING\r\n')
-                expect(link.recv(6), b'PONG\r\n')
+        link, (_, port) = hub.accept()
+        assert port >= 61_000
+        with link, host:
+            source = HOST, port + (port == PORT)
+            socket.create_connection((PEER, 5432), PATIENCE, source).close()
+            link.settimeout(PATIENCE)
+            link.sendall(b'INFO {"client_id":1,"leafnode_urls":["10.222.0.1:7422"]}\r\n')
+            expect(link.recv(7), b'CONNECT')
 
 
 def host_of(bench):

@@ -40,12 +40,15 @@ TEST(shared_interest_on_threads, never_misses_a_holder_that_moves_between_subjec
   const std::jthread first(churn, std::uint8_t{1});
   const std::jthread second(churn, std::uint8_t{2});
   const interest_mirror::scope link{all_classes, account_id{1}};
+  struct no_filter final : interest_mirror::copy_filter {
+    bool admits(std::string_view) override { return true; }
+  } everything;
   do {
     mirror.retain(link);
     do {
       interest.refresh();
       ASSERT_EQ(interest.match("a.b")->workers(), 0b110U);
-    } while (!mirror.fill_some());
+    } while (!mirror.fill_some(everything));
     mirror.release(link);
   } while (writers > 0);
   EXPECT_NE(interest.table().find_entry(" 1.stays"), nullptr);

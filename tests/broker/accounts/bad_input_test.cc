@@ -168,8 +168,9 @@ TEST(account_shares, many_clients_of_one_account_leave_heap_for_another_account)
   EXPECT_TRUE(cluster.connect("A").is_open());
 }
 
-TEST(account_shares, the_only_client_account_may_use_the_whole_heap) {
+TEST(account_shares, the_only_client_account_of_a_server_without_links_may_use_the_whole_heap) {
   tenancy cluster(1, 2);
+  cluster.rules.is_standalone = true;
   cluster["A"];
   static_cast<void>(fill_heap(cluster));
   EXPECT_GT(heap_bytes(), cluster.rules.heap_bytes_max - tenant_heap_bytes / 4);

@@ -66,13 +66,16 @@ TEST(interest_mirror, copies_only_the_accounts_of_its_links) {
   directory.set(" 1.a", {.worker = 1}, true);
   directory.set(" 2.a.>", {.worker = 1}, true);
   mirror.retain({all_classes, 1});
-  ASSERT_TRUE(mirror.fill_some());
+  struct no_filter final : interest_mirror::copy_filter {
+    bool admits(std::string_view) override { return true; }
+  } everything;
+  ASSERT_TRUE(mirror.fill_some(everything));
   EXPECT_TRUE(has(" 1.a"));
   EXPECT_FALSE(has(" 2.a.>"));
 
   directory.set(" 1.b", {.worker = 1}, true);
   mirror.retain({all_classes, 2});
-  ASSERT_TRUE(mirror.fill_some());
+  ASSERT_TRUE(mirror.fill_some(everything));
   EXPECT_TRUE(has(" 2.a.>"));
   EXPECT_FALSE(has(" 1.b")) << "its record has to announce it to the first link";
 }
