@@ -126,7 +126,7 @@ struct counters {
   counter route_waits_received;  ///< requests of peers that a publisher wait for their subscriber
   counter route_window_waits;    ///< times that a publisher met the full window of a route
   counter route_silences;        ///< times that the peer of a route fell silent for a second
-  counter route_interest_refused;  ///< subscriptions of peers ignored: their account has no memory
+  counter route_interest_refused;  ///< subscriptions on links left out for lack of heap memory
 
   counter leaf_in_msgs;         ///< messages received from leaf connections
   counter leaf_in_bytes;        ///< headers and payload of messages received from leaf connections
