@@ -108,6 +108,7 @@ broker::parts::parts(broker& owner, const options& settings, const protocol::ser
                  clients.open, flow.input_drains,
                  std::bind_front(&parts::observe_requests, this)}) {
   flow.elsewhere = &peers;
+  routes.on_lowest_identity = [this] { leaf_nodes.follow_routes(); };
   flow.workers = peers.workers();
   flow.progress = &peers.barriers();
   interest.limit_exports(rules.route.exports);

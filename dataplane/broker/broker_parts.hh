@@ -9,6 +9,7 @@
 #include "dataplane/broker/leaf/leaves.hh"
 #include "dataplane/broker/link/links.hh"
 #include "dataplane/broker/memory/link_reserve.hh"
+#include "dataplane/broker/message/search_trail.hh"
 #include "dataplane/broker/route/routes.hh"
 
 #include <memory>
@@ -80,8 +81,9 @@ struct broker::parts {
   message_poster post = [this](account_state& in, std::string_view to, std::string_view payload) {
     own.post(in, std::string(to), std::string(payload));
   };
+  search_place own_place{identity->server_id, rules.gateway};
   batch_output output{{rules, taps, counts, tenants, flow.batch, flow.messages, flow.memory_use,
-                       flow.eviction, routed, subject_buffer, recent, post},
+                       flow.eviction, routed, subject_buffer, recent, post, own_place},
                       linked,
                       peers};
   receiver_choice choice{

@@ -32,6 +32,8 @@ struct link_interest_head {
   bool takes_text;
   bool is_shared;
   bool is_wirebird;
+  bool knows_topology;
+  std::uint32_t region;
 };
 
 struct mirrored_head {
@@ -168,10 +170,10 @@ void write(mutable_bytes into, const interest& what) noexcept {
 
 void write(mutable_bytes into, const link_interest& what) noexcept {
   appender out(into);
-  out.head(link_interest_head{record_kind::link_interest, what.of, what.is_import, what.route,
-                              what.rank, what.members, bytes_of(what.origin),
-                              bytes_of(what.subject), bytes_of(what.queue), what.peer, what.link,
-                              what.takes_text, what.is_shared, what.is_wirebird});
+  out.head(link_interest_head{
+      record_kind::link_interest, what.of, what.is_import, what.route, what.rank, what.members,
+      bytes_of(what.origin), bytes_of(what.subject), bytes_of(what.queue), what.peer, what.link,
+      what.takes_text, what.is_shared, what.is_wirebird, what.knows_topology, what.region});
   out.text(what.origin);
   out.text(what.subject);
   out.text(what.queue);
@@ -251,11 +253,21 @@ link_interest read_link_interest(byte_view record) noexcept {
   const auto head = in.head<link_interest_head>();
   const std::string_view origin = in.text(head.origin_bytes);
   const std::string_view subject = in.text(head.subject_bytes);
-  return {head.peer,       head.link,       head.of,
-          head.is_import,  head.rank,       head.members,
-          origin,          subject,         in.text(head.queue_bytes),
-          head.route,      head.takes_text, head.is_shared,
-          head.is_wirebird};
+  return {head.peer,
+          head.link,
+          head.of,
+          head.is_import,
+          head.rank,
+          head.members,
+          origin,
+          subject,
+          in.text(head.queue_bytes),
+          head.route,
+          head.takes_text,
+          head.is_shared,
+          head.is_wirebird,
+          head.knows_topology,
+          head.region};
 }
 
 leaf_joined read_leaf_joined(byte_view record) noexcept {

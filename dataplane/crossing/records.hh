@@ -65,10 +65,12 @@ struct link_interest {
   std::string_view origin;
   std::string_view subject;
   std::string_view queue;
-  std::uint16_t route = 0;   ///< number of the route, if the holder is behind one
-  bool takes_text = false;   ///< other workers may write its messages in their final form
-  bool is_shared = false;    ///< the holder may appear in the interest directory
-  bool is_wirebird = false;  ///< see protocol/route/wirebird_peer.hh
+  std::uint16_t route = 0;      ///< number of the route, if the holder is behind one
+  bool takes_text = false;      ///< other workers may write its messages in their final form
+  bool is_shared = false;       ///< the holder may appear in the interest directory
+  bool is_wirebird = false;     ///< see protocol/route/wirebird_peer.hh
+  bool knows_topology = false;  ///< likewise
+  std::uint32_t region = 0;     ///< opaque here
 };
 
 struct leaf_joined {
@@ -88,6 +90,8 @@ struct route_state {
   bool is_lame_duck = false;    ///< the peer is in lame duck mode
   std::uint32_t server = 0;     ///< the same number for the peer on all servers
   std::uint64_t link = 0;       ///< connection id
+  std::uint64_t identity = 0;   ///< a longer hash of the peer's id, the same on all servers
+  bool knows_topology = false;  ///< see protocol/route/wirebird_peer.hh
 };
 
 enum class route_event : std::uint8_t {

@@ -133,4 +133,18 @@ std::string_view parse_destination_token(std::string_view token, destination_tok
   return {};
 }
 
+std::string covering_pattern_of(std::span<const destination_token> steps) {
+  using enum token_function;
+  std::string pattern;
+  for (const destination_token& step : steps) {
+    if (!pattern.empty()) pattern += '.';
+    const token_function of = step.function;
+    if (of == rest || of == split || of == split_from_left || of == split_from_right ||
+        of == slice_from_left || of == slice_from_right)
+      return pattern += '>';
+    pattern += of == literal ? std::string_view(step.text) : "*";
+  }
+  return pattern;
+}
+
 }  // namespace wirebird::protocol

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,5 +34,8 @@ struct destination_token {
 
 /// returns: nats-server's reason if the token is a malformed function; else an empty string.
 [[nodiscard]] std::string_view parse_destination_token(std::string_view, destination_token& into);
+
+/// returns: a pattern that matches every subject which these tokens can produce.
+[[nodiscard]] std::string covering_pattern_of(std::span<const destination_token>);
 
 }  // namespace wirebird::protocol

@@ -45,6 +45,10 @@ class subject_transform {
   [[nodiscard]] const std::string& destination() const noexcept { return destination_; }
   /// The destination with `*` in place of each function: `e.*.*` for `e.$2.$1`.
   [[nodiscard]] std::string destination_pattern() const;
+  /// A pattern that matches every result. It ends with `>` where a function may add tokens.
+  [[nodiscard]] std::string covering_pattern() const {
+    return is_identity() ? source_ : covering_pattern_of(steps_);
+  }
   /// Every subject stays as it is.
   [[nodiscard]] bool is_identity() const noexcept { return steps_.empty(); }
   /// The result depends on the random number.

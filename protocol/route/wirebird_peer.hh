@@ -20,7 +20,7 @@ namespace wirebird::protocol {
 /// Adds the keys to the last JSON object of a greeting. Release 0.8.0 reads one for each ability.
 [[nodiscard]] inline std::string with_wirebird_keys(std::string greeting) {
   if (const std::size_t end = greeting.rfind('}'); end != std::string::npos)
-    greeting.insert(end, R"(,"wirebird_repeats_interest":true)"
+    greeting.insert(end, R"(,"wirebird_repeats_interest":true,"wirebird_topology":true)"
                          R"(,"wirebird_groups":true,"wirebird_subgroups":true)"
                          R"(,"wirebird_second_copies":true,"wirebird_counts_passes":true)");
   return greeting;
@@ -39,6 +39,13 @@ inline constexpr std::string_view interest_request = R"({"wirebird_interest_requ
 [[nodiscard]] inline bool is_wirebird_greeting(std::string_view json) {
   bool has_key = false;
   const std::array wanted{json_member{"wirebird_second_copies", &has_key}};
+  return read_json_object(json, wanted) && has_key;
+}
+
+/// Whether the sender of this greeting follows TOPOLOGY.md. Release 0.8.0 does not.
+[[nodiscard]] inline bool knows_topology(std::string_view json) {
+  bool has_key = false;
+  const std::array wanted{json_member{"wirebird_topology", &has_key}};
   return read_json_object(json, wanted) && has_key;
 }
 

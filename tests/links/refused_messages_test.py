@@ -144,7 +144,7 @@ def test_a_refused_job_of_one_hub_does_not_reach_another_hub():
     settle([publisher], refusing)
     for _ in range(JOBS):
         publisher.publish('jobs.secret', 'x')
-    wait_for('the end of the jobs', lambda: sum(map(lost, spokes)) == JOBS)
+    wait_for('the end of the jobs', lambda: lost(first) == JOBS)
     expect(member.flush().messages, [])
 
 

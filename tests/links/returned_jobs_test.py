@@ -52,7 +52,7 @@ def test_a_job_does_not_return_to_another_hub_of_the_same_name():
     outsider, publisher = member_at(second, spoke), first.client('app')
     settle([publisher], members(spoke))
     publish_jobs(publisher)
-    expect_all_lost([spoke], outsider)
+    expect_all_lost([spoke, first], outsider)
 
 
 def test_a_job_that_a_third_site_returns_avoids_only_the_sites_of_a_shared_name():
@@ -139,7 +139,7 @@ def test_a_returned_job_is_not_mapped_again():
     expect_all_lost([hub, site], outsider)
 
 
-def test_a_job_that_has_crossed_a_route_is_counted_as_lost():
+def test_a_job_that_a_spoke_cluster_refuses_returns_and_is_counted_once():
     hub = node()
     remote = f'leafnodes {{ remotes: [{{url: "nats://app:app@127.0.0.1:{hub.leaf_port}"}}] }}'
     spokes = cluster([WIREBIRD] * 2, f'{USERS}\n{remote}')
@@ -147,8 +147,8 @@ def test_a_job_that_has_crossed_a_route_is_counted_as_lost():
     publisher = hub.client('app')
     settle([publisher, *(each.client('app') for each in spokes)], refusing)
     publish_jobs(publisher)
-    wait_for('the end of the jobs', lambda: sum(map(lost, [hub, *spokes])) == JOBS)
-    expect(lost(hub), 0)
+    wait_for('the end of the jobs', lambda: lost(hub) == JOBS)
+    expect(sum(map(lost, spokes)), 0)
 
 
 def test_a_job_that_all_regions_refuse_crosses_the_gateway_at_most_twice():

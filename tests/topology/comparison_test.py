@@ -94,6 +94,11 @@ def results_of(scenario, binaries):
     return results
 
 
+def differs(ours, theirs):
+    """nats-server repeats what both ends of a leaf connection, or a spoke cluster, import."""
+    return not min(theirs, 1) <= ours <= theirs
+
+
 def compare(seed):
     scenario, choices = Scenario(seed), random.Random(seed)
     servers = sum(plan.size for plan in scenario.plans)
@@ -104,7 +109,7 @@ def compare(seed):
         found = results_of(scenario, [WIREBIRD if each else newest() for each in is_ours])
         for subscriptions, theirs, ours in zip(scenario.rounds, expected, found):
             differences = [f'{key}: {ours[key]} times instead of {theirs[key]}'
-                           for key in sorted(theirs | ours) if ours[key] != theirs[key]]
+                           for key in sorted(theirs | ours) if differs(ours[key], theirs[key])]
             if differences:
                 raise Failure('\n'.join([
                     f'{len(differences)} differences; Wirebird: {is_ours}', *scenario.describe(),

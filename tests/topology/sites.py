@@ -22,17 +22,17 @@ class Site:
 
     `rules` has further keys for each account, and `permissions` those of each user. The users of
     account A are A, limitedA and leafA. `remotes` has a list for each server. `gateways` lists
-    the earlier sites of its supercluster."""
+    the earlier sites of its supercluster. `prefix` begins the names of its servers."""
 
     def __init__(self, name, binaries, rules=None, *, remotes=None, gateways=None,
-                 permissions=None, workers=2, leaf_ports=None, is_cluster=False):
-        self.name, self.servers = name, []
+                 permissions=None, workers=2, leaf_ports=None, is_cluster=False, prefix=''):
+        self.name, self.servers, self.configs = name, [], []
         self.leaf_ports = leaf_ports or [free_port() for _ in binaries]
         self.gateway_ports = [free_port() for _ in binaries]
         route_ports = [free_port() for _ in binaries]
         for index, binary in enumerate(binaries):
             config = {
-                'server_name': f'{name}{index}', 'system_account': 'SYS',
+                'server_name': f'{prefix}{name}{index}', 'system_account': 'SYS',
                 'accounts': self.accounts(rules or {}, permissions or {}),
                 'authorization': {'timeout': 60},
                 'leafnodes': {'listen': address(self.leaf_ports[index]), 'no_advertise': True,
@@ -48,8 +48,9 @@ class Site:
                     'gateways': [{'name': each.name,
                                   'url': f'nats://{address(each.gateway_ports[0])}'}
                                  for each in gateways]}
-            self.servers.append(Server(binary, config=json.dumps(config, indent=1),
-                                       workers=workers, wait='monitoring'))
+            self.configs.append(json.dumps(config, indent=1))
+            self.servers.append(Server(binary, config=self.configs[-1], workers=workers,
+                                       wait='monitoring'))
 
     @staticmethod
     def accounts(rules, permissions):

@@ -59,6 +59,9 @@ class arrived_messages {
   /// Serves a queue group, or adds the link that does to `links_`.
   void serve_group(publication&, const destination&, std::uint64_t question, instant now,
                    drawn_member = {});
+  /// Notes in the trail that the link of this step cannot take the message, and chooses again.
+  void on_step_refused(const publication&, const destination& chosen, std::uint64_t question,
+                       instant now);
   /// Tries the other members one after another; then reports to the publisher. `skips_self`: the
   /// members of this worker have not had their turn yet.
   void on_member_gone(publication&, const destination& chosen, std::uint64_t question, instant now,

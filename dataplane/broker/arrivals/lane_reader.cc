@@ -163,6 +163,8 @@ void lane_reader::on_link_interest(unsigned worker, const crossing::link_interes
                       .takes_text = change.takes_text,
                       .is_shared = change.is_shared,
                       .is_wirebird = change.is_wirebird,
+                      .knows_topology = change.knows_topology,
+                      .region = change.region,
                       .rank = change.rank,
                       .route = change.route,
                       .origin_name = std::string(change.origin)},

@@ -2,6 +2,7 @@
 
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/api/message_taps.hh"
+#include "dataplane/broker/bridge/entry_choice.hh"
 #include "dataplane/broker/bridge/latency.hh"
 #include "dataplane/broker/bridge/pull_inboxes.hh"
 #include "dataplane/broker/bridge/reply_mappings.hh"
@@ -17,6 +18,7 @@
 #include <cstddef>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
@@ -26,6 +28,15 @@ namespace wirebird::broker {
 [[nodiscard]] inline bool may_be_reply_of_server(std::string_view reply) noexcept {
   return reply.size() > 1 && reply[1] != 'I' && (reply[0] == '$' || reply[0] == '_');
 }
+
+/// How the service imports apply to a message of another server.
+struct import_terms {
+  /// The subject with the prefix `_GR_`, if the message answers another cluster.
+  std::string_view routed_subject{};
+  /// The peer has applied these itself (leaf/shared_imports.hh). They are sorted.
+  std::span<const accounts::import_rule* const> applied{};
+  entry_choice* entry = nullptr;  ///< null: the message serves all groups behind the imports
+};
 
 /// Carries requests through service imports, and responses back. It stands above the fan-out, which
 /// knows one account at a time: for each account that a message reaches, this makes a copy with
@@ -65,21 +76,23 @@ class account_bridge final : public no_responders_sink {
   void publish_to(const audience&, publication&, match_result& targets,
                   const session_summary& client, instant now);
   /// Passes a single message through the service imports among its targets, and leaves its own
-  /// account to the caller. The sender waits if fanout::holds() says so. `routed_subject`: the
-  /// subject with the prefix `_GR_`, if the message answers another cluster.
+  /// account to the caller. The sender waits if fanout::holds() says so.
   void apply_imports(const publication&, const match_result& targets, const session_summary& sender,
-                     instant now, std::string_view routed_subject = {});
+                     instant now, const import_terms& = {});
   /// Publishes an item from another server in its account; see `audience`. The item is left with
   /// the number of messages that were published.
   void publish_from_link(publication& message, match_ref plan,
                          std::optional<std::string_view> queues, instant now) {
     on_remote_message(message, now);
-    if (plan->has_responses() && (!queues || !queues->empty() || plan->fan_out() > 0))
-      message.item.count = 1;
-    if (plan->has_responses() && !(queues && passes_in(*queues) > 0)) [[unlikely]] {
-      static_cast<void>(take_responses(message, waiter::connection, now));
-      plan = with_.interest.match(message.key());  // a response may have ended a member
+    if (plan->has_responses()) [[unlikely]] {
+      if (!queues || !queues->empty() || plan->fan_out() > 0) message.item.count = 1;
+      if (!(queues && passes_in(*queues) > 0)) {
+        static_cast<void>(take_responses(message, waiter::connection, now));
+        plan = with_.interest.match(message.key());  // a response may have ended a member
+      }
     }
+    if (plan->has_entry_groups() && queues) [[unlikely]]
+      queues = with_entry_groups(message, *plan, *queues, queues_);
     with_.fanouts.publish(message, *plan, {.queues = queues}, now);
   }
   /// Takes messages from another worker or server whose targets have has_responses().
@@ -113,7 +126,8 @@ class account_bridge final : public no_responders_sink {
     bool is_response = false;           ///< no service import applies to it
     const link_source* link = nullptr;  ///< that a request came from
     std::string_view batch_reply{};     ///< the requester's reply subject, if that of a fast batch
-    std::string_view routed_subject{};  ///< see apply_imports()
+    std::string_view routed_subject{};  ///< see import_terms, also for the next
+    entry_choice* entry = nullptr;
   };
   /// What one step of a passage needs while the following steps run.
   struct level {
@@ -124,6 +138,8 @@ class account_bridge final : public no_responders_sink {
 
   /// Publishes in the message's account and beyond. returns: whether it was taken.
   bool spread(publication&, match_result& targets, passage&);
+  /// Publishes for the groups that passage::entry selects. returns: whether it was taken.
+  [[nodiscard]] bool publish_for_entry(publication&, const passage&);
   /// Publishes on passage::routed_subject. returns: false if an import has renamed the message, or
   /// if no link leads to the server that the prefix names.
   [[nodiscard]] bool publish_routed(const publication&, passage&);
@@ -181,6 +197,7 @@ class account_bridge final : public no_responders_sink {
   std::string subject_;
   std::string reply_;
   std::string info_;
+  std::string queues_;
   std::string old_headers_;
   std::string new_headers_;
 };

@@ -1,6 +1,7 @@
 #include "dataplane/broker/choice/receiver_choice.hh"
 
 #include "dataplane/broker/choice/member_draws.hh"
+#include "dataplane/broker/message/search_trail.hh"
 #include "protocol/route/arguments.hh"
 
 #include <algorithm>
@@ -117,45 +118,48 @@ void receiver_choice::add_plain(destinations& to, const publication& message,
 [[gnu::noinline]] bool receiver_choice::serve_groups_of_link(
     selection& at, publication& message, destinations& to, std::optional<std::string_view> queues) {
   const match_result& plan = *at.plan;
-  const member_scope scope = contains(message.receivers(), link_class::route)
-                                 ? member_scope::cluster
-                                 : member_scope::server;
+  member_scope scope = contains(message.receivers(), link_class::route) ? member_scope::cluster
+                                                                        : member_scope::server;
   bool must_wait = false;
+  bool is_in_transit = false;
   std::uint8_t passes = 0;
-  const auto pass_on = [&](std::size_t index) {
-    if (!queues) return;
-    if (scope == member_scope::server && add(to, member_in_cluster(message, plan, index, passes)))
-      return;
-    if (add(to, member_at_excluded_link(message, plan, index, passes))) return;
-    with_.counts.queue_messages_lost.add();
-    // A message that was passed on repeats the name.
-    with_.links.on_unserved(message, passes > 0 ? queues->substr(0, queues->find(' ')) : *queues);
-  };
-  const auto serve = [&](std::size_t index) {
-    if (!serve_group(at, message, to, index, scope)) pass_on(index);
+  const auto serve = [&](std::size_t index, std::string_view name) {
+    if ((is_in_transit || !serve_group(at, message, to, index, scope)) && queues)
+      pass_on(message, plan, to, index, {0, name, passes}, scope);
     if (at.has_filtered_member)
       at.has_filtered_member = must_wait = must_wait || link_must_wait(message);
   };
   if (!queues) {
-    for (std::size_t index = 0; index < plan.groups(); ++index) serve(index);
+    for (std::size_t index = 0; index < plan.groups(); ++index) serve(index, {});
     return true;
   }
   at.has_named_groups = true;
   // Most messages name a single group.
   if (const std::size_t only = plan.index_of(*queues); only != plan.groups()) {
-    serve(only);
+    serve(only, *queues);
     return true;
   }
   // All groups are looked up first: a member that takes its last message may end its group.
   named_.clear();
   for (const std::string_view name : protocol::queue_names(*queues))
-    if (const std::size_t index = plan.index_of(name); index != plan.groups())
-      named_.push_back(index);
+    named_.emplace_back(plan.index_of(name), name);
   // A group gets the message once, however often the peer names it.
   std::ranges::sort(named_);
+  named_.erase(std::unique(named_.begin(), named_.end()), named_.end());
   passes = passes_in(*queues);
   at.is_passed_on = passes > 0;
-  std::for_each(named_.begin(), std::unique(named_.begin(), named_.end()), serve);
+  if (passes > 0 && search_trail::is_in(message.from)) {
+    scope = member_scope::server;
+    is_in_transit = has_refused_before(message);
+  }
+  for (const auto& [index, name] : named_) {
+    if (index != plan.groups()) {
+      serve(index, name);
+    } else if (searches_by_trail(message, {0, name, passes}) && !entry_name::is_one(name)) {
+      // No member is known here, but the trail may lead back to a hub that knows one.
+      if (add(to, next_in_search(message, plan, index, name))) message.item.count = 1;
+    }
+  }
   if (passes == 0) return true;
   // The next servers may have got the first copy for another group.
   for (auto* const list : {&to.own_links, &to.elsewhere})
@@ -190,6 +194,7 @@ subscription* receiver_choice::nearest_member(const publication& message,
                                                              std::span<subscription* const> members,
                                                              const match_result* served,
                                                              std::uint64_t workers) {
+  if (served != nullptr && search_trail::is_in(message.from)) return nullptr;
   return nearest_member(message, members, served == nullptr ? 0 : 1, [&](const subscription& one) {
     return (workers >> worker_of_peer(connection_to(peer_of(one))) & 1U) != 0 &&
            (served == nullptr || !repeats_for_plain(one, *served));

@@ -16,6 +16,7 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 namespace wirebird::broker {
@@ -156,12 +157,17 @@ class receiver_choice {
                                                        const destination& gone, unsigned origin,
                                                        std::uint64_t tried);
 
+  /// Whether a refused message carries a trail from here on. `so_far`: its group and passes.
+  [[nodiscard]] static bool searches_by_trail(const publication&, const destination& so_far);
+
   /// returns: the entry of the worker that is next in the rank of a sticky group, after those in
   /// `tried`. It is null for any other group, and if this worker or none is next.
   [[nodiscard]] const subscription* next_in_server(const publication&, const match_result&,
                                                    std::size_t group_index, std::uint64_t tried);
 
  private:
+  class member_search;
+
   /// Beyond this, groups prefer other members to a peer that can get only one line.
   static constexpr std::size_t crowded_names_bytes = 32 * 1024;
 
@@ -240,6 +246,20 @@ class receiver_choice {
                                           std::span<subscription* const> members,
                                           const match_result* served,
                                           std::uint64_t workers = ~std::uint64_t{0});
+  /// Chooses the next server, after no client of this one has taken the message. `group_index` may
+  /// be match_result::groups().
+  [[nodiscard]] std::optional<destination> next_in_search(const publication&, const match_result&,
+                                                          std::size_t group_index,
+                                                          std::string_view group);
+  /// Whether the trail of the message lists this server, which then only passes it on.
+  [[nodiscard]] bool has_refused_before(const publication&) const;
+  /// Adds the next server for a group that has no member here, or counts the loss.
+  void pass_on(const publication&, const match_result&, destinations&, std::size_t group_index,
+               const destination& so_far, member_scope);
+  /// Replaces a route by the connection that has brought the message, where that is safer.
+  /// `is_first`: this is the first pass, and the sender takes messages back.
+  void prefer_arrival(destination& route, const publication&, const match_result&,
+                      std::size_t group_index, bool is_first) const;
   /// Chooses a route after no member was left on this server. Peers with plain subscriptions are
   /// left out unless they speak FLOW, because others would deliver the message to those again.
   /// `passes`: those of the message so far.
@@ -280,7 +300,7 @@ class receiver_choice {
 
   collaborators with_;
   unsigned worker_;
-  std::vector<std::size_t> named_;  ///< for reuse
+  std::vector<std::pair<std::size_t, std::string_view>> named_;  ///< for reuse
   member_ranking ranking_;
   std::size_t refusable_bytes_ = 0;  ///< since link_must_wait() last returned true
   std::ptrdiff_t* untimed_ = nullptr;

@@ -5,6 +5,7 @@
 #include "dataplane/broker/insight/message_trace.hh"
 #include "dataplane/broker/message/message_builder.hh"
 #include "dataplane/broker/message/refusal_marks.hh"
+#include "dataplane/broker/message/search_trail.hh"
 #include "protocol/request_info.hh"
 
 #include <algorithm>
@@ -93,6 +94,32 @@ bool may_detour(const publication& message, const link_peer& peer) {
 
 }  // namespace
 
+bool receiver_choice::searches_by_trail(const publication& message, const destination& so_far) {
+  if (is_for_mqtt(message, so_far.group)) return false;
+  if (so_far.step != search_step::none || search_trail::is_in(message.from)) return true;
+  // A message that has been passed on without a trail keeps the older rules, which end its way.
+  const link_source* const source = message.from.link;
+  return so_far.passes == 0 &&
+         (source == nullptr || source->of() == link_class::inner ||
+          (source->knows_topology() && refusal_marks(message.item).count() == 0 &&
+           may_count_refusal(message)));
+}
+
+[[gnu::noinline]] void receiver_choice::pass_on(const publication& message,
+                                                const match_result& plan, destinations& to,
+                                                std::size_t group_index, const destination& so_far,
+                                                member_scope scope) {
+  if (searches_by_trail(message, so_far)) {
+    if (add(to, next_in_search(message, plan, group_index, so_far.group))) return;
+  } else if ((scope == member_scope::server &&
+              add(to, member_in_cluster(message, plan, group_index, so_far.passes))) ||
+             add(to, member_at_excluded_link(message, plan, group_index, so_far.passes))) {
+    return;
+  }
+  if (!entry_name::is_one(so_far.group)) with_.counts.queue_messages_lost.add();
+  with_.links.on_unserved(message, so_far.group);
+}
+
 std::optional<destination> receiver_choice::next_member(const publication& message,
                                                         const match_result& plan,
                                                         const destination& gone, unsigned origin,
@@ -114,14 +141,15 @@ std::optional<destination> receiver_choice::next_member(const publication& messa
     if (member) member->passes = gone.passes;
     return member;
   };
+  const bool has_trail = searches_by_trail(message, gone);
   // The servers of a cluster may all refuse a message, and then pass it round in a circle.
-  if (gone.passes > 1)
+  if (gone.passes > 1 && !has_trail)
     if (const auto at_link = at_link_of(origin == worker_ ? ~tried | self : self)) return at_link;
   if (origin != worker_) {
     // This worker will not be asked again, so its links get their turn if no member is nearer.
     const link_source* const source = message.from.link;
     const bool is_from_hub = source != nullptr && source->of() == link_class::hub;
-    if (at_worker == nullptr && (is_from_hub || members.cluster().empty()))
+    if (at_worker == nullptr && !has_trail && (is_from_hub || members.cluster().empty()))
       if (const auto at_link = at_link_of(self)) return at_link;
     // The publisher's worker decides: only it can tell when all workers have answered.
     return destination{clients_of_worker(origin), gone.group, gone.passes};
@@ -131,6 +159,7 @@ std::optional<destination> receiver_choice::next_member(const publication& messa
     if (member) member->passes = gone.passes;
     return member;
   }
+  if (has_trail) return next_in_search(message, plan, index, gone.group);
   if (const auto in_cluster = member_in_cluster(message, plan, index, gone.passes))
     return in_cluster;
   if (const auto at_link = at_link_of(~tried | self)) return at_link;
@@ -176,6 +205,20 @@ bool receiver_choice::takes_requests_back(unsigned route) const noexcept {
   const crossing::route_state& state = with_.routes.state_of(route);
   return with_.routes.peer_of(route) != 0 && state.has_flow && !state.is_lame_duck &&
          !state.is_leaving && !with_.routes.is_silent(route);
+}
+
+void receiver_choice::prefer_arrival(destination& route, const publication& message,
+                                     const match_result& plan, std::size_t group_index,
+                                     bool is_first) const {
+  const std::optional<route_table::own_connection> arrival = arrival_of(message);
+  if (!arrival || message.from.link == nullptr) return;
+  // A third server may not know the inbox yet. The sender's route to it carries the SUB first.
+  const bool is_new_request = is_first && !message.item.reply.empty() &&
+                              !has_own_members(plan, group_index) && passes_max_of(route.group) > 0;
+  // A message returns on the connection that has brought it, because a lane could be full.
+  if (route.peer == with_.routes.peer_of(arrival->route) ||
+      (is_new_request && takes_requests_back(arrival->route)))
+    route.peer = arrival->peer;
 }
 
 [[gnu::noinline]] std::optional<destination> receiver_choice::member_in_cluster(
@@ -230,14 +273,7 @@ bool receiver_choice::takes_requests_back(unsigned route) const noexcept {
   if (!next || (refuses && passes >= passes_max_of(next->group)) ||
       (is_from_hub && is_for_mqtt(message, next->group)))
     return std::nullopt;
-  // A third server may not know the inbox yet. The sender's route to it carries the SUB first.
-  const bool is_new_request =
-      passes == 0 && !refuses && !message.item.reply.empty() && passes_max_of(next->group) > 0;
-  // A message returns on the connection that has brought it, because a lane could be full.
-  if (arrival && from.link != nullptr &&
-      (next->peer == with_.routes.peer_of(arrival->route) ||
-       (is_new_request && may_return && takes_requests_back(arrival->route))))
-    next->peer = arrival->peer;
+  prefer_arrival(*next, message, plan, group_index, passes == 0 && may_return);
   next->passes = passes == UINT8_MAX ? passes : static_cast<std::uint8_t>(passes + 1);
   next->is_refused = needs_mark;
   return next;

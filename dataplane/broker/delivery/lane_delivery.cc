@@ -247,7 +247,8 @@ void lane_delivery::write(lane_outlet& out, const publication& message, const as
   for (const destination& one : to.list) {
     const auto group_bytes = static_cast<std::uint32_t>(one.group.size());
     at = protocol::put(
-        put_structure(at, lane_destination{one.peer, group_bytes, one.passes, one.is_refused}),
+        put_structure(at, lane_destination{one.peer, group_bytes, one.passes, one.is_refused,
+                                           static_cast<std::uint8_t>(one.step)}),
         one.group);
   }
   out.at = at;

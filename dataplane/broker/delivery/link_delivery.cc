@@ -9,6 +9,7 @@
 #include "dataplane/broker/message/message_builder.hh"
 #include "dataplane/broker/message/oversized_reply.hh"
 #include "dataplane/broker/message/refusal_marks.hh"
+#include "dataplane/broker/message/search_trail.hh"
 #include "dataplane/broker/replies/reply_permits.hh"
 #include "protocol/commit_messages.hh"
 #include "protocol/route/gateway.hh"
@@ -27,11 +28,23 @@ constexpr std::size_t line_reserve_bytes = 512;
 /// returns: the origin cluster that the lines on this link name; empty if they name none.
 std::string_view origin_on(const link_output& link, const publication& message) noexcept {
   const link_source* const source = message.from.link;
-  return source != nullptr && link.takes_origins ? source->origin_name() : std::string_view();
+  if (source == nullptr) return {};
+  const std::string_view name = link.takes_origins ? source->origin_name() : std::string_view();
+  if (!source->has_note() || !name.empty() || !link.takes_sites) [[likely]]
+    return name;
+  return is_trail(source->note()) ? name : source->note();
+}
+
+/// Whether the source of a message changes neither its line nor its receivers.
+bool has_plain_source(const link_output& link, const publication& message) noexcept {
+  const link_source* const source = message.from.link;
+  return source == nullptr ||
+         (!source->has_note() && (!link.takes_origins || source->origin_name().empty()));
 }
 
 bool is_refused(std::span<const destination> list) noexcept {
-  return std::ranges::any_of(list, &destination::is_refused);
+  return std::ranges::any_of(
+      list, [](const destination& one) { return one.is_refused || one.step != search_step::none; });
 }
 
 /// These may pass the backlog of the storage engine (connection/output/engine_window.hh).
@@ -85,7 +98,7 @@ bool link_delivery::is_verbatim(const link_output& link,
          !(link.replaces_requester && (item.has_headers() || link.api != nullptr)) &&
          (!item.subject.starts_with('$') || !needs_inspection(link, item.subject)) &&
          (link.reply_prefix.empty() || item.reply.empty() || with_.recent->empty()) &&
-         origin_on(link, message).empty();
+         has_plain_source(link, message);
 }
 
 [[gnu::noinline]] bool link_delivery::open(const link_output& output, bool has_headers,
@@ -145,14 +158,52 @@ bool link_delivery::is_verbatim(const link_output& link,
 [[gnu::noinline]] bool link_delivery::deliver(const link_peer& peer,
                                               std::span<const destination> list,
                                               const publication& message) {
+  const link_source* const source = message.from.link;
+  if (is_refused(list) || (source != nullptr && source->has_note())) [[unlikely]]
+    return deliver_apart(peer, list, message);
+  return deliver_together(peer, list, message, {}, false);
+}
+
+[[gnu::noinline]] bool link_delivery::deliver_apart(const link_peer& peer,
+                                                    std::span<const destination> list,
+                                                    const publication& message) {
+  const link_output& link = *peer.output;
+  const link_source* const source = message.from.link;
+  // The routes of the site have served its plain subscriptions, but only in that account.
+  const bool is_own_site = source != nullptr && source->has_note() && source->note() == link.site &&
+                           (!peer.is_import || peer.importer == message.from.account);
+  bool is_taken = false;
+  together_.clear();
+  for (destination one : list) {
+    if (is_own_site && one.group.empty()) continue;
+    if (is_own_site && one.step == search_step::none) one.step = search_step::asked;
+    if (one.step == search_step::none || !link.knows_topology) {
+      together_.push_back(one);
+    } else if (link.connection != nullptr) {
+      search_trail trail = search_trail::of(message, with_.place);
+      trail.depart(peer, with_.place, one.step == search_step::finished);
+      one.passes = 0;
+      const std::string rest = std::string(one.group) + " " + trail.name();
+      if (deliver_together(peer, {&one, 1}, message, rest, one.is_refused)) is_taken = true;
+    }
+  }
+  if (together_.empty() || link.connection == nullptr) return is_taken;
+  const bool adds_mark = std::ranges::any_of(together_, &destination::is_refused);
+  return deliver_together(peer, together_, message, {}, adds_mark) || is_taken;
+}
+
+bool link_delivery::deliver_together(const link_peer& peer, std::span<const destination> list,
+                                     const publication& message, std::string_view trail,
+                                     bool adds_mark) {
   std::string_view subject;
   for (const destination& one : list)
     if (subject.empty()) subject = subject_at(peer, message, one.group);
   if (subject.empty()) return false;
   target at{*peer.output, *peer.output->connection,
             peer.is_import ? *peer.importer : *message.from.account, subject, join_groups(list)};
+  if (!trail.empty()) at.queues = queues_.append(" ").append(trail);
   // A message that loses its headers gets a new size, and its mark at the next refusal.
-  if (!is_refused(list) || (message.item.has_headers() && !at.connection.terms().headers))
+  if (!adds_mark || (message.item.has_headers() && !at.connection.terms().headers))
     return at.queues.size() <= short_names_bytes_max ? write_for(peer, at, message)
                                                      : write_in_parts(peer, at, list, message);
   const refusal_marks marks(message.item);

@@ -13,6 +13,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace wirebird::broker {
 
@@ -44,9 +45,12 @@ class link_delivery {
   [[nodiscard]] bool accepts(const destination& one, const publication& message) {
     const link_peer* const peer = linked_.find(one.peer);
     return peer != nullptr && peer->output->connection != nullptr &&
-           (one.passes == 0 || may_rescue_over(*peer, message, linked_.census())) &&
+           (one.passes == 0 ||
+            (one.step == search_step::none ? may_rescue_over(*peer, message, linked_.census())
+                                           : !would_delay_link(*peer, message))) &&
            (!has_rules(*peer) || !subject_at(*peer, message, one.group).empty());
   }
+  [[nodiscard]] const search_place& place() const noexcept { return with_.place; }
   /// Tells the sender of a guarded copy that its addressee will not get it.
   void post(const refusal_answer&) const;
   /// No member of this queue group has taken the message.
@@ -86,6 +90,12 @@ class link_delivery {
   [[nodiscard]] bool is_verbatim(const link_output&, const publication&) const noexcept;
   [[nodiscard]] bool open(const link_output&, bool has_headers, std::size_t bytes);
   [[nodiscard]] bool deliver(const link_peer&, std::span<const destination>, const publication&);
+  /// Writes one line for each step of a search, and leaves out what a site has published itself.
+  [[nodiscard]] bool deliver_apart(const link_peer&, std::span<const destination>,
+                                   const publication&);
+  /// `trail`: ends the names of the line, unless it is empty. `adds_mark`: see refusal_marks.
+  [[nodiscard]] bool deliver_together(const link_peer&, std::span<const destination>,
+                                      const publication&, std::string_view trail, bool adds_mark);
   /// Writes the messages with the changes that the link needs.
   [[nodiscard]] bool write_for(const link_peer&, const target&, const publication&);
   /// Writes the messages with their headers as they are.
@@ -106,7 +116,8 @@ class link_delivery {
   delivery_collaborators with_;
   const link_interest& linked_;
   message_writer writer_;
-  std::string queues_;  ///< for reuse
+  std::string queues_;                 ///< for reuse
+  std::vector<destination> together_;  ///< likewise
 };
 
 }  // namespace wirebird::broker

@@ -32,6 +32,7 @@ struct delivery_collaborators {
   std::vector<char>& subject_buffer;
   const std::unique_ptr<recent_interest>& recent;
   const message_poster& post;
+  const struct search_place& place;
 };
 
 /// The ways in which messages enter the send queue of a client or a link. The caller spells the

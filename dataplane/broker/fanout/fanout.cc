@@ -49,8 +49,9 @@ fanout::~fanout() {
   const bool has_groups = plan.groups() > 0 && (!those.queues || !those.queues->empty());
   if (has_groups || wants_no_responders(message)) item.count = 1;
   const link_source* const source = message.from.link;
-  const bool is_from_route =
-      source != nullptr && those.queues && !contains(message.receivers(), link_class::route);
+  const bool is_from_route = source != nullptr && those.queues &&
+                             !contains(message.receivers(), link_class::route) &&
+                             !source->has_note();
   if (!plan.is_direct() || !message.suits_outlets() || !may_append() ||
       those.waits != waiter::connection || holds(*message.from.here) ||
       (!is_from_route && (source != nullptr || those.queues)))

@@ -104,7 +104,8 @@ class fanout final : private stream::task {
   /// The inner loop of publish(), which readers call directly for ordinary messages; it is defined
   /// in fanout_direct.hh. `queues`: those that a route has named. returns: true if outlets have
   /// taken the message, so that nothing else has changed. Otherwise the sliced fan-out has
-  /// continued, and any connection may be paused or closed. requires: message.suits_outlets(),
+  /// continued, and any connection may be paused or closed, or else `queues` ends with a trail,
+  /// and the link has to publish the message. requires: message.suits_outlets(),
   /// plan.is_direct(), no change of the table since the match, and no unfinished fan-out of the
   /// publisher.
   template <bool FromRoute>

@@ -2,6 +2,7 @@
 
 #include "dataplane/broker/delivery/link_text.hh"
 #include "dataplane/broker/fanout/fanout.hh"
+#include "dataplane/broker/types/topology_names.hh"
 
 #include <bit>
 
@@ -34,7 +35,7 @@ bool fanout::append(publication& message, match_result& plan, std::string_view q
   const bool has_group = FromRoute ? !queues.empty() : plan.groups() > 0;
   if (FromRoute && has_group &&
       (plan.groups() == 0 || !protocol::equal_texts(plan.first_group_name(), queues)))
-    return continue_sliced(0);
+    return !ends_with_trail(queues) && continue_sliced(0);
   with_.output.enter(message, now);
   bool is_taken = !plan.plain().empty();
   if (std::size_t done = 0; is_taken && !append_to_plain(message, plan, done))

@@ -89,6 +89,7 @@ struct [[gnu::packed]] lane_destination {
   std::uint32_t group_bytes;
   std::uint8_t passes;
   bool is_refused;
+  std::uint8_t step;
 };
 
 }  // namespace wirebird::broker

@@ -7,7 +7,10 @@ namespace wirebird::broker {
 void route_table::apply(const crossing::route_state& changed) noexcept {
   const unsigned route = changed.route;
   if (changed.is_forgotten) return numbers_.release(route);
+  const std::uint64_t lowest = lowest_identity();
   if (changed.peer != states_[route].peer) {
+    count_peer(states_[route], false);
+    count_peer(changed, true);
     peers_[route] = changed.peer;
     if (!changed.has_flow) random_peers_ += changed.peer == 0 ? -1 : 1;
     if (changed.has_flow) paced_routes_ = changed.peer == 0 ? paced_routes_ - 1 : paced_routes_ + 1;
@@ -16,6 +19,22 @@ void route_table::apply(const crossing::route_state& changed) noexcept {
   }
   states_[route] = changed;
   silences_[route] = changed.is_silent || changed.is_data_silent;
+  if (lowest_identity() != lowest && on_lowest_identity) on_lowest_identity();
+}
+
+void route_table::count_peer(const crossing::route_state& state, bool is_added) {
+  if (state.peer == 0) return;
+  if (!state.knows_topology) older_peers_ += is_added ? 1 : -1;
+  if (is_added)
+    identities_.emplace(state.identity, state.route);
+  else
+    identities_.erase({state.identity, state.route});
+}
+
+std::optional<unsigned> route_table::find_server(std::uint32_t identity) const noexcept {
+  for (const auto& [each, route] : identities_)
+    if (static_cast<std::uint32_t>(each) == identity && peers_[route] != 0) return route;
+  return std::nullopt;
 }
 
 std::optional<route_table::own_connection> route_table::find_own(

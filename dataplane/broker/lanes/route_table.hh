@@ -8,8 +8,11 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
+#include <set>
+#include <utility>
 #include <vector>
 
 namespace wirebird::broker {
@@ -56,6 +59,14 @@ class route_table {
       if (each.link == link && each.peer != 0) return each.route;
     return std::nullopt;
   }
+  /// returns: the number of an open route whose route_state::identity has this low half.
+  [[nodiscard]] std::optional<unsigned> find_server(std::uint32_t identity) const noexcept;
+  /// Of the open routes; UINT64_MAX if there is none.
+  [[nodiscard]] std::uint64_t lowest_identity() const noexcept {
+    return identities_.empty() ? UINT64_MAX : identities_.begin()->first;
+  }
+  /// Whether some open route lacks route_state::knows_topology.
+  [[nodiscard]] bool has_older_peers() const noexcept { return older_peers_ > 0; }
   /// requires: the id of a connection of this worker.
   [[nodiscard]] std::optional<own_connection> find_own(std::uint64_t link) const noexcept;
 
@@ -126,6 +137,9 @@ class route_table {
 
   void apply(const crossing::route_state& changed) noexcept;
 
+  /// Called after lowest_identity() has changed. It may be empty.
+  std::function<void()> on_lowest_identity;
+
  private:
   static_assert(routes_max <= route_set::capacity);
   static_assert(routes_max == crossing::route_numbers::count);
@@ -136,6 +150,7 @@ class route_table {
     std::uint64_t next_fanout = 0;
   };
 
+  void count_peer(const crossing::route_state&, bool is_added);
   void confirm_switch(unsigned route);
   void update_data_workers() noexcept;
   void change(const crossing::route_state& changed) {
@@ -149,6 +164,9 @@ class route_table {
   crossing::route_numbers own_numbers_;
   crossing::route_numbers& numbers_;
   int random_peers_ = 0;  ///< open routes without route_state::has_flow
+  int older_peers_ = 0;
+  std::set<std::pair<std::uint64_t, unsigned>>
+      identities_;  ///< of the open routes, with the number
   std::array<std::uint64_t, routes_max> peers_{};
   std::array<bool, routes_max> silences_{};
   std::array<crossing::route_state, routes_max> states_{};

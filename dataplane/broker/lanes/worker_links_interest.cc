@@ -43,11 +43,12 @@ void worker_links::on_link_interest(const link_peer& peer, const interest_change
       shared_interest::covers(changed.subject))
     change_shared(changed.subject, holder, changed.members > 0);
   else
-    replicate(crossing::link_interest{peer.number, peer.link, holder.of, peer.is_import, peer.rank,
-                                      changed.members, peer.origin_name, changed.subject,
-                                      changed.queue, static_cast<std::uint16_t>(peer.route),
-                                      peer.takes_text, peer.is_shared, peer.is_wirebird},
-              changed.members > 0 || changed.subject.empty());
+    replicate(
+        crossing::link_interest{peer.number, peer.link, holder.of, peer.is_import, peer.rank,
+                                changed.members, peer.origin_name, changed.subject, changed.queue,
+                                static_cast<std::uint16_t>(peer.route), peer.takes_text,
+                                peer.is_shared, peer.is_wirebird, peer.knows_topology, peer.region},
+        changed.members > 0 || changed.subject.empty());
   if (contains(interest_shown_to(link_class::route), peer.of)) request_fences();
 }
 

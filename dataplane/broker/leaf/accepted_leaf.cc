@@ -99,7 +99,7 @@ bool accepted_leaf::may_begin(char first, instant now) {
 }
 
 void accepted_leaf::on_info(std::string_view json, instant now) {
-  if (!compression_.is_undecided()) return;
+  if (take_topology_info(json) || !compression_.is_undecided()) return;
   protocol::leaf_info info;
   if (!protocol::read_info(json, info)) return refuse("Protocol Violation: malformed INFO", now);
   if (!negotiate_compression(info.compression, {}, now)) return;
@@ -131,6 +131,7 @@ void accepted_leaf::on_connect(std::string_view json, instant now) {
   }
   set_peer_name(said_->name);
   terms_.is_wirebird = protocol::is_wirebird_greeting(json);
+  output_form_.knows_topology = protocol::knows_topology(json);
   if (const std::string objection = objection_to(*said_); !objection.empty())
     return refuse(objection, now);
   if (!rules_of_login().required) {

@@ -68,12 +68,14 @@ void dialled_leaf::on_connect(std::string_view /*json*/, instant now) {
 void dialled_leaf::on_info(std::string_view json, instant now) {
   last_input_ = now;
   if (!is_registered() && first_ == nullptr) return on_first_info(json, now);
+  if (take_topology_info(json)) return;
   protocol::leaf_info info;
   if (!protocol::read_info(json, info)) return refuse("Protocol Violation: malformed INFO", now);
   if (is_registered()) return report_urls(info, now);
   if (!info.connect_info) return;
   server_.ids.leaf_logins().on_attempt(key_, now - login_sent_);
   terms_.is_wirebird = protocol::is_wirebird_greeting(json);
+  output_form_.knows_topology = protocol::knows_topology(json);
   finish_handshake(info, now);
 }
 

@@ -3,6 +3,7 @@
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/copies/marks.hh"
 #include "dataplane/broker/types/link_class.hh"
+#include "dataplane/broker/types/topology_names.hh"
 #include "protocol/subject.hh"
 
 #include <algorithm>
@@ -170,6 +171,20 @@ bool leaf_permissions::lets_all_ordinary_out() const {
   };
   return (user_ == nullptr || is_open(user_->subscribe)) && is_open(outgoing_) &&
          is_open(learnt_.publish);
+}
+
+bool leaf_permissions::is_open() const {
+  const auto has_no_limit = [](const auth::permission& rules) {
+    return rules.allow.empty() &&
+           std::ranges::all_of(rules.deny, [](const auth::subject_rule& one) {
+             return is_server_subject(one.subject);
+           });
+  };
+  const auto has_no_limits = [&](const auth::permissions& may) {
+    return !may.responses && has_no_limit(may.publish) && has_no_limit(may.subscribe);
+  };
+  return (user_ == nullptr || has_no_limits(*user_)) && has_no_limits(learnt_) &&
+         has_no_limit(incoming_) && has_no_limit(outgoing_);
 }
 
 bool leaf_permissions::needs_literal_interest(std::string_view subject,

@@ -52,6 +52,8 @@ class leaf_permissions {
   [[nodiscard]] bool lets_out(std::string_view subject, std::string_view queue) const;
   /// Whether lets_out() holds for every subject that does not begin with `$` or `_GR_`.
   [[nodiscard]] bool lets_all_ordinary_out() const;
+  /// Whether every subject but server_subjects may cross, in both directions.
+  [[nodiscard]] bool is_open() const;
   /// Whether the user may receive this subject only because it is the delivery subject of an MQTT
   /// session. The peer must then name it, so that a wildcard cannot read other sites' sessions.
   [[nodiscard]] bool needs_literal_interest(std::string_view subject, std::string_view queue) const;

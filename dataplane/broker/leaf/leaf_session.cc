@@ -1,10 +1,12 @@
 #include "dataplane/broker/leaf/leaf_session.hh"
 
 #include "dataplane/broker/copies/queue_kind.hh"
+#include "dataplane/broker/leaf/leaf_topology.hh"
 #include "dataplane/broker/leaf/leaves.hh"
 #include "dataplane/broker/login/quoted.hh"
 #include "dataplane/broker/replies/reply_permits.hh"
 #include "dataplane/broker/subjects/account.hh"
+#include "dataplane/broker/types/topology_names.hh"
 
 #include <algorithm>
 #include <utility>
@@ -23,6 +25,12 @@ std::string origin_named(std::string_view name) {
   return origin;
 }
 
+/// returns: the name to which permissions apply. An entry group gets only what the plain interest
+/// in its subject brings anyway.
+std::string_view permitted_name_of(std::string_view queue) noexcept {
+  return entry_name::is_one(queue) ? std::string_view() : parent_queue(queue);
+}
+
 }  // namespace
 
 leaf_session::leaf_session(leaves& all, const collaborators& shared, links& shared_links,
@@ -36,6 +44,8 @@ leaf_session::leaf_session(leaves& all, const collaborators& shared, links& shar
   terms_.is_websocket = connection.websocket() != nullptr;
   output_form_.filter = this;
 }
+
+leaf_session::~leaf_session() = default;
 
 client_identity leaf_session::identity() const noexcept {
   return {id(), remote(), peer_name_, {}, {}, terms_.link, terms_.is_websocket};
@@ -123,7 +133,8 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
   if (terms_.link == link_class::leaf && !terms_.is_wirebird)
     output_form_.max_payload = flow_.limits.max_payload;
   std::string origin = origin_named(peer.cluster.empty() ? peer.name : peer.cluster);
-  if (origin.empty() || origin == no_origin) origin = "leaf" + std::to_string(id());
+  if (origin.empty() || origin == no_origin || is_marker(origin))
+    origin = "leaf" + std::to_string(id());
   static_cast<void>(register_link(
       {.origin = origin,
        .account = &account,
@@ -136,12 +147,48 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
     pacing_ = edge_.get();
     input_.parser().expect_flow();
   }
+  if (output_form_.knows_topology)
+    topology_ = std::make_unique<leaf_topology>(
+        leaf_topology::collaborators{*this, with_.interest.table(), with_.linked.census(),
+                                     with_.routes, all_links().announcements().watchers()},
+        server_.identity->server_id,
+        server_.names.is_clustered() ? std::string_view(server_.names.cluster) : "",
+        permissions_.is_open() && !peer.is_isolated);
   ++account.leaf_nodes;
   ++leaves_.joined;
   loops_.start(server_.identity->server_id, account, now);
   write("LS+ " + loops_.own_subject() + "\r\n");
   keepalive_.measure_soon(first_route_ping_max, with_.choices, now);
   flow_.events.on_account_client(describe(), nullptr, now);
+}
+
+bool leaf_session::take_topology_info(std::string_view json) {
+  return topology_ != nullptr && is_open() && topology_->take_info(json);
+}
+
+void leaf_session::follow_routes() {
+  if (topology_ != nullptr) topology_->follow_routes();
+}
+
+void leaf_session::on_listening() {
+  if (topology_ != nullptr) topology_->on_listening();
+}
+
+void leaf_session::on_interest_sent(instant now) {
+  if (topology_ != nullptr) topology_->on_interest_sent(now);
+}
+
+void leaf_session::on_interest_repeated() {
+  if (topology_ != nullptr) topology_->on_interest_repeated();
+}
+
+void leaf_session::on_accounts_changed() {
+  if (topology_ != nullptr) topology_->follow_accounts();
+}
+
+void leaf_session::on_pong(instant now) {
+  link_session::on_pong(now);
+  if (topology_ != nullptr) topology_->on_pong();
 }
 
 void leaf_session::refuse(const std::string& text, instant now, std::string_view reason) {
@@ -170,6 +217,7 @@ void leaf_session::on_protocol_error(protocol::protocol_error error, instant now
 
 void leaf_session::on_closed(std::string_view /*reason*/) {
   loops_.stop();
+  if (topology_ != nullptr) topology_->stop();
   if (edge_ != nullptr) edge_->on_closed();
   if (account_state* const account = only_account()) {
     --account->leaf_nodes;
@@ -206,6 +254,7 @@ void leaf_session::on_loop_subject_released(std::string_view subject, instant no
 
 void leaf_session::on_unsubscribe(const protocol::route_unsubscribe_op& op, instant now) {
   if (op.queue.empty()) loops_.on_unsubscribe(op.subject);
+  if (op.queue.empty() && topology_ != nullptr) topology_->on_unsubscribe(op.subject);
   link_session::on_unsubscribe(op, now);
 }
 
@@ -220,9 +269,12 @@ bool leaf_session::report_if_mqtt(std::string_view subject) {
 }
 
 void leaf_session::on_subscribe(const protocol::route_subscribe_op& op, instant now) {
-  if (op.queue.empty() && !loops_.on_subscribe(op.subject, now)) return;
+  if (op.queue.empty() && op.subject.starts_with(loop_detection_prefix)) {
+    if (!is_marker(op.subject) && !loops_.on_subscribe(op.subject, now)) return;
+    if (topology_ == nullptr ? is_marker(op.subject) : !topology_->on_subscribe(op.subject)) return;
+  }
   const leaf_permissions::decision permission =
-      permissions_.takes_interest(op.subject, parent_queue(op.queue));
+      permissions_.takes_interest(op.subject, permitted_name_of(op.queue));
   if (permission != leaf_permissions::decision::passes && report_if_mqtt(op.subject)) return;
   switch (permission) {
     case leaf_permissions::decision::passes: return link_session::on_subscribe(op, now);
@@ -251,7 +303,9 @@ void leaf_session::publish(publication& message, std::string_view queues, instan
 }
 
 bool leaf_session::lets_out(std::string_view subject, std::string_view queue) const {
-  queue = parent_queue(queue);
+  if (entry_name::is_one(queue) && topology_ != nullptr && topology_->is_own_entry(queue))
+    return false;
+  queue = permitted_name_of(queue);
   return permissions_.lets_out(subject, queue) &&
          (!permissions_.needs_literal_interest(subject, queue) ||
           interest_of_peer().has(*only_account(), subject, queue));
@@ -277,7 +331,7 @@ bool leaf_session::may_trace_to(std::string_view destination) const {
 
 void leaf_session::append_interest_line(std::string& lines, std::string_view /*account*/,
                                         const announcement& announced) const {
-  if (permissions_.may_announce(announced.subject, parent_queue(announced.queue)))
+  if (permissions_.may_announce(announced.subject, permitted_name_of(announced.queue)))
     append_route_interest(lines, {}, announced);
 }
 

@@ -11,11 +11,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
 namespace wirebird::broker {
 
+class leaf_topology;
 class leaves;
 
 /// One leaf connection: what is the same at both of its ends once the handshake is over. It joins
@@ -31,7 +33,11 @@ class leaf_session : public link_session, private loop_listener, private link_fi
     id_source& ids;
   };
 
+  ~leaf_session() override;
+
   [[nodiscard]] client_identity identity() const noexcept final;
+  /// route_table::lowest_identity() has changed.
+  void follow_routes();
 
   [[nodiscard]] session_summary describe() const noexcept override;
   /// The snapshot, or an account, has changed. `successors`: null if no login has.
@@ -66,6 +72,9 @@ class leaf_session : public link_session, private loop_listener, private link_fi
   /// Logs `text`, sends it as an error, and closes. `reason`: what events say; empty: the text.
   void refuse(const std::string& text, instant now, std::string_view reason = {});
 
+  /// returns: whether the INFO was for leaf_topology.
+  [[nodiscard]] bool take_topology_info(std::string_view json);
+
   // link_session.
   void on_peer_error(std::string_view text, instant now) override;
   void on_protocol_error(protocol::protocol_error, instant now) final;
@@ -80,6 +89,11 @@ class leaf_session : public link_session, private loop_listener, private link_fi
 
  private:
   void on_finished() final;
+  void on_listening() final;
+  void on_interest_sent(instant now) final;
+  void on_interest_repeated() final;
+  void on_accounts_changed() final;
+  void on_pong(instant now) final;
   void on_flow(const protocol::flow_op& op, instant now) final { edge_->on_line(op, now); }
   void report_stall(const publisher_stall&, instant now) final;
   [[nodiscard]] bool lets_out(std::string_view subject, std::string_view queue) const final;
@@ -105,7 +119,8 @@ class leaf_session : public link_session, private loop_listener, private link_fi
 
   instant start_;
   loop_detector loops_;
-  std::unique_ptr<edge_flow> edge_;  ///< null without an offer of back-pressure
+  std::unique_ptr<edge_flow> edge_;          ///< null without an offer of back-pressure
+  std::unique_ptr<leaf_topology> topology_;  ///< null with an older peer
   bool has_reported_mqtt_ = false;
 };
 

@@ -105,6 +105,10 @@ void leaves::follow_snapshot(bool has_other_accounts, instant now) {
   close_surplus(now);
 }
 
+void leaves::follow_routes() {
+  for (const auto& each : sessions_) each->follow_routes();
+}
+
 void leaves::review_later(const auth::user_mapping& successors) noexcept {
   if (sessions_.empty()) return;
   successors_ = &successors;

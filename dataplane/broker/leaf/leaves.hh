@@ -81,6 +81,8 @@ class leaves final : public link_host, private leaf_join_listener, private strea
   /// The broker has another snapshot: of the configuration, of accounts or of the cluster's URLs.
   /// `has_other_accounts`: some account that this worker uses has changed for its connections.
   void follow_snapshot(bool has_other_accounts, instant now);
+  /// route_table::lowest_identity() has changed.
+  void follow_routes();
   /// Logins have changed. The mapping lives while is_reviewing().
   void review_later(const auth::user_mapping& successors) noexcept;
   [[nodiscard]] bool is_reviewing() const noexcept { return successors_ != nullptr; }

@@ -5,6 +5,7 @@
 #include "dataplane/broker/link/link_session.hh"
 #include "dataplane/broker/subjects/account.hh"
 #include "dataplane/broker/subjects/interest_mirror.hh"
+#include "dataplane/broker/types/topology_names.hh"
 
 #include <algorithm>
 #include <utility>
@@ -24,18 +25,21 @@ interest_mirror::scope scope_of(const interest_view& view) noexcept {
 }
 
 /// Subjects whose interest follows rules of its own.
-enum class subject_role : std::uint8_t { usual, loop_detection, gateway_reply };
+enum class subject_role : std::uint8_t { usual, loop_detection, marker, gateway_reply };
 
 subject_role role_of(std::string_view subject) noexcept {
-  if (subject.starts_with(loop_detection_prefix)) return subject_role::loop_detection;
+  if (subject.starts_with(loop_detection_prefix))
+    return is_marker(subject) ? subject_role::marker : subject_role::loop_detection;
   return subject.starts_with("_GR_.") ? subject_role::gateway_reply : subject_role::usual;
 }
 
 class_set shown_for(const interest_view& view, subject_role role) noexcept {
   if (role == subject_role::loop_detection && view.of == link_class::hub) return all_classes;
-  if (role != subject_role::gateway_reply) return view.shown;
-  // Routes and gateways carry these replies without interest.
+  if (role == subject_role::usual || role == subject_role::loop_detection) return view.shown;
   using enum link_class;
+  if (role == subject_role::marker)
+    return is_account_edge(view.of) ? 0 : view.shown & classes(leaf, routed_leaf);
+  // Routes and gateways carry these replies without interest.
   return is_account_edge(view.of) ? view.shown & classes(fixed, hub, leaf) : 0;
 }
 
@@ -146,6 +150,7 @@ void announcer::remove(link_session& link) noexcept {
 }
 
 void announcer::on_share(const share_change& changed) {
+  watchers_.on_share(changed);
   if (changed.of == link_class::leaf) announce_origin_share(everywhere_, changed);
   if (is_saturated(interest_.table(), changed)) return;
   bool is_counted = false;
@@ -265,6 +270,7 @@ void announcer::begin_shared_walk() {
   while (!waiting_.empty() && walking_.size() < shared_walk_links_max) {
     link_session& link = waiting_.pop_front();
     listen(link);
+    link.on_listening();
     walking_.push_back({link.only_account()->id, &link});
   }
   std::ranges::sort(walking_, {}, &walker::account);

@@ -3,6 +3,7 @@
 #include "dataplane/base/intrusive_list.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/link/interest_tally.hh"
+#include "dataplane/broker/link/interest_watchers.hh"
 #include "dataplane/broker/link/mirror_filler.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
 #include "dataplane/broker/types/link_census.hh"
@@ -57,6 +58,8 @@ class announcer final : private share_listener, private stream::task {
   /// Without effect if the link was not added.
   void remove(link_session&) noexcept;
 
+  [[nodiscard]] interest_watchers& watchers() noexcept { return watchers_; }
+
   /// Continues a walk for one link alone. returns: whether it is at its end.
   [[nodiscard]] bool send_some(link_session&, subject_walk&);
   /// returns: the links whose peers lack some interest, because the heap has no room for its copy.
@@ -103,6 +106,7 @@ class announcer final : private share_listener, private stream::task {
   std::vector<walker> walking_;  ///< sorted by account
   subject_walk shared_walk_;
   interest_tally tally_;
+  interest_watchers watchers_{tasks_};
 };
 
 }  // namespace wirebird::broker

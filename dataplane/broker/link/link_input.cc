@@ -39,7 +39,7 @@ void link_input::parse(link_session& owner, const slice& piece, std::string_view
   const char* at = front.data();
   subscriptions& interest = owner.with_.interest;
   fanout& fanouts = owner.with_.fanouts;
-  const bool is_direct = owner.terms().link == link_class::route && fanouts.may_append();
+  bool is_direct = owner.terms().link == link_class::route && fanouts.may_append();
   protocol::link_arguments first;
   std::uint64_t tally = 0;
   // A request takes the general path if it has to be noted, which is about once a second.
@@ -51,6 +51,7 @@ void link_input::parse(link_session& owner, const slice& piece, std::string_view
       next.from.account = owner.find_account(named.account);
       if (next.from.account == nullptr) return false;
       owner.set_origin(named.origin);
+      if (owner.source_.has_note()) is_direct = false;
       first = named;
     }
     hash = interest.hash()(out.subject, next.from.account->id);
@@ -71,6 +72,7 @@ void link_input::parse(link_session& owner, const slice& piece, std::string_view
       owner.with_.traffic.on_link_message(item, next.from.account->id, now);
       if (fanouts.append<true>(next, *plan, queues, now)) [[likely]]
         continue;
+      if (ends_with_trail(queues)) owner.publish_search(next, queues, now);
       next.stored.reset();
       if (fanouts.holds(owner)) owner.pause(pause_reason::fanout);
     } else {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/timer_wheel.hh"
+#include "dataplane/broker/bridge/entry_choice.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/link/announcer.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
@@ -83,11 +84,14 @@ class links final {
   [[nodiscard]] s2::stage& compression();
   /// For the copy of a message with its mapped subject.
   [[nodiscard]] message_builder& mapped() noexcept { return *with_.mapped; }
+  /// For one message of a hub.
+  [[nodiscard]] entry_choice& entry() noexcept { return entry_; }
   /// For one line of interest.
   [[nodiscard]] std::string& line() noexcept { return line_; }
 
   link_census connected;  ///< links whose connection has not ended
   refusing_links refusing;
+  link_source search_source;  ///< of the message with a trail that is being published
 
  private:
   /// Tells `sink` that a peer wants a subject, or has members of a group there.
@@ -104,6 +108,7 @@ class links final {
   intrusive_list<link_session, any_link_tag> all_;
   std::array<std::uint64_t, routes_max> route_ids_{};  ///< by number; 0 for those of other workers
   std::string line_;
+  entry_choice entry_{with_.routes};
 };
 
 }  // namespace wirebird::broker

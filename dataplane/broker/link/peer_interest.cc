@@ -3,6 +3,7 @@
 #include "dataplane/base/check.hh"
 #include "dataplane/broker/options.hh"
 #include "dataplane/broker/subjects/account.hh"
+#include "dataplane/broker/types/topology_names.hh"
 #include "protocol/mapping/subject_transform.hh"
 #include "protocol/subject.hh"
 #include "protocol/subject_sets.hh"
@@ -119,6 +120,11 @@ void peer_interest::change_import(account_state& importer, const stream_source& 
       rule.to_importer.sources_of(protocol::intersection(subject, rule.local()));
   // No message can have a longer subject, and a peer would close the link for such a line.
   if (exported.empty() || exported.size() + queue.size() > control_line_bytes_max) return;
+  const bool is_shared = std::ranges::binary_search(shared_, &rule);
+  const auto overlaps = [&exported](std::string_view each) {
+    return protocol::overlap(each, exported);
+  };
+  if (is_shared && std::ranges::none_of(server_subjects, overlaps)) return;
   const bool loses_origin = is_leaf_connection(own_->of) && source.exporter != importer.id;
   link_peer*& peer = imports_[&rule];
   if (peer == nullptr)
@@ -127,13 +133,42 @@ void peer_interest::change_import(account_state& importer, const stream_source& 
                            .of = own_->of,
                            .is_import = true,
                            .is_wirebird = own_->is_wirebird,
+                           .knows_topology = own_->knows_topology,
                            .origin_name = loses_origin ? std::string(no_origin) : own_->origin_name,
                            .output = own_->output,
                            .rule = source.rule,
                            .importer = &importer});
-  std::string buffer;
-  const std::string_view key = table_subject(exported, source.exporter, buffer);
-  with_.linked.set(*peer, {key, queue, with_.linked.members(*peer, key, queue) + step});
+  const auto change = [&](std::string_view pattern) {
+    std::string buffer;
+    const std::string_view key = table_subject(pattern, source.exporter, buffer);
+    with_.linked.set(*peer, {key, queue, with_.linked.members(*peer, key, queue) + step});
+  };
+  if (!is_shared) return change(exported);
+  // These subjects may be unable to cross in the exporter's account.
+  for (const std::string_view each : server_subjects)
+    if (overlaps(each)) change(protocol::intersection(each, exported));
+}
+
+void peer_interest::remove_import(link_peer& peer) {
+  std::uint32_t all = std::numeric_limits<std::uint32_t>::max();
+  with_.linked.forget_some(peer, all);
+  with_.linked.remove(peer);
+}
+
+void peer_interest::set_shared_imports(account_state& account,
+                                       std::vector<const accounts::import_rule*> rules) {
+  WIREBIRD_ASSERT(is_open());
+  std::ranges::sort(rules);
+  if (rules == shared_) return;
+  std::erase_if(imports_, [&](const auto& each) {
+    if (std::ranges::binary_search(rules, each.first) ==
+        std::ranges::binary_search(shared_, each.first))
+      return false;
+    remove_import(*each.second);
+    return true;
+  });
+  shared_ = std::move(rules);
+  add_imports(account);
 }
 
 void peer_interest::add_imports(account_state& account) {
@@ -161,9 +196,7 @@ void peer_interest::follow_imports() {
     link_peer& peer = *each.second;
     const auto is_it = [&](const stream_source& source) { return source.rule == peer.rule; };
     if (std::ranges::any_of(peer.importer->streams, is_it)) return false;
-    std::uint32_t all = std::numeric_limits<std::uint32_t>::max();
-    with_.linked.forget_some(peer, all);
-    with_.linked.remove(peer);
+    remove_import(peer);
     return true;
   });
 }

@@ -10,8 +10,10 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace wirebird::broker {
 
@@ -54,6 +56,14 @@ class peer_interest {
   /// The stream imports of accounts may have changed.
   void follow_imports();
 
+  /// The imports of the link's account that do not apply to this link (leaf/shared_imports.hh).
+  /// requires: is_open().
+  void set_shared_imports(account_state&, std::vector<const accounts::import_rule*>);
+  /// They are sorted, and serve only for comparisons.
+  [[nodiscard]] std::span<const accounts::import_rule* const> shared_imports() const noexcept {
+    return shared_;
+  }
+
   /// Subjects, and queue groups of subjects, in all accounts.
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
   /// The link has closed: takes its interest out of the statistics of the accounts.
@@ -75,6 +85,7 @@ class peer_interest {
   void change_import(account_state& importer, const stream_source&, std::string_view subject,
                      std::string_view queue, std::uint32_t step);
   void add_imports(account_state&);
+  void remove_import(link_peer&);
   /// As forget_some(), and removes the peers that are empty.
   template <typename Peers>
   [[nodiscard]] bool forget_some(Peers&, std::uint32_t& count);
@@ -84,6 +95,7 @@ class peer_interest {
   std::optional<unsigned> route_;
   std::map<std::string, link_peer*, std::less<>> origins_;
   std::map<const accounts::import_rule*, link_peer*> imports_;
+  std::vector<const accounts::import_rule*> shared_;
   std::map<account_id, account_part> accounts_;
   std::size_t size_ = 0;
   subject_walk to_forget_;   ///< over the bits of a route

@@ -13,6 +13,9 @@
 
 namespace wirebird::broker {
 
+/// Whether a copy is a step of a search (search_trail.hh), and what it notes about this server.
+enum class search_step : std::uint8_t { none, asked, finished };
+
 /// A receiver of a message other than a client of this worker.
 struct destination {
   std::uint64_t peer = 0;    ///< the number of a link_peer of any worker, or clients_of_worker()
@@ -21,6 +24,7 @@ struct destination {
   /// peer may then have the message already, so this copy is not for its plain subscriptions.
   std::uint8_t passes = 0;
   bool is_refused = false;  ///< the copy gets one more of the refusal_marks
+  search_step step = search_step::none;
 
   [[nodiscard]] unsigned worker() const noexcept { return worker_of_peer(peer); }
   [[nodiscard]] bool is_link() const noexcept { return peer != clients_of_worker(worker()); }

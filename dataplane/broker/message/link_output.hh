@@ -102,7 +102,10 @@ struct link_output {
   trace_collector* engine_trace = nullptr;        ///< set on a link of the engine
   engine_window* window = nullptr;                ///< set on an account's link to the engine
   const link_facts* facts = nullptr;              ///< null on a link of the engine
-  std::string traced_name{};  ///< of a route or gateway: the peer's name in its own trace events
+  std::string traced_name{};    ///< of a route or gateway: the peer's name in its own trace events
+  bool knows_topology = false;  ///< see protocol/route/wirebird_peer.hh
+  bool takes_sites = false;     ///< a route or gateway that takes a site marker as the origin
+  std::string site{};           ///< of a leaf node: its site marker; empty: none
 };
 
 }  // namespace wirebird::broker

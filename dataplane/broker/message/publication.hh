@@ -5,7 +5,7 @@
 #include "dataplane/broker/memory/stored_message.hh"
 #include "dataplane/broker/subjects/subscriptions.hh"
 #include "dataplane/broker/tenants/account_state.hh"
-#include "dataplane/broker/types/link_class.hh"
+#include "dataplane/broker/types/link_source.hh"
 #include "protocol/batch_item.hh"
 
 #include <cstdint>

@@ -8,7 +8,6 @@
 #include "protocol/subject.hh"
 
 #include <algorithm>
-#include <optional>
 
 namespace wirebird::broker {
 namespace {
@@ -38,10 +37,30 @@ bool would_cross_account_again(const publication& message, std::string_view queu
   const account_state& account = *message.from.account;
   if (queues.empty() || (!account.has_mappings && account.streams.empty())) return false;
   if (refusal_marks(message.item).count() == 0 || passes_in(queues) == 0) return false;
+  return mapping_for(account, message.item.subject) != nullptr || would_be_exported_again(message);
+}
+
+/// An imported message never leaves the importer's account again.
+bool would_be_exported_again(const publication& message) noexcept {
+  const account_state& account = *message.from.account;
   const std::string_view subject = message.item.subject;
-  // An imported message never leaves the importer's account again.
-  return mapping_for(account, subject) != nullptr ||
-         (imports_stream(account, subject) && exports_stream(account, subject));
+  return imports_stream(account, subject) && exports_stream(account, subject);
+}
+
+/// Through an import, it may also have come from the hub of the exporter.
+bool may_be_from_other_hub(const link_peer& peer, const publication& message,
+                           const leaf_census& census) noexcept {
+  const account_state& account = *message.from.account;
+  return census.has_other_hub(peer.link, account.id) ||
+         std::ranges::any_of(account.streams, [&](const stream_source& source) {
+           return protocol::matches(source.rule->local(), message.item.subject) &&
+                  census.has_other_hub(peer.link, source.exporter);
+         });
+}
+
+bool would_delay_link(const link_peer& peer, const publication& message) noexcept {
+  return peer.of != link_class::route && !may_reach(peer, message) &&
+         has_backlog(*peer.output->connection);
 }
 
 bool may_rescue_over(const link_peer& peer, const publication& message,
@@ -61,10 +80,7 @@ bool may_rescue_over(const link_peer& peer, const publication& message,
   const account_state& account = *message.from.account;
   if (peer.of == link_class::leaf) return !census.has_namesake(peer, account.id);
   if (peer.of != link_class::hub && peer.of != link_class::gateway) return true;
-  // It may have come from a hub, and through an import from the hub of another account.
-  const bool may_be_imported = imports_stream(account, message.item.subject);
-  if (census.has_other_hub(peer.link, may_be_imported ? std::nullopt : std::optional(account.id)))
-    return false;
+  if (may_be_from_other_hub(peer, message, census)) return false;
   // It may have come from a gateway. With more than one mark, it may have crossed a gateway as a
   // last resort already.
   return peer.of == link_class::hub ? !has_gateways : marks == 1;

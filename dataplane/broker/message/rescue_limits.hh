@@ -19,7 +19,17 @@ namespace wirebird::broker {
 /// mappings or exports would apply to it for a second time. `queues`: as in its line.
 [[nodiscard]] bool would_cross_account_again(const publication&, std::string_view queues) noexcept;
 
-/// Whether a message that is being passed on may take this link.
+/// The part of that which concerns exports. It does not look at the marks.
+[[nodiscard]] bool would_be_exported_again(const publication&) noexcept;
+
+/// Whether a message that has returned may have come from a hub other than this peer.
+[[nodiscard]] bool may_be_from_other_hub(const link_peer&, const publication&,
+                                         const leaf_census&) noexcept;
+/// Whether a step of a search (search_trail.hh) would delay the other traffic of this link.
+/// requires: an open link of this worker.
+[[nodiscard]] bool would_delay_link(const link_peer&, const publication&) noexcept;
+
+/// Whether a message that is being passed on without a trail may take this link.
 /// requires: an open link of this worker.
 [[nodiscard]] bool may_rescue_over(const link_peer&, const publication&,
                                    const leaf_census&) noexcept;

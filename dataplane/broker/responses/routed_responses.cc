@@ -31,7 +31,8 @@ void routed_responses::import_answer(const publication& routed, const describer&
   std::optional<publication> answer = bare_.rename(routed, subject, routed.item.reply);
   if (!answer) return with_.counts.import_messages_lost.add();
   if (const match_ref targets = answer->match(with_.interest); !targets->services().empty())
-    with_.bridge.apply_imports(*answer, *targets, sender(), now, routed.item.subject);
+    with_.bridge.apply_imports(*answer, *targets, sender(), now,
+                               {.routed_subject = routed.item.subject});
 }
 
 [[gnu::noinline]] void routed_responses::publish_from_link(publication& message,

@@ -80,6 +80,7 @@ void gateway_session::on_info(std::string_view json, instant now) {
   if (!has_sent_info_) offers_.is_peers = !is_outbound() && info.back_pressure;
   if (!has_sent_info_) output_form_.traced_name = protocol::reported_name(info);
   if (!has_sent_info_) terms_.is_wirebird = protocol::is_wirebird_greeting(json);
+  if (!has_sent_info_) output_form_.knows_topology = protocol::knows_topology(json);
   // Every account is in interest-only mode anyway, and there may be thousands.
   const bool is_about_mode = is_read && info.gateway_cmd > protocol::gateway_info::gossip;
   if (!has_sent_info_ || !is_about_mode) tell_info(json, now);
@@ -91,8 +92,10 @@ void gateway_session::register_peer(const route_peer& peer, instant now) {
       flow_.rules.gateway_back_pressure.value_or(true) && end_of_info != std::string::npos;
   if (offers_.is_own) greeting_.insert(end_of_info, R"(,"wirebird_back_pressure":true)");
   write(std::exchange(greeting_, {}));
-  static_cast<void>(register_link(
-      {.announces = !is_outbound(), .takes_interest = is_outbound(), .takes_text = true}));
+  static_cast<void>(register_link({.announces = !is_outbound(),
+                                   .takes_interest = is_outbound(),
+                                   .takes_text = true,
+                                   .region = peer.terms}));
   if (is_outbound()) {
     output_form_.reply_prefix = flow_.rules.gateway.reply_prefix;
     with_.recent->note_all();

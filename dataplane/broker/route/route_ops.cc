@@ -6,6 +6,7 @@
 #include "protocol/route/connect.hh"
 #include "protocol/route/info.hh"
 #include "protocol/route/reported_name.hh"
+#include "protocol/route/wirebird_peer.hh"
 
 #include <string>
 #include <utility>
@@ -93,6 +94,7 @@ void route_session::on_info(std::string_view json, instant now) {
     if (!own_offer_.empty()) peer_offer_ = info.flow;
     if (!peer_offer_.empty()) input_.parser().expect_flow();
     terms_.is_wirebird = !peer_offer_.empty();
+    output_form_.knows_topology = terms_.is_wirebird && protocol::knows_topology(json);
     output_form_.takes_origins = info.lnoc;
     output_form_.traced_name = protocol::reported_name(info);
     terms_.traces = info.proto >= protocol::tracing_route_proto;

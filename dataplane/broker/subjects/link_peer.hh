@@ -29,9 +29,11 @@ struct link_peer {
   bool takes_text = false;   ///< a publisher's worker may write its messages in their final form
   bool is_shared = false;    ///< its interest is shared where shared_interest::covers() allows it
   bool is_wirebird = false;  ///< see protocol/route/wirebird_peer.hh
-  std::uint32_t rank = 0;    ///< of gateways, the lowest serves a queue group
-  std::uint64_t origin = 0;  ///< see link_interest::origin_of()
-  unsigned route = 0;        ///< for routed_leaf: number of the route
+  bool knows_topology = false;  ///< likewise
+  std::uint32_t region = 0;     ///< of a gateway: see search_place
+  std::uint32_t rank = 0;       ///< of gateways, the lowest serves a queue group
+  std::uint64_t origin = 0;     ///< see link_interest::origin_of()
+  unsigned route = 0;           ///< for routed_leaf: number of the route
   std::string origin_name{};
   std::vector<subscription*> entries{};
 

@@ -3,6 +3,7 @@
 #include "dataplane/base/random.hh"
 #include "dataplane/broker/limits.hh"
 #include "dataplane/broker/subjects/link_peer.hh"
+#include "dataplane/broker/types/topology_names.hh"
 
 #include <algorithm>
 
@@ -38,7 +39,7 @@ void match_result::clear() noexcept {
   remote_width_ = 0;
   groups_ = 0;
   routes_ = {};
-  is_literal_ = is_direct_ = false;
+  is_literal_ = is_direct_ = has_entry_groups_ = false;
   links_.clear();
   link_members_.clear();
   if (!std::exchange(has_sets_, false)) return;
@@ -76,6 +77,7 @@ match_ref match_result::without_sets() const {
   copy->is_literal_ = is_literal_;
   copy->crosses_accounts_ = crosses_accounts_;
   copy->has_responses_ = has_responses_;
+  copy->has_entry_groups_ = has_entry_groups_;
   copy->account_ = account_;
   copy->workers_ = workers_;
   copy->routes_.add(routes_);
@@ -113,6 +115,7 @@ void match_result::finish(bool with_cluster) {
               [](const queue_group* a, const queue_group* b) { return a->text() < b->text(); });
   bool has_subgroups = false;
   for_each_queue_name(found_groups_, [&](std::string_view name, auto of_one_name) {
+    if (entry_name::is_one(name)) has_entry_groups_ = true;
     if (name.empty())
       add_links(of_one_name, with_cluster);
     else if (of_one_name.front()->kind != queue_kind::ordinary)
@@ -179,7 +182,8 @@ void match_result::set_literal(bool may_be_reserved) noexcept {
   const auto takes_text = [](const subscription* one) { return peer_of(*one).takes_text; };
   // Only the sliced fan-out draws between the storage engine and the other members.
   const auto is_direct_group = [&] {
-    return first_group_name().size() <= UINT8_MAX && !subgroups(0).has_several() &&
+    return !has_entry_groups_ && first_group_name().size() <= UINT8_MAX &&
+           !subgroups(0).has_several() &&
            (group_ends_.front().weight > 0
                 ? std::ranges::none_of(link_members(0), is_engine_entry)
                 : !has_servers_ && std::ranges::all_of(link_members(0), takes_text));

@@ -174,6 +174,8 @@ class match_result {
   [[nodiscard]] bool has_responses() const noexcept { return has_responses_; }
   /// One of the two above holds.
   [[nodiscard]] bool crosses_accounts() const noexcept { return crosses_accounts_; }
+  /// One of the groups is an entry group of a site (types/topology_names.hh).
+  [[nodiscard]] bool has_entry_groups() const noexcept { return has_entry_groups_; }
 
   [[nodiscard]] pattern_stamp& stamp() noexcept { return stamp_; }
 
@@ -264,6 +266,7 @@ class match_result {
   std::vector<subscription*> link_members_;
   std::vector<reader_set_handle> sets_;
   std::size_t readers_ = 0;  ///< their members
+  bool has_entry_groups_ = false;
 };
 
 /// Results for reuse, so that matching allocates nothing in steady state. One worker.

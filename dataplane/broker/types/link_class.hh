@@ -2,7 +2,6 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <string>
 #include <string_view>
 
 /// The rules that keep a message from reaching a subscription twice in any topology of routes, leaf
@@ -67,17 +66,5 @@ inline constexpr std::string_view loop_detection_prefix = "$LDS.";
 /// An origin counts only within one account. What a leaf node wants from another account through a
 /// stream import has this origin, which no message has. nats-server uses the same name on routes.
 inline constexpr std::string_view no_origin = "_";
-
-/// The link that a message came from.
-struct link_source {
-  [[nodiscard]] link_class of() const noexcept { return static_cast<link_class>(text.front()); }
-  /// The cluster of leaf nodes where it was published; empty: none.
-  [[nodiscard]] std::string_view origin_name() const noexcept {
-    return {text.data() + 1, text.size() - 1};
-  }
-
-  std::string text;          ///< the class in one byte, then the name: as it crosses to a worker
-  std::uint64_t origin = 0;  ///< see link_interest::origin_of()
-};
 
 }  // namespace wirebird::broker

@@ -21,8 +21,6 @@ struct topology {
   const char* name;
   std::vector<node_options> nodes;
   std::size_t failing = 0;  ///< the node whose members leave or refuse
-  /// Refused jobs cross a route of the failing cluster, and then do not return to their hub.
-  bool loses_refused = false;
 };
 
 std::ostream& operator<<(std::ostream& out, const topology& one) {
@@ -39,23 +37,21 @@ node_options in(unsigned cluster, bool has_gateways, std::optional<unsigned> hub
 
 std::vector<topology> topologies() {
   const node_options plain = in(0, false);
-  return {{"route", {plain, plain}},
-          {"leaf", {plain, in(1, false, 0)}},
-          {"hub", {in(1, false, 0), plain}},
-          {"gateway", {in(0, true), in(1, true)}},
-          {"leaf_of_a_cluster", {plain, plain, in(1, false, 0)}},
-          {"cluster_of_hubs", {in(1, false, 0), plain, plain}},
-          {"other_leaf_of_the_hub", {in(1, false, 0), plain, in(2, false, 0)}},
-          {"leaf_behind_a_gateway", {in(0, true), in(1, true), in(2, false, 1)}},
-          {"back_to_the_hub", {plain, in(1, false, 0), in(2, false, 0)}, 1},
-          {"back_to_the_spoke", {in(1, false, 0), plain, in(2, false, 1)}, 1},
-          {"back_from_a_spoke_cluster",
-           {plain, in(1, false, 0), in(1, false, 0), in(2, false, 0)},
-           1,
-           true},
-          {"route_then_hub", {in(1, false, 0), in(1, false, 0), plain}, 1},
-          {"route_then_gateway", {in(0, true), in(0, true), in(1, true)}, 1},
-          {"gateway_then_gateway", {in(0, true), in(1, true), in(2, true)}, 1}};
+  return {
+      {"route", {plain, plain}},
+      {"leaf", {plain, in(1, false, 0)}},
+      {"hub", {in(1, false, 0), plain}},
+      {"gateway", {in(0, true), in(1, true)}},
+      {"leaf_of_a_cluster", {plain, plain, in(1, false, 0)}},
+      {"cluster_of_hubs", {in(1, false, 0), plain, plain}},
+      {"other_leaf_of_the_hub", {in(1, false, 0), plain, in(2, false, 0)}},
+      {"leaf_behind_a_gateway", {in(0, true), in(1, true), in(2, false, 1)}},
+      {"back_to_the_hub", {plain, in(1, false, 0), in(2, false, 0)}, 1},
+      {"back_to_the_spoke", {in(1, false, 0), plain, in(2, false, 1)}, 1},
+      {"back_from_a_spoke_cluster", {plain, in(1, false, 0), in(1, false, 0), in(2, false, 0)}, 1},
+      {"route_then_hub", {in(1, false, 0), in(1, false, 0), plain}, 1},
+      {"route_then_gateway", {in(0, true), in(0, true), in(1, true)}, 1},
+      {"gateway_then_gateway", {in(0, true), in(1, true), in(2, true)}, 1}};
 }
 
 void deny_secrets(auth::user& one) {
@@ -67,7 +63,7 @@ class queue_passes : public testing::TestWithParam<std::tuple<topology, bool>> {
  protected:
   /// `send_jobs` adds the nearer members, and returns the number of jobs that it has published.
   template <typename Scenario>
-  void run(const Scenario& send_jobs, bool loses = false) {
+  void run(const Scenario& send_jobs) {
     const auto& [shape, has_plain] = GetParam();
     for (auto [seed, last] = support::seeds_up_to(2); seed <= last; ++seed) {
       simulation sim(seed, shape.nodes, {.names = {"A"}, .users = {{"denied", "A", deny_secrets}}});
@@ -85,7 +81,7 @@ class queue_passes : public testing::TestWithParam<std::tuple<topology, bool>> {
       const std::size_t lost = sim.count("queue_messages_lost");
       EXPECT_EQ(received + lost, jobs) << "seed " << seed;
       EXPECT_EQ(audit.received, has_plain ? jobs : 0) << "seed " << seed;
-      EXPECT_EQ(lost > 0, loses) << "seed " << seed;
+      EXPECT_EQ(lost, 0U) << "seed " << seed;
       // A member on the worker of the link that brings the jobs leaves without this count.
       EXPECT_TRUE(shape.failing > 0 || sim.count("queue_members_vanished") > 0) << "seed " << seed;
     }
@@ -132,7 +128,7 @@ TEST_P(queue_passes, from_members_that_refuse) {
     sim.settle();
     return publish(20);
   };
-  run(send_jobs, std::get<0>(GetParam()).loses_refused);
+  run(send_jobs);
 }
 
 TEST(queue_passes_from_a_hub, reach_another_server_of_the_spoke_cluster) {

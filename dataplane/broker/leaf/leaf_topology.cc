@@ -1,0 +1,138 @@
+#include "dataplane/broker/leaf/leaf_topology.hh"
+
+#include "dataplane/broker/types/topology_names.hh"
+
+#include <algorithm>
+#include <utility>
+
+namespace wirebird::broker {
+namespace {
+
+bool has_exports(const account_state& account) noexcept {
+  return account.defined != nullptr &&
+         !(account.defined->stream_exports.empty() && account.defined->service_exports.empty());
+}
+
+}  // namespace
+
+leaf_topology::leaf_topology(const collaborators& with, std::string_view server_id,
+                             std::string_view cluster, bool is_open)
+    : with_(with),
+      server_id_(server_id),
+      is_open_(is_open),
+      imports_(with.link, with.table, with.census, with.watchers, server_id) {
+  if (!is_spoke() || cluster.empty()) return;
+  token_ = token_of_site();
+  entries_ = std::make_unique<entry_groups>(with.link, with.table, with.watchers, cluster, token_);
+  with.link.expect_entry_groups();
+}
+
+/// A cluster's name cannot serve, because sites that were installed from one template share it.
+std::uint64_t leaf_topology::token_of_site() const noexcept {
+  return std::min(digest_of(server_id_), with_.routes.lowest_identity());
+}
+
+bool leaf_topology::is_held_by(class_set holders, std::string_view subject) const {
+  std::string buffer;
+  const queue_group* const group =
+      with_.table.find_group(table_subject(subject, with_.link.only_account()->id, buffer), {});
+  return group != nullptr &&
+         std::ranges::any_of(group->remotes.items(), [holders](const subscription* one) {
+           return contains(holders, peer_of(*one).of);
+         });
+}
+
+void leaf_topology::announce_site(bool is_wanted) {
+  const std::string marker = std::string(site_marker_prefix) + hex_of(token_);
+  with_.link.announce(with_.link.only_account()->id, {marker, {}, is_wanted ? 1U : 0U});
+}
+
+void leaf_topology::announce_open() {
+  const account_state& account = *with_.link.only_account();
+  if (!is_spoke() || !is_open_ || !has_receipt_ || !has_exports(account) ||
+      std::exchange(has_announced_open_, true))
+    return;
+  with_.link.announce(account.id, {shared_imports::open_marker(server_id_, account), {}, 1});
+}
+
+void leaf_topology::on_listening() {
+  is_listening_ = true;
+  if (entries_ != nullptr) {
+    token_ = token_of_site();
+    entries_->rename(token_);
+    announce_site(true);
+  }
+  follow_accounts();
+}
+
+void leaf_topology::on_interest_sent(instant now) {
+  has_sent_interest_ = true;
+  if (is_spoke() && is_open_ && has_exports(*with_.link.only_account()))
+    with_.link.request_receipt(now);
+}
+
+void leaf_topology::on_interest_repeated() {
+  if (std::exchange(has_announced_open_, false)) announce_open();
+  if (entries_ == nullptr) return;
+  announce_site(true);
+  entries_->announce_all();
+}
+
+/// The hub reads a PING only after it has written its first list.
+void leaf_topology::on_pong() {
+  has_receipt_ = has_sent_interest_;
+  announce_open();
+}
+
+void leaf_topology::stop() noexcept {
+  is_listening_ = false;
+  site_watch_.reset();
+  dequeue();
+  imports_.stop();
+  if (entries_ != nullptr) entries_->stop();
+}
+
+void leaf_topology::follow_routes() {
+  if (entries_ == nullptr || !is_listening_ || token_of_site() == token_) return;
+  announce_site(false);
+  token_ = token_of_site();
+  announce_site(true);
+  entries_->rename(token_);
+}
+
+void leaf_topology::follow_accounts() {
+  if (!is_listening_) return;
+  if (entries_ != nullptr) entries_->follow_accounts();
+  imports_.follow_accounts();
+  announce_open();
+}
+
+bool leaf_topology::on_subscribe(std::string_view subject) {
+  if (!is_marker(subject)) {
+    // If this cluster has dialled two regions, the subjects of its own leaf nodes come back through
+    // the gateway, and their owners would take that for a loop.
+    return entries_ == nullptr ||
+           !is_held_by(classes(link_class::leaf, link_class::routed_leaf), subject);
+  }
+  if (is_spoke()) return false;
+  if (subject.starts_with(open_marker_prefix)) return is_open_;
+  site_ = subject;
+  std::string buffer;
+  site_watch_.emplace(with_.watchers.watch_marker(
+      std::string(table_subject(subject, with_.link.only_account()->id, buffer)), *this));
+  with_.link.flow().tasks.wake(*this);
+  return true;
+}
+
+void leaf_topology::on_unsubscribe(std::string_view subject) {
+  if (subject != site_) return;
+  site_.clear();
+  site_watch_.reset();
+  with_.link.flow().tasks.wake(*this);
+}
+
+void leaf_topology::step(instant /*now*/) {
+  with_.link.set_site(site_, !site_.empty() && is_held_by(classes(link_class::gateway), site_));
+}
+
+}  // namespace wirebird::broker

@@ -1,0 +1,130 @@
+// The messages of a peer that need the rules of protocol/route/TOPOLOGY.md.
+#include "dataplane/broker/link/link_session.hh"
+#include "dataplane/broker/message/mapped_subject.hh"
+#include "dataplane/broker/message/rescue_limits.hh"
+#include "dataplane/broker/message/search_trail.hh"
+#include "protocol/request_info.hh"
+#include "protocol/route/arguments.hh"
+#include "protocol/route/gateway.hh"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+
+namespace wirebird::broker {
+namespace {
+
+/// Whether every message with this subject gets another one.
+bool is_always_renamed(const publication& message, subject_mapper& mapper) {
+  const std::string_view subject = message.item.subject;
+  const protocol::subject_mapping* const mapping = mapping_for(*message.from.account, subject);
+  return mapping != nullptr && !mapping->is_random() && mapper.apply(*mapping, subject) != subject;
+}
+
+/// Whether this cluster or a leaf node below it wants the subject.
+bool is_wanted_below_hubs(const match_result& plan) noexcept {
+  const auto hubs = std::ranges::count_if(plan.links(), [](const subscription* one) {
+    return !one->retired && peer_of(*one).of == link_class::hub;
+  });
+  return plan.has_responses() || plan.fan_out() > static_cast<std::size_t>(hubs);
+}
+
+}  // namespace
+
+void link_session::set_site(std::string_view marker, bool is_in_other_region) {
+  WIREBIRD_ASSERT(terms_.link == link_class::leaf);
+  output_form_.site = marker;
+  source_.set(link_source(source_), is_in_other_region ? marker : "");
+}
+
+[[gnu::noinline]] void link_session::publish_search(publication& message, std::string_view queues,
+                                                    instant now) {
+  message.item.count = 1;
+  std::optional<search_trail> trail = search_trail::read(last_name_in(queues));
+  if (!trail || !output_form_.knows_topology || passes_in(queues) == 0)
+    return flow_.counts.queue_messages_lost.add();
+  const std::string_view names = queues.substr(0, queues.rfind(' '));
+  if (has_entry_groups_ &&
+      entry_choice::is_own(last_name_in(names), *with_.interest.match(message.key())))
+    return publish_at_edge(message, names, now);
+
+  const search_place& self = with_.output.links.place();
+  const std::string_view site = output_form_.site;
+  trail->arrive(
+      source_, id(),
+      site.empty() ? std::nullopt : read_hex<std::uint64_t>(site.substr(site_marker_prefix.size())),
+      self);
+  std::optional<publication> copy = message.view();
+  if (is_leaf_connection(terms_.link)) {
+    // The first copy has served all groups behind a mapping, and no mapping applies a second time.
+    const bool is_renamed = is_always_renamed(message, with_.mapper);
+    if (is_renamed && terms_.link == link_class::hub)
+      trail->bar_members(self);
+    else if (trail->is_return() ? would_be_exported_again(message) : is_renamed)
+      return flow_.counts.queue_messages_lost.add();
+    // The header has been rewritten on the way, and would now name an account that has not asked.
+    std::string pieces;
+    if (const std::string_view block = headers_of(message, pieces);
+        trail->is_return() && protocol::mentions_request_info(block)) {
+      std::string headers;
+      protocol::append_request_headers(headers, block, "{}");
+      copy = links_.mapped().with_headers(message, headers);
+      if (!copy) return flow_.counts.deliveries_no_memory.add();
+    }
+  }
+  // The request may have returned to its own site after a gateway has given it a prefix. The hub
+  // would not send the answer back to the leaf node from which it has come.
+  if (const std::string_view reply = protocol::bare_reply(copy->item.reply);
+      terms_.link == link_class::hub && reply.size() != copy->item.reply.size() &&
+      is_wanted_below_hubs(*with_.interest.match(reply, message.from.account->id)))
+    copy->item.reply = reply;
+  // An open record for another worker has the source of the preceding message.
+  with_.output.end();
+  links_.search_source.set(source_, trail->name());
+  copy->from.link = &links_.search_source;
+  publish_in_account(*copy, names, now);
+}
+
+void link_session::publish_through_imports(publication& message, const match_result& plan,
+                                           std::string_view queues, instant now) {
+  message.item.count = 1;
+  import_terms terms{.applied = wanted_.shared_imports()};
+  const session_summary sender = describe_in(*message.from.account);
+  if (!has_entry_groups_ || is_server_subject(message.item.subject)) {
+    if (passes_in(queues) == 0) with_.bridge.apply_imports(message, plan, sender, now, terms);
+    return publish_in_account(message, queues, now);
+  }
+  entry_choice& entry = links_.entry();
+  entry.read(queues, plan);
+  if (!entry.ends_at_imports()) {
+    publication confined = message.view();
+    confined.from.link = &confined_source_;
+    terms.entry = &entry;
+    with_.bridge.apply_imports(confined, plan, sender, now, terms);
+  }
+  if (!entry.is_passed_on() || !entry.other_names().empty())
+    publish_in_account(message, entry.other_names(), now);
+}
+
+void link_session::publish_mapped(publication& mapped, const publication& original, bool is_random,
+                                  std::string_view queues, instant now) {
+  if (terms_.link == link_class::hub) mapped.from.link = &confined_source_;
+  entry_choice* entry = nullptr;
+  if (has_entry_groups_) {
+    entry = &links_.entry();
+    entry->read(queues, *with_.interest.match(original.key()));
+  }
+  const bool is_passed_on = passes_in(queues) > 0;
+  if (const match_ref plan = with_.interest.match(mapped.key());
+      !plan->services().empty() && !(entry == nullptr ? is_passed_on : entry->ends_at_imports()))
+    with_.bridge.apply_imports(mapped, *plan, describe_in(*mapped.from.account), now,
+                               {.entry = entry});
+  // The peer could name no group of the new subject.
+  if (entry == nullptr)
+    return publish_in_account(mapped, is_passed_on ? std::optional(queues) : std::nullopt, now);
+  // Another server may draw the old subject for the copy that names the entry group.
+  const auto groups = entry->groups_in(mapped, *with_.interest.match(mapped.key()), is_random);
+  if (!is_passed_on || groups != "") publish_in_account(mapped, groups, now);
+}
+
+}  // namespace wirebird::broker
