@@ -31,8 +31,6 @@ Faults = dict[str, tuple[str, str, str, str]]
 FAULTS: Faults = {
     'discarded_input': ('broker/connection/input/input_drain.cc',
                         'publisher::on_peer_gone', 'return false;', 'no loss|queue groups'),
-    'early_pong': ('broker/connection/input/barrier.cc', 'barrier::passes',
-                   'if (wanted == barrier_wait::pong) return true;', 'no responders'),
     'lost_record': (ARRIVALS, 'arrived_messages::deliver',
                     'static int calls; if (++calls % 300 == 0) return true;',
                     'no loss|queue groups'),

@@ -85,9 +85,17 @@ void checker::on_link_closed(const node& at, std::string_view reason) {
   const bool has_leaving_hub = std::ranges::any_of(world_.nodes, [&at](const auto& each) {
     return each->is_running() && each->is_leaving() && at.options.hub == each->options.cluster;
   });
-  if (!world_.record.has_link_fault && !links_may_close && !has_leaving_hub)
+  if (!world_.record.has_link_fault && !links_may_close && !has_leaving_hub &&
+      !known_->may_close_link())
     fail("isolation", "a healthy link of " + at.name + " was closed: " + std::string(reason));
   world_.record.has_link_fault = true;
+}
+
+void checker::on_engine_link_closed(const node& at) {
+  // The engine repeats refused interest only on a new connection (docs/limits.md).
+  if (at.count("route_interest_refused") > 0) return;
+  if (!at.is_leaving() && !links_may_close && !known_->may_close_link())
+    fail("isolation", at.name + " has closed a link of the storage engine");
 }
 
 bool checker::is_satisfied() const {

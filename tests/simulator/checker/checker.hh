@@ -42,6 +42,8 @@ class exceptions {
                                        const subscription&) {
     return false;
   }
+  /// Whether a server has met a limit in this period at which it closes a link.
+  [[nodiscard]] virtual bool may_close_link() { return false; }
   /// The traffic of a period has ended, and rule::at_rest() follows.
   virtual void on_silence() {}
   virtual void on_new_period() {}
@@ -68,6 +70,7 @@ class checker {
   /// The scenario breaks or adds a link.
   void on_link_fault();
   void on_link_closed(const node&, std::string_view reason);
+  void on_engine_link_closed(const node&);
   /// Whether the period could end without a new violation.
   [[nodiscard]] bool is_satisfied() const;
   void report_violations();
@@ -97,6 +100,8 @@ class checker {
 /// Whether the subscription was gone before the period began. A subscription with a maximum lasts
 /// beyond its UNSUB, until it has got that many messages.
 [[nodiscard]] bool was_gone_in_period(const history&, const subscription&);
+/// Whether the present permissions of the subscriber's user deny the message.
+[[nodiscard]] bool is_denied(const simulation&, const message&, const subscription&);
 /// Whether a server may have chosen this queue member for a message that its permissions deny.
 [[nodiscard]] bool may_have_refused(const simulation&, const message&, const subscription& member);
 /// Whether the choice of a queue member may have sent either message along an unusual path.

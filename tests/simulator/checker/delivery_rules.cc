@@ -83,7 +83,14 @@ class addressed_rule final : public rule {
 
 /// Guarantee 2.
 class at_most_once_rule final : public rule {
-  std::string on_delivery(const simulation&, const delivery& got) override {
+  std::string on_delivery(const simulation& world, const delivery& got) override {
+    const std::string wrong = find_repetition(got);
+    return wrong.empty() || world.checks.known().is_waived("at most once", got.what, got.to)
+               ? ""
+               : wrong;
+  }
+
+  static std::string find_repetition(const delivery& got) {
     if (got.to.has(got.what)) return "came twice";
     for (const subscription* const other : got.what.members)
       if (other->queue == got.to.queue && other->owner->account == got.to.owner->account)
@@ -122,15 +129,18 @@ bool was_gone_in_period(const history& record, const subscription& one) {
   return (one.max == 0 ? one.ended : one.gone) < record.period_start;
 }
 
-bool may_have_refused(const simulation& world, const message& sent, const subscription& member) {
-  const history& record = world.record;
-  if (member.queue.empty() || was_gone_in_period(record, member) || !record.matches(sent, member))
-    return false;
+bool is_denied(const simulation& world, const message& sent, const subscription& to) {
+  const auto user = std::ranges::find(world.accounts.users, to.owner->user, &user_options::name);
+  if (user == world.accounts.users.end() || !user->configure) return false;
   auth::user login;
-  for (const user_options& each : world.accounts.users)
-    if (each.name == member.owner->user && each.configure) each.configure(login);
-  const std::string subject = record.subject_in(member.owner->account, sent);
-  return login.may && !auth::may_deliver(*login.may, subject, member.queue);
+  user->configure(login);
+  const std::string subject = world.record.subject_in(to.owner->account, sent);
+  return login.may && !auth::may_deliver(*login.may, subject, to.queue);
+}
+
+bool may_have_refused(const simulation& world, const message& sent, const subscription& member) {
+  return !member.queue.empty() && !was_gone_in_period(world.record, member) &&
+         world.record.matches(sent, member) && is_denied(world, sent, member);
 }
 
 bool may_take_detour(const simulation& world, const delivery& got, const message& overtaker) {

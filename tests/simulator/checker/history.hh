@@ -34,9 +34,9 @@ struct message {
   std::size_t number = 0;                 ///< its index in the history
   std::uint64_t stream_end = UINT64_MAX;  ///< the offset of its end in the publisher's output
   moment sent{};
-  moment confirmed{};  ///< by a PONG
+  moment confirmed{};       ///< by a PONG
+  bool is_refused = false;  ///< by the reason code of its MQTT acknowledgement
   moment first_delivered{};
-  moment refused{};                            ///< by a 503
   std::vector<const subscription*> members{};  ///< the queue members that have received it
   unsigned responses = 0;                      ///< that have reached the requester
   unsigned no_responders = 0;                  ///< 503 replies
@@ -55,8 +55,9 @@ struct subscription {
   message* request = nullptr;     ///< whose inbox it is
   std::optional<duration> response_delay{};
   moment sent{};
-  moment confirmed{};  ///< by a PONG
-  moment ended{};      ///< by UNSUB with or without a maximum, or with the connection
+  moment confirmed{};       ///< by a PONG
+  bool is_refused = false;  ///< by its SUBACK
+  moment ended{};           ///< by UNSUB with or without a maximum, or with the connection
   moment end_confirmed{};
   moment gone{};  ///< its server has it no more, or will not once it has read the input so far
   std::size_t max = 0;  ///< of its UNSUB; 0: none

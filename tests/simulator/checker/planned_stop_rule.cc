@@ -24,6 +24,7 @@ class planned_stop_rule final : public rule {
   [[nodiscard]] std::string at_rest(const simulation& world) const override {
     const history& record = world.record;
     if (!record.planned_grace) return "";
+    exceptions& known = world.checks.known();
     const duration grace = *record.planned_grace;
     const auto is_at_fault = [grace](const subscription* member) {
       return member->response_delay.value_or(duration::max()) > grace ||
@@ -36,7 +37,8 @@ class planned_stop_rule final : public rule {
         if (sent.inbox != nullptr && !sent.inbox->ended && sent.responses == 0 &&
             member.confirmed < record.period_start && stays(*sent.publisher) &&
             record.matches(sent, member) && std::ranges::none_of(sent.members, is_at_fault) &&
-            has_lasting_path(sent.publisher->home, member.owner->home))
+            has_lasting_path(sent.publisher->home, member.owner->home) && known.may_publish(sent) &&
+            known.may_deliver(sent, member) && !known.is_waived("planned stop", sent, member))
           return describe(sent) + " got no answer, although " + describe(*member.owner) + " stays";
       }
     }

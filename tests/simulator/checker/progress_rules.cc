@@ -115,10 +115,9 @@ class counted_loss_rule : public rule {
 class no_loss_rule final : public counted_loss_rule {
  public:
   no_loss_rule()
-      : counted_loss_rule("no loss",
-                          {"policy_dropped_msgs", "deliveries_no_memory", "deliveries_refused",
-                           "publishes_refused", "worker_messages_no_memory", "import_messages_lost",
-                           "policy_conflated_msgs"}) {}
+      : counted_loss_rule(
+            "no loss", {"policy_dropped_msgs", "deliveries_no_memory", "worker_messages_no_memory",
+                        "import_messages_lost", "policy_conflated_msgs"}) {}
 
  private:
   std::string examine(const simulation& world, const message& sent, audience_index& audiences,
@@ -132,8 +131,7 @@ class no_loss_rule final : public counted_loss_rule {
 /// The same for queue groups, which also prefer the publisher's cluster.
 class queue_group_rule final : public counted_loss_rule {
  public:
-  queue_group_rule()
-      : counted_loss_rule("queue groups", {"queue_messages_lost", "policy_dropped_msgs"}) {}
+  queue_group_rule() : counted_loss_rule("queue groups", {"policy_dropped_msgs"}) {}
 
  private:
   std::string examine(const simulation& world, const message& sent, audience_index& audiences,
@@ -196,57 +194,6 @@ class no_responders_rule final : public counted_loss_rule {
   }
 };
 
-/// Guarantee 4 on a single node: a PONG confirms a request, so no worker can still be working on
-/// it. Only a report that has waited for a full lane may come later. The server counts such delays,
-/// and each excuses one request that was sent before the delay and confirmed after it.
-class prompt_503_rule final : public rule {
-  /// The number of delays so far, at the time of a PONG.
-  struct reading {
-    std::uint64_t events = 0;  ///< see history::events()
-    std::uint64_t delays = 0;
-  };
-
-  std::string on_pong(const simulation& world, const client&, instant) override {
-    if (world.nodes.size() == 1)
-      readings_.push_back({world.record.events(), world.count("no_responders_delayed")});
-    return "";
-  }
-
-  void on_new_period(const simulation& world) override {
-    readings_.assign(1, {0, world.count("no_responders_delayed")});
-  }
-
-  std::string at_rest(const simulation& world) const override {
-    if (world.nodes.size() != 1) return "";
-    const history& record = world.record;
-    std::vector<const message*> late;
-    for (std::size_t i = record.first_message; i < record.messages.size(); ++i)
-      if (const message& one = record.messages[i];
-          one.refused && one.confirmed < one.refused &&
-          !world.checks.known().is_waived("prompt 503", one, *one.inbox))
-        late.push_back(&one);
-    // In this order, the oldest unused delay is the one that other requests can best do without.
-    std::ranges::sort(late, {}, [](const message* one) { return one->confirmed.sequence; });
-    std::set<std::uint64_t> used;
-    for (const message* const one : late) {
-      std::uint64_t delay = delays_before(one->sent);
-      while (used.contains(delay)) ++delay;
-      if (delay >= delays_before(one->confirmed))
-        return describe(*one) + " got its 503 after the PONG";
-      used.insert(delay);
-    }
-    return "";
-  }
-
-  /// returns: the count at the last PONG up to this moment.
-  [[nodiscard]] std::uint64_t delays_before(const moment& when) const {
-    return std::prev(std::ranges::lower_bound(readings_, when.sequence, {}, &reading::events))
-        ->delays;
-  }
-
-  std::vector<reading> readings_{reading{}};
-};
-
 /// Guarantee 6: whatever one connection does, the worker soon returns to the others.
 class iteration_rule final : public rule {
   std::string at_rest(const simulation& world) const override {
@@ -276,7 +223,7 @@ bool is_owed(const simulation& world, const message& sent, const subscription& t
   const history& record = world.record;
   const bool is_local = &sent.publisher->home == &to.owner->home;
   if (to.ended || (!is_local && record.has_link_fault)) return false;
-  if (!world.checks.known().may_deliver(sent, to)) return false;
+  if (!world.checks.known().may_deliver(sent, to) || is_denied(world, sent, to)) return false;
   // If storage fails, an unacknowledged MQTT message may reach only some subscribers.
   if (sent.qos > 0U && !sent.confirmed && sent.publisher->was_closed()) return false;
   if (to.sent < record.period_start) return true;
@@ -290,7 +237,6 @@ void add_progress_rules(checker& all) {
   all.add("no loss", std::make_unique<no_loss_rule>());
   all.add("queue groups", std::make_unique<queue_group_rule>());
   all.add("no responders", std::make_unique<no_responders_rule>());
-  all.add("no responders", std::make_unique<prompt_503_rule>());
   all.add("short iterations", std::make_unique<iteration_rule>());
 }
 

@@ -62,7 +62,12 @@ mqtt_client::mqtt_client(simulation& world, node& server, const client_options& 
                                        (has_will ? 0x04U | session.will_qos << 3U : 0));
   const bool is_version_5 = session.receive_maximum != 0;
   std::string body = with_length("MQTT") + (is_version_5 ? '\5' : '\4') + flags + two_bytes(0);
-  body += property_block('\x21' + two_bytes(session.receive_maximum) + session.connect_properties);
+  std::string properties = '\x21' + two_bytes(session.receive_maximum);
+  if (const std::uint32_t seconds = session.session_expiry_seconds; seconds != 0)
+    properties += '\x11' + two_bytes(seconds >> 16U) + two_bytes(seconds);
+  if (session.packet_bytes_max != 0)
+    properties += '\x27' + two_bytes(0) + two_bytes(session.packet_bytes_max);
+  body += property_block(properties);
   body += with_length(session.client_id.empty() ? "device" + std::to_string(number)
                                                 : session.client_id);
   if (has_will) body += property_block() + with_length(session.will_topic) + with_length("will");
@@ -78,9 +83,9 @@ std::string mqtt_client::property_block(const std::string& properties) const {
   return login.receive_maximum != 0 ? with_variable_length(properties) : "";
 }
 
-std::string mqtt_client::expect(moment& confirmed) {
+std::string mqtt_client::expect(moment& confirmed, bool* is_refused) {
   if (++last_id_ == 0) ++last_id_;
-  unconfirmed_[last_id_] = &confirmed;
+  unconfirmed_[last_id_] = {&confirmed, is_refused};
   return two_bytes(last_id_);
 }
 
@@ -90,17 +95,22 @@ subscription& mqtt_client::subscribe(const std::string& filter, unsigned qos) {
   if (subscription* const replaced = std::exchange(filters_[filter], &made))
     replaced->ended = made.sent;
   if (!login.is_checked) made.ended = made.sent;
-  send_packet(
-      first_byte_of(packet_type::subscribe, 2),
-      expect(made.confirmed) + property_block() + with_length(filter) + static_cast<char>(qos));
+  send_packet(first_byte_of(packet_type::subscribe, 2), expect(made.confirmed, &made.is_refused) +
+                                                            property_block() + with_length(filter) +
+                                                            static_cast<char>(qos));
   return made;
 }
 
 void mqtt_client::unsubscribe(const std::string& filter) {
   subscription& gone = *filters_.at(filter);
-  gone.ended = world_.record.stamp();
+  gone.ended = unsubscribed_[gone.subject] = world_.record.stamp();
   send_packet(first_byte_of(packet_type::unsubscribe, 2),
               expect(gone.end_confirmed) + property_block() + with_length(filter));
+}
+
+bool mqtt_client::has_unsubscribed(const subscription& filter) const {
+  const auto found = unsubscribed_.find(filter.subject);
+  return found != unsubscribed_.end() && filter.sent < found->second;
 }
 
 message& mqtt_client::publish(const std::string& topic, unsigned qos, bool retains,
@@ -111,8 +121,8 @@ message& mqtt_client::publish(const std::string& topic, unsigned qos, bool retai
                                             .qos = qos,
                                             .is_retained = retains});
   send_packet(first_byte_of(packet_type::publish, qos << 1U | (retains ? 1U : 0U)),
-              with_length(topic) + (qos > 0 ? expect(made.confirmed) : "") + property_block() +
-                  payload_of(made));
+              with_length(topic) + (qos > 0 ? expect(made.confirmed, &made.is_refused) : "") +
+                  property_block() + payload_of(made));
   if (is_open() && qos < 2) made.stream_end = sent_bytes();
   return made;
 }
@@ -188,11 +198,12 @@ void mqtt_client::on_packet(unsigned first_byte, std::string_view body) {
   } else if (type == packet_type::pubrel) {
     send_packet(first_byte_of(packet_type::pubcomp), two_bytes(id));
   } else if (const auto answered = unconfirmed_.extract(id)) {
-    *answered.mapped() = world_.record.stamp();
+    *answered.mapped().confirmed = world_.record.stamp();
     if (!is_refusal) return;
+    if (answered.mapped().is_refused != nullptr) *answered.mapped().is_refused = true;
     world_.expect(may_be_closed, "isolation", "a filter of " + describe(*this) + " was refused");
     for (const auto& [filter, each] : filters_)
-      if (&each->confirmed == answered.mapped()) each->ended = each->confirmed;
+      if (&each->confirmed == answered.mapped().confirmed) each->ended = each->confirmed;
   } else {
     world_.checks.fail("protocol", describe(*this) + " got an unknown acknowledgement");
   }

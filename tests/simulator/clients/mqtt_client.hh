@@ -8,9 +8,10 @@ namespace wirebird::simulator {
 struct mqtt_options {
   std::string client_id{};  ///< empty: one of its own
   bool is_clean = true;
-  std::uint16_t receive_maximum = 0;  ///< unless 0, it uses MQTT 5
-  std::string connect_properties{};   ///< further ones, encoded; only with MQTT 5
-  std::string will_topic{};           ///< empty: it has no will
+  std::uint16_t receive_maximum = 0;         ///< unless 0, it uses MQTT 5
+  std::uint32_t session_expiry_seconds = 0;  ///< only with MQTT 5; UINT32_MAX: never
+  std::uint16_t packet_bytes_max = 0;        ///< only with MQTT 5; 0: no limit
+  std::string will_topic{};                  ///< empty: it has no will
   unsigned will_qos = 0;
   bool is_checked = true;  ///< false: the checker does not see what it receives
 };
@@ -38,6 +39,8 @@ class mqtt_client final : public client {
   [[nodiscard]] bool has_filter(const std::string& filter) const {
     return filters_.contains(filter);
   }
+  /// Whether it has sent an UNSUBSCRIBE for this filter since the session got it.
+  [[nodiscard]] bool has_unsubscribed(const subscription&) const;
   /// PUBACK or PUBCOMP confirms the message.
   message& publish(const std::string& topic, unsigned qos = 0, bool retains = false,
                    std::size_t bytes = 0);
@@ -64,6 +67,12 @@ class mqtt_client final : public client {
   bool acknowledges = true;
 
  private:
+  /// What an acknowledgement sets.
+  struct awaited {
+    moment* confirmed = nullptr;
+    bool* is_refused = nullptr;  ///< may be null
+  };
+
   std::size_t parse(std::string_view unparsed) override;
   void on_end() override;
   void on_packet(unsigned first_byte, std::string_view body);
@@ -73,10 +82,11 @@ class mqtt_client final : public client {
   /// returns: the properties with their length; nothing for MQTT 3.1.1.
   [[nodiscard]] std::string property_block(const std::string& properties = "") const;
   /// returns: a new packet identifier, whose acknowledgement sets the moment.
-  std::string expect(moment& confirmed);
+  std::string expect(moment& confirmed, bool* is_refused = nullptr);
 
   std::map<std::string, subscription*> filters_;
-  std::map<std::uint16_t, moment*> unconfirmed_;
+  std::map<std::string, moment> unsubscribed_;  ///< the last time, by subject
+  std::map<std::uint16_t, awaited> unconfirmed_;
   moment unrecorded_confirmed_;
   std::uint16_t last_id_ = 0;
   std::size_t pings_ = 0;

@@ -155,7 +155,6 @@ void nats_client::on_no_responders(std::string_view inbox) {
       sid < record.subscriptions.size() ? record.subscriptions[sid].request : nullptr;
   if (request != nullptr && request->publisher == this) {
     ++request->no_responders;
-    request->refused = record.stamp();
   } else if (!accepts_unrecorded) {
     world_.checks.fail("intact", describe(*this) + " got a 503 on " + std::string(inbox));
   }

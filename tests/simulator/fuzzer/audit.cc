@@ -1,7 +1,5 @@
 #include "tests/simulator/fuzzer/audit.hh"
 
-#include "dataplane/auth/permission.hh"
-#include "dataplane/broker/options.hh"
 #include "protocol/subject.hh"
 #include "tests/simulator/fuzzer/fuzzed_run.hh"
 
@@ -48,7 +46,6 @@ std::vector<std::string> audit::subjects_in(const std::string& account) const {
 
 void audit::publish() {
   limits_met_before_ = limits_met();
-  lost_before_ = world_.count("queue_messages_lost");
   for (const subscription& each : world_.record.subscriptions)
     if (!each.ended) live_.push_back(&each);
   const std::vector<std::string>& names = world_.accounts.names;
@@ -104,60 +101,42 @@ std::vector<arrival> audit::arrivals_of(const probe& sent) const {
 }
 
 bool audit::is_entitled(const subscription& to, const arrival& copy) const {
-  if (!is_addressed(to, copy)) return false;
-  const std::optional<auth::permissions> may = setup_.permissions_of(*to.owner);
-  return !may || auth::may_deliver(*may, copy.subject, to.queue);
+  return is_addressed(to, copy) && setup_.permits(to, copy.subject);
 }
 
-/// The known faults in which a queue member of another worker or server refuses a message, and the
-/// search for another member ends with a counted loss (protocol/route/README.md).
+/// The limits of the search for another member, once one has refused the message (docs/limits.md).
 bool audit::may_end_search(const probe& sent, std::string_view queue) const {
-  if (world_.count("queue_messages_lost") == lost_before_) return false;
-  const node& from = sent.publisher->home;
   const std::vector<arrival> copies = arrivals_of(sent);
   return std::ranges::any_of(copies, [&](const arrival& copy) {
     const auto refuses = [&](const subscription* member) {
-      const node& home = member->owner->home;
-      return member->queue == queue && (&home != &from || home.options.workers > 1) &&
-             is_addressed(*member, copy) && !is_entitled(*member, copy);
+      return member->queue == queue && is_addressed(*member, copy) && !is_entitled(*member, copy);
     };
-    // Only one of several imports into an account serves a group, and the search stays with it.
     const bool has_other_import = std::ranges::count(copies, copy.account, &arrival::account) > 1;
-    // A peer without FLOW would give a second copy to its plain subscribers, recorded or not.
-    const bool would_repeat = world_.nodes.size() > 1 && from.rules().route.connections_max == 0;
-    // A copy that crosses the importer's leaf connection cannot return to the exporter's members.
-    const bool may_cross_as_copy =
-        !setup_.is_predictable() && copy.account != sent.publisher->account;
-    return (has_other_import || would_repeat || may_cross_as_copy) &&
-           std::ranges::any_of(live_, refuses);
+    return (has_other_import || setup_.has_plain_route()) && std::ranges::any_of(live_, refuses);
   });
 }
 
 std::string audit::verify_probe(std::size_t number,
                                 std::map<receipt, unsigned>& unexplained) const {
-  const probe& sent = probes_[number];
-  const std::vector<arrival> copies = arrivals_of(sent);
-  // If both ends of a leaf connection apply an import, each of them makes a copy. An importer's
-  // members then also belong to the exporter's group of the same name.
-  const bool is_copied_twice = !setup_.is_predictable() && copies.size() > 1;
   // As in nats-server, a group gets one message even if several of its account's imports match.
   std::map<std::string, unsigned> groups;
-  for (const arrival& copy : copies) {
-    const bool may_repeat = is_copied_twice && copy.account != sent.publisher->account;
+  for (const arrival& copy : arrivals_of(probes_[number])) {
+    const bool may_repeat =
+        setup_.may_import_twice() && copy.account != probes_[number].publisher->account;
     for (const subscription* const to : live_) {
       if (!is_entitled(*to, copy)) continue;
       const auto found = unexplained.extract({number, to, copy.subject});
       const unsigned count = found ? found.mapped() : 0;
       if (!to->queue.empty())
-        groups[is_copied_twice ? to->queue : to->queue + " in " + copy.account] += count;
+        groups[to->queue + " in " + copy.account] += count;
       else if (count == 0 || (count > 1 && !may_repeat))
         return "has reached SUB " + to->subject + " " + std::to_string(to->sid) + " of " +
                describe(*to->owner) + " " + std::to_string(count) + " times";
     }
   }
   for (const auto& [name, count] : groups)
-    if ((count == 0 && !may_end_search(sent, name.substr(0, name.find(' ')))) ||
-        (count > 1 && !is_copied_twice))
+    if ((count > 1 && !setup_.may_import_twice()) ||
+        (count == 0 && !may_end_search(probes_[number], name.substr(0, name.find(' ')))))
       return "has reached " + name + " " + std::to_string(count) + " times";
   return "";
 }

@@ -61,7 +61,6 @@ class audit {
   std::vector<const message*> requests_;
   std::map<receipt, unsigned> received_;
   std::uint64_t limits_met_before_ = 0;
-  std::uint64_t lost_before_ = 0;  ///< queue messages
 };
 
 }  // namespace wirebird::simulator::fuzzer

@@ -6,13 +6,6 @@
 
 namespace wirebird::simulator::fuzzer {
 
-close_causes::close_causes(simulation& world, const setup& of_input)
-    : world_(world), setup_(of_input) {
-  using enum feature;
-  world.checks.links_may_close = of_input.has(faults) || of_input.has(stops) ||
-                                 of_input.has(small_limits) || of_input.has(small_memory);
-}
-
 bool close_causes::explains(const client& closed, std::string_view reason,
                             bool may_fill_arena) const {
   using enum feature;
@@ -20,8 +13,7 @@ bool close_causes::explains(const client& closed, std::string_view reason,
   const auto* const device = dynamic_cast<const mqtt_client*>(&closed);
   if (reason.starts_with("Slow Consumer"))
     return closed.has_stopped_reading || has_limits || may_fill_arena;
-  if (reason == "Stale Connection")
-    return closed.has_stopped_reading || silent_.contains(&closed) || has_limits;
+  if (reason == "Stale Connection") return closed.has_stopped_reading || silent_.contains(&closed);
   if (reason.starts_with("Maximum") && has_limits) return true;
   if (reason == "Kicked") return setup_.has(monitoring) && setup_.has(departures);
   if (reason == "Server Shutdown") return closed.home.is_leaving();

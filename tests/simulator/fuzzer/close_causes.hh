@@ -15,7 +15,7 @@ namespace wirebird::simulator::fuzzer {
 class close_causes {
  public:
   /// Both arguments outlive this.
-  close_causes(simulation&, const setup&);
+  close_causes(simulation& world, const setup& of_input) : world_(world), setup_(of_input) {}
 
   /// The client has sent something that the server may refuse.
   void on_bad_input(const client& from) { misbehaving_.insert(&from); }

@@ -22,6 +22,10 @@ constexpr std::size_t sent_messages_max = 1500;
 constexpr std::uint64_t iterations_max = 20'000;
 
 constexpr duration arena_wait_max = 1min;
+/// "A few seconds after there is room again, the server gets the missing subscriptions by itself."
+constexpr duration recovery_time_max = 10s;
+/// A peer that is asked to repeat its interest begins within a second.
+constexpr duration repetition_delay = 2s;
 
 /// The longest time for which a server remembers the way back for a response.
 constexpr duration reply_lifetime = 2min + 10s;
@@ -140,9 +144,7 @@ void fuzzed_run::perform(std::uint64_t record) {
 /// The rules in this list need a scenario that is made for them. The others hold for every input,
 /// apart from the waivers for single events.
 void fuzzed_run::choose_rules() {
-  for (const char* const each :
-       {"short iterations", "planned stop", "light publishers", "no standstill", "newest value",
-        "redelivery order", "no loss in a session"})
+  for (const char* const each : {"short iterations", "light publishers", "no standstill"})
     sim_.checks.waive(each);
   sim_.checks.add("short iterations apart from bytes", std::make_unique<short_iteration_rule>());
 }
@@ -189,9 +191,8 @@ void fuzzed_run::end_shortages() {
     if (each.max != 0 && !each.gone) static_cast<nats_client*>(each.owner)->unsubscribe(each);
   if (engine_ != nullptr) engine_->delay = {};
   reload_nodes([this](const node& each) { return waivers_.is_stale(each); });
-  for (const node* const each : sim_.running_nodes())
-    if (close_refusing_links(sim_, *each)) engine_->restart(1ms, 0);
   sim_.run(2ms);
+  wait_for_recovery();
   // An MQTT session withholds messages until a call that a lost link has carried times out.
   if (has(feature::mqtt) && (has(feature::faults) || has(feature::stops)))
     sim_.run(mqtt::mqtt_rules().api_timeout);
@@ -206,6 +207,17 @@ void fuzzed_run::end_shortages() {
     sim_.run(100ms);
     settle(none);
   }
+}
+
+void fuzzed_run::wait_for_recovery() {
+  const auto is_refusing = [this] {
+    return std::ranges::any_of(sim_.running_nodes(),
+                               [](const node* each) { return has_refusing_link(*each); });
+  };
+  // The limit of a leaf connection lasts until the audit lifts it.
+  const instant limit = sim_.now() + recovery_time_max;
+  while (is_refusing() && sim_.now() < limit) sim_.run(1s);
+  sim_.run(repetition_delay);
 }
 
 bool fuzzed_run::run_audit() {
@@ -236,6 +248,7 @@ void fuzzed_run::finish() {
     if (std::exchange(setup_.has_limits, false)) reload_nodes([](const node&) { return true; });
     end_shortages();
   }
+  closes_.verify(all_clients_, sent_bytes_);
   if (sim_.checks.has_failed()) return;
   for (client* const each : all_clients_) each->number % 2 == 0 ? each->close() : each->reset();
   sim_.settle();

@@ -53,9 +53,10 @@ class fuzzed_run {
   // fuzzed_run.cc
   [[nodiscard]] static std::span<const operation> operations();
   void choose_rules();
-  /// Does what an operator would do before the audit: frees the heap, completes a reload, and
-  /// reconnects the links that report refused interest.
+  /// Does what an operator would do before the audit: frees the heap and completes a reload.
   void end_shortages();
+  /// Waits until the links have got the interest again that they had refused.
+  void wait_for_recovery();
   /// returns: false if a limit or a policy has interfered, or if a full arena has cost a client its
   /// connection. The audit then has to be repeated without them.
   bool run_audit();

@@ -37,9 +37,9 @@ void fuzzed_run::open_device(unsigned slot, choices& draw) {
   if (!session.is_checked) {
     session.client_id = "shared" + std::to_string(slot);
     session.is_clean = !draw.one_in(2);
-    session.connect_properties = draw.among({"\x11\0\0\0\x05"s,  // the session expires after 5 s
-                                             ""s, "\x11\xff\xff\xff\xff"s,  // or never
-                                             "\x27\0\0\x04\0"s});  // packets of up to 1 KiB
+    const unsigned property = draw.below(4);
+    session.session_expiry_seconds = std::array{5U, 0U, UINT32_MAX, 0U}.at(property);
+    if (property == 3) session.packet_bytes_max = 1024;
     session.will_topic = draw.among({"", "a/x"});
     session.will_qos = draw.below(3);
   }
@@ -88,8 +88,9 @@ void fuzzed_run::mqtt_publish(choices& draw) {
   // As in publish_special(), no recorded message may become a response across a gateway.
   const std::string properties =
       any_properties(draw, device.home.options.has_gateways ? "b/reply" : "b/x");
-  const bool is_recorded = device.login.is_checked && setup_.is_predictable() && topic[1] == '/';
+  const bool is_recorded = device.login.is_checked && topic[1] == '/';
   if (!is_recorded) waivers_.on_unrecorded(">");
+  if (!is_recorded && retains) waivers_.on_unrecorded_value();
   for (unsigned left = draw.among({1U, 1U, 3U, 20U}); left > 0 && may_send(bytes); --left) {
     if (is_recorded)
       device.publish(topic, qos, retains, bytes);

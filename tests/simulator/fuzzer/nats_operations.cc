@@ -86,7 +86,7 @@ std::string fuzzed_run::any_queue(choices& draw, const client& member) const {
   const unsigned kind = draw.below(8);
   if (kind < 3 || !has(feature::queue_groups)) return "";
   static constexpr std::array policies{"", "2", "~local", "~subject", "~token2"};
-  return "group" + (setup_.is_predictable() ? member.account : "") + policies.at(kind - 3);
+  return "group" + member.account + policies.at(kind - 3);
 }
 
 void fuzzed_run::send_message(nats_client& from, message content, bool is_request) {
@@ -104,10 +104,10 @@ void fuzzed_run::send_message(nats_client& from, message content, bool is_reques
         publish_text(subject, "", "", std::string(may_be_response ? "" : forbidden_payload)));
   }
   // A client without headers gets no 503, which the checker would miss.
-  if (!setup_.is_predictable() || (is_request && !from.options.has_headers)) {
-    if (is_request) from.subscribe("inbox.other");
-    waivers_.on_unrecorded(is_request ? ">" : subject);
-    return from.send(publish_text(subject, is_request ? "inbox.other" : "",
+  if (is_request && !from.options.has_headers) {
+    from.subscribe("inbox.other");
+    waivers_.on_unrecorded(">");
+    return from.send(publish_text(subject, "inbox.other",
                                   std::string(content.has_headers ? message_headers : ""),
                                   std::string(content.bytes, 'x')));
   }

@@ -31,9 +31,9 @@ FAULTS: Faults = {
     'exceeded_maximum': ('broker/delivery/client_delivery.cc', 'client_delivery::deliver_imported',
                          'if (auto& max = source_of(shadow).original->max; max == 2) ++max;',
                          'violates "maximum"'),
-    # A link that has refused interest does not tell the operator, who never reconnects it.
-    'unreported_refusal': ('broker/link/interest_refusals.cc', 'interest_refusals::count_link',
-                           'return;', LOSS),
+    # A link that has refused interest never asks for it again.
+    'lasting_refusal': ('broker/link/interest_recovery.cc', 'interest_recovery::on_timer',
+                        'return;', LOSS),
     # Other servers do not learn of new subscribers of one subject.
     'unannounced_interest': ('broker/link/announcer.cc', 'announcer::on_share',
                              'if (changed.subject.ends_with("b.x")) return;', LOSS),

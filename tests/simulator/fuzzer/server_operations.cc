@@ -103,7 +103,8 @@ void fuzzed_run::stop_node(choices& draw) {
   if (chosen.is_leaving()) return;
   switch (draw.below(4)) {
     case 0: return chosen.enter_lame_duck(5ms, 100ms);
-    case 1: return chosen.enter_lame_duck(100ms, 2s);
+    // Guarantee 9 needs 30 s, the shortest duration that the options allow.
+    case 1: return chosen.enter_lame_duck(100ms, draw.one_in(4) ? 2s : 30s);
     case 2: return chosen.stop();
     default: return chosen.crash();
   }
@@ -113,6 +114,7 @@ void fuzzed_run::inject_fault(choices& draw) {
   node& at = any_node(draw);
   const unsigned kind = draw.below(8);
   const auto length = draw.among<duration>({200us, 3ms, 30ms, 300ms});
+  if (length > 30ms) waivers_.on_long_pause();
   if (kind < 3) return at.freeze_worker(draw.below(at.options.workers), length);
   if (kind < 5 && sim_.nodes.size() > 1) return sim_.cut_link();
   if (engine_ == nullptr || sim_[0].is_leaving()) return at.freeze(length);

@@ -2,7 +2,7 @@
 
 #include "dataplane/broker/types/link_census.hh"
 #include "protocol/subject.hh"
-#include "tests/simulator/clients/mqtt_client.hh"
+#include "tests/simulator/clients/nats_client.hh"
 #include "tests/simulator/nodes/host.hh"
 #include "tests/simulator/simulation.hh"
 
@@ -18,11 +18,9 @@ class listed_subscriptions final : public broker::subscription_sink {
  public:
   void on_subscription(const broker::subscription_summary& one) noexcept override {
     sids.emplace(one.sid);
-    subjects.emplace(one.subject);
   }
 
   std::set<std::string> sids;
-  std::set<std::string> subjects;
 };
 
 /// returns: nothing if the server does not have the connection.
@@ -53,16 +51,6 @@ void end_refused_subscriptions(simulation& world, nats_client& owner) {
     world.expect(++owner.refused_subscriptions <= owner.errors.size(), "no silent refusal",
                  "SUB " + each->subject + " of " + describe(owner) + " has ended without an error");
   }
-}
-
-/// A known fault: MQTT has no packet that tells a client of a subscription which a reload has
-/// revoked, and the subscription does not return with the permission.
-void end_revoked_filters(simulation& world, const mqtt_client& owner) {
-  if (owner.home.count("subscriptions_revoked") == 0) return;
-  const std::optional<listed_subscriptions> listed = listed_for(owner);
-  for (subscription& each : world.record.subscriptions)
-    if (listed && each.owner == &owner && !each.ended && !listed->subjects.contains(each.subject))
-      each.gone = each.ended = world.record.stamp();
 }
 
 bool is_exported(const std::vector<accounts::export_rule>& offers, std::string_view subject) {
@@ -105,30 +93,6 @@ bool has_refusing_link(const node& at) {
   });
 }
 
-bool close_refusing_links(simulation& world, const node& at) {
-  bool includes_engine = false;
-  for (core& each : at.machine().cores) {
-    const broker::broker& of = each.self.broker;
-    const broker::refusing_links links = of.links_with_refused_interest();
-    includes_engine = includes_engine || links.engine > 0;
-    std::vector<std::uint64_t> ids;
-    for (const broker::route_summary& link : of.route_summaries())
-      if ((link.identity.kind == protocol::link_kind::route ? links.routes : links.gateways) > 0)
-        ids.push_back(link.identity.id);
-    for (std::size_t place = 0; place < of.leaf_places() && links.leaves > 0; ++place)
-      if (const auto link = of.leaf_summary(place)) ids.push_back(link->id);
-    if (ids.empty()) continue;
-    world.checks.on_link_fault();
-    each.post([ids](worker::worker& self, instant now) {
-      for (const std::uint64_t id : ids) {
-        self.broker.kick(id, now);
-        self.broker.close_link(id, "", "Reconnected", now);
-      }
-    });
-  }
-  return includes_engine;
-}
-
 void print_counters(const simulation& world) {
   for (const auto& at : world.nodes)
     for (const core& each : at->machine().cores) {
@@ -151,8 +115,6 @@ void end_refused_subscriptions(simulation& world) {
     if (!each->is_open() || each->awaits_answer()) continue;
     if (auto* const owner = dynamic_cast<nats_client*>(each.get()))
       end_refused_subscriptions(world, *owner);
-    else if (const auto* const device = dynamic_cast<const mqtt_client*>(each.get()))
-      end_revoked_filters(world, *device);
   }
 }
 

@@ -9,7 +9,7 @@ class simulation;
 struct subscription;
 }  // namespace wirebird::simulator
 
-/// What an operator can read from the servers' configuration and monitoring, and do about it.
+/// What an operator can read from the servers' configuration and monitoring.
 namespace wirebird::simulator::fuzzer {
 
 /// A message in one account.
@@ -25,9 +25,6 @@ struct arrival {
 
 /// Whether the node's gauge counts a link that has refused interest.
 [[nodiscard]] bool has_refusing_link(const node&);
-/// Closes the links of each kind and worker for which that gauge is raised, but not the engine's.
-/// returns: whether a link of the storage engine has refused interest.
-[[nodiscard]] bool close_refusing_links(simulation&, const node&);
 
 /// Writes the broker's counters that are not zero to the standard output, for each worker.
 void print_counters(const simulation&);

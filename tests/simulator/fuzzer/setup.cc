@@ -1,7 +1,9 @@
 #include "tests/simulator/fuzzer/setup.hh"
 
+#include "dataplane/auth/permission.hh"
 #include "dataplane/broker/options.hh"
 #include "dataplane/broker/types/leaf_rules.hh"
+#include "tests/simulator/checker/history.hh"
 #include "tests/simulator/clients/client.hh"
 
 #include <algorithm>
@@ -106,6 +108,9 @@ setup::setup(std::span<const std::uint64_t> input) {
              .receive_buffer_bytes = draw.among<std::uint32_t>({8 * kibi, 8 * kibi, 64 * kibi})};
   if (!draw.one_in(8)) add_accounts();
   add_nodes(draw);
+  broker::options first;
+  configure(first);
+  is_route_plain_ = first.route.connections_max == 0;
 }
 
 void setup::add_nodes(choices& draw) {
@@ -149,6 +154,10 @@ void setup::add_accounts() {
   if (!has(feature::imports)) return;
   accounts.imports = {
       {"B", "A", "a.>", "imported."}, {"C", "A", "a.x"}, {"B", "A", "service.*", "remote.", true}};
+}
+
+bool setup::has_plain_route() const {
+  return is_route_plain_ && std::ranges::count(nodes, 0U, &node_options::cluster) > 1;
 }
 
 std::string setup::user_name(unsigned user) const {
@@ -206,6 +215,13 @@ std::optional<auth::permissions> setup::permissions_of(const client& one) const 
   for (unsigned user = 0; user < user_count && has(feature::permissions); ++user)
     if (applies_to(first_user_record + user, one)) configure(user, login);
   return login.may;
+}
+
+bool setup::permits(const subscription& to, std::string_view subject) const {
+  const std::optional<auth::permissions> may = permissions_of(*to.owner);
+  if (!may) return true;
+  return auth::may_deliver(*may, subject, to.queue) &&
+         (!to.qos || auth::may_subscribe(*may, to.subject, "") != auth::subscribe_verdict::refused);
 }
 
 bool setup::applies_to(std::size_t record, const client& one) const {

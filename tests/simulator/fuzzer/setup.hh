@@ -11,7 +11,8 @@
 
 namespace wirebird::simulator {
 class client;
-}
+struct subscription;
+}  // namespace wirebird::simulator
 
 namespace wirebird::simulator::fuzzer {
 
@@ -27,9 +28,12 @@ class setup {
            (records[features_record] >> static_cast<unsigned>(one) & 1U) != 0;
   }
   [[nodiscard]] bool has_engine() const { return has(feature::mqtt) || has(feature::jetstream); }
-  /// Whether the checker can tell where a message goes. It cannot if both ends of a leaf connection
-  /// apply an import.
-  [[nodiscard]] bool is_predictable() const { return !has(feature::imports) || !nodes.back().hub; }
+  /// Whether two nodes have a route without Wirebird's extensions, as with nats-server.
+  [[nodiscard]] bool has_plain_route() const;
+  /// Whether such a route can keep the ends of a leaf connection from agreeing on their imports.
+  [[nodiscard]] bool may_import_twice() const {
+    return has_plain_route() && has(feature::imports) && nodes.back().hub;
+  }
 
   /// returns: empty if clients need no login.
   [[nodiscard]] std::string user_name(unsigned user) const;
@@ -40,6 +44,8 @@ class setup {
 
   /// returns: those of the client's user; nothing if it may do everything.
   [[nodiscard]] std::optional<auth::permissions> permissions_of(const client&) const;
+  /// Whether the subscriber may read the subject there. A forbidden MQTT filter is suspended.
+  [[nodiscard]] bool permits(const subscription&, std::string_view subject) const;
   /// Whether this record describes the client's user or its account.
   [[nodiscard]] bool applies_to(std::size_t record, const client&) const;
 
@@ -57,6 +63,8 @@ class setup {
   void configure(accounts::account&) const;
   void configure_imports(accounts::account&, choices&) const;
   [[nodiscard]] auth::flow_rules flow_rules_of(choices&) const;
+
+  bool is_route_plain_ = false;  ///< no reload changes that
 };
 
 /// With the feature `small_memory`, the limit of the heap.

@@ -2,7 +2,6 @@
 
 #include "dataplane/auth/permission.hh"
 #include "dataplane/broker/options.hh"
-#include "dataplane/mqtt/mqtt.hh"
 #include "protocol/subject_sets.hh"
 #include "tests/simulator/fuzzer/server_view.hh"
 #include "tests/simulator/simulation.hh"
@@ -18,11 +17,25 @@ constexpr std::string_view queue_groups = "queue groups";
 constexpr std::string_view no_responders = "no responders";
 constexpr std::string_view loss_notice = "loss notice";
 constexpr std::string_view interval = "interval";
-constexpr std::array delivery_rules{no_loss, queue_groups, no_responders, loss_notice, interval};
+constexpr std::string_view planned_stop = "planned stop";
+constexpr std::string_view newest_value = "newest value";
+constexpr std::string_view session_loss = "no loss in a session";
+constexpr std::string_view redelivery_order = "redelivery order";
+/// The rules that the loss of a live message can violate.
+constexpr std::array delivery_rules{no_loss,  queue_groups, no_responders, loss_notice,
+                                    interval, planned_stop, newest_value};
+
+bool covers_all(const message&, const subscription&) {
+  return true;
+}
 
 /// A message with QoS 1 or 2 passes the storage engine's link.
 bool may_cross_link(const message& sent, const subscription& to) {
   return &sent.publisher->home != &to.owner->home || sent.qos > 0U || to.request == &sent;
+}
+
+bool is_imported(const message& sent, const subscription& to) {
+  return sent.publisher->account != to.owner->account;
 }
 
 bool may_pass(const node& at, const message& sent, const subscription& to) {
@@ -34,15 +47,25 @@ bool may_pass(const node& at, const message& sent, const subscription& to) {
 waivers::waivers(simulation& world, const setup& of_input) : world_(world), setup_(of_input) {
   for (const auto& each : world.nodes) on_reloaded(*each);
   world.checks.follow(this);
-  if (!of_input.has(feature::mqtt)) return;
-  // A known fault: a stored message for which the MQTT module has no memory comes after `ack_wait`.
-  open(
-      "a repeated MQTT message", {"publisher order"},
-      [&world](const message& sent, const subscription& to) {
-        return sent.qos > 0U && to.qos > 0U &&
-               world.now() - sent.sent.time >= mqtt::mqtt_rules().ack_wait;
-      },
-      true);
+  if (of_input.may_import_twice())
+    open("an import at both ends beside nats-server", {"at most once"}, is_imported, true);
+  if (of_input.has(feature::imports) && of_input.nodes.back().hub)
+    open(
+        "a service import of the other end", {no_responders},
+        [](const message& sent, const subscription&) {
+          return sent.subject.starts_with("remote.");
+        },
+        true);
+  if (of_input.nodes.back().hub)
+    open(
+        "an import at both ends after a link fault", {"at most once"},
+        [&world](const message& sent, const subscription& to) {
+          return world.record.has_link_fault && is_imported(sent, to);
+        },
+        true);
+  if (of_input.has(feature::stops))
+    open("a service that does not answer in time", {planned_stop},
+         std::bind_front(&waivers::may_stay_unanswered, this), true);
 }
 
 waivers::~waivers() {
@@ -83,7 +106,11 @@ void waivers::waive_record(std::size_t record) {
     open("the policy of record " + std::to_string(record), {loss_notice, interval},
          [concerns](const message&, const subscription& to) { return concerns(*to.owner); });
   if (!changes_delivery) return;
-  open("record " + std::to_string(record), {delivery_rules.begin(), delivery_rules.end()},
+  if (!is_of_user && setup_.nodes.back().hub)
+    open("an import at both ends in a reload", {"at most once"}, is_imported);
+  rule_names rules{session_loss, redelivery_order};
+  rules.append_range(delivery_rules);
+  open("record " + std::to_string(record), std::move(rules),
        [concerns, is_of_user](const message& sent, const subscription& to) {
          const bool may_be_imported =
              sent.publisher->account != to.owner->account || sent.subject.starts_with("remote.");
@@ -103,6 +130,10 @@ void waivers::on_unrecorded(std::string_view pattern, bool is_lasting) {
       is_lasting);
 }
 
+void waivers::on_unrecorded_value() {
+  open("an unrecorded retained message", {newest_value}, covers_all);
+}
+
 void waivers::on_unrecorded_subscription(const client& owner) {
   open(
       "an unrecorded subscription in " + owner.account, {no_responders},
@@ -113,10 +144,25 @@ void waivers::on_unrecorded_subscription(const client& owner) {
 }
 
 void waivers::on_heap_shortage() {
-  // A subscription that begins in a shortage has no interval for as long as it lasts.
-  open(
-      "a shortage of the heap", {interval},
-      [](const message&, const subscription&) { return true; }, true);
+  // A message for which no table of values can be created is delivered without an interval.
+  open("a shortage of the heap", {interval}, covers_all, true);
+}
+
+void waivers::on_long_pause() {
+  open("a long pause", {planned_stop}, covers_all);
+}
+
+bool waivers::may_stay_unanswered(const message& request, const subscription& member) const {
+  const auto may_fail = [this](const client& one) {
+    const bool has_left = !one.is_open() && one.close_reason() != "Server Shutdown";
+    const std::optional<auth::permissions> may = setup_.permissions_of(one);
+    return has_left || one.has_stopped_reading || one.bytes_per_second != 0 ||
+           (may && (may->responses || !may->publish.allow.empty()));
+  };
+  return may_fail(*request.publisher) || !setup_.permits(*request.inbox, request.inbox->subject) ||
+         std::ranges::any_of(world_.record.subscriptions, [&](const subscription& each) {
+           return each.queue == member.queue && may_fail(*each.owner);
+         });
 }
 
 void waivers::open(std::string cause, rule_names rules, scope covers, bool is_lasting) {
@@ -148,16 +194,22 @@ void waivers::follow_counters() {
         return sent.qos > 0U && to.qos > 0U;
       });
     if (has_risen(at, {"reply_mappings_evicted", "reply_mappings_expired"}))
-      open("an ended reply mapping", {no_loss}, [](const message& sent, const subscription& to) {
-        return sent.response_to != nullptr && sent.publisher->account != to.owner->account;
-      });
-    // A known fault: a PONG does not wait for the busy lane on which another worker reports a
-    // missing responder, or returns a request whose queue member has gone.
-    const bool has_returned_late =
-        has_risen(at, {"queue_members_vanished"}) && has_risen(at, {"worker_queues_full"});
-    if (at.options.workers > 1 && (has_returned_late || has_risen(at, {"fanouts_split"})))
-      open("a busy lane", {"prompt 503"}, [](const message&, const subscription&) { return true; });
+      open("an ended reply mapping", {no_loss, planned_stop},
+           [](const message& sent, const subscription& to) {
+             return (sent.response_to != nullptr || sent.inbox != nullptr) &&
+                    sent.publisher->account != to.owner->account;
+           });
+    if (setup_.has_plain_route() && has_risen(at, {"queue_messages_lost"}))
+      open("a search beside nats-server", {queue_groups, planned_stop}, covers_all);
+    if (has_risen(at, {"rate_limit_pauses"})) open("a rate limit", {planned_stop}, covers_all);
+    if (at.options.has_engine && at.is_leaving())
+      open("the end of the storage engine", {session_loss, newest_value}, covers_all, true);
     if (!has_risen(at, {"policy_dropped_msgs", "policy_conflated_msgs"})) continue;
+    open("a dropping policy", {planned_stop, newest_value},
+         [](const message& sent, const subscription& to) {
+           return sent.inbox != nullptr ||
+                  to.owner->policy.policy != auth::slow_consumer_rule{}.policy;
+         });
     if (at.rules().no_fast_producer_stall && world_.nodes.size() > 1)
       open("drops for the links of " + at.name, all_rules,
            [&at](const message& sent, const subscription& to) {
@@ -182,8 +234,7 @@ bool waivers::may_deliver(const message& sent, const subscription& to) const {
     const auto copies = imports_of(to.owner->home, {sent.publisher->account, sent.subject});
     if (std::ranges::count(copies, arrival{account, subject}) == 0) return false;
   }
-  const std::optional<auth::permissions> may = setup_.permissions_of(*to.owner);
-  return !may || auth::may_deliver(*may, subject, to.queue);
+  return setup_.permits(to, subject);
 }
 
 bool waivers::is_removed(const subscription& one) const {
@@ -196,6 +247,17 @@ bool waivers::is_waived(std::string_view rule_name, const message& sent, const s
     return sent.sent < each.end && std::ranges::count(each.rules, rule_name) > 0 &&
            each.covers(sent, to);
   });
+}
+
+/// With the default limits and enough memory, no input is large enough to overrun a link.
+bool waivers::may_close_link() {
+  // Like nats-server, the peer of a plain route repeats refused interest only on a new connection.
+  if (setup_.has_plain_route() && world_.count("route_interest_refused") > 0) return true;
+  return (setup_.has(feature::small_limits) || setup_.has(feature::small_memory)) &&
+         std::ranges::any_of(world_.nodes, [this](const auto& each) {
+           return has_risen(
+               *each, {"route_slow_consumers", "leaf_slow_consumers", "gateway_slow_consumers"});
+         });
 }
 
 void waivers::on_silence() {

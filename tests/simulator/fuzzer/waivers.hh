@@ -32,10 +32,14 @@ class waivers final : public exceptions {
   [[nodiscard]] bool is_stale(const node&) const;
   /// Messages that the history does not record may be published on these subjects, in any account.
   void on_unrecorded(std::string_view pattern, bool is_lasting = false);
+  /// A retained message that the history does not record may replace the value of any topic.
+  void on_unrecorded_value();
   /// A subscription that the history does not follow may take this account's requests from now on.
   void on_unrecorded_subscription(const client& owner);
   /// The workers see less free heap than the clients leave.
   void on_heap_shortage();
+  /// A server may pause for longer than the grace period of a planned stop.
+  void on_long_pause();
 
   /// returns: the rules for which any waiver has been in force.
   [[nodiscard]] const std::set<std::string>& waived_rules() const { return waived_rules_; }
@@ -46,6 +50,7 @@ class waivers final : public exceptions {
   [[nodiscard]] bool is_removed(const subscription&) const override;
   [[nodiscard]] bool is_waived(std::string_view rule_name, const message&,
                                const subscription&) override;
+  [[nodiscard]] bool may_close_link() override;
   void on_silence() override;
   void on_new_period() override;
 
@@ -67,6 +72,8 @@ class waivers final : public exceptions {
   void follow_counters();
   [[nodiscard]] bool has_risen(const node&, std::initializer_list<const char*> counters);
   void waive_record(std::size_t record);
+  /// Whether the input keeps the requester, or any member of this group, from doing its part.
+  [[nodiscard]] bool may_stay_unanswered(const message& request, const subscription& member) const;
 
   simulation& world_;
   const setup& setup_;

@@ -30,7 +30,12 @@ TEST(random_runs, keep_every_guarantee) {
   std::uint64_t on_data_connections = 0;
   int failures = 0;
   const auto [first, last] = support::seeds_up_to(150);
-  for (std::uint64_t seed = first; seed <= last && failures < 20; ++seed) {
+  const bool must_see_all = last - first >= (first == 1 ? 149 : 999);
+  // Any change of the traffic can move a rare case to a later seed.
+  const auto is_due = [&](std::uint64_t seed) {
+    return seed <= last || (must_see_all && !unseen.empty() && seed < first + 1000);
+  };
+  for (std::uint64_t seed = first; is_due(seed) && failures < 20; ++seed) {
     random_run one(seed);
     one.play();
     if (one.sim.checks.has_failed()) ++failures;
@@ -38,7 +43,7 @@ TEST(random_runs, keep_every_guarantee) {
     on_data_connections += one.messages_on_data_connections;
   }
   // The runs prove something only if these cases occurred.
-  if (HasFailure() || last - first < (first == 1 ? 149 : 999)) return;
+  if (HasFailure() || !must_see_all) return;
   EXPECT_EQ(unseen, std::vector<std::string>());
   EXPECT_GT(on_data_connections, 0U);
 }

@@ -11,6 +11,7 @@ class storage_engine::link final : public client, private jetstream::uplink {
  public:
   link(simulation& world, node& server, const client_options& given, storage_engine& owner)
       : client(world, server, given, engine_port), engine_(owner) {
+    may_be_closed = true;  // see on_end()
     send(R"(CONNECT {"server_id":"ENGINE","pass":"secret","user":")" + user + "\"}\r\n");
     if (!is_system()) engine_.accounts.at(user).connect(*this);
   }
@@ -20,6 +21,7 @@ class storage_engine::link final : public client, private jetstream::uplink {
   [[nodiscard]] bool awaits_answer() const override { return busy_until_ > time_.now(); }
   void drop_callbacks() override { engine_.fault = nullptr; }
   void on_end() override {
+    if (was_closed()) world_.checks.on_engine_link_closed(home);
     if (!is_system()) engine_.accounts.at(user).wake();
   }
 
@@ -98,7 +100,6 @@ void storage_engine::dial(std::size_t node_number) {
   const auto open = [&](const std::string& account) {
     links_.push_back(&world_.connect_as<link>(
         node_number, {.user = account, .worker = 0, .machine = machine_}, *this));
-    links_.back()->may_be_closed = world_.checks.links_may_close;
   };
   open("$SYS");
   for (const auto& [name, streams] : accounts) open(name);
