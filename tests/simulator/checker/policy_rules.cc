@@ -30,11 +30,12 @@ bool may_share_table(const history& record, const subscription& reader) {
   });
 }
 
-/// A request releases the waiting value of its subject.
-bool may_precede_request(const history& record, const delivery& got) {
+/// A request releases the waiting value of its subject, and so does a delivery with QoS 1 or 2.
+bool may_precede_release(const history& record, const delivery& got) {
   return std::any_of(record.messages.begin() + static_cast<std::ptrdiff_t>(record.first_message),
                      record.messages.end(), [&](const message& each) {
-                       return each.inbox != nullptr && !got.to.has(each) &&
+                       const bool is_stored = each.qos > 0U && got.to.qos > 0U;
+                       return (each.inbox != nullptr || is_stored) && !got.to.has(each) &&
                               record.subject_in(got.to.owner->account, each) == got.subject;
                      });
 }
@@ -77,7 +78,7 @@ class interval_rule final : public rule {
     if (!is_released && !(is_first && may_share_table(world.record, got.to))) last->second = left;
     if (got.at.time >= left || world.checks.known().is_waived("interval", *earlier, got.to))
       return "";
-    if (may_precede_request(world.record, got)) {
+    if (may_precede_release(world.record, got)) {
       last->second = instant::min();
       return "";
     }
