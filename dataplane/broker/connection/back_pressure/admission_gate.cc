@@ -58,8 +58,10 @@ bool admission_gate::concerns(account_id account, unsigned level,
 bool admission_gate::has_waited_lately(const paced_publisher& one, instant now) const noexcept {
   const publisher_wait& last =
       behind_.cause == wait_cause::subscriber ? one.for_subscriber : one.for_window;
+  // TCP can hold up the next message of a resumed client for seconds. Such a client must not come
+  // back as a newcomer, and use up the trials of the same filling.
   return with_level(last.waits_for.subscriber, 0) == key_.laggard &&
-         now - last.ended_at <= pace_period;
+         (is_full() ? filled_at_ : now) - last.ended_at <= pace_period;
 }
 
 bool admission_gate::take_trial(std::uint32_t bytes, instant now) noexcept {
