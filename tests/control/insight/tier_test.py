@@ -8,8 +8,9 @@ import subprocess
 
 from tests import harness as server
 from tests.control.insight.stage import Steady, by, wait_for_page
-from tests.harness import Client, nodes
+from tests.harness import Client, minting, nodes
 from tests.harness.nodes import operator_of
+from tests.resolver.operators import Operator
 
 BINARY = nodes.BINARY
 SYSTEM = 'accounts { SYS { users: [{user: sys, password: sys}] } }\nsystem_account: SYS\n'
@@ -70,21 +71,43 @@ def test_one_node_shows_the_traffic_and_the_endpoints_of_all():
     assert first.get('/tierz?node=none&endpoint=varz').status == 404
 
 
+def lists_of_peers(first, more, login, refused_login):
+    """Joins each release to `first`, with an open, a closed and a refused client. Returns the
+    answers of `first` about their connections, by peer and query."""
+    peers = {f'peer{number}': nodes.Node(binary, f'peer{number}', more, [first.route_port])
+             for number, binary in enumerate([nodes.OLDEST, *nodes.NEWER])}
+    for peer in peers.values():
+        peer.client(**login)
+        peer.client(**login).close()
+        assert Client(peer, **refused_login).outcome != 'PONG'
+    found, _ = wait_for_tier(first, answering(*peers))
+    return {(name, rest): json.dumps(wait_for_page(
+        first, f'/tierz?node={found[name]["id"]}&endpoint=connz&{rest}',
+        lambda page: len(page['connections']) == count))
+        for name in peers for rest, count in (('auth=1', 1), ('state=all&auth=1', 3),
+                                              ('state=closed', 2), ('state=closed&auth=1', 2))}
+
+
 def test_the_token_of_a_peers_client_is_never_shown():
     token, users = 'authorization { token: canary }', 'authorization { user: ann, password: ann }'
     first = nodes.Node(BINARY, 'first', users, workers=1)
-    for number, binary in enumerate([nodes.OLDEST, *nodes.NEWER]):
-        nodes.Node(binary, f'token{number}', token, [first.route_port]).client(auth_token='canary')
+    lists = lists_of_peers(first, token, {'auth_token': 'canary'}, {'auth_token': 'canary2'})
+    assert not [asked for asked, text in lists.items() if 'canary' in text], lists
     nodes.Node(nodes.OLDEST, 'named', users, [first.route_port]).client('ann')
-    names = [f'token{number}' for number in range(len(nodes.NEWER) + 1)]
-    found, _ = wait_for_tier(first, answering('named', *names))
+    found, _ = wait_for_tier(first, answering('named'))
+    named = first.json_of(f'/tierz?node={found["named"]["id"]}&endpoint=connz&auth=1')
+    assert named['connections'][0]['authorized_user'] == 'ann'
 
-    def connections(name):
-        return wait_for_page(first, f'/tierz?node={found[name]["id"]}&endpoint=connz&auth=1',
-                             lambda page: page['connections'])['connections']
-    leaking = [name for name in names if 'canary' in json.dumps(connections(name))]
-    assert not leaking, leaking
-    assert connections('named')[0]['authorized_user'] == 'ann'
+
+def test_the_bearer_token_of_a_peers_client_is_never_shown():
+    trust = Operator()
+    account = trust.account()
+    config = trust.configuration('MEMORY', [account])
+    accepted, refused = (minting.user(account.user, signer, bearer_token=True)
+                         for signer in (account.key, minting.Key('A')))
+    lists = lists_of_peers(nodes.Node(BINARY, 'first', config, workers=1), config,
+                           {'jwt': accepted}, {'jwt': refused})
+    assert not [asked for asked, text in lists.items() if accepted in text or refused in text]
 
 
 def test_a_node_that_goes_stays_listed_until_it_returns():
