@@ -95,6 +95,45 @@ def test_a_job_passes_the_leaf_connections_that_may_not_carry_it():
         take_jobs(members[0])
 
 
+def test_an_imported_job_of_one_hub_does_not_return_to_another_hub():
+    rules = {'A': {'exports': [{'stream': 'jobs.*'}]},
+             'B': {'imports': [{'stream': {'account': 'A', 'subject': 'jobs.*'}}]}}
+    first, second = site('first'), site('second')
+    shop = site('shop', rules=rules,
+                remotes=[first.dialled_by(1, 'A')[0] + second.dialled_by(1, 'B')[0]])
+    floor = site('floor', remotes=shop.dialled_by(1, 'B'))
+    till = Site('till', [WIREBIRD], permissions={'limitedB': LIMITED['limitedA']},
+                remotes=floor.dialled_by(1, 'B'))
+    publisher, outsider = first.servers[0].client('A'), second.servers[0].client('B')
+    audit = floor.servers[0].client('B').subscribe('jobs.>')
+    b = [*shop.clients('B'), audit, outsider.subscribe('jobs.* q'),
+         till.servers[0].client('limitedB').subscribe('jobs.* q')]
+    for pair in (b[:1], b), ([publisher], shop.clients('A')):
+        settle(*pair)
+    publish_jobs(publisher)
+    take_jobs(audit)
+    wait_for('the end of the jobs',
+             lambda: lost(shop.servers[0]) + len(outsider.flush().messages) == JOBS)
+    expect((outsider.messages, drain(audit)), ([], []))
+
+
+def test_a_leaf_node_cannot_pass_deny_exports_with_the_trail_of_a_job():
+    hub = site('hub')
+    shop = site('shop', remotes=[[remote(hub.leaf_ports[0], 'A', deny_exports=['jobs.secret'])]])
+    leaf = Connection(shop.leaf_ports[0]).greeted()
+    leaf.lines_after('CONNECT {"name":"till","user":"leafA","pass":"leafA",'
+                     '"wirebird_second_copies":true,"wirebird_topology":true}\r\n'
+                     'LS+ jobs.* q 1\r\n')
+    publisher = hub.servers[0].client('A')
+    settle([publisher], refusing(shop.servers))
+    publisher.publish('jobs.secret', 'x')
+    lines = []
+    wait_for('the job', lambda: lines.extend(leaf.lines_after('')) or 'x' in lines)
+    leaf.send(lines[lines.index('x') - 1] + '\r\ny\r\n')
+    wait_for('the end of the job', lambda: lost(shop.servers[0]) + lost(hub.servers[0]) == 1)
+    expect(lost(hub.servers[0]), 0)
+
+
 def test_a_returned_request_is_answered_and_names_no_other_account():
     rules = {'A': {'exports': [{'service': 'jobs.*'}]},
              'B': {'imports': [{'service': {'account': 'A', 'subject': 'jobs.*'}}]}}

@@ -164,6 +164,13 @@ def test_an_import_that_the_exporters_connection_cannot_carry_stays_on_the_other
             expect_ten(each)
 
 
+def test_imports_at_both_ends_with_permissions_for_one_direction():
+    hub = Site('hub', ONE, imports(), permissions={'leafA': {
+        'publish': {'deny': ['news']}, 'subscribe': {'deny': ['pay']}}})
+    edge = Site('edge', ONE, imports(), remotes=hub.dialled_by(1, 'AB'))
+    expect_single_copies(*subscribed(hub, edge))
+
+
 def test_sites_of_one_name_still_hear_each_other_through_the_hubs_import():
     hub = Site('hub', ONE, imports())
     sites = [Site('edge', ONE, imports(), remotes=hub.dialled_by(1, 'AB'), is_cluster=True,

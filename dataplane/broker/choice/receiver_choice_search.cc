@@ -34,7 +34,12 @@ class receiver_choice::member_search {
 
   [[nodiscard]] std::optional<destination> next() {
     if (trail_.is_full()) return std::nullopt;
-    if (index_ != plan_.groups() && trail_.way() != entrance::mapped) consider_members();
+    if (index_ != plan_.groups()) {
+      if (trail_.way() == entrance::mapped)
+        consider_sending_leaf();
+      else
+        consider_members();
+    }
     if (trail_.way() == entrance::hub || trail_.way() == entrance::mapped) consider_entrance();
     if (best_.first == stage::none) return std::nullopt;
     const refusal_marks marks(message_.item);
@@ -91,6 +96,13 @@ class receiver_choice::member_search {
     if (const auto* const ranked =
             owner_.next_in_cluster(message_, plan_, index_, std::cref(is_eligible)))
       peer_ = with_.routes.peer_of(ranked->number);
+  }
+
+  void consider_sending_leaf() {
+    for (const subscription* const one : plan_.link_members(index_))
+      if (!one->retired && peer_of(*one).of == link_class::leaf &&
+          trail_.has_entered_through(peer_of(*one), self_))
+        consider_link(*one, peer_of(*one));
   }
 
   /// Among the candidates with the lowest stage and rank, each has the chance of its weight.
@@ -176,22 +188,23 @@ class receiver_choice::member_search {
   [[nodiscard]] bool may_go_down(const link_peer& leaf) const {
     if (has_searched(leaf)) return false;
     if (leaf.is_import || !trail_.may_be_from(leaf.origin_name)) return true;
-    const bool has_brought_it = trail_.entry_server() == self_.server &&
-                                trail_.entry_connection() == static_cast<std::uint32_t>(leaf.link);
-    return may_return_ &&
-           (has_brought_it || with_.linked.census().is_one_site(leaf, message_.from.account->id));
+    return may_return_ && (trail_.has_entered_through(leaf, self_) ||
+                           with_.linked.census().is_one_site(leaf, message_.from.account->id));
   }
 
-  // A returned copy may have come from any hub or gateway, and reaches only what all of them do.
+  // A returned copy may have come from any hub or gateway of its account, and reaches only what all
+  // of them do. One that has come from the hub of an exporter has kept its trail.
+  [[nodiscard]] bool has_other_hub(const link_peer& peer) const noexcept {
+    return with_.linked.census().has_other_hub(peer.link, message_.from.account->id);
+  }
   [[nodiscard]] bool may_go_up(const link_peer& hub) const {
     if (trail_.way() == entrance::inside) return !trail_.is_from(hub.origin_name);
     return trail_.way() == entrance::returned && may_return_ && !self_.has_gateways &&
-           !may_be_from_other_hub(hub, message_, with_.linked.census());
+           !has_other_hub(hub);
   }
   [[nodiscard]] bool may_cross_to(const link_peer& gateway) const {
     if (trail_.has(mark::region, gateway.region)) return false;
-    if (trail_.way() == entrance::returned)
-      return !may_be_from_other_hub(gateway, message_, with_.linked.census());
+    if (trail_.way() == entrance::returned) return !has_other_hub(gateway);
     return trail_.way() == entrance::inside || trail_.way() == entrance::gateway;
   }
 

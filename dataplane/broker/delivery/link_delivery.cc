@@ -47,6 +47,24 @@ bool is_refused(std::span<const destination> list) noexcept {
       list, [](const destination& one) { return one.is_refused || one.step != search_step::none; });
 }
 
+/// returns: the trail that ends the line for these destinations, none of which is a search_step.
+std::string trail_of_first_copy(const link_peer& peer, std::span<const destination> list,
+                                const link_source* source) {
+  if (source == nullptr || source->of() != link_class::hub || peer.of != link_class::leaf ||
+      !peer.knows_topology || std::ranges::min(list, {}, &destination::passes).passes > 0 ||
+      std::ranges::all_of(list, [](const destination& one) { return one.group.empty(); }))
+    return {};
+  return search_trail::of_first_copy(*source, peer);
+}
+
+/// Whether the message returns to its hub as that has sent it, so that the hub learns nothing new.
+bool is_permitted_return(const link_peer& peer, const publication& message,
+                         const search_place& self) {
+  return peer.of == link_class::hub && peer.knows_topology && message.from.link != nullptr &&
+         !message.from.is_imported && peer.output->filter->lets_return(message.item.subject) &&
+         search_trail::of(message, self).is_unchanged_from(peer, self);
+}
+
 /// These may pass the backlog of the storage engine (connection/output/engine_window.hh).
 bool is_ack_for_engine(const link_output& link, std::string_view subject) noexcept {
   return link.window != nullptr && subject.starts_with("$JS.ACK.");
@@ -137,7 +155,9 @@ bool link_delivery::is_verbatim(const link_output& link,
   // A queue group may have other members, for which the subject is not too long.
   if (subject.empty() && queue.empty()) with_.counts.import_messages_lost.add(message.item.count);
   const link_filter* const filter = peer.output->filter;
-  if (subject.empty() || (filter != nullptr && !filter->lets_out(subject, queue))) return {};
+  if (subject.empty() || (filter != nullptr && !filter->lets_out(subject, queue) &&
+                          (queue.empty() || !is_permitted_return(peer, message, with_.place))))
+    return {};
   const link_verdict verdict = may_receive(message, link_receiver{peer, subject, queue});
   if (verdict.passes) return subject;
   post(verdict.answer);
@@ -159,7 +179,8 @@ bool link_delivery::is_verbatim(const link_output& link,
                                               std::span<const destination> list,
                                               const publication& message) {
   const link_source* const source = message.from.link;
-  if (is_refused(list) || (source != nullptr && source->has_note())) [[unlikely]]
+  if (is_refused(list) || (source != nullptr && (source->has_note() || peer.is_import)))
+      [[unlikely]]
     return deliver_apart(peer, list, message);
   return deliver_together(peer, list, message, {}, false);
 }
@@ -189,7 +210,8 @@ bool link_delivery::is_verbatim(const link_output& link,
   }
   if (together_.empty() || link.connection == nullptr) return is_taken;
   const bool adds_mark = std::ranges::any_of(together_, &destination::is_refused);
-  return deliver_together(peer, together_, message, {}, adds_mark) || is_taken;
+  const std::string trail = trail_of_first_copy(peer, together_, source);
+  return deliver_together(peer, together_, message, trail, adds_mark) || is_taken;
 }
 
 bool link_delivery::deliver_together(const link_peer& peer, std::span<const destination> list,

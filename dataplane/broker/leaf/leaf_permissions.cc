@@ -100,6 +100,7 @@ const auth::permissions& leaf_permissions::set_user(auth::permissions may, mqtt_
 
 void leaf_permissions::learn(const protocol::subject_rules& imports,
                              const protocol::subject_rules& exports, mqtt_subjects added) {
+  is_dialled_ = true;
   append_rules(learnt_.subscribe.allow, imports.allow, true);
   append_rules(learnt_.subscribe.deny, imports.deny, false);
   append_rules(learnt_.publish.allow, exports.allow, true);
@@ -171,6 +172,24 @@ bool leaf_permissions::lets_all_ordinary_out() const {
   };
   return (user_ == nullptr || is_open(user_->subscribe)) && is_open(outgoing_) &&
          is_open(learnt_.publish);
+}
+
+bool leaf_permissions::lets_return(std::string_view subject) const {
+  return is_dialled_ && !is_server_subject(subject) && !is_behind_border(subject) &&
+         permits_all(learnt_.publish, subject, {});
+}
+
+bool leaf_permissions::carries_all(std::string_view pattern, link_direction way) const {
+  if (!is_dialled_) return false;
+  const auto has_no_exception = [pattern](const auth::permission& rules) {
+    using enum auth::rule_relation;
+    return !rules.deny.has<overlaps>(auth::without_queue | auth::with_any_queue, pattern) &&
+           (rules.allow.empty() || (rules.allow.has<includes>(auth::without_queue, pattern) &&
+                                    !rules.allow.has<overlaps>(auth::with_any_queue, pattern)));
+  };
+  return way == link_direction::out
+             ? has_no_exception(outgoing_) && has_no_exception(learnt_.publish)
+             : has_no_exception(incoming_) && has_no_exception(learnt_.subscribe);
 }
 
 bool leaf_permissions::is_open() const {

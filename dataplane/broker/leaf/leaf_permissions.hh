@@ -49,9 +49,16 @@ class leaf_permissions {
   void deny_outgoing(std::span<const std::string> subjects);
   void set_border(jetstream_border border) noexcept { border_ = border; }
 
+  [[nodiscard]] bool is_dialled() const noexcept { return is_dialled_; }
   [[nodiscard]] bool lets_out(std::string_view subject, std::string_view queue) const;
   /// Whether lets_out() holds for every subject that does not begin with `$` or `_GR_`.
   [[nodiscard]] bool lets_all_ordinary_out() const;
+  /// As link_filter::lets_return(). Only `deny_exports` makes this exception, because the hub
+  /// cannot tell a return from a new message.
+  [[nodiscard]] bool lets_return(std::string_view subject) const;
+  /// Whether every subject of the pattern may cross in this direction, for every queue group.
+  /// Only the end that has dialled knows all rules, so the answer is false at the other.
+  [[nodiscard]] bool carries_all(std::string_view pattern, link_direction) const;
   /// Whether every subject but server_subjects may cross, in both directions.
   [[nodiscard]] bool is_open() const;
   /// Whether the user may receive this subject only because it is the delivery subject of an MQTT
@@ -83,6 +90,7 @@ class leaf_permissions {
   auth::permission incoming_;
   auth::permission outgoing_;
   jetstream_border border_ = jetstream_border::api;
+  bool is_dialled_ = false;
 };
 
 }  // namespace wirebird::broker

@@ -147,13 +147,18 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
     pacing_ = edge_.get();
     input_.parser().expect_flow();
   }
+  // A spoke learns the rules only if it has dialled. It learns neither of `allow_responses` nor of
+  // a limit of subscriptions, which its markers must not use up.
+  const bool are_rules_known = permissions_.is_dialled() == (terms_.link == link_class::hub) &&
+                               terms_.replies == nullptr && interest_lines_max() == SIZE_MAX;
   if (output_form_.knows_topology)
     topology_ = std::make_unique<leaf_topology>(
         leaf_topology::collaborators{*this, with_.interest.table(), with_.linked.census(),
-                                     with_.routes, all_links().announcements().watchers()},
+                                     with_.routes, all_links().announcements().watchers(),
+                                     permissions_},
         server_.identity->server_id,
         server_.names.is_clustered() ? std::string_view(server_.names.cluster) : "",
-        permissions_.is_open() && !peer.is_isolated);
+        !peer.is_isolated && (permissions_.is_open() || are_rules_known));
   ++account.leaf_nodes;
   ++leaves_.joined;
   loops_.start(server_.identity->server_id, account, now);

@@ -97,6 +97,9 @@ class leaf_session : public link_session, private loop_listener, private link_fi
   void on_flow(const protocol::flow_op& op, instant now) final { edge_->on_line(op, now); }
   void report_stall(const publisher_stall&, instant now) final;
   [[nodiscard]] bool lets_out(std::string_view subject, std::string_view queue) const final;
+  [[nodiscard]] bool lets_return(std::string_view subject) const final {
+    return permissions_.lets_return(subject);
+  }
   [[nodiscard]] bool permits(std::string_view subject, link_direction) const final;
   [[nodiscard]] bool denies(std::string_view subject) const final {
     return permissions_.denies(subject);

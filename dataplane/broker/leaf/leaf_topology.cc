@@ -16,10 +16,10 @@ bool has_exports(const account_state& account) noexcept {
 }  // namespace
 
 leaf_topology::leaf_topology(const collaborators& with, std::string_view server_id,
-                             std::string_view cluster, bool is_open)
+                             std::string_view cluster, bool is_predictable)
     : with_(with),
       server_id_(server_id),
-      is_open_(is_open),
+      is_predictable_(is_predictable),
       imports_(with.link, with.table, with.census, with.watchers, server_id) {
   if (!is_spoke() || cluster.empty()) return;
   token_ = token_of_site();
@@ -49,10 +49,13 @@ void leaf_topology::announce_site(bool is_wanted) {
 
 void leaf_topology::announce_open() {
   const account_state& account = *with_.link.only_account();
-  if (!is_spoke() || !is_open_ || !has_receipt_ || !has_exports(account) ||
-      std::exchange(has_announced_open_, true))
-    return;
-  with_.link.announce(account.id, {shared_imports::open_marker(server_id_, account), {}, 1});
+  if (!is_spoke() || !is_predictable_ || !has_receipt_ || !has_exports(account)) return;
+  const std::set<std::string> before =
+      std::exchange(open_markers_, imports_.open_markers(with_.permissions));
+  for (const std::string& each : open_markers_)
+    if (!before.contains(each)) with_.link.announce(account.id, {each, {}, 1});
+  for (const std::string& each : before)
+    if (!open_markers_.contains(each)) with_.link.announce(account.id, {each, {}, 0});
 }
 
 void leaf_topology::on_listening() {
@@ -67,12 +70,13 @@ void leaf_topology::on_listening() {
 
 void leaf_topology::on_interest_sent(instant now) {
   has_sent_interest_ = true;
-  if (is_spoke() && is_open_ && has_exports(*with_.link.only_account()))
+  if (is_spoke() && is_predictable_ && has_exports(*with_.link.only_account()))
     with_.link.request_receipt(now);
 }
 
 void leaf_topology::on_interest_repeated() {
-  if (std::exchange(has_announced_open_, false)) announce_open();
+  for (const std::string& each : open_markers_)
+    with_.link.announce(with_.link.only_account()->id, {each, {}, 1});
   if (entries_ == nullptr) return;
   announce_site(true);
   entries_->announce_all();
@@ -80,8 +84,7 @@ void leaf_topology::on_interest_repeated() {
 
 /// The hub reads a PING only after it has written its first list.
 void leaf_topology::on_pong() {
-  has_receipt_ = has_sent_interest_;
-  announce_open();
+  if (has_sent_interest_ && !std::exchange(has_receipt_, true)) announce_open();
 }
 
 void leaf_topology::stop() noexcept {
@@ -115,7 +118,7 @@ bool leaf_topology::on_subscribe(std::string_view subject) {
            !is_held_by(classes(link_class::leaf, link_class::routed_leaf), subject);
   }
   if (is_spoke()) return false;
-  if (subject.starts_with(open_marker_prefix)) return is_open_;
+  if (subject.starts_with(open_marker_prefix)) return is_predictable_;
   site_ = subject;
   std::string buffer;
   site_watch_.emplace(with_.watchers.watch_marker(

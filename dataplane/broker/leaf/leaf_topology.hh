@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/leaf/entry_groups.hh"
+#include "dataplane/broker/leaf/leaf_permissions.hh"
 #include "dataplane/broker/leaf/shared_imports.hh"
 #include "dataplane/broker/link/interest_watchers.hh"
 #include "dataplane/broker/link/link_session.hh"
@@ -9,6 +10,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 
@@ -26,11 +28,12 @@ class leaf_topology final : private stream::task {
     const leaf_census& census;
     const route_table& routes;
     interest_watchers& watchers;
+    const leaf_permissions& permissions;
   };
-  /// `cluster`: the name of this server's; empty if no other server can share it. `is_open`: this
-  /// end restricts neither the messages nor the interest of the connection.
+  /// `cluster`: the name of this server's; empty if no other server can share it. `is_predictable`:
+  /// this end restricts the connection only by rules that the spoke knows.
   leaf_topology(const collaborators&, std::string_view server_id, std::string_view cluster,
-                bool is_open);
+                bool is_predictable);
   ~leaf_topology() override = default;
 
   /// The first list is about to begin. It must follow the entry groups, or the hub would send
@@ -69,11 +72,11 @@ class leaf_topology final : private stream::task {
 
   collaborators with_;
   std::string server_id_;
-  bool is_open_;
+  bool is_predictable_;
   bool is_listening_ = false;
   bool has_sent_interest_ = false;
-  bool has_receipt_ = false;  ///< each end has read the other's first list
-  bool has_announced_open_ = false;
+  bool has_receipt_ = false;            ///< each end has read the other's first list
+  std::set<std::string> open_markers_;  ///< that this spoke has announced
   shared_imports imports_;
   std::unique_ptr<entry_groups> entries_;  ///< null unless this is a spoke of a cluster
   std::uint64_t token_ = 0;                ///< with `entries_`

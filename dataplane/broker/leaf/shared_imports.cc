@@ -19,6 +19,18 @@ constexpr std::size_t offer_key_bytes = 2 * offer_digest_bytes;
 /// The list has to fit the line of an INFO. This is room for about 1,700 imports.
 constexpr std::size_t import_list_bytes_max = std::size_t{60} * 1024;
 constexpr std::string_view import_list_front = R"({"wirebird_imports":[)";
+/// The responses to imported requests have these subjects. A hub accepts them from any spoke.
+constexpr std::string_view import_responses = "_R_.>";
+
+std::string open_marker_of(std::uint64_t digest) {
+  return std::string(open_marker_prefix) + hex_of(digest);
+}
+
+/// returns: the digest of the marker for a part of what a connection can carry.
+std::uint64_t digest_of_part(std::uint64_t connection, std::string_view pattern,
+                             link_direction of_spoke) {
+  return connection ^ digest_of(of_spoke == link_direction::out ? "out" : "in", pattern);
+}
 
 std::span<const protocol::subject_mapping> mappings_in(const account_state& account) noexcept {
   if (!account.has_mappings) return {};
@@ -48,8 +60,31 @@ std::vector<std::string> mappings_into(const account_state& exporter, std::strin
 
 }  // namespace
 
-std::string shared_imports::open_marker(std::string_view server_id, const account_state& account) {
-  return std::string(open_marker_prefix) + hex_of(digest_of(server_id, account.name));
+std::set<std::string> shared_imports::open_markers(const leaf_permissions& permissions) const {
+  const account_state& exporter = *link_.only_account();
+  const std::uint64_t connection = digest_of(server_id_, exporter.name);
+  if (permissions.is_open()) return {open_marker_of(connection)};
+  local_accounts& tenants = link_.flow().tenants;
+  std::set<std::string> markers;
+  if (&exporter == &tenants.system()) return markers;
+  const auto add = [&](std::string_view pattern, link_direction way) {
+    if (!is_server_subject(pattern) && permissions.carries_all(pattern, way))
+      markers.insert(open_marker_of(digest_of_part(connection, pattern, way)));
+  };
+  const auto add_imports = [&](std::span<const accounts::import_rule> rules, bool are_services) {
+    for (const accounts::import_rule& each : rules) {
+      if (each.account != exporter.name) continue;
+      add(each.subject, link_direction::in);
+      add(each.subject, link_direction::out);
+      if (are_services) add(import_responses, link_direction::in);
+    }
+  };
+  for (account_id id = 0; id < tenants.table().size(); ++id)
+    if (const auto& importer = tenants.table().find(id); importer != nullptr) {
+      add_imports(importer->stream_imports, false);
+      add_imports(importer->service_imports, true);
+    }
+  return markers;
 }
 
 std::vector<shared_imports::own_import> shared_imports::own_imports() const {
@@ -86,8 +121,12 @@ bool shared_imports::offer(const own_import& one, std::vector<std::string>& list
   return std::ranges::binary_search(received_, key);
 }
 
-bool shared_imports::sees_marker(std::string_view table_subject) const {
-  const queue_group* const holders = table_.find_group(table_subject, {});
+bool shared_imports::sees_marker(std::uint64_t digest, const account_state& exporter) {
+  const std::string marker = open_marker_of(digest);
+  std::string buffer;
+  const std::string_view key = table_subject(marker, exporter.id, buffer);
+  watches_.push_back(watchers_.watch_marker(std::string(key), *this));
+  const queue_group* const holders = table_.find_group(key, {});
   if (holders == nullptr) return false;
   const route_rules& routes = link_.flow().rules.route;
   const bool has_open_routes = routes.imports.allow.empty() && routes.imports.deny.empty() &&
@@ -96,9 +135,23 @@ bool shared_imports::sees_marker(std::string_view table_subject) const {
     const link_peer& holder = peer_of(*one);
     // Sites of one name hear each other through the import, but not in the exporter's account.
     return (holder.of == link_class::leaf || has_open_routes) &&
-           (holder.of == link_class::gateway ||
-            census_.is_one_site(holder, account_of(table_subject)));
+           (holder.of == link_class::gateway || census_.is_one_site(holder, exporter.id));
   });
+}
+
+bool shared_imports::is_carried(const own_import& one, std::uint64_t connection,
+                                link_direction way) {
+  const std::string_view subject = one.rule->subject;
+  const auto sees = [&](std::string_view pattern, link_direction of_spoke) {
+    return sees_marker(digest_of_part(connection, pattern, of_spoke), *one.exporter);
+  };
+  if (!one.is_service) return sees(subject, way);
+  // A mapped request would cross under a subject that no marker names.
+  const auto renames = [subject](const protocol::subject_mapping& each) {
+    return protocol::overlap(each.source(), subject);
+  };
+  return std::ranges::none_of(mappings_in(*one.exporter), renames) && sees(subject, way) &&
+         (way == link_direction::in || sees(import_responses, link_direction::in));
 }
 
 bool shared_imports::confirm(const own_import& one, std::vector<std::string>& list) {
@@ -112,13 +165,13 @@ bool shared_imports::confirm(const own_import& one, std::vector<std::string>& li
         (!one.is_service &&
          !std::ranges::all_of(mappings_into(*one.exporter, one.rule->subject), is_offered)))
       continue;
-    const std::string marker = std::string(open_marker_prefix) + hex_of(*spoke);
-    std::string buffer;
-    const std::string_view key = table_subject(marker, one.exporter->id, buffer);
-    watches_.push_back(watchers_.watch_marker(std::string(key), *this));
-    if (!sees_marker(key)) continue;
-    list.push_back(at->substr(0, offer_key_bytes));
-    is_shared = true;
+    // A stream import applies to what an end sends, and a service import to what it receives.
+    const link_direction for_spoke = one.is_service ? link_direction::in : link_direction::out;
+    const link_direction for_hub = one.is_service ? link_direction::out : link_direction::in;
+    const bool is_open = sees_marker(*spoke, *one.exporter);
+    if (is_open || is_carried(one, *spoke, for_spoke))
+      list.push_back(at->substr(0, offer_key_bytes));
+    is_shared = is_shared || is_open || is_carried(one, *spoke, for_hub);
   }
   return is_shared;
 }

@@ -1,4 +1,5 @@
 // The messages of a peer that need the rules of protocol/route/TOPOLOGY.md.
+#include "dataplane/broker/choice/receiver_choice.hh"
 #include "dataplane/broker/link/link_session.hh"
 #include "dataplane/broker/message/mapped_subject.hh"
 #include "dataplane/broker/message/rescue_limits.hh"
@@ -21,12 +22,31 @@ bool is_always_renamed(const publication& message, subject_mapper& mapper) {
   return mapping != nullptr && !mapping->is_random() && mapper.apply(*mapping, subject) != subject;
 }
 
+/// Whether a leaf node may be returning this message, whose subject the account always maps.
+bool may_have_been_here(const search_trail& trail, const publication& message) {
+  return trail.is_return() &&
+         (trail.way() != search_trail::entrance::returned || may_escape_mapping(message));
+}
+
 /// Whether this cluster or a leaf node below it wants the subject.
 bool is_wanted_below_hubs(const match_result& plan) noexcept {
   const auto hubs = std::ranges::count_if(plan.links(), [](const subscription* one) {
     return !one->retired && peer_of(*one).of == link_class::hub;
   });
   return plan.has_responses() || plan.fan_out() > static_cast<std::size_t>(hubs);
+}
+
+/// Whether this cluster gives the message of a leaf connection to a member of the group.
+bool has_member_for(const publication& message, const match_result& plan,
+                    std::string_view group) noexcept {
+  const std::size_t index = plan.index_of(group);
+  const auto is_reached = [&message](const subscription* one) {
+    return !one->retired &&
+           (peer_of(*one).of == link_class::routed_leaf || may_reach(peer_of(*one), message));
+  };
+  return index != plan.groups() &&
+         (!plan.group(index).all.empty() || !plan.standby(index).empty() ||
+          std::ranges::any_of(plan.link_members(index), is_reached));
 }
 
 }  // namespace
@@ -37,14 +57,25 @@ void link_session::set_site(std::string_view marker, bool is_in_other_region) {
   source_.set(link_source(source_), is_in_other_region ? marker : "");
 }
 
+publication link_session::with_trail(const publication& message, std::string_view trail) {
+  // An open record for another worker has the source of the preceding message.
+  with_.output.end();
+  links_.search_source.set(source_, trail);
+  publication copy = message.view();
+  copy.from.link = &links_.search_source;
+  return copy;
+}
+
 [[gnu::noinline]] void link_session::publish_search(publication& message, std::string_view queues,
                                                     instant now) {
   message.item.count = 1;
   std::optional<search_trail> trail = search_trail::read(last_name_in(queues));
-  if (!trail || !output_form_.knows_topology || passes_in(queues) == 0)
-    return flow_.counts.queue_messages_lost.add();
   const std::string_view names = queues.substr(0, queues.rfind(' '));
-  if (has_entry_groups_ &&
+  const bool is_first_copy = passes_in(queues) == 0;
+  if (!trail || !output_form_.knows_topology || names.size() == queues.size() ||
+      (is_first_copy && terms_.link != link_class::hub))
+    return flow_.counts.queue_messages_lost.add();
+  if (!is_first_copy && has_entry_groups_ &&
       entry_choice::is_own(last_name_in(names), *with_.interest.match(message.key())))
     return publish_at_edge(message, names, now);
 
@@ -54,13 +85,19 @@ void link_session::set_site(std::string_view marker, bool is_in_other_region) {
       source_, id(),
       site.empty() ? std::nullopt : read_hex<std::uint64_t>(site.substr(site_marker_prefix.size())),
       self);
+  if (is_first_copy) {
+    // A trail that outgrew its limit would cost the plain subscriptions of the next site this copy.
+    publication first = trail->is_full() ? message.view() : with_trail(message, trail->name());
+    return publish_at_edge(first, names, now);
+  }
   std::optional<publication> copy = message.view();
   if (is_leaf_connection(terms_.link)) {
     // The first copy has served all groups behind a mapping, and no mapping applies a second time.
     const bool is_renamed = is_always_renamed(message, with_.mapper);
     if (is_renamed && terms_.link == link_class::hub)
       trail->bar_members(self);
-    else if (trail->is_return() ? would_be_exported_again(message) : is_renamed)
+    else if ((trail->is_return() && would_be_exported_again(message)) ||
+             (is_renamed && !may_have_been_here(*trail, message)))
       return flow_.counts.queue_messages_lost.add();
     // The header has been rewritten on the way, and would now name an account that has not asked.
     std::string pieces;
@@ -78,11 +115,28 @@ void link_session::set_site(std::string_view marker, bool is_in_other_region) {
       terms_.link == link_class::hub && reply.size() != copy->item.reply.size() &&
       is_wanted_below_hubs(*with_.interest.match(reply, message.from.account->id)))
     copy->item.reply = reply;
-  // An open record for another worker has the source of the preceding message.
-  with_.output.end();
-  links_.search_source.set(source_, trail->name());
-  copy->from.link = &links_.search_source;
-  publish_in_account(*copy, names, now);
+  publication step = with_trail(*copy, trail->name());
+  publish_in_account(step, names, now);
+}
+
+[[gnu::noinline]] void link_session::return_mapped(const publication& original,
+                                                   const publication& mapped,
+                                                   std::string_view queues, instant now) {
+  const match_ref plan = with_.interest.match(mapped.key());
+  std::string names;
+  for (const std::string_view name : protocol::queue_names(queues)) {
+    if (entry_name::is_one(name) || has_member_for(mapped, *plan, name) ||
+        !receiver_choice::searches_by_trail(original, {0, name}))
+      continue;
+    if (names.empty()) names = name;
+    names.append(" ").append(name);
+  }
+  if (names.empty()) return;
+  const search_place& self = with_.output.links.place();
+  search_trail trail = search_trail::of(original, self);
+  trail.bar_members(self);
+  publication returned = with_trail(original, trail.name());
+  with_.bridge.publish_from_link(returned, with_.interest.match(returned.key()), names, now);
 }
 
 void link_session::publish_through_imports(publication& message, const match_result& plan,
@@ -109,12 +163,14 @@ void link_session::publish_through_imports(publication& message, const match_res
 void link_session::publish_mapped(publication& mapped, const publication& original, bool is_random,
                                   std::string_view queues, instant now) {
   if (terms_.link == link_class::hub) mapped.from.link = &confined_source_;
+  const bool is_passed_on = passes_in(queues) > 0;
+  // A weighted mapping has given the message to another group on purpose.
+  if (!queues.empty() && !is_passed_on && !is_random) return_mapped(original, mapped, queues, now);
   entry_choice* entry = nullptr;
   if (has_entry_groups_) {
     entry = &links_.entry();
     entry->read(queues, *with_.interest.match(original.key()));
   }
-  const bool is_passed_on = passes_in(queues) > 0;
   if (const match_ref plan = with_.interest.match(mapped.key());
       !plan->services().empty() && !(entry == nullptr ? is_passed_on : entry->ends_at_imports()))
     with_.bridge.apply_imports(mapped, *plan, describe_in(*mapped.from.account), now,

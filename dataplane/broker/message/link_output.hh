@@ -29,6 +29,8 @@ class link_filter {
  public:
   /// Whether the peer may get a message on this subject. `queue`: empty for plain subscriptions.
   [[nodiscard]] virtual bool lets_out(std::string_view subject, std::string_view queue) const = 0;
+  /// Whether a hub may get a message back that it has sent itself, although lets_out() is false.
+  [[nodiscard]] virtual bool lets_return(std::string_view /*subject*/) const { return false; }
 
  protected:
   ~link_filter() = default;

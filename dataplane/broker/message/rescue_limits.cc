@@ -31,6 +31,18 @@ bool has_backlog(const subscriber& link) noexcept {
   return link.lags() || link.output().size() > link.flow().marks.backlog;
 }
 
+/// Whether a message that has returned may have come from a hub other than this peer. Through an
+/// import, that may also be the hub of the exporter.
+bool may_be_from_other_hub(const link_peer& peer, const publication& message,
+                           const leaf_census& census) noexcept {
+  const account_state& account = *message.from.account;
+  return census.has_other_hub(peer.link, account.id) ||
+         std::ranges::any_of(account.streams, [&](const stream_source& source) {
+           return protocol::matches(source.rule->local(), message.item.subject) &&
+                  census.has_other_hub(peer.link, source.exporter);
+         });
+}
+
 }  // namespace
 
 bool would_cross_account_again(const publication& message, std::string_view queues) noexcept {
@@ -47,15 +59,17 @@ bool would_be_exported_again(const publication& message) noexcept {
   return imports_stream(account, subject) && exports_stream(account, subject);
 }
 
-/// Through an import, it may also have come from the hub of the exporter.
-bool may_be_from_other_hub(const link_peer& peer, const publication& message,
-                           const leaf_census& census) noexcept {
+/// No mapping applies to the result of a mapping or of a stream import, and the mappings of another
+/// region may have left the subject alone.
+bool may_escape_mapping(const publication& message) {
   const account_state& account = *message.from.account;
-  return census.has_other_hub(peer.link, account.id) ||
-         std::ranges::any_of(account.streams, [&](const stream_source& source) {
-           return protocol::matches(source.rule->local(), message.item.subject) &&
-                  census.has_other_hub(peer.link, source.exporter);
-         });
+  const std::string_view subject = message.item.subject;
+  for (const protocol::subject_mapping& each : account.defined->mappings.all())
+    for (const protocol::mapping_destination& to : each.destinations())
+      if (protocol::matches(to.transform.covering_pattern(), subject) ||
+          (!to.cluster.empty() && protocol::matches(each.source(), subject)))
+        return true;
+  return imports_stream(account, subject);
 }
 
 bool would_delay_link(const link_peer& peer, const publication& message) noexcept {

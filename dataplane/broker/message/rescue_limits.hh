@@ -22,9 +22,9 @@ namespace wirebird::broker {
 /// The part of that which concerns exports. It does not look at the marks.
 [[nodiscard]] bool would_be_exported_again(const publication&) noexcept;
 
-/// Whether a message that has returned may have come from a hub other than this peer.
-[[nodiscard]] bool may_be_from_other_hub(const link_peer&, const publication&,
-                                         const leaf_census&) noexcept;
+/// Whether a message can have this subject in this cluster although the account maps it.
+[[nodiscard]] bool may_escape_mapping(const publication&);
+
 /// Whether a step of a search (search_trail.hh) would delay the other traffic of this link.
 /// requires: an open link of this worker.
 [[nodiscard]] bool would_delay_link(const link_peer&, const publication&) noexcept;

@@ -5,6 +5,7 @@
 #include "dataplane/broker/connection/publisher.hh"
 #include "protocol/route/gateway.hh"
 
+#include <algorithm>
 #include <utility>
 
 namespace wirebird::broker {
@@ -108,6 +109,20 @@ search_trail search_trail::of(const publication& message, const search_place& se
   return first;
 }
 
+std::string search_trail::of_first_copy(const link_source& hub, const link_peer& leaf) {
+  WIREBIRD_ASSERT(hub.of() == link_class::hub && leaf.of == link_class::leaf);
+  // This level names no connection, because the importer's account has none that has brought it.
+  if (leaf.is_import) return search_trail(entrance::hub).name();
+  const bool has_outer_level = std::ranges::count(hub.note(), '/') > 1;
+  return std::string(has_outer_level ? hub.note() : std::string_view());
+}
+
+bool search_trail::is_unchanged_from(const link_peer& hub,
+                                     const search_place& self) const noexcept {
+  return (way_ == entrance::hub || way_ == entrance::mapped) && has_entered_through(hub, self) &&
+         !marks_.contains(static_cast<char>(mark::site_name));
+}
+
 std::uint32_t search_trail::digest_of_link(const search_place& self, std::uint64_t peer) noexcept {
   return self.server ^ static_cast<std::uint32_t>(random(peer).next());
 }
@@ -183,7 +198,7 @@ void search_trail::skip(std::uint64_t peer, const search_place& self) {
 }
 
 void search_trail::bar_members(const search_place& self) {
-  WIREBIRD_ASSERT(way_ == entrance::hub);
+  WIREBIRD_ASSERT(way_ == entrance::hub || way_ == entrance::inside);
   way_ = entrance::mapped;
   add(mark::finished, self.server);
 }

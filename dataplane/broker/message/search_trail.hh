@@ -27,7 +27,8 @@ struct search_place {
 /// (protocol/route/TOPOLOGY.md).
 ///
 /// The search is depth-first. A step down to a leaf node begins a new *level*, and the return ends
-/// it. Only the last level is interpreted. A trail exists only after a refusal, and allocates.
+/// it. Only the last level is interpreted. A trail allocates, and exists only after a refusal, a
+/// mapping or an import.
 ///
 /// Invariants: after arrive(), a trail has a level, and permits no more than a new message of that
 /// peer could reach, except for the servers of this cluster and the regions of its gateways. Each
@@ -38,7 +39,7 @@ class search_trail {
     inside = 'i',    ///< a client or a leaf node has published it, so it may go anywhere
     gateway = 'g',   ///< it may go on to other regions, but to no hub
     hub = 'h',       ///< it leaves only through the connection that has brought it
-    mapped = 'm',    ///< the same, but a mapping keeps it from all members of this cluster
+    mapped = 'm',    ///< a mapping keeps it from this cluster, so it only returns to its sender
     returned = 'r',  ///< a leaf node has returned the first copy, whose entrance is unknown
     confined = 'c',  ///< it came from a hub under another name, and never leaves
   };
@@ -60,6 +61,9 @@ class search_trail {
   [[nodiscard]] static bool is_in(const publisher_ref& from) noexcept {
     return from.link != nullptr && is_trail(from.link->note());
   }
+  /// returns: the trail for the first copy of a hub's message to this leaf node; empty if it needs
+  /// none. Without it, a returned copy that an import has made could go up to another hub.
+  [[nodiscard]] static std::string of_first_copy(const link_source& hub, const link_peer& leaf);
   [[nodiscard]] static std::uint32_t digest_of_link(const search_place&,
                                                     std::uint64_t peer) noexcept;
   [[nodiscard]] std::string name() const;
@@ -71,7 +75,7 @@ class search_trail {
               const search_place&);
   /// The link of this peer has not taken the message.
   void skip(std::uint64_t peer, const search_place&);
-  /// requires: it has just arrived from a hub.
+  /// requires: it has just arrived through a leaf connection, and has not been here before.
   void bar_members(const search_place&);
 
   [[nodiscard]] bool has(mark, std::uint32_t digest) const;
@@ -87,6 +91,15 @@ class search_trail {
   [[nodiscard]] std::uint32_t entry_server() const noexcept { return server_; }
   /// The low half of the id of the connection that has brought it there.
   [[nodiscard]] std::uint32_t entry_connection() const noexcept { return connection_; }
+  /// Whether the message has entered the cluster through the connection of this peer.
+  [[nodiscard]] bool has_entered_through(const link_peer& peer,
+                                         const search_place& self) const noexcept {
+    return !peer.is_import && server_ == self.server &&
+           connection_ == static_cast<std::uint32_t>(peer.link);
+  }
+  /// Whether only this cluster has had the message since this hub has sent it. A leaf node could
+  /// have replaced its content.
+  [[nodiscard]] bool is_unchanged_from(const link_peer& hub, const search_place&) const noexcept;
   /// Whether it was published behind a leaf connection with this cluster name.
   [[nodiscard]] bool is_from(std::string_view name) const noexcept {
     return origin_ == short_digest_of(name);

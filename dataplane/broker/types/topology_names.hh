@@ -48,7 +48,8 @@ template <typename Number>
 /// routes and gateways of the hub like subjects for loop detection, but through no leaf connection.
 /// This one is followed by the token that all servers of the spoke's cluster share.
 inline constexpr std::string_view site_marker_prefix = "$LDS.site.";
-/// The connection of one server in one account is complete, and has no permissions.
+/// The connection of one server in one account is complete, and carries every message, or all of
+/// one imported subject in one direction.
 inline constexpr std::string_view open_marker_prefix = "$LDS.open.";
 
 [[nodiscard]] constexpr bool is_marker(std::string_view subject, std::string_view prefix) noexcept {

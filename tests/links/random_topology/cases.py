@@ -39,4 +39,27 @@ CASES = {
               Cluster(1, {'A': Uplink(['c1n0'])})]),
         [Subscription(server, 'A', 'plain.*', queue, server == 'c1n1')
          for server in ('c1n1', 'c2n0') for queue in 'qrs']),
+    'a_refused_job_goes_up_from_a_site_that_imports_its_subject': (
+        Plan([Cluster(1), Cluster(1, {'A': Uplink(['c0n0']), 'B': Uplink(['c0n0'])}),
+              Cluster(1, {'B': Uplink(['c1n0'])})],
+             [Rule('stream', ('A', 'news'), ('B', 'news'), [1])]),
+        [Subscription(server, 'B', 'news.*', queue, server == 'c2n0')
+         for server in ('c0n0', 'c2n0') for queue in ('', 'q', 'r', 's')]),
+    'members_on_a_subject_that_their_site_maps': (
+        Plan([Cluster(1), Cluster(2, {'A': Uplink(['c0n0', 'c0n0'])}),
+              Cluster(1, {'A': Uplink(['c0n0'])})],
+             [Rule('mapping', ('A', 'old'), ('A', 'new'), [1])]),
+        [*(Subscription(server, 'A', 'old.*', queue)
+           for server in ('c1n0', 'c1n1', 'c2n0') for queue in 'qr'),
+         Subscription('c1n1', 'A', 'new.*', 's')]),
+    'members_on_a_subject_that_their_hub_maps': (
+        Plan([Cluster(1), Cluster(1, {'A': Uplink(['c0n0'])}), Cluster(1, {'A': Uplink(['c1n0'])})],
+             [Rule('mapping', ('A', 'old'), ('A', 'new'), [0])]),
+        [Subscription(server, 'A', 'old.*', queue, server == 'c2n0')
+         for server in ('c0n0', 'c2n0') for queue in 'qrs']),
+    'a_refused_job_returns_from_a_site_with_deny_exports': (
+        Plan([Cluster(1), Cluster(2, {'A': Uplink(['c0n0', 'c0n0'], up='plain')}),
+              Cluster(1, {'A': Uplink(['c0n0'])})]),
+        [Subscription(server, 'A', 'plain.*', queue, server != 'c2n0')
+         for server in ('c1n0', 'c1n1', 'c2n0') for queue in 'qr']),
 }

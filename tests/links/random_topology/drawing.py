@@ -1,5 +1,7 @@
 """Draws plans and subscriptions. README.md lists what is left out, and why."""
 
+import itertools
+
 from .model import may_double
 from .plan import ACCOUNTS, Cluster, Plan, Rule, Subscription, Uplink
 
@@ -67,11 +69,16 @@ def draw_plan(random, is_mixed):
 
 
 def limits_the_search(plan, account, stem):
-    uplinks = [each.uplinks[account] for each in plan.clusters if account in each.uplinks]
-    middle_sites = {plan.parent_of(each) for each in plan.sites()} - {0}
-    return any(stem in (each.up, each.down) for each in uplinks) or any(
-        each.kind == 'stream' and each.target == (account, stem) and middle_sites & {*each.clusters}
-        for each in plan.rules)
+    """Whether a message for these members can cross a leaf connection, and cannot return."""
+    ways = [(account, stem), *(each.source for each in plan.rules
+                               if each.kind == 'stream' and each.target == (account, stem))]
+    middle_sites = {plan.parent_of(each) for each in plan.sites()}
+    for site, (owner, name) in itertools.product(plan.sites(), ways):
+        uplink = plan.clusters[site].uplinks.get(owner)
+        if uplink and (name == uplink.up) != (name == uplink.down) and (
+                site in middle_sites or (name == uplink.up and uplink.is_denied_by_hub)):
+            return True
+    return False
 
 
 def draw_subscriptions(random, plan):
@@ -86,7 +93,7 @@ def draw_subscriptions(random, plan):
         for name in random.sample('qr', random.choice((0, 1, 1, 2))):
             limited = random.choice((0, 0.5, 0.8)) if may_refuse else 0
             homes = servers
-            if stem.startswith('old'):
+            if stem.startswith('old') and not may_refuse:
                 homes = plan.servers_of(random.randrange(len(plan.clusters)))
                 name += homes[0]  # the members of earlier rounds may be in another cluster
             for server in random.choices(homes, k=random.choice((1, 2, 4, len(servers)))):

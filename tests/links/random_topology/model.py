@@ -57,7 +57,7 @@ def may_double(plan, rule):
             ends, uplink = {site, plan.parent_of(site)}, plan.clusters[site].uplinks[rule.exporter]
             if not ends <= set(rule.clusters):
                 return True
-            if rule.kind != 'mapping' and (uplink.up or uplink.down or any(
+            if rule.kind != 'mapping' and (rule.exported_stem in (uplink.up, uplink.down) or any(
                     len(ends & set(each.clusters)) == 1 for each in mappings)):
                 return True
     return False

@@ -36,6 +36,10 @@ class Rule(NamedTuple):
     def exporter(self):
         return (self.source if self.kind == 'stream' else self.target)[0]
 
+    @property
+    def exported_stem(self):
+        return (self.source if self.kind == 'stream' else self.target)[1]
+
 
 class Subscription(NamedTuple):
     """A limited client may not read any subject that ends in `y`."""
