@@ -171,6 +171,22 @@ def test_imports_at_both_ends_with_permissions_for_one_direction():
     expect_single_copies(*subscribed(hub, edge))
 
 
+def test_imports_at_both_ends_of_isolated_sites():
+    hub = Site('hub', TWO, imports(), isolates=True)
+    sites = [Site(name, ONE, imports(), remotes=hub.dialled_by(1, 'AB')) for name in 'xy']
+    a, b = subscribed(hub, sites[0])
+    expect_single_copies(a, b)
+
+    # The requester's site cannot see the group of the other site.
+    far_a, far_b = joined(hub, sites[1])
+    responder = far_a[-1].subscribe('pay workers')
+    for _ in range(2):
+        settle_accounts(far_a, far_b, a, b)
+    publish_ten(b[-1], 'pay')
+    settle_accounts(b, far_a)
+    expect_ten(responder)
+
+
 def test_sites_of_one_name_still_hear_each_other_through_the_hubs_import():
     hub = Site('hub', ONE, imports())
     sites = [Site('edge', ONE, imports(), remotes=hub.dialled_by(1, 'AB'), is_cluster=True,

@@ -25,7 +25,8 @@ class Site:
     the earlier sites of its supercluster. `prefix` begins the names of its servers."""
 
     def __init__(self, name, binaries, rules=None, *, remotes=None, gateways=None,
-                 permissions=None, workers=2, leaf_ports=None, is_cluster=False, prefix=''):
+                 permissions=None, workers=2, leaf_ports=None, is_cluster=False, prefix='',
+                 isolates=False):
         self.name, self.servers, self.configs = name, [], []
         self.leaf_ports = leaf_ports or [free_port() for _ in binaries]
         self.gateway_ports = [free_port() for _ in binaries]
@@ -36,6 +37,7 @@ class Site:
                 'accounts': self.accounts(rules or {}, permissions or {}),
                 'authorization': {'timeout': 60},
                 'leafnodes': {'listen': address(self.leaf_ports[index]), 'no_advertise': True,
+                              **({'isolate_leafnode_interest': True} if isolates else {}),
                               'remotes': remotes[index] if remotes else [], 'compression': 'off'}}
             if len(binaries) > 1 or is_cluster:
                 config['cluster'] = {

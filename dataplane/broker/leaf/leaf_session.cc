@@ -151,6 +151,9 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
   // a limit of subscriptions, which its markers must not use up.
   const bool are_rules_known = permissions_.is_dialled() == (terms_.link == link_class::hub) &&
                                terms_.replies == nullptr && interest_lines_max() == SIZE_MAX;
+  // The importer's connection is then isolated too, and hides the same subscriptions.
+  const bool isolates_all =
+      rules().isolates && terms_.link == link_class::leaf && !permissions_.is_dialled();
   if (output_form_.knows_topology)
     topology_ = std::make_unique<leaf_topology>(
         leaf_topology::collaborators{*this, with_.interest.table(), with_.linked.census(),
@@ -158,7 +161,7 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
                                      permissions_},
         server_.identity->server_id,
         server_.names.is_clustered() ? std::string_view(server_.names.cluster) : "",
-        !peer.is_isolated && (permissions_.is_open() || are_rules_known));
+        (!peer.is_isolated || isolates_all) && (permissions_.is_open() || are_rules_known));
   ++account.leaf_nodes;
   ++leaves_.joined;
   loops_.start(server_.identity->server_id, account, now);

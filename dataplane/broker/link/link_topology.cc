@@ -49,6 +49,27 @@ bool has_member_for(const publication& message, const match_result& plan,
           std::ranges::any_of(plan.link_members(index), is_reached));
 }
 
+/// Whether isolation may have kept the sending site from a responder behind these service imports.
+bool has_hidden_responder(const publication& request, const match_result& plan,
+                          const link_session::collaborators& with) {
+  const auto is_hidden = [&request](const subscription* one) {
+    if (one->retired) return false;
+    const link_peer& peer = peer_of(*one);
+    return contains(classes(link_class::leaf, link_class::routed_leaf, link_class::hub), peer.of) &&
+           !peer.is_import && peer.origin != request.from.link->origin;
+  };
+  return std::ranges::any_of(plan.services(), [&](const service_target* service) {
+    const std::string_view subject =
+        with.mapper.transform(service->rule->to_exporter, request.item.subject);
+    if (subject.empty() || mapping_for(with.flow.tenants[service->exporter], subject) != nullptr)
+      return true;
+    const match_ref targets = with.interest.match(subject, service->exporter);
+    for (std::size_t index = 0; index < targets->groups(); ++index)
+      if (std::ranges::any_of(targets->link_members(index), is_hidden)) return true;
+    return std::ranges::any_of(targets->links(), is_hidden);
+  });
+}
+
 }  // namespace
 
 void link_session::set_site(std::string_view marker, bool is_in_other_region) {
@@ -143,6 +164,9 @@ void link_session::publish_through_imports(publication& message, const match_res
                                            std::string_view queues, instant now) {
   message.item.count = 1;
   import_terms terms{.applied = wanted_.shared_imports()};
+  if (!terms.applied.empty() && terms_.link == link_class::leaf &&
+      !contains(view_.shown, link_class::leaf) && has_hidden_responder(message, plan, with_))
+    terms.applied = {};
   const session_summary sender = describe_in(*message.from.account);
   if (!has_entry_groups_ || is_server_subject(message.item.subject)) {
     if (passes_in(queues) == 0) with_.bridge.apply_imports(message, plan, sender, now, terms);
