@@ -171,6 +171,21 @@ def test_imports_at_both_ends_with_permissions_for_one_direction():
     expect_single_copies(*subscribed(hub, edge))
 
 
+def test_a_request_stays_on_the_importers_connection_if_the_other_denies_its_response():
+    hub = Site('hub', ONE, imports(), permissions={'leafA': {'subscribe': {'deny': ['_R_.>']}}})
+    edge = Site('edge', ONE, imports(), remotes=hub.dialled_by(1, 'AB'))
+    a, b = joined(hub, edge)
+    responder, requester = a[0].subscribe('pay'), b[1].subscribe('inbox')
+    for _ in range(2):
+        settle_accounts(a, b)
+    requester.publish('pay', 'x', 'inbox')
+    requester.flush()
+    settle_accounts(a, b)
+    for each in drain(responder):
+        responder.publish(each.reply, 'paid')
+    expect(requester.take('inbox').body, 'paid')
+
+
 def test_imports_at_both_ends_of_isolated_sites():
     hub = Site('hub', TWO, imports(), isolates=True)
     sites = [Site(name, ONE, imports(), remotes=hub.dialled_by(1, 'AB')) for name in 'xy']
