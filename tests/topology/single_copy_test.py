@@ -145,6 +145,65 @@ def test_an_import_at_both_ends_continues_without_the_exporters_connection():
             expect_ten(each)
 
 
+def fill_limit(hub, client):
+    """Subscribes until the hub refuses interest of the client's leaf connection."""
+    for number in range(40):
+        client.subscribe(f'filler.{number}')
+    hub.servers[0].wait_for_line('maximum subscriptions exceeded')
+
+
+def test_an_import_at_both_ends_continues_while_the_exporters_interest_is_refused():
+    rules = imports()
+    rules['A']['limits'] = {'max_subscriptions': 30}
+    hub = Site('hub', ONE, rules)
+    edge = Site('edge', ONE, imports(), remotes=hub.dialled_by(1, 'AB'))
+    a, b = joined(hub, edge)
+    settle_accounts(a, b)
+    fill_limit(hub, leaking := edge.servers[0].client('A'))
+
+    def markers():
+        return [each for link in leaves_of(hub.servers[0]) for each in link['subscriptions_list']
+                if each.startswith('$LDS.open.')]
+    wait_for('the end of the sharing', lambda: not markers())
+    reader = b[1].subscribe('news')
+    settle_accounts(b, b)
+    publish_ten(a[0], 'news')
+    a[0].flush()
+    settle_accounts(b)
+    expect_ten(reader)
+    leaking.close()
+    wait_for('the sharing', markers)
+    expect_single_copies(*subscribed(hub, edge))
+
+
+def test_the_groups_of_a_site_cluster_do_not_count_as_its_subscriptions():
+    hub = Site('hub', ONE, {'B': {'limits': {'max_subscriptions': 30}}})
+    edge = Site('edge', ONE, imports(), remotes=hub.dialled_by(1, 'B'), is_cluster=True)
+    (publisher,), (local,) = hub.clients('B'), edge.clients('B')
+    settle_accounts([publisher, local])
+    fill_limit(hub, local)
+    member = edge.servers[0].client('A').subscribe('pay workers').flush()
+    wait_for('the entry group', lambda: (
+        leaves_of(hub.servers[0])[0]['subscriptions_list'].count('pay') == 2))
+    publish_ten(publisher, 'pay')
+    wait_for('the requests', lambda: len(member.flush().messages) == 10)
+
+
+def test_a_service_that_only_the_hub_exports_with_many_responses_keeps_them():
+    hub = Site('hub', ONE, imports(response_type='stream'))
+    edge = Site('edge', ONE, imports(), remotes=hub.dialled_by(1, 'AB'))
+    a, b = joined(hub, edge)
+    a[0].subscribe('pay')
+    b[1].subscribe('inbox')
+    settle_accounts(a, b)
+    b[1].publish('pay', '', 'inbox')
+    settle_accounts(a, b)
+    for request in drain(a[0]):
+        publish_ten(a[0], request.reply)
+    settle_accounts(a, b)
+    expect(set(bodies(b[1])), set(range(10)))
+
+
 def test_an_import_that_the_exporters_connection_cannot_carry_stays_on_the_other():
     rules = imports()
     rules['A']['exports'] = [{'stream': '>'}]

@@ -123,6 +123,7 @@ bool lame_duck_host::is_passed_on(std::uint64_t& mark) noexcept {
 
 void lame_duck_host::request_receipts(instant now) {
   with_.all_links.for_each([now](link_session& each) {
+    if (each.is_open()) each.on_leaving(now);
     // The PONG also follows the peer's messages, which may have a connection of their own.
     const bool is_used = each.last_delivery() != instant{} ||
                          (each.terms().link == link_class::route && each.pacing() != nullptr &&

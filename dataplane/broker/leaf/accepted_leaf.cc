@@ -5,6 +5,7 @@
 #include "dataplane/broker/login/quoted.hh"
 #include "dataplane/broker/message/message_builder.hh"
 #include "dataplane/broker/tenants/client_info.hh"
+#include "dataplane/broker/types/topology_names.hh"
 #include "dataplane/stream/websocket_link.hh"
 #include "protocol/request_info.hh"
 #include "protocol/route/wirebird_peer.hh"
@@ -15,6 +16,10 @@
 namespace wirebird::broker {
 
 namespace {
+
+/// Markers and entry groups do not count as subscriptions, and have a limit of the same size. This
+/// is the smallest one.
+constexpr std::size_t topology_lines_min = 64;
 
 std::string line_of(const protocol::leaf_info& info) {
   std::string json = protocol::to_json(info);
@@ -230,7 +235,7 @@ session_summary accepted_leaf::describe() const noexcept {
   return self;
 }
 
-std::size_t accepted_leaf::interest_lines_max() const {
+std::size_t accepted_leaf::subscriptions_max() const {
   const accounts::account* const defined = only_account()->defined.get();
   std::size_t limit = token_ == nullptr ? SIZE_MAX : token_->subscriptions_max();
   if (defined != nullptr && defined->limits.subscriptions)
@@ -238,8 +243,16 @@ std::size_t accepted_leaf::interest_lines_max() const {
   return limit;
 }
 
+std::size_t accepted_leaf::interest_lines_max() const {
+  const std::size_t limit = subscriptions_max();
+  return limit + std::min(topology_lines(), SIZE_MAX - limit);
+}
+
 void accepted_leaf::on_subscribe(const protocol::route_subscribe_op& op, instant now) {
-  if (wanted() < interest_lines_max() || has_interest(*only_account(), op.subject, op.queue))
+  const bool fits = is_topology_line(op.subject, op.queue)
+                        ? topology_lines() < std::max(subscriptions_max(), topology_lines_min)
+                        : wanted() < interest_lines_max();
+  if (fits || has_interest(*only_account(), op.subject, op.queue))
     return leaf_session::on_subscribe(op, now);
   // An error would make the peer close the connection.
   flow_.counts.subscriptions_exceeded.add();

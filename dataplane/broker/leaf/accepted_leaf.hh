@@ -68,6 +68,8 @@ class accepted_leaf final : public leaf_session, private login_party {
   void follow_token(instant now);
   void admit(account_state&, instant now);
 
+  /// returns: the limit of the account or the user; SIZE_MAX if there is none.
+  [[nodiscard]] std::size_t subscriptions_max() const;
   [[nodiscard]] protocol::leaf_info own_info() const;
   [[nodiscard]] std::string greeting() const;
   /// returns: the error for a peer that must not connect, whatever its login; empty if it may.

@@ -190,6 +190,14 @@ void leaf_session::on_interest_repeated() {
   if (topology_ != nullptr) topology_->on_interest_repeated();
 }
 
+void leaf_session::on_interest_lacking() {
+  if (topology_ != nullptr) topology_->on_interest_lacking();
+}
+
+void leaf_session::on_leaving(instant now) {
+  if (topology_ != nullptr) topology_->on_leaving(now);
+}
+
 void leaf_session::on_accounts_changed() {
   if (topology_ != nullptr) topology_->follow_accounts();
 }

@@ -92,6 +92,8 @@ class leaf_session : public link_session, private loop_listener, private link_fi
   void on_listening() final;
   void on_interest_sent(instant now) final;
   void on_interest_repeated() final;
+  void on_interest_lacking() final;
+  void on_leaving(instant now) final;
   void on_accounts_changed() final;
   void on_pong(instant now) final;
   void on_flow(const protocol::flow_op& op, instant now) final { edge_->on_line(op, now); }

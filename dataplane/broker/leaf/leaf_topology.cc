@@ -8,6 +8,12 @@
 namespace wirebird::broker {
 namespace {
 
+/// This is room for the permitted directions of about 1,300 imports. Beyond it, imports are not
+/// shared.
+constexpr std::size_t open_markers_max = 4096;
+/// The whole text of the INFO with which a hub ends a repeated list of interest.
+constexpr std::string_view repetition_end = R"({"wirebird_interest_repeated":true})";
+
 bool has_exports(const account_state& account) noexcept {
   return account.defined != nullptr &&
          !(account.defined->stream_exports.empty() && account.defined->service_exports.empty());
@@ -49,13 +55,43 @@ void leaf_topology::announce_site(bool is_wanted) {
 
 void leaf_topology::announce_open() {
   const account_state& account = *with_.link.only_account();
-  if (!is_spoke() || !is_predictable_ || !has_receipt_ || !has_exports(account)) return;
+  if (!is_spoke() || !is_predictable_ || !has_receipt_ || awaits_repetition_ ||
+      !has_exports(account))
+    return;
   const std::set<std::string> before =
       std::exchange(open_markers_, imports_.open_markers(with_.permissions));
   for (const std::string& each : open_markers_)
     if (!before.contains(each)) with_.link.announce(account.id, {each, {}, 1});
   for (const std::string& each : before)
     if (!open_markers_.contains(each)) with_.link.announce(account.id, {each, {}, 0});
+}
+
+void leaf_topology::withdraw_open() {
+  for (const std::string& each : std::exchange(open_markers_, {}))
+    if (is_spoke())
+      with_.link.announce(with_.link.only_account()->id, {each, {}, 0});
+    else
+      with_.link.forget_interest(each);
+}
+
+void leaf_topology::on_interest_lacking() {
+  awaits_repetition_ = true;
+  with_.link.flow().tasks.wake(*this);
+}
+
+/// The importer's connection takes over while this one still works, and the server waits for that.
+void leaf_topology::on_leaving(instant now) {
+  is_predictable_ = false;
+  if (open_markers_.empty()) return;
+  withdraw_open();
+  with_.link.request_receipt(now);
+}
+
+bool leaf_topology::take_info(std::string_view json) {
+  if (!json.starts_with(repetition_end)) return imports_.take_info(json);
+  awaits_repetition_ = with_.link.lacks_interest();
+  announce_open();
+  return true;
 }
 
 void leaf_topology::on_listening() {
@@ -75,6 +111,8 @@ void leaf_topology::on_interest_sent(instant now) {
 }
 
 void leaf_topology::on_interest_repeated() {
+  if (!is_spoke())
+    return with_.link.write(std::string("INFO ").append(repetition_end).append("\r\n"));
   for (const std::string& each : open_markers_)
     with_.link.announce(with_.link.only_account()->id, {each, {}, 1});
   if (entries_ == nullptr) return;
@@ -118,7 +156,13 @@ bool leaf_topology::on_subscribe(std::string_view subject) {
            !is_held_by(classes(link_class::leaf, link_class::routed_leaf), subject);
   }
   if (is_spoke()) return false;
-  if (subject.starts_with(open_marker_prefix)) return is_predictable_;
+  if (subject.starts_with(open_marker_prefix)) {
+    // The spoke announces them again at the end of a repeated list.
+    if (!is_predictable_ || with_.link.lacks_interest() || open_markers_.size() >= open_markers_max)
+      return false;
+    open_markers_.emplace(subject);
+    return true;
+  }
   site_ = subject;
   std::string buffer;
   site_watch_.emplace(with_.watchers.watch_marker(
@@ -128,6 +172,8 @@ bool leaf_topology::on_subscribe(std::string_view subject) {
 }
 
 void leaf_topology::on_unsubscribe(std::string_view subject) {
+  if (!is_spoke() && is_marker(subject, open_marker_prefix))
+    open_markers_.erase(std::string(subject));
   if (subject != site_) return;
   site_.clear();
   site_watch_.reset();
@@ -135,6 +181,8 @@ void leaf_topology::on_unsubscribe(std::string_view subject) {
 }
 
 void leaf_topology::step(instant /*now*/) {
+  if (with_.link.lacks_interest()) withdraw_open();
+  if (is_spoke()) return;
   with_.link.set_site(site_, !site_.empty() && is_held_by(classes(link_class::gateway), site_));
 }
 

@@ -43,11 +43,15 @@ class leaf_topology final : private stream::task {
   /// The peer has asked for this server's interest again.
   void on_interest_repeated();
   void on_pong();
+  /// These two end the sharing of imports, which needs a connection that carries every message.
+  void on_interest_lacking();
+  void on_leaving(instant now);
   /// The connection has closed, and its interest is about to be forgotten.
   void stop() noexcept;
   void follow_routes();
   void follow_accounts();
-  [[nodiscard]] bool take_info(std::string_view json) { return imports_.take_info(json); }
+  /// returns: whether the INFO was for this class.
+  [[nodiscard]] bool take_info(std::string_view json);
 
   /// The peer announces plain interest that begins with loop_detection_prefix. returns: whether it
   /// applies.
@@ -67,7 +71,8 @@ class leaf_topology final : private stream::task {
   [[nodiscard]] bool is_held_by(class_set, std::string_view subject) const;
   void announce_site(bool is_wanted);
   void announce_open();
-  /// The hub looks for the peer's site behind its gateways.
+  void withdraw_open();
+  /// Follows a lack of interest. The hub also looks for the peer's site behind its gateways.
   void step(instant now) override;
 
   collaborators with_;
@@ -75,8 +80,10 @@ class leaf_topology final : private stream::task {
   bool is_predictable_;
   bool is_listening_ = false;
   bool has_sent_interest_ = false;
-  bool has_receipt_ = false;            ///< each end has read the other's first list
-  std::set<std::string> open_markers_;  ///< that this spoke has announced
+  bool has_receipt_ = false;        ///< each end has read the other's first list
+  bool awaits_repetition_ = false;  ///< of the hub's list, of which this spoke has refused lines
+  /// Those that this spoke has announced, or that this hub has accepted.
+  std::set<std::string> open_markers_;
   shared_imports imports_;
   std::unique_ptr<entry_groups> entries_;  ///< null unless this is a spoke of a cluster
   std::uint64_t token_ = 0;                ///< with `entries_`

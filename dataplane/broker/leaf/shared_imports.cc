@@ -91,12 +91,13 @@ std::vector<shared_imports::own_import> shared_imports::own_imports() const {
   local_accounts& tenants = link_.flow().tenants;
   const account_state& account = *link_.only_account();
   std::vector<own_import> all;
-  const auto add = [&](const accounts::import_rule& rule, account_id exporter, bool is_service) {
+  const auto add = [&](const accounts::import_rule& rule, account_id exporter,
+                       const accounts::export_rule* service) {
     if (!is_server_subject(rule.subject) && &tenants[exporter] != &tenants.system())
-      all.push_back({&rule, &tenants[exporter], is_service});
+      all.push_back({&rule, &tenants[exporter], service != nullptr, service});
   };
-  for (const stream_source& each : account.streams) add(*each.rule, each.exporter, false);
-  for (const service_target& each : account.services) add(*each.rule, each.exporter, true);
+  for (const stream_source& each : account.streams) add(*each.rule, each.exporter, nullptr);
+  for (const service_target& each : account.services) add(*each.rule, each.exporter, each.offer);
   return all;
 }
 
@@ -104,6 +105,11 @@ std::string shared_imports::digest_of_import(const own_import& one) const {
   const accounts::import_rule& rule = *one.rule;
   std::uint64_t sum = digest_of((one.is_service ? "service " : "stream ") + rule.subject + " " +
                                 rule.local() + " " + rule.to_exporter.destination());
+  // Only the requester's end applies the export, so both must treat its responses alike.
+  if (one.is_service)
+    sum += digest_of(std::to_string(std::to_underlying(one.offer->responses)) + " " +
+                     std::to_string(one.offer->response_threshold.count()) + " " +
+                     (one.offer->latency ? one.offer->latency->subject : ""));
   for (const protocol::subject_mapping& each : mappings_in(*one.exporter))
     if (protocol::overlap(each.source(), rule.subject)) sum += digest_of_mapping(each);
   // A service import never applies to a message that a mapping has renamed.

@@ -53,11 +53,12 @@ class shared_imports final : private stream::task {
     const accounts::import_rule* rule = nullptr;
     const account_state* exporter = nullptr;
     bool is_service = false;
+    const accounts::export_rule* offer = nullptr;  ///< of a service
   };
 
   void step(instant /*now*/) override { follow_accounts(); }
   [[nodiscard]] std::vector<own_import> own_imports() const;
-  /// returns: a digest of the rule, and of the mappings that apply to its subjects.
+  /// returns: a digest of the rule, of its export, and of the mappings that apply to its subjects.
   [[nodiscard]] std::string digest_of_import(const own_import&) const;
   /// These return whether the import is shared, and add to the list for the peer.
   [[nodiscard]] bool offer(const own_import&, std::vector<std::string>& list) const;

@@ -52,6 +52,7 @@ interest_recovery::gap& interest_recovery::open_gap(account_id account) {
   output_context& flow = link_.flow();
   if (!is_armed()) flow.timers.arm(*this, flow.tasks.now() + gap_check_interval);
   link_.refusals_.count_link(link_.terms().link);
+  if (gaps_.empty()) link_.on_interest_lacking();
   gap& opened = gaps_[account];
   opened.checks_with_room = 0;
   return opened;

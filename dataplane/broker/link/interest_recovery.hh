@@ -40,6 +40,7 @@ class interest_recovery final : private timer {
   /// The snapshot has other accounts.
   void follow_accounts();
   void on_closed() noexcept;
+  [[nodiscard]] bool has_gap() const noexcept { return !gaps_.empty(); }
 
  private:
   /// The refused lines of one account, less the withdrawn ones. Each new weight of a queue group

@@ -91,6 +91,12 @@ class entry_name {
   static constexpr std::size_t stem_bytes = prefix.size() + 2 * field_bytes;
 };
 
+/// Whether this interest serves the rules of the topology, and no subscriber has asked for it.
+[[nodiscard]] constexpr bool is_topology_line(std::string_view subject,
+                                              std::string_view queue) noexcept {
+  return queue.empty() ? is_marker(subject) : entry_name::is_one(queue);
+}
+
 /// The last queue name of a line that searches a member is a search_trail, which has these ends.
 inline constexpr std::string_view trail_prefix = "$SEARCH.";
 inline constexpr char trail_end = ';';
