@@ -63,6 +63,10 @@ void interest_recovery::on_refused(const account_state& account, std::string_vie
   if (!link_.is_open()) return;
   gap& missing = open_gap(account.id);
   missing.hash_sum += hash_of(origin, change);
+  // After the first list, a group begins with one member, so this line was counted before.
+  if (!change.queue.empty() && change.members > 1 &&
+      link_.keepalive_.round_trip() > duration::zero())
+    return;
   ++missing.lines;
   missing.bytes += link_.charges_.bytes_of(change.subject, change.queue);
 }
@@ -94,13 +98,18 @@ void interest_recovery::follow_accounts() {
   }
 }
 
-/// The sums can be too high, so a good part of either limit also counts as room. A list that does
-/// not fit uses that room up, and no further list follows until as much is free again.
+/// The sums can be too high, so for a repeated list a good part of either limit also counts as
+/// room. A list that does not fit uses that room up, and no further list follows until as much is
+/// free again. A reconnect needs room for everything, because the new list comes in any order, and
+/// could displace lines that the link holds now.
 bool interest_recovery::has_room_for(const account_state& account, const gap& missing) const {
   const std::size_t lines_max = link_.interest_lines_max();
-  const std::size_t lines = std::min(missing.lines, lines_max / 4 + 1);
-  const std::size_t bytes = std::min(missing.bytes, link_.flow().heap.limit_bytes() / 16);
-  // After a reconnect, the lines that the link holds now have to fit again.
+  std::size_t lines = missing.lines;
+  std::size_t bytes = missing.bytes;
+  if (peer_repeats_) {
+    lines = std::min(lines, lines_max / 4 + 1);
+    bytes = std::min(bytes, link_.flow().heap.limit_bytes() / 16);
+  }
   return link_.wanted() + lines <= lines_max &&
          link_.charges_.has_space(account, bytes, !peer_repeats_);
 }

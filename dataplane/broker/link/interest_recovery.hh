@@ -43,8 +43,9 @@ class interest_recovery final : private timer {
   [[nodiscard]] bool has_gap() const noexcept { return !gaps_.empty(); }
 
  private:
-  /// The refused lines of one account, less the withdrawn ones. Each new weight of a queue group
-  /// counts again, so the sums can be too high, and the hashes can show a gap where none is left.
+  /// The refused lines of one account, less the withdrawn ones. A new weight of a queue group
+  /// can count again, so the sums can be too high, and the hashes can show a gap where none is
+  /// left.
   struct gap {
     std::uint64_t hash_sum = 0;  ///< 0: no line is missing
     std::size_t lines = 0;

@@ -137,7 +137,7 @@ TEST_F(leaks, make_a_new_peer_repeat_its_interest_once_when_they_have_ended) {
 
 TEST_F(leaks, leave_a_gap_that_is_mended_although_weights_have_inflated_its_size) {
   client peer = join_peer(true);
-  for (const char* const weight : {" q 1", " q 2", " q 3"})
+  for (const char* const weight : {" q 1", " q 2", " q 1", " q 2", " q 1"})
     for (int i = 0; i < leaked_lines; ++i) peer.send("RS+ $G " + inbox(i) + weight + "\r\n");
   for (int i = 0; i < leaked_lines; ++i) peer.send("RS- $G " + inbox(i) + " q\r\n");
   around.advance(3s);
@@ -174,6 +174,15 @@ TEST_F(leaks, make_another_peer_reconnect_if_a_line_is_still_missing) {
     EXPECT_EQ(control.closed.back().second, "Incomplete Interest");
     EXPECT_EQ(gauge(), 0U);
   }
+}
+
+TEST_F(leaks, make_another_peer_reconnect_only_when_all_its_lines_fit) {
+  client peer = join_peer(false);
+  send_leak(peer, "RS+ $G");
+  for (int i = 0; i < leaked_lines / 8; ++i) peer.send("RS- $G " + inbox(i) + "\r\n");
+  around.advance(20s);
+  EXPECT_TRUE(peer.is_open());
+  EXPECT_EQ(gauge(), 1U);
 }
 
 TEST_F(leaks, of_one_tenant_reconnect_each_route_once_an_hour) {
