@@ -36,13 +36,16 @@ bool interest_charges::take_excess(const account_state& account, std::string_vie
                                    std::string_view queue) {
   share& own = by_account_[account.id];
   const std::size_t reserve = reserve_of(account, own);
-  const std::size_t untouched = reserve - reserve / (flow_.tenants.has_several() ? 4 : 2);
+  // With a single account, smaller links may already have gone on to the small reserve.
+  const std::size_t untouched =
+      flow_.tenants.has_several()
+          ? reserve - reserve / 4 + own.excess_bytes
+          : small_reserve_of(committed_heap_bytes()) / 2 + own.excess_bytes / 4;
   const std::size_t family = interest_family(subject, queue);
   const auto found = own.excess_by_family.find(family);
   const std::size_t of_family = found == own.excess_by_family.end() ? 0 : found->second;
   const std::size_t more = bytes_of(subject, queue);
-  if (!flow_.heap.may_take(untouched + own.excess_bytes + family_excess_factor * of_family, more))
-    return false;
+  if (!flow_.heap.may_take(untouched + family_excess_factor * of_family, more)) return false;
   own.excess_bytes += more;
   own.excess_by_family[family] += more;
   return true;

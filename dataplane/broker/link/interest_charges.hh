@@ -23,8 +23,8 @@ struct output_context;
 /// The owner of refused interest gets no error, so a link may go on into the reserve. This *excess*
 /// is limited for each family (interest_family.hh), of which a leak fills only its own.
 ///
-/// Invariants: all links together leave three quarters of the reserve free, or half with a single
-/// account. Of the rest, a link leaves as much as its excess, and eight times that of the family.
+/// Invariants: a link leaves free 3/4 of the reserve and its excess, or with a single account half
+/// of the small reserve and 1/4 of its excess. It also leaves eight times the family's excess.
 class interest_charges {
  public:
   interest_charges(output_context& shared, interest_copies copies) noexcept

@@ -109,6 +109,17 @@ TEST_F(leaks, of_a_peer_spare_its_route_its_other_families_and_other_peers) {
   EXPECT_TRUE(control.closed.empty());
 }
 
+TEST_F(leaks, of_further_peers_spare_the_other_families_of_the_first) {
+  std::vector<client> peers;
+  while (peers.size() < 4) peers.push_back(join_peer(true));
+  for (std::size_t each = 0; each < peers.size(); ++each)
+    for (int i = 0; i < (each == 0 ? leaked_lines : leaked_lines / 8); ++i)
+      peers[each].send("RS+ $G " + inbox(i) + std::to_string(each) + "\r\n");
+  EXPECT_EQ(gauge(), peers.size());
+  peers[0].send("RS+ $G orders.new\r\n");
+  EXPECT_TRUE(is_forwarded(peers[0], "orders.new"));
+}
+
 TEST_F(leaks, with_ever_new_families_or_accounts_leave_room_for_other_peers) {
   client peer = join_peer(true);
   for (int i = 0; i < leaked_lines; ++i)
