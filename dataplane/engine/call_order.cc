@@ -23,7 +23,7 @@ void call_order::on_pong(const tracked_calls& tracked, instant now) {
 
 void call_order::forget_positions() noexcept {
   pinged_.position = confirmed_.position = 0;
-  pinged_.messages = confirmed_.messages = 0;
+  pinged_.messages = confirmed_.messages = passed_backlog_end_ = 0;
   delayed_.clear();
   deleted_.clear();
   for (held_call& each : held_) each.wait = {.changes = each.wait.changes};
@@ -174,11 +174,13 @@ void call_order::add_publishes(call_wait& wait, const broker::api_request& reque
     wait.is_patient = true;
     return;
   }
-  const std::uint64_t mark = updates ? 0 : link.publisher_mark(request.sender);
+  // Messages that have left the backlog since the last PING may be unread, and have no mark.
+  const std::uint64_t mark = std::max(updates ? 0 : link.publisher_mark(request.sender),
+                                      std::min(passed_backlog_end_, link.backlog_position()));
   const std::uint64_t messages = link.message_count();
   if (mark <= confirmed_.position && messages <= confirmed_.messages) return;
   if (creates_consumer && asks_for_push_consumer(payload_behind_headers(request.text()))) return;
-  if (mark > confirmed_.position) wait.publishes = mark;
+  if (mark > confirmed_.position) wait.publishes = std::max(wait.publishes, mark);
   if (messages > confirmed_.messages) wait.messages = messages;
 }
 

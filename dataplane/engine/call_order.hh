@@ -63,7 +63,9 @@ class call_order {
   void on_change() noexcept { ++changes_; }
   /// The link is about to get a PING.
   void on_ping(broker::engine_link& link) noexcept {
+    const std::uint64_t end = link.backlog_end();
     pinged_ = {changes_, link.message_count(), link.backlog_position()};
+    if (end > pinged_.position) passed_backlog_end_ = end;
   }
   /// The engine has answered the latest PING.
   void on_pong(const tracked_calls&, instant now);
@@ -144,6 +146,8 @@ class call_order {
   deleted_subjects deleted_;
   std::uint64_t changes_ = 0;
   std::uint64_t calls_ = 0;  ///< that have been held
+  /// The end of the latest backlog that a PING has passed. That PING has counted its messages.
+  std::uint64_t passed_backlog_end_ = 0;
   progress pinged_;
   progress confirmed_;
   instant confirmed_at_{};

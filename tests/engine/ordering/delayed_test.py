@@ -148,18 +148,35 @@ def run_delayed(workers):
 
 def test_only_an_update_that_removes_a_subject_waits_for_the_backlog():
     setting = Delayed(1)
-    app, count = setting.connect(), 10 * BURST
+    app, link, count = setting.connect(), setting.relay.to_engine, 10 * BURST
+
+    def stored():
+        return app.call('STREAM.INFO.S')['state']['last_seq']
 
     def stored_after(call, *subjects):
         app.call(f'STREAM.{call}.S', name='S', storage='memory', max_msgs=1, subjects=subjects)
-        return app.call('STREAM.INFO.S')['state']['last_seq']
-    stored_after('CREATE', 'a', 'b')
-    setting.delay(setting.relay.to_engine)
-    app.send(b'PUB b 1\r\nx\r\n' * count)
-    app.flush()
-    assert stored_after('UPDATE', 'b', 'a', 'c') < count
-    expect(stored_after('UPDATE', 'a'), count)
-    setting.delay(None)
+        return stored()
+
+    def empty_backlog(total):
+        """The last messages leave the backlog, but the engine does not read them yet."""
+        while stored() + link.held.count(b'\r\nx\r\n') < total:
+            link.release_step()
+            setting.relay.settle()
+        assert stored() < total
+
+    stored_after('CREATE', 'a')
+    for total in count, 2 * count:
+        stored_after('UPDATE', 'a', 'b')
+        setting.delay(link)
+        # What the node reads at once leaves the backlog at once.
+        for _ in range(count // 1000):
+            app.send(b'PUB b 1\r\nx\r\n' * 1000)
+            app.flush()
+        assert stored_after('UPDATE', 'b', 'a', 'c') < total
+        if total > count:
+            empty_backlog(total)
+        expect(stored_after('UPDATE', 'a'), total)
+        setting.delay(None)
 
 
 test_one_worker = functools.partial(run_delayed, 1)
