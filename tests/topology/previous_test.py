@@ -150,6 +150,13 @@ def test_an_ordered_difference_permits_only_its_own_verdict_and_case():
         expect(verdicts(ours, release, ordered=ordered), wanted)
 
 
+def test_a_refused_job_may_ask_each_region_once():
+    refusing = member(is_permitted=False)
+    for asked, path, wanted in ((refusing, [EAST], []), (refusing, [EAST, EAST], ['traffic']),
+                                (member(), [EAST], ['traffic'])):
+        expect(verdicts(record(asked, path=path), record(asked), ordered=ORDERED), wanted)
+
+
 def test_an_ordered_difference_is_stale_if_its_story_or_load_does_not_need_it():
     ordered = [Difference('step', 7, 'loss', bool), Capacity('step', 'interval', 'clients', 50)]
     expect(stale(ordered, ordered, range(1, 9)), [])

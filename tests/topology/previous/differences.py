@@ -19,7 +19,20 @@ Capacity = collections.namedtuple('Capacity', 'step policy load percent')
 
 Entry = Difference | LostJobs | Capacity
 
-ORDERED: list[Entry] = []
+
+def asks_each_region_once(case: Case) -> bool:
+    """The gateways carry only jobs that some member refuses, and none of them twice for a group.
+    The release gave such a job up before it had reached a gateway."""
+    flow = case.record['flows'][case.finding.flow]
+    refusing = {each['group'] for each in flow['receivers'].values() if not each['is_permitted']}
+    steps = [(number, target, group) for number, kind, _, target, _, groups in flow['hops']
+             if kind == 'gateway' for group in groups or ['']]
+    return (case.finding.about == 'the gateways' and len(set(steps)) == len(steps) and
+            all(group in refusing - {''} for _, _, group in steps))
+
+
+ORDERED: list[Entry] = [
+    Difference('imports-and-queue-groups-across-links', 8, 'traffic', asks_each_region_once)]
 
 
 def first_of(kind: type, ordered: Iterable[Entry], **fields: str) -> Any:
