@@ -148,7 +148,7 @@ void leaf_session::join(account_state& account, const peer_description& peer, in
     input_.parser().expect_flow();
   }
   // A spoke learns the rules only if it has dialled. It learns neither of `allow_responses` nor of
-  // a limit of subscriptions, which its markers must not use up.
+  // a limit of subscriptions, which also bounds the number of its markers.
   const bool are_rules_known = permissions_.is_dialled() == (terms_.link == link_class::hub) &&
                                terms_.replies == nullptr && interest_lines_max() == SIZE_MAX;
   // The importer's connection is then isolated too, and hides the same subscriptions.
