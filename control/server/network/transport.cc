@@ -1,6 +1,5 @@
 #include "control/server/network/transport.hh"
 
-#include "control/os/dial_ports.hh"
 #include "control/server/network/shared_port.hh"
 #include "control/server/placement/on_node.hh"
 #include "control/server/process/listen_address.hh"
@@ -19,9 +18,6 @@ namespace wirebird::agent {
 namespace {
 
 constexpr duration reading_interval = std::chrono::milliseconds(400);
-
-static_assert(dial_ports::first == tcp::limits::ephemeral_port_first &&
-              dial_ports::last - dial_ports::first + 1 == tcp::limits::ephemeral_ports);
 
 /// The words are Go's; tools and operators search for them.
 std::string listen_error(worker::listener_kind kind, const std::string& where,
@@ -100,21 +96,6 @@ std::string transport::open(const config::options& options, const sockets::optio
   }
   take_dial_ports();
   return bind(worker::listener_kind::client, options.host, options.port).error_or("");
-}
-
-// A NIC may refuse a flow rule, which ends the server. That must not happen at a reload, so even a
-// server that has nothing to dial takes the ports at its start.
-void transport::take_dial_ports() {
-  for (const nic_group& nic : nics_) {
-    if (!nic.link.is_shared || nic.port->nic->shared_ports()) continue;
-    take_from_kernel(nic, dial_ports::first, dial_ports::last);
-    const ip_address& shared = nic.link.address.address;
-    for (const auto& found : {dial_ports::ephemeral_conflict("/proc"),
-                              dial_ports::listener_conflict("/proc", shared.v4())})
-      if (found)
-        notices_.push_back("On the shared address " + to_string(shared) + ", " + found->problem +
-                           ": " + found->cure);
-  }
 }
 
 result<> transport::bind(worker::listener_kind kind, const std::string& host, std::uint16_t port) {

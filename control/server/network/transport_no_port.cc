@@ -13,6 +13,8 @@ std::string transport::losses() const {
 
 void transport::take_from_kernel(const nic_group&, std::uint16_t, std::uint16_t) {}
 
+void transport::take_dial_ports() {}
+
 void transport::count_losses(const nic_group&) {}
 
 std::string transport::limit_host_mtu(const nic_group&) {

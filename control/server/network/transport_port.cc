@@ -1,3 +1,4 @@
+#include "control/os/dial_ports.hh"
 #include "control/server/log/log.hh"
 #include "control/server/network/counter_sums.hh"
 #include "control/server/network/dhcp_session.hh"
@@ -235,6 +236,23 @@ void transport::start_stacks(const opening_nic& opening, const sockets::options&
 
 void transport::take_from_kernel(const nic_group& group, std::uint16_t first, std::uint16_t last) {
   group.port->nic->take_ports(first, last);
+}
+
+// A NIC may refuse a flow rule, which ends the server. That must not happen at a reload, so even a
+// server that has nothing to dial takes the ports at its start.
+void transport::take_dial_ports() {
+  static_assert(dial_ports::first == tcp::limits::ephemeral_port_first &&
+                dial_ports::last - dial_ports::first + 1 == tcp::limits::ephemeral_ports);
+  for (const nic_group& nic : nics_) {
+    if (!nic.link.is_shared || nic.port->nic->shared_ports()) continue;
+    take_from_kernel(nic, dial_ports::first, dial_ports::last);
+    const ip_address& shared = nic.link.address.address;
+    for (const auto& found : {dial_ports::ephemeral_conflict("/proc"),
+                              dial_ports::listener_conflict("/proc", shared.v4())})
+      if (found)
+        notices_.push_back("On the shared address " + to_string(shared) + ", " + found->problem +
+                           ": " + found->cure);
+  }
 }
 
 void transport::count_losses(const nic_group& group) {
