@@ -55,13 +55,16 @@ bool admission_gate::concerns(account_id account, unsigned level,
          (subject.empty() || subject.starts_with(*prefix_));
 }
 
-bool admission_gate::has_waited_lately(const paced_publisher& one, instant now) const noexcept {
+bool admission_gate::has_waited_lately(const paced_publisher& one, const history& before,
+                                       instant now) const noexcept {
   const publisher_wait& last =
       behind_.cause == wait_cause::subscriber ? one.for_subscriber : one.for_window;
-  // TCP can hold up the next message of a resumed client for seconds. Such a client must not come
-  // back as a newcomer, and use up the trials of the same filling.
-  return with_level(last.waits_for.subscriber, 0) == key_.laggard &&
-         (is_full() ? filled_at_ : now) - last.ended_at <= pace_period;
+  const auto is_recent = [&](const history::wait& each) {
+    return each.laggard == key_.laggard && now - each.ended_at <= pace_period;
+  };
+  return is_recent({with_level(last.waits_for.subscriber, 0), last.ended_at}) ||
+         (behind_.cause == wait_cause::subscriber && key_.laggard != 0 &&
+          std::ranges::any_of(before.waits, is_recent));
 }
 
 bool admission_gate::take_trial(std::uint32_t bytes, instant now) noexcept {
@@ -76,7 +79,7 @@ bool admission_gate::take_trial(std::uint32_t bytes, instant now) noexcept {
 }
 
 admission_gate::result admission_gate::decide(publisher& from, const next_input& next,
-                                              std::uint32_t previous_bytes, instant now) {
+                                              const history& before, instant now) {
   verify(now);
   // A probe must be too large for a light publisher, and a message may be asked about repeatedly.
   if (is_probing_ && from.id() == witness_ &&
@@ -84,7 +87,7 @@ admission_gate::result admission_gate::decide(publisher& from, const next_input&
     return result::pass;
   paced_publisher& own = from.paced();
   const bool is_heavy =
-      has_waited_lately(own, now) && similar_size_factor * next.bytes >= previous_bytes;
+      has_waited_lately(own, before, now) && similar_size_factor * next.bytes >= before.bytes;
   // Only a subscriber's verdict on a trial outlasts a filling, because it is the same each time.
   const bool has_verdicts = behind_.cause == wait_cause::subscriber;
   // While others have to wait after their messages, every message is a trial.

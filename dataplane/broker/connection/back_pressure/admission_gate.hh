@@ -6,6 +6,7 @@
 #include "dataplane/broker/connection/back_pressure/waiting_publishers.hh"
 #include "dataplane/stream/scheduler.hh"
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -34,6 +35,19 @@ class admission_gate final : private timer, private stream::task {
     wait,
   };
 
+  /// What a client has done before its present input.
+  struct history {
+    /// A wait for a subscriber that has ended.
+    struct wait {
+      std::uint64_t laggard = 0;
+      instant ended_at{};
+    };
+    std::uint32_t bytes = 0;  ///< of its previous input
+    /// The latest waits for two different laggards. A short wait for a link often follows that for
+    /// a subscriber behind it, and must not make a heavy publisher a newcomer.
+    std::array<wait, 2> waits{};
+  };
+
   admission_gate(admission_gates& home, const gate_key&, instant now);
   ~admission_gate() override = default;
 
@@ -45,9 +59,8 @@ class admission_gate final : private timer, private stream::task {
   [[nodiscard]] bool has_queue() const noexcept {
     return !first_.empty() || !heavy_.empty() || !newcomers_.empty();
   }
-  /// `previous_bytes`: the size of the client's previous input. The result `wait` has paused it.
-  [[nodiscard]] result decide(publisher&, const next_input&, std::uint32_t previous_bytes,
-                              instant now);
+  /// The result `wait` has paused the client.
+  [[nodiscard]] result decide(publisher&, const next_input&, const history&, instant now);
 
   void add(std::string_view subject, std::uint32_t bytes, instant now);
   /// So many bytes of the excess have entered their lanes.
@@ -63,7 +76,8 @@ class admission_gate final : private timer, private stream::task {
 
   [[nodiscard]] bool is_full() const noexcept { return excess_bytes_ >= limit_bytes_; }
   [[nodiscard]] bool is_closed(instant now) const noexcept { return is_full() && now < until_; }
-  [[nodiscard]] bool has_waited_lately(const paced_publisher&, instant now) const noexcept;
+  [[nodiscard]] bool has_waited_lately(const paced_publisher&, const history&,
+                                       instant now) const noexcept;
   /// returns: whether the allowance for trials has room for this input, which is then charged.
   [[nodiscard]] bool take_trial(std::uint32_t bytes, instant now) noexcept;
   void enqueue(publisher&, bool is_heavy, instant now);

@@ -86,11 +86,18 @@ bool has_waited_long(publisher& client, std::uint64_t laggard_id) {
 struct admission_gates::note {
   std::uint64_t client = 0;
   account_id account = accounts::global_id;
-  std::uint32_t bytes = 0;
+  admission_gate::history history;
+  bool has_waited = false;  ///< so publisher::paced() allocates nothing
   std::uint8_t level = 0;
   std::uint8_t subject_bytes = 0;
   std::array<char, noted_subject_bytes> subject{};
 
+  void add_wait(const publisher_wait& last) noexcept {
+    auto& [latest, earlier] = history.waits;
+    const std::uint64_t laggard_id = with_level(last.waits_for.subscriber, 0);
+    if (laggard_id != latest.laggard) earlier = latest;
+    latest = {laggard_id, last.ended_at};
+  }
   [[nodiscard]] gate_key key_for(const laggard& behind) const noexcept {
     return {with_level(behind.subscriber, 0), account, level};
   }
@@ -111,6 +118,7 @@ bool admission_gates::admits(publisher& from, const next_input& next, instant no
     const account_id account = from.terms().account->id;
     const unsigned level = from.wait_level();
     const note* const previous = note_of(from.id());
+    const auto before = previous == nullptr ? admission_gate::history() : previous->history;
     match_ref plan;
     bool is_trial = false;
     // A decision leaves the list unchanged unless the client waits.
@@ -123,7 +131,7 @@ bool admission_gates::admits(publisher& from, const next_input& next, instant no
                                        : leads_to(*gate, *plan, next.subject);
         if (!is_on_its_way) continue;
       }
-      const auto result = gate->decide(from, next, previous == nullptr ? 0 : previous->bytes, now);
+      const auto result = gate->decide(from, next, before, now);
       if (result == admission_gate::result::wait) return false;
       is_trial |= result == admission_gate::result::trial;
     }
@@ -132,7 +140,10 @@ bool admission_gates::admits(publisher& from, const next_input& next, instant no
       from.paced().tried_bytes = next.bytes;
     }
   }
-  if (next.is_complete) take_note(from, next);
+  if (!next.is_complete) return true;
+  take_note(from, next);
+  if (note& own = notes_[from.id() % note_slots]; own.has_waited)
+    own.add_wait(from.paced().for_subscriber);
   return true;
 }
 
@@ -153,9 +164,10 @@ bool admission_gates::leads_to(const admission_gate& gate, const match_result& p
 void admission_gates::take_note(const publisher& from, const next_input& next) {
   if (notes_.empty()) notes_.resize(note_slots);
   note& own = notes_[from.id() % note_slots];
+  if (own.client != from.id()) own = {};
   own.client = from.id();
   own.account = from.terms().account->id;
-  own.bytes = next.bytes;
+  own.history.bytes = next.bytes;
   own.level = static_cast<std::uint8_t>(from.wait_level());
   own.subject_bytes =
       static_cast<std::uint8_t>(next.subject.copy(own.subject.data(), own.subject.size()));
@@ -187,7 +199,9 @@ void admission_gates::on_wait(std::uint64_t client, const laggard& behind, insta
       last != nullptr ? last->key_for(behind) : gate_key{with_level(behind.subscriber, 0)}, now);
   if (gate == nullptr) return;
   gate->on_wait(client, behind, until, now);
-  if (last != nullptr) gate->add({last->subject.data(), last->subject_bytes}, last->bytes, now);
+  if (last == nullptr) return;
+  notes_[client % note_slots].has_waited = true;
+  gate->add({last->subject.data(), last->subject_bytes}, last->history.bytes, now);
 }
 
 void admission_gates::on_wait_shortened(std::uint64_t client, const laggard& behind, instant until,
