@@ -187,8 +187,11 @@ void waivers::follow_counters() {
     if (has_risen(at,
                   {"deliveries_no_memory", "worker_messages_no_memory", "import_messages_lost"}))
       open("a lack of memory at " + at.name, all_rules, std::bind_front(may_pass, std::cref(at)));
-    if (has_risen(at, {"route_interest_refused"}) || has_refusing_link(at))
+    if (has_risen(at, {"route_interest_refused"}) || has_refusing_link(at)) {
       open("refused interest at " + at.name, all_rules, may_cross_link);
+      if (setup_.nodes.back().hub)
+        open("an import at both ends after refused interest", {"at most once"}, is_imported, true);
+    }
     if (has_risen(at, {"engine_dropped_msgs", "mqtt_storage_errors"}))
       open("the storage engine", all_rules, [](const message& sent, const subscription& to) {
         return sent.qos > 0U && to.qos > 0U;
