@@ -150,9 +150,11 @@ def test_an_ordered_difference_permits_only_its_own_verdict_and_case():
         expect(verdicts(ours, release, ordered=ordered), wanted)
 
 
-def test_a_refused_job_may_ask_each_region_once():
+def test_only_a_bounded_search_for_a_refused_job_may_add_traffic():
     refusing = member(is_permitted=False)
     for asked, path, wanted in ((refusing, [EAST], []), (refusing, [EAST, EAST], ['traffic']),
+                                (refusing, [UP, DOWN, UP], []),
+                                (refusing, [UP, DOWN, UP, DOWN, UP], ['traffic']),
                                 (member(), [EAST], ['traffic'])):
         expect(verdicts(record(asked, path=path), record(asked), ordered=ORDERED), wanted)
 

@@ -7,6 +7,8 @@ import collections
 from collections.abc import Iterable
 from typing import Any
 
+from tests.topology.previous.judge import Hop, link_of
+
 # `record` is this tree's, and `releases` are the records of the release.
 Case = collections.namedtuple('Case', 'story finding record releases')
 # `applies` is a function of a Case, and `seed` is a story in which the difference occurs.
@@ -20,19 +22,21 @@ Capacity = collections.namedtuple('Capacity', 'step policy load percent')
 Entry = Difference | LostJobs | Capacity
 
 
-def asks_each_region_once(case: Case) -> bool:
-    """The gateways carry only jobs that some member refuses, and none of them twice for a group.
-    The release gave such a job up before it had reached a gateway."""
+def is_bounded_search(case: Case) -> bool:
+    """The link carries only jobs that some member refuses, which the release gave up earlier. For
+    each group, a job enters a region once. It may pass a leaf connection twice in one direction,
+    because its first copy has no trail."""
     flow = case.record['flows'][case.finding.flow]
     refusing = {each['group'] for each in flow['receivers'].values() if not each['is_permitted']}
-    steps = [(number, target, group) for number, kind, _, target, _, groups in flow['hops']
-             if kind == 'gateway' for group in groups or ['']]
-    return (case.finding.about == 'the gateways' and len(set(steps)) == len(steps) and
-            all(group in refusing - {''} for _, _, group in steps))
+    steps = collections.Counter(
+        (hop.number, hop.kind, hop.target, group) for hop in map(Hop._make, flow['hops'])
+        if link_of(hop) == case.finding.about for group in hop.groups or [''])
+    return all(group in refusing - {''} and count <= {'gateway': 1, 'leaf': 2}.get(kind, 0)
+               for (_, kind, _, group), count in steps.items())
 
 
 ORDERED: list[Entry] = [
-    Difference('imports-and-queue-groups-across-links', 8, 'traffic', asks_each_region_once)]
+    Difference('imports-and-queue-groups-across-links', 15, 'traffic', is_bounded_search)]
 
 
 def first_of(kind: type, ordered: Iterable[Entry], **fields: str) -> Any:
