@@ -19,6 +19,8 @@ enum exit_code : int {
   exit_usage = 2,          ///< unknown options or words
   exit_no_responders = 3,  ///< a request met no subscription
   exit_timeout = 4,
+  exit_warning = 5,  ///< `check` has findings, and none is critical
+  exit_critical = 6,
 };
 
 /// Ends the program with a sentence on stderr.

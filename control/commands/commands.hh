@@ -15,6 +15,7 @@ int register_service(const std::vector<std::string>& arguments);
 int services(const std::vector<std::string>& arguments);
 int reload(const std::vector<std::string>& arguments);
 int status(const std::vector<std::string>& arguments);
+int check_tier(const std::vector<std::string>& arguments);
 int top(const std::vector<std::string>& arguments);
 int trace(const std::vector<std::string>& arguments);
 int bundle(const std::vector<std::string>& arguments);

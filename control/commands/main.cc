@@ -28,9 +28,9 @@ struct command {
 constexpr std::array all{
     command{"pub", publish},   command{"sub", subscribe},     command{"req", request},
     command{"reply", reply},   command{"services", services}, command{"register", register_service},
-    command{"reload", reload}, command{"status", status},     command{"top", top},
-    command{"trace", trace},   command{"bundle", bundle},     command{"lb", balance},
-    command{"bench", bench},   command{"host", manage_host},
+    command{"reload", reload}, command{"status", status},     command{"check", check_tier},
+    command{"top", top},       command{"trace", trace},       command{"bundle", bundle},
+    command{"lb", balance},    command{"bench", bench},       command{"host", manage_host},
 };
 static_assert(std::ranges::equal(all, config::client_commands, {}, &command::name,
                                  &config::client_command::name));

@@ -16,7 +16,8 @@ commands_lib = static_library('commands', 'balancer/balance.cc', 'balancer/rende
   'bundle/archive.cc', 'bundle/bundle.cc', 'bundle/configuration.cc', 'bundle/redactor.cc',
   'balancer/node_addresses.cc', 'server/local_server.cc', 'server/reload_and_status.cc',
   'server/remote_server.cc', 'messages/shell_command.cc', 'messages/stop_signals.cc',
-  'messages/line_writer.cc',
+  'messages/line_writer.cc', 'messages/tier_services.cc',
+  'top/check.cc', 'top/findings_text.cc',
   include_directories: root_include, cpp_args: control_args,
   dependencies: [config_dep, jwt_dep, openssl_dep, os_dep, program_options_dep, zlib_dep],
   override_options: control_groups)

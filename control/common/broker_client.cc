@@ -24,7 +24,7 @@ broker_client::broker_client(socket connected, receiver receive)
 }
 
 void broker_client::log_in(std::string_view json, user_events events) {
-  user_ = std::move(events);
+  report_to(std::move(events));
   reader_.limit_messages_to(SIZE_MAX);
   protocol::append_connect(waiting_, json);
 }

@@ -34,6 +34,8 @@ class broker_client : public std::enable_shared_from_this<broker_client> {
   /// Before start(): sends CONNECT. Then only the broker's `max_payload` limits messages, which the
   /// caller has to observe.
   void log_in(std::string_view json, user_events);
+  /// In its place, on a connection that needs no login.
+  void report_to(user_events events) { user_ = std::move(events); }
   /// Raises the limit `request_bytes_max`.
   void accept_messages_up_to(std::size_t bytes) noexcept { reader_.limit_messages_to(bytes); }
   /// Subscribes, and receives from now on.

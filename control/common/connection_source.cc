@@ -66,7 +66,7 @@ class accepted final : public connection_source {
 class relayed final : public connection_source {
  public:
   relayed(boost::asio::io_context& loop, int descriptor,
-          std::function<void(char, socket)> take_other)
+          std::function<void(std::string_view, socket)> take_other)
       : packets_(loop, descriptor), take_other_(std::move(take_other)) {}
 
   void next(receiver take) override {
@@ -81,7 +81,7 @@ class relayed final : public connection_source {
 
  private:
   void receive(receiver take) {
-    std::array<char, 1> packet;
+    std::array<char, 16> packet;
     const received_packet got = receive_packet(packets_.native_handle(), packet);
     if (got.size == 0) {  // wirebird has ended
       take(boost::asio::error::operation_aborted, socket(packets_.get_executor()));
@@ -93,7 +93,7 @@ class relayed final : public connection_source {
         take({}, std::move(given));
         return;
       }
-      take_other_(packet[0], std::move(given));
+      take_other_({packet.data(), static_cast<std::size_t>(got.size)}, std::move(given));
       next(std::move(take));
       return;
     }
@@ -103,7 +103,7 @@ class relayed final : public connection_source {
   }
 
   boost::asio::posix::stream_descriptor packets_;
-  std::function<void(char, socket)> take_other_;
+  std::function<void(std::string_view, socket)> take_other_;
 };
 
 }  // namespace
@@ -115,7 +115,7 @@ std::unique_ptr<connection_source> accepted_connections(boost::asio::io_context&
 
 std::unique_ptr<connection_source> relayed_connections(
     boost::asio::io_context& loop, int descriptor,
-    std::function<void(char, connection_source::socket)> take_other) {
+    std::function<void(std::string_view, connection_source::socket)> take_other) {
   return std::make_unique<relayed>(loop, descriptor, std::move(take_other));
 }
 

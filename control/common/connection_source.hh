@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <memory>
+#include <string_view>
 
 #include <boost/asio/generic/stream_protocol.hpp>
 #include <boost/asio/io_context.hpp>
@@ -24,9 +25,9 @@ class connection_source {
 [[nodiscard]] std::unique_ptr<connection_source> accepted_connections(boost::asio::io_context&,
                                                                       int descriptor, int family);
 /// Receives connections from wirebird, one with each packet of a seqpacket socket, which it takes
-/// over. `take_other` gets the sockets that are no HTTP client's, with the letter of their purpose.
+/// over. `take_other` gets the sockets that are no HTTP client's, with the text of their packets.
 [[nodiscard]] std::unique_ptr<connection_source> relayed_connections(
     boost::asio::io_context&, int descriptor,
-    std::function<void(char, connection_source::socket)> take_other);
+    std::function<void(std::string_view, connection_source::socket)> take_other);
 
 }  // namespace wirebird::control

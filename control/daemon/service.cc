@@ -83,6 +83,9 @@ void service::on_hello(const link::greeting& from) {
   operators_.emplace(orders_, *refresher_, *memory_);
   usage_.emplace(loop_, server.pid, *memory_);
   usage_->start();
+  lists_.emplace(list_queue::surroundings{loop_, link_, *memory_, *refresher_, *usage_, arena_,
+                                          std::bind_front(&service::take_snapshot, this),
+                                          std::bind_front(&service::make_page, this)});
   if (cluster_link::is_wanted(memory_->settings()))
     cluster_.emplace(loop_, link_, memory_->settings(), [this] { end("cannot look up names", 1); });
   start_discovery();
@@ -97,9 +100,10 @@ void service::on_hello(const link::greeting& from) {
                     std::bind_front(&service::show, this));
   start_observer(server.server_id);
   start_stream_watch();
+  start_findings();
   serve(
       relayed_connections(loop_, from.relayed,
-                          [this](char purpose, auto made) { on_socket(purpose, std::move(made)); }),
+                          [this](auto purpose, auto made) { on_socket(purpose, std::move(made)); }),
       listener_kind::relay, most);
   for (const int each : from.listeners) serve_at(each, most);
   enter_sandbox();
@@ -186,32 +190,6 @@ void service::start_discovery() {
           .on_end = [this] { end("discovery has ended", 1); }});
 }
 
-void service::start_services() {
-  const services_settings options = services_settings::parse(memory_->settings());
-  if (!options.is_on) return;
-  services_.emplace(
-      loop_, options,
-      services_link::callbacks{
-          .on_wants_client = [this] { link_.send(plane::encode(plane::connect_client{})); },
-          .on_wants_listener = [this] { link_.send(plane::encode(plane::pass_gateway{})); },
-          .on_end = [this] { end("the services process has ended", 1); }});
-}
-
-void service::start_stream_watch() {
-  const auto engine = [this] {
-    engine_requests* const requests = system_ ? system_->engine() : nullptr;
-    return requests != nullptr && settings::parse(memory_->settings()).engine.is_on() ? requests
-                                                                                      : nullptr;
-  };
-  streams_.emplace(
-      loop_,
-      stream_watch::surroundings{
-          .engine = engine,
-          .max_pending = [this] { return settings::parse(memory_->settings()).max_pending; },
-          .on_silence = [this] { link_.send(plane::encode(plane::engine_silent{})); },
-          .run_off_loop = [this](std::function<void()> work) { arena_.enqueue(std::move(work)); }});
-}
-
 void service::start_observer(const std::string& server_id) {
   const auto nowhere = [](std::string_view, std::string_view, std::string_view) { return false; };
   observer_.emplace(
@@ -220,13 +198,14 @@ void service::start_observer(const std::string& server_id) {
           .cluster = [this] { return cluster_ ? cluster_->view() : cluster_view(); },
           .publish = system_ ? system_->publisher() : system_publisher(nowhere),
           .show = std::bind_front(&service::show, this, ""),
-          .own_users = [this] { return settings::parse(memory_->settings()).user_names; }});
+          .own_users = [this] { return settings::parse(memory_->settings()).user_names; },
+          .has_engine = [this] { return settings::parse(memory_->settings()).engine.is_on(); }});
   if (system_)
     system_->observe(observer_->inbox(), std::bind_front(&tier::observer::on_message, &*observer_));
 }
 
-void service::on_socket(char purpose, connection_source::socket given) {
-  if (purpose != plane::connection_to_broker) {
+void service::on_socket(std::string_view purpose, connection_source::socket given) {
+  if (!purpose.starts_with(plane::connection_to_broker)) {
     if (services_) services_->pass(purpose, given.native_handle());
   } else if (system_) {
     system_->connect(std::move(given));
@@ -308,11 +287,10 @@ void service::on_request(const request& asked, http_server::respond respond) {
     return;
   }
   if (const tier_request* const of_tier = std::get_if<tier_request>(&routed)) {
-    observer_->on_request(of_tier->parameters,
-                          {std::string(asked.address), asked.through == listener_kind::operators,
-                           asked.login == login_state::accepted},
-                          std::move(respond));
-    return;
+    const tier::viewer asking{std::string(asked.address), asked.through == listener_kind::operators,
+                              asked.login == login_state::accepted};
+    if (of_tier->is_for_findings) return tier_findings_->on_request(asking, std::move(respond));
+    return observer_->on_request(of_tier->parameters, asking, std::move(respond));
   }
   // The query comes before the queue, so that a hung engine delays no other endpoint.
   query_engine(std::move(std::get<page_plan>(routed)), [this, respond](page_plan plan) {
@@ -336,6 +314,9 @@ void service::show(const std::string& series, page_plan plan, http_server::respo
 
 void service::refresh_and_render(const std::string& series, page_plan plan,
                                  http_server::respond respond) {
+  if (plan.lists) return lists_->submit(series, std::move(plan), std::move(respond));
+  // Workers write the rows of leaf connections only together with those of all clients.
+  if (plan.rows.only_leaves && !(cluster_ && cluster_->serves_leaf_nodes())) plan.rows.open = false;
   const rows_wanted wanted = plan.rows;
   const auto take = [this](const rows_wanted& rows) { return take_snapshot(rows); };
   refresher_->refresh(wanted, [this, series, take, plan = std::move(plan),
@@ -346,7 +327,7 @@ void service::refresh_and_render(const std::string& series, page_plan plan,
   });
 }
 
-std::shared_ptr<const snapshot> service::take_snapshot(const rows_wanted& wanted) {
+std::shared_ptr<snapshot> service::take_snapshot(const rows_wanted& wanted) {
   // wirebird gets the counts before the client does, so that no count that a page showed is lost.
   const std::string counts = router_->state();
   link_.send(plane::encode(plane::keep_state{counts}));
@@ -360,7 +341,11 @@ std::shared_ptr<const snapshot> service::take_snapshot(const rows_wanted& wanted
   made->is_lookup_late = is_lookup_late;
   made->requests = router_->requests();
   made->login_refusals = router_->login_refusals();
-  if (wanted.events) made->events = events_.kept();
+  if (wanted.events) made->events = wanted.only_abnormal ? events_.abnormal() : events_.kept();
+  closes_.follow(*memory_);
+  if (wanted.closed) closes_.restore(made->closed, made->server.max_closed_clients);
+  made->closed_slow = closes_.slow_consumers(made->monotonic_now_ns - findings::recent_ns);
+  if (own_findings_) made->findings = own_findings_->latest();
   made->stalls = events_.stalls(made->monotonic_now_ns);
   made->events_total = events_.total();
   made->events_lost = events_.lost();

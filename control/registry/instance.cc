@@ -42,6 +42,7 @@ std::optional<service_instance> instance_of(const json::value& stats) {
   const auto count = [&made](const json::value& figures) {
     made.requests += number_at(figures, "/num_requests");
     made.errors += number_at(figures, "/num_errors");
+    made.processing_ns += number_at(figures, "/processing_time");
   };
   count(stats);  // early clients count for the whole service
   for (const json::value& each : list_at(stats, "/endpoints")) {
@@ -65,7 +66,10 @@ json::object stats_of(const service_instance& one) {
           {"endpoints", std::move(endpoints)},
           {"num_requests", one.requests},
           {"num_errors", one.errors},
-          {"rtt_us", one.rtt_us}};
+          {"processing_time", one.processing_ns},
+          {"rtt_us", one.rtt_us},
+          {"account", one.account},
+          {"silent_ms", one.silent_ms}};
 }
 
 }  // namespace
@@ -98,12 +102,13 @@ std::string services_report::to_json() const {
   json::array all;
   for (const service_instance& each : instances) all.push_back(stats_of(each));
   return json::serialize(json::object{{"complete", is_complete},
-                                      {"prefix", prefix},
+                                      {"login_error", login_error},
                                       {"instances", std::move(all)},
                                       {"results", json::object(results.begin(), results.end())},
                                       {"cuts", json::object(cuts.begin(), cuts.end())},
                                       {"connections", connections},
                                       {"omitted_answers", omitted_answers},
+                                      {"omitted_accounts", omitted_accounts},
                                       {"held_bytes", held_bytes}});
 }
 
@@ -111,13 +116,19 @@ services_report services_report::parse(std::string_view text) {
   const json::value read = json_or_null(text);
   services_report made;
   made.is_complete = flag_at(read, "/complete");
-  made.prefix = text_at(read, "/prefix");
-  for (const json::value& each : list_at(read, "/instances"))
-    if (auto one = instance_of(each)) made.instances.push_back(std::move(*one));
+  made.login_error = text_at(read, "/login_error");
+  for (const json::value& each : list_at(read, "/instances")) {
+    auto one = instance_of(each);
+    if (!one) continue;
+    one->account = text_at(each, "/account");
+    one->silent_ms = number_at(each, "/silent_ms");
+    made.instances.push_back(std::move(*one));
+  }
   made.results = figures_of(json_at(read, "/results"));
   made.cuts = figures_of(json_at(read, "/cuts"));
   made.connections = number_at(read, "/connections");
   made.omitted_answers = number_at(read, "/omitted_answers");
+  made.omitted_accounts = number_at(read, "/omitted_accounts");
   made.held_bytes = number_at(read, "/held_bytes");
   return made;
 }

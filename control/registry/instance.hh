@@ -35,7 +35,14 @@ struct service_instance {
   std::uint64_t rtt_us = 0;                ///< of the answer
   /// `http` is on the loopback, and the instance has not shown that it runs on this machine.
   bool is_foreign_loopback = false;
+  std::uint64_t processing_ns = 0;  ///< of all requests, as the instance measures it
+  // Only a services_report has these two.
+  std::string account{};        ///< empty: that of the HTTP gateway
+  std::uint64_t silent_ms = 0;  ///< since its last answer; 0: it answers
 
+  [[nodiscard]] std::uint64_t average_processing_ns() const noexcept {
+    return requests == 0 ? 0 : processing_ns / requests;
+  }
   /// returns: nothing for an answer that no service gives.
   [[nodiscard]] static std::optional<service_instance> parse(std::string_view answer);
   /// The subject that only this instance answers.
@@ -46,13 +53,14 @@ struct service_instance {
 struct services_report {
   using figures = std::map<std::string, std::uint64_t>;
 
-  bool is_complete = false;                 ///< the catalogue has logged in and asked
-  std::string prefix;                       ///< of the discovery subjects
-  std::vector<service_instance> instances;  ///< by name and id
+  bool is_complete = false;                 ///< the catalogue has asked in the gateway's account
+  std::string login_error;                  ///< why the broker has refused the login
+  std::vector<service_instance> instances;  ///< by account, name and id
   figures results;                          ///< requests to the gateway; empty without a gateway
   figures cuts;                             ///< connections that the gateway has cut, by reason
   std::uint64_t connections = 0, held_bytes = 0;
-  std::uint64_t omitted_answers = 0;  ///< beyond the limits of the catalogue
+  std::uint64_t omitted_answers = 0;   ///< beyond the limits of the catalogue
+  std::uint64_t omitted_accounts = 0;  ///< likewise
 
   [[nodiscard]] std::string to_json() const;
   /// Leaves out what is malformed.

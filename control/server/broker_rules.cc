@@ -161,6 +161,7 @@ broker::options rules_of(const config::options& options, const broker::options* 
                      options.gateways.login_time()};
   if (options.leaf.is_on() || (previous != nullptr && previous->leaf != nullptr))
     rules.leaf = leaf_rules_of(options, rules.login);
+  rules.service_prefix = options.services.prefix;
   rules.trace = options.log.trace;
   rules.traces_headers_only = options.log.trace_headers;
   rules.traced_bytes_max = options.log.traced_bytes_max;

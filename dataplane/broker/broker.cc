@@ -82,6 +82,19 @@ stream::handler* broker::on_internal(stream::connection& connection, std::string
   return &made;
 }
 
+stream::handler* broker::on_catalogue(stream::connection& connection, accounts::account_id account,
+                                      instant now) {
+  // Twice the accounts that a catalogue watches, because those of its predecessor may be open.
+  constexpr std::ptrdiff_t connections_max = 512;
+  const auto& defined = state_->tenants.table().find(account);
+  if (defined == nullptr ||
+      std::ranges::count_if(state_->internals, &client_session::is_catalogue) >= connections_max)
+    return nullptr;
+  auto* const made = static_cast<client_session*>(on_internal(connection, defined->name, now));
+  if (made != nullptr) made->become_catalogue();
+  return made;
+}
+
 bool broker::receive(instant now) {
   state_->flow.stalls.note(now);
   if (state_->recent != nullptr) {  // it has gateways
@@ -137,7 +150,6 @@ void broker::commit() {
 }
 
 void broker::parts::remove(client_session& gone) {
-  const std::uint32_t position = gone.position;
   by_id.erase(gone);
   if (&gone == control.get()) {
     control.reset();
@@ -147,8 +159,13 @@ void broker::parts::remove(client_session& gone) {
     std::erase_if(internals, [&gone](const auto& each) { return each.get() == &gone; });
     return;
   }
-  std::swap(sessions[position], sessions.back());
-  sessions[position]->position = position;
+  const auto move_to = [&](std::size_t place) {
+    std::swap(sessions[gone.position], sessions[place]);
+    std::swap(sessions[gone.position]->position, gone.position);
+  };
+  // A list of subscriptions must not meet a session twice, because it counts them.
+  if (gone.position < listed_clients.place) move_to(--listed_clients.place);
+  move_to(sessions.size() - 1);
   sessions.pop_back();
 }
 

@@ -24,6 +24,10 @@
 #include <string_view>
 #include <vector>
 
+namespace wirebird::protocol::plane {
+struct response_row;
+}
+
 namespace wirebird::broker {
 
 class auth_client;
@@ -43,6 +47,7 @@ struct refusing_links;
 struct traffic_tables {
   subject_sketch& busiest;
   subject_sketch& unmatched;
+  subject_sketch& refused;
   client_ranking& clients;
   loss_watch& losses;
 };
@@ -81,6 +86,10 @@ class broker final : public stream::acceptor {
   /// account. returns: null if there is no such account.
   [[nodiscard]] stream::handler* on_internal(stream::connection&, std::string_view account,
                                              instant now);
+  /// The same for the catalogue of services, which may only ask services for their statistics.
+  /// returns: null also if the catalogue has too many connections.
+  [[nodiscard]] stream::handler* on_catalogue(stream::connection&, accounts::account_id,
+                                              instant now);
 
   // One iteration.
   /// Applies what other workers have sent. Before connections are read. returns: whether there was
@@ -172,7 +181,7 @@ class broker final : public stream::acceptor {
   /// Clients and links whose connection has not ended.
   [[nodiscard]] std::size_t connections() const noexcept;
   [[nodiscard]] const link_census& connected_links() const noexcept;
-  /// One past the highest place of a session. When a session goes, the last one takes its place, so
+  /// One past the highest place of a session. Sessions only move to lower places, so
   /// a walk that counts down may meet a session twice but misses none.
   [[nodiscard]] std::size_t places() const noexcept;
   /// returns: the client at that place; nothing when none is open there.
@@ -192,10 +201,11 @@ class broker final : public stream::acceptor {
   [[nodiscard]] refusing_links links_with_refused_interest() const noexcept;
   /// returns: the routes of this worker, and then its gateways.
   [[nodiscard]] std::vector<route_summary> route_summaries() const;
-  /// Begins a list of the subscriptions of all clients and links, and abandons an earlier one.
-  void begin_listing() noexcept;
+  /// Begins a list of subscriptions, and abandons an earlier one.
+  void begin_listing(const listing_scope& = {}) noexcept;
   /// Continues the list by about `slots` of work. It has every subscription that stays, some of
-  /// them more than once when sessions go or tables grow. returns: whether the list is complete.
+  /// them more than once when links go or tables change their size. returns: whether the list is
+  /// complete.
   [[nodiscard]] bool list_subscriptions(std::size_t slots, subscription_sink&);
   /// The same for one client.
   [[nodiscard]] bool list_subscriptions_of(std::uint64_t client, subscription_walk&,
@@ -212,6 +222,11 @@ class broker final : public stream::acceptor {
   /// Enters up to `count` clients with traffic in that window into traffic()'s ranking.
   /// returns: whether none is left.
   [[nodiscard]] bool rank_some_clients(std::size_t count) noexcept;
+  /// These follow end_traffic_window(), as connection/input/response_sampler.hh describes.
+  [[nodiscard]] bool expire_some_requests(std::size_t count, instant now) noexcept;
+  [[nodiscard]] std::size_t response_places() const noexcept;
+  [[nodiscard]] const protocol::plane::response_row* end_response_window(std::size_t place,
+                                                                         instant now) noexcept;
   /// Subscriptions in the table.
   [[nodiscard]] std::size_t subscriptions() const noexcept;
 

@@ -151,7 +151,8 @@ struct broker::parts {
   std::vector<std::unique_ptr<client_session>> internals;
   std::uint64_t controls = 0;  ///< times that it or an internal client has connected
   lame_duck_host lame_duck;
-  /// The positions of list_subscriptions().
+  listing_scope listed_scope;
+  /// The positions of list_subscriptions(). It has not seen the sessions below the first one.
   subscription_walk listed_clients, listed_leaves;
   subject_walk listed_routes;
 };

@@ -1,6 +1,7 @@
 // What monitoring reads from a broker.
 #include "dataplane/broker/broker_parts.hh"
 #include "dataplane/broker/client/client_session.hh"
+#include "dataplane/broker/connection/input/response_sampler.hh"
 #include "dataplane/broker/leaf/leaf_session.hh"
 
 #include <algorithm>
@@ -87,26 +88,32 @@ std::vector<route_summary> broker::route_summaries() const {
   return all;
 }
 
-void broker::begin_listing() noexcept {
-  state_->listed_clients = {.place = places()};
+void broker::begin_listing(const listing_scope& scope) noexcept {
+  state_->listed_scope = scope;
+  state_->listed_clients = {.place = scope.has_clients ? places() : 0};
   state_->listed_leaves = {.place = leaf_places()};
   state_->listed_routes = {};
 }
 
 bool broker::list_subscriptions(std::size_t slots, subscription_sink& sink) {
   constexpr std::size_t slots_per_session = 8;  // even one without subscriptions costs something
+  const listing_scope& scope = state_->listed_scope;
   subscription_walk& walk = state_->listed_clients;
-  walk.place = std::min(walk.place, places());  // sessions may have gone since the last step
+  WIREBIRD_ASSERT(walk.place <= places());
+  if (walk.client != 0) {
+    if (list_subscriptions_of(walk.client, walk, slots, sink)) walk.client = 0;
+    return false;
+  }
   if (walk.place == 0)
-    return state_->leaf_nodes.list_some(state_->listed_leaves, slots, sink) &&
-           state_->all_links.list_some(state_->listed_routes, static_cast<std::uint32_t>(slots),
-                                       sink);
-  while (slots >= slots_per_session && walk.place > 0) {
-    client_session& next = *state_->sessions[walk.place - 1];
-    const std::size_t before = walk.client == 0 ? 0 : walk.cursor;
-    if (!next.is_open() || next.subscribed().list_some(next.id(), walk, slots, sink)) --walk.place;
-    const std::size_t done = walk.client == 0 ? slots_per_session : walk.cursor - before;
-    slots -= std::min(slots, std::max(done, slots_per_session));
+    return !scope.has_links ||
+           (state_->leaf_nodes.list_some(state_->listed_leaves, slots, sink) &&
+            state_->all_links.list_some(state_->listed_routes, static_cast<std::uint32_t>(slots),
+                                        sink));
+  while (slots > 0 && walk.place > 0) {
+    client_session& next = *state_->sessions[--walk.place];
+    const bool is_wanted = next.is_open() && (!scope.account || scope.account == next.account().id);
+    if (is_wanted && !next.subscribed().list_some(next.id(), walk, slots, sink)) break;
+    slots -= std::min(slots, slots_per_session + (is_wanted ? next.subscribed().size() : 0));
   }
   return false;
 }
@@ -114,7 +121,7 @@ bool broker::list_subscriptions(std::size_t slots, subscription_sink& sink) {
 bool broker::list_subscriptions_of(std::uint64_t client, subscription_walk& walk, std::size_t slots,
                                    subscription_sink& sink) const {
   client_session* const found = find_client(state_->by_id, client);
-  return found == nullptr || !found->is_open() ||
+  return found == nullptr || !found->is_open() || found->terms().is_control ||
          found->subscribed().list_some(client, walk, slots, sink);
 }
 
@@ -133,12 +140,13 @@ std::optional<account_summary> broker::account(std::size_t place) const noexcept
 }
 
 traffic_tables broker::traffic() noexcept {
-  auto& [busiest, unmatched, clients, losses] = state_->traffic.counted();
-  return {busiest, unmatched, clients, losses};
+  auto& [busiest, unmatched, refused, clients, losses] = state_->traffic.counted();
+  return {busiest, unmatched, refused, clients, losses};
 }
 
 void broker::end_traffic_window() noexcept {
   state_->traffic.sampler().end_window();
+  state_->flow.responses->end_window();
   state_->unranked.splice_back(state_->flow.metered);
 }
 
@@ -151,6 +159,19 @@ bool broker::rank_some_clients(std::size_t count) noexcept {
     if (next.kind() == subscriber_kind::client) static_cast<client_session&>(next).rank_traffic();
   }
   return state_->unranked.empty();
+}
+
+bool broker::expire_some_requests(std::size_t count, instant now) noexcept {
+  return state_->flow.responses->expire(count, now);
+}
+
+std::size_t broker::response_places() const noexcept {
+  return state_->flow.responses->places();
+}
+
+const protocol::plane::response_row* broker::end_response_window(std::size_t place,
+                                                                 instant now) noexcept {
+  return state_->flow.responses->end_window_at(place, now);
 }
 
 std::size_t broker::subscriptions() const noexcept {

@@ -92,11 +92,12 @@ struct counters {
   counter queue_members_vanished;     ///< queue members gone when a message for them arrived
   counter queue_messages_lost;        ///< messages that reached no member of their queue group
 
-  counter match_cache_hits;    ///< subjects found in the match cache
-  counter match_cache_misses;  ///< subjects looked up in the subject table
-  counter fanouts_split;       ///< messages whose delivery took several iterations
-  counter no_responders;       ///< 503s sent: a request without a subscriber
-  counter no_subscriber_msgs;  ///< messages of clients that matched no subscription
+  counter match_cache_hits;         ///< subjects found in the match cache
+  counter match_cache_misses;       ///< subjects looked up in the subject table
+  counter fanouts_split;            ///< messages whose delivery took several iterations
+  counter no_responders;            ///< 503s sent: a request without a subscriber
+  counter no_subscriber_msgs;       ///< messages of clients that matched no subscription
+  counter responders_not_measured;  ///< times that a subscription got no place for response times
 
   counter trace_events;    ///< events that were published about traced messages
   counter traces_skipped;  ///< messages not traced: an invalid destination, or no memory
@@ -224,6 +225,7 @@ struct counters {
   void for_each_of_accounts_and_routes(Visitor& visit) const {
     visit("no_responders", no_responders);
     visit("no_subscriber_msgs", no_subscriber_msgs);
+    visit("responders_not_measured", responders_not_measured);
     visit("trace_events", trace_events);
     visit("traces_skipped", traces_skipped);
     visit("traces_cut", traces_cut);

@@ -96,6 +96,7 @@ struct options : protocol::broker_client_options {
   std::shared_ptr<const leaf_rules> leaf;
   std::shared_ptr<const accounts::account_table> account_table =
       accounts::account_table::of_defaults();
+  std::string service_prefix = "$SRV";  ///< of the subjects on which services are discovered
   /// Added to an instant, it gives the time since 1970.
   duration wall_clock_offset{};
 

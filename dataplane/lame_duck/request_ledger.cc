@@ -32,15 +32,15 @@ void request_ledger::on_delivered(const message& received, bool is_for_queue) {
 }
 
 void request_ledger::expire(instant now) {
-  for (; !entries_.empty() && entries_.front().began + grace_ <= now; entries_.pop_front()) {
-    entry& oldest = entries_.front();
+  while (auto* const overdue = entries_.overdue(grace_, now)) {
+    entry& oldest = *overdue;
     history& of = *oldest.of;
     of.unanswered += oldest.open;
     if (oldest.open > 0 || oldest.extra_answers < of.extra_answers_max)
       of.has_left_unfinished = true;
     of.open -= oldest.open;
     remove_from_unfinished(oldest);
-    index_.erase(oldest.key);
+    entries_.erase(overdue->key);
   }
 }
 
@@ -133,12 +133,8 @@ void request_ledger::add_request(role as, const message& request) {
     of.last_uncertain = request.now;
     return;
   }
-  const std::uint64_t key = key_of(request.client, as, request.reply);
-  const auto [known, is_new] = index_.try_emplace(key);
-  if (is_new) known->second = entries_.insert(entries_.end(), {key, &of});
-  entries_.splice(entries_.end(), entries_, known->second);
-  entry& newest = entries_.back();
-  newest.began = request.now;
+  entry& newest = entries_.begin(key_of(request.client, as, request.reply), request.now);
+  if (newest.of == nullptr) newest.of = &of;
   newest.extra_answers = 0;
   ++newest.open;
   ++newest.of->open;
@@ -148,9 +144,9 @@ void request_ledger::add_request(role as, const message& request) {
 }
 
 void request_ledger::add_answers(role as, const message& answer, std::uint32_t count) {
-  const auto known = index_.find(key_of(answer.client, as, answer.subject));
-  if (known == index_.end()) return;
-  entry& request = *known->second;
+  auto* const known = entries_.find(key_of(answer.client, as, answer.subject));
+  if (known == nullptr) return;
+  auto& request = *known;
   history& of = *request.of;
   const std::uint32_t first_answers = std::min(count, request.open);
   of.open -= first_answers;
@@ -168,8 +164,7 @@ void request_ledger::add_answers(role as, const message& answer, std::uint32_t c
   // The entry stays if there is room, so that a further answer is noticed.
   if (request.began == of.first || entries_.size() < entries_max / 2) return;
   if (remove_from_unfinished(request)) of.last_uncertain = of.last;
-  entries_.erase(known->second);
-  index_.erase(known);
+  entries_.erase(request.key);
 }
 
 bool request_ledger::remove_from_unfinished(entry& request) noexcept {

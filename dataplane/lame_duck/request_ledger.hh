@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/broker/api/lame_duck_port.hh"
+#include "dataplane/broker/api/reply_index.hh"
 
 #include <array>
 #include <list>
@@ -82,9 +83,7 @@ class request_ledger final : public broker::request_observer {
     std::list<instant> unfinished;  ///< oldest first; only of a member
   };
   struct entry {
-    std::uint64_t key;
-    history* of;
-    instant began{};
+    history* of = nullptr;
     std::uint32_t open = 0;  ///< requests may share a reply subject
     std::uint32_t extra_answers = 0;
     std::optional<std::list<instant>::iterator> in_unfinished{};
@@ -106,8 +105,7 @@ class request_ledger final : public broker::request_observer {
   const broker::lame_duck_port& port_;
   duration grace_;
   std::unordered_map<std::uint64_t, std::array<history, 3>> clients_;
-  std::list<entry> entries_;  ///< oldest first
-  std::unordered_map<std::uint64_t, std::list<entry>::iterator> index_;
+  broker::reply_index<entry> entries_;
 };
 
 }  // namespace wirebird::lame_duck

@@ -132,7 +132,7 @@ void client_subscriber::encode(const outgoing_message& message, std::string& pac
   if (!is_response) {
     if (const std::string_view response = response_subject_of(content.reply, properties);
         !response.empty() && port_.is_open())
-      port_.note_request(response);
+      port_.note_request(message.sid, response);
     const bool retains = sparkplug_kind_of(content.subject) == sparkplug_kind::birth_certificate;
     return append_packet(packets, message, std::move(properties), {.retains = retains}, 0);
   }
@@ -207,8 +207,9 @@ void client_subscriber::send_live(std::string_view sid, const internal_message& 
   const outgoing_message live{sid, stamped(message, buffer)};
   std::string packet;
   has_options() ? encode(live, packet) : append_packet(packet, live, {}, {}, 0);
-  if (!packet.empty() && !withhold(sid, message.subject, packet))
-    send_message(packet, live.content.payload.size());
+  if (packet.empty()) return;
+  port_.count_for_subscription(sid);
+  if (!withhold(sid, message.subject, packet)) send_message(packet, live.content.payload.size());
 }
 
 bool client_subscriber::withhold(std::string_view sid, std::string_view subject,

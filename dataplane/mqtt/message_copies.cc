@@ -3,6 +3,7 @@
 #include "dataplane/accounts/imported_subjects.hh"
 #include "dataplane/mqtt/imported_copies.hh"
 #include "dataplane/mqtt/mqtt_service.hh"
+#include "dataplane/mqtt/retained_messages.hh"
 #include "protocol/subject.hh"
 
 namespace wirebird::mqtt {
@@ -168,9 +169,9 @@ void message_copies::choose_targets(std::vector<import_target> found) {
 
 void message_copies::publish(broker::message_source& from, std::string_view reply) const {
   std::string buffer;
-  from.publish(
-      {message_.subject, message_.payload, publish_headers(message_, buffer, live_line_), reply},
-      message_.flags.qos > 0 ? own_.groups.choose_live_queues(message_) : std::nullopt);
+  from.publish({message_.subject, message_.payload, publish_headers(message_, buffer, live_line_),
+                reply, message_.flags.qos > 0 || is_to_be_retained(message_)},
+               message_.flags.qos > 0 ? own_.groups.choose_live_queues(message_) : std::nullopt);
 }
 
 void message_copies::store_imported(const response_handler& done) const {

@@ -103,6 +103,7 @@ void stored_deliveries::add(const stored_offer& offer) {
   const bool must_finish =
       flags.is_duplicate && (flags.qos == 2 || ledger.find(id)->message.deliveries == 0);
   const bool is_job = is_shared(offer.sid);
+  client_->port->count_for_subscription(offer.sid);
   queued_bytes_ += packet.size();
   is_job ? ++queued_jobs_ : session_.share.encoded_bytes += packet.size();
   queue_.push_back({id, flags.qos < 2, is_job, offer.message.payload.size(), std::move(packet),

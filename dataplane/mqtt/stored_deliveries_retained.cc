@@ -80,6 +80,7 @@ void stored_deliveries::write_retained(const std::string& sid, std::uint8_t qos,
                                              {qos, true, is_repeated}, id);
   if (has_qos && (id == 0 || packet.empty())) skip_retained(sid, sequence, restored_id);
   if (packet.empty()) return ledger.erase(is_repeated ? 0 : id);
+  client_->port->count_for_subscription(sid);
   if (id != 0) {
     ledger.find(id)->at = stage::sent;
     use_quota(id);

@@ -17,17 +17,12 @@ void lookup_writer::begin(const broker::broker& from) noexcept {
   places_left_ = names == keys.end() ? 0 : from.places();
   rows_ = 0;
   area_.tokens.clear_open();
-  list_.begin();
 }
 
 bool lookup_writer::step(const broker::broker& from) noexcept {
   if (current_ == nullptr) return false;
   for (std::size_t i = 0; i < status_writer::rows_with_paths_per_step; ++i) {
-    if (listed_client_ != 0) {
-      if (!from.list_subscriptions_of(listed_client_, walk_, status_writer::slots_per_step, list_))
-        break;
-      listed_client_ = 0;
-    } else if (ids_left_ > 0) {
+    if (ids_left_ > 0) {
       find_id(from, current_->keys[--ids_left_]);
     } else if (places_left_ > 0) {
       find_next_name(from);
@@ -71,15 +66,12 @@ void lookup_writer::add(const broker::session_summary& client,
   area_.tokens.add_open(client.id, details_of(client, row));
   protocol::plane::write_locked(area_.rows + rows_++ * protocol::plane::row_stride, &row,
                                 sizeof row);
-  if (current_->with_subscriptions) listed_client_ = client.id;
 }
 
 void lookup_writer::finish() noexcept {
   using protocol::plane::store_word;
   using record = protocol::plane::worker_record;
-  list_.end();
   store_word(area_.record + offsetof(record, found_rows), rows_);
-  store_word(area_.record + offsetof(record, found_list_bytes), list_.bytes());
   store_word(area_.record + offsetof(record, lookup_done), current_->refresh);
   current_.reset();
 }

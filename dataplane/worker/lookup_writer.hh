@@ -1,7 +1,6 @@
 #pragma once
 
 #include "dataplane/broker/broker.hh"
-#include "dataplane/worker/subscription_writer.hh"
 #include "dataplane/worker/token_writer.hh"
 #include "protocol/plane/lookup_key.hh"
 
@@ -18,8 +17,6 @@ struct lookup_area {
   std::uint8_t* record = nullptr;
   std::uint8_t* rows = nullptr;
   std::size_t row_count = 0;
-  std::uint8_t* list = nullptr;
-  std::size_t list_bytes = 0;
   token_writer tokens;
 };
 
@@ -30,12 +27,10 @@ class lookup_writer {
  public:
   struct request {
     std::uint64_t refresh = 0;
-    bool with_subscriptions = false;
     std::vector<protocol::plane::lookup_key> keys;  ///< ascending, so the ids come first
   };
 
-  explicit lookup_writer(const lookup_area& area) noexcept
-      : area_(area), list_(area.list, area.list_bytes) {}
+  explicit lookup_writer(const lookup_area& area) noexcept : area_(area) {}
   ~lookup_writer() { delete asked_.load(); }
   lookup_writer(const lookup_writer&) = delete;
   lookup_writer& operator=(const lookup_writer&) = delete;
@@ -55,14 +50,11 @@ class lookup_writer {
   void finish() noexcept;
 
   lookup_area area_;
-  subscription_writer list_;
   std::atomic<request*> asked_{nullptr};  ///< owned
   std::unique_ptr<request> current_;
   std::size_t ids_left_ = 0;
   std::size_t places_left_ = 0;
   std::size_t rows_ = 0;
-  std::uint64_t listed_client_ = 0;  ///< whose subscriptions are being copied; 0: none
-  broker::subscription_walk walk_;
 };
 
 }  // namespace wirebird::worker

@@ -19,19 +19,30 @@ namespace {
 /// Time between two connections to the broker, for a control that closes them at once.
 constexpr duration reconnect_pause = std::chrono::milliseconds(100);
 
-/// Creates a socket pair and sends one end to control, with the letter `purpose` (plane::hello).
+/// Creates a socket pair and sends one end to control, with the text `purpose` (plane::hello).
 /// returns: the other end, non-blocking; -1 if there is no descriptor, or if control has not taken
 /// earlier ones and their queue is full.
-int connect_through(int handover, char purpose) noexcept {
+int connect_through(int handover, std::string_view purpose) noexcept {
   std::array<int, 2> ends{};
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, ends.data()) != 0)
     return -1;
-  const bool is_sent = sockets::send_descriptors(handover, {&purpose, 1}, std::span(ends).last(1));
+  const bool is_sent = sockets::send_descriptors(handover, purpose, std::span(ends).last(1));
   close(ends[1]);
   if (is_sent) return ends[0];
   close(ends[0]);
   return -1;
 }
+
+/// Lets a function choose the handler of a socket.
+template <typename Function>
+class acceptor_of final : public stream::acceptor {
+ public:
+  explicit acceptor_of(Function choose) noexcept : choose_(choose) {}
+  stream::handler* on_accepted(stream::connection& made, instant) override { return choose_(made); }
+
+ private:
+  Function choose_;
+};
 
 }  // namespace
 
@@ -53,17 +64,20 @@ bool monitoring::offer_internal(int descriptor, std::string_view account) {
 }
 
 void monitoring::connect_internal(instant now) {
-  struct into_account final : stream::acceptor {
-    into_account(broker::broker& to, std::string_view name) noexcept : own(to), account(name) {}
-    stream::handler* on_accepted(stream::connection& made, instant at) override {
-      return own.on_internal(made, account, at);
-    }
-    broker::broker& own;
-    std::string_view account;
-  };
   const std::unique_ptr<internal_offer> offer(offered_.exchange(nullptr));
-  into_account acceptor(*broker_, offer->account);
+  acceptor_of acceptor(
+      [&](stream::connection& made) { return broker_->on_internal(made, offer->account, now); });
   sockets_.admit(acceptor, sockets::precedence::second, {offer->descriptor, {}}, now);
+}
+
+void monitoring::connect_catalogue(accounts::account_id account, instant now) {
+  if (broker_ == nullptr) return;
+  const int descriptor = connect_through(
+      control_.handover, protocol::plane::connection_of_catalogue + std::to_string(account));
+  if (descriptor < 0) return;
+  acceptor_of acceptor(
+      [&](stream::connection& made) { return broker_->on_catalogue(made, account, now); });
+  sockets_.admit(acceptor, sockets::precedence::second, {descriptor, {}}, now);
 }
 
 void monitoring::poll(instant now) {
@@ -90,7 +104,8 @@ void monitoring::connect_client(instant now) {
   const unsigned wanted = control_.clients_wanted.load(std::memory_order_relaxed);
   if (wanted == clients_given_) return;
   clients_given_ = wanted;
-  const int descriptor = connect_through(control_.handover, protocol::plane::connection_as_client);
+  const int descriptor =
+      connect_through(control_.handover, {&protocol::plane::connection_as_client, 1});
   if (descriptor >= 0) sockets_.admit(*broker_, sockets::precedence::first, {descriptor, {}}, now);
 }
 
@@ -100,7 +115,7 @@ void monitoring::shutdown(instant now) {
 }
 
 stream::connection* monitoring::connect(char purpose) {
-  const int descriptor = connect_through(control_.handover, purpose);
+  const int descriptor = connect_through(control_.handover, {&purpose, 1});
   if (descriptor < 0) return nullptr;
   return sockets_.adopt_connection(descriptor, sockets::precedence::second);
 }

@@ -42,6 +42,8 @@ class monitoring final : public relay::control_dialer {
   /// worker closes it if there is no such account. returns: false while an earlier offer waits; the
   /// socket then stays the caller's. It does not wake the worker. requires: connect_to().
   [[nodiscard]] bool offer_internal(int descriptor, std::string_view account);
+  /// Gives control a connection for the catalogue of services, if the account exists.
+  void connect_catalogue(accounts::account_id, instant now);
   /// Opens the connections that control and internal clients wait for.
   void poll(instant now);
   /// Whether control lacks its connection to the broker, which poll() opens after a pause.

@@ -151,10 +151,6 @@ void status_writer::begin(worker& self, std::uint64_t number, instant now) noexc
   accounts_written_ = 0;
   if (self.port && (wanted & protocol::plane::wanted_network) != 0)
     network_.begin_list(*self.port, self.number == self.port->first_worker, now);
-  lists_ = (wanted & protocol::plane::wanted_subscriptions) != 0;
-  if (!lists_) return;
-  self.broker.begin_listing();
-  list_.begin();
 }
 
 void status_writer::add_row(const broker::session_summary& client,
@@ -212,15 +208,6 @@ void status_writer::copy_accounts(const worker& self) noexcept {
   if (accounts_left_ == 0) store(offsetof(worker_record, account_rows), accounts_written_);
 }
 
-void status_writer::list_subscriptions(worker& self) noexcept {
-  if (!self.broker.list_subscriptions(slots_per_step, list_)) return;
-  lists_ = false;
-  store(offsetof(worker_record, list_bytes), list_.bytes());
-  store(offsetof(worker_record, list_missing), list_.missing());
-  store(offsetof(worker_record, list_refresh), at_work_on_);
-  list_.end();
-}
-
 void status_writer::count_cache(const worker& self) noexcept {
   if (!self.broker.walk_some(cache_walk_, cache_slots_per_step)) return;
   cache_ = false;
@@ -261,6 +248,13 @@ bool status_writer::step(worker& self, instant now) noexcept {
     heartbeat_at_ = now;
     write_heartbeat(self, now);
   }
+  calls_seen_ = calls_.load(std::memory_order_acquire);
+  const bool is_listing = list_.step(self.broker);
+  has_work_ = refresh_some(self, now) || is_listing;
+  return has_work_;
+}
+
+bool status_writer::refresh_some(worker& self, instant now) noexcept {
   if (at_work_on_ == 0) {
     const std::uint64_t asked = asked_.load(std::memory_order_acquire);
     if (asked == done_) return false;
@@ -272,17 +266,15 @@ bool status_writer::step(worker& self, instant now) noexcept {
     copy_rows(self);
   else if (leaves_left_ > 0)
     copy_leaves(self);
-  else if (lists_)
-    list_subscriptions(self);
   else if (cache_)
     count_cache(self);
   else if (network_.is_listing())
     network_.continue_list(*self.port, now);
   if (accounts_left_ > 0) copy_accounts(self);
-  if (places_left_ == 0 && leaves_left_ == 0 && accounts_left_ == 0 && !lists_ && !cache_ &&
+  if (places_left_ == 0 && leaves_left_ == 0 && accounts_left_ == 0 && !cache_ &&
       !network_.is_listing())
     finish(self, now);
-  return at_work_on_ != 0;
+  return asked_.load(std::memory_order_relaxed) != done_;
 }
 
 /// All routes and gateways in one step: there are no more than servers.

@@ -31,8 +31,7 @@ struct status_area {
   std::size_t row_count = 0;
   closed_ring* closed = nullptr;   ///< the same for all workers
   byte_view closed_rows;           ///< the part of that ring which this worker prefaults
-  std::uint8_t* list = nullptr;    ///< its list_record of subscriptions
-  std::size_t list_bytes = 0;      ///< bytes after the record's sequence
+  std::uint8_t* list = nullptr;    ///< its record for pieces of lists of subscriptions
   std::uint8_t* routes = nullptr;  ///< its first row of routes
   std::size_t route_count = 0;
   std::uint8_t* accounts = nullptr;  ///< its first row of accounts
@@ -57,7 +56,7 @@ class status_writer final : public broker::closed_sink {
       : traffic(share.traffic),
         lookups(share.found),
         share_(share),
-        list_(share.list, share.list_bytes),
+        list_(share.list),
         network_(share.network) {}
 
   /// Any thread: requests new figures. refresh_done becomes `number`, or a later one, when they are
@@ -66,6 +65,12 @@ class status_writer final : public broker::closed_sink {
   void ask(std::uint64_t number, std::uint64_t wanted) noexcept {
     wanted_.store(wanted, std::memory_order_relaxed);
     asked_.store(number, std::memory_order_release);
+    calls_.fetch_add(1, std::memory_order_release);
+  }
+  /// Main thread: requests a piece of a list of subscriptions. It does not wake the worker.
+  void ask(const subscription_writer::request& piece) {
+    list_.ask(piece);
+    calls_.fetch_add(1, std::memory_order_release);
   }
 
   /// Main thread: passes a command to the worker. It does not wake the worker. returns: false if
@@ -78,7 +83,7 @@ class status_writer final : public broker::closed_sink {
 
   /// Whether there is something to write. Called in every iteration; costs a comparison or two.
   [[nodiscard]] bool is_due(instant now) const noexcept {
-    return at_work_on_ != 0 || asked_.load(std::memory_order_acquire) != done_ ||
+    return has_work_ || calls_.load(std::memory_order_acquire) != calls_seen_ ||
            now - heartbeat_at_ >= heartbeat_interval || traffic.has_work();
   }
   /// One bounded step. returns: whether more rows are left to copy.
@@ -101,18 +106,17 @@ class status_writer final : public broker::closed_sink {
   static constexpr std::size_t rows_per_step = 40;
   static constexpr std::size_t rows_with_paths_per_step = 5;
   static constexpr std::size_t accounts_per_step = 200;
-  /// Slots of subscription lists visited per iteration, for the same reason.
-  static constexpr std::size_t slots_per_step = 40;
   /// Slots of the match cache visited per iteration; they are contiguous.
   static constexpr std::size_t cache_slots_per_step = 512;
   static constexpr duration heartbeat_interval = std::chrono::milliseconds(100);
 
  private:
   void begin(worker&, std::uint64_t number, instant now) noexcept;
+  /// returns: whether work is left.
+  [[nodiscard]] bool refresh_some(worker&, instant now) noexcept;
   void store(std::size_t offset, std::uint64_t value) noexcept;
   void copy_rows(const worker&) noexcept;
   void copy_leaves(const worker&) noexcept;
-  void list_subscriptions(worker&) noexcept;
   void count_cache(const worker&) noexcept;
   void copy_accounts(const worker&) noexcept;
   void copy_routes(const worker&) noexcept;
@@ -121,6 +125,10 @@ class status_writer final : public broker::closed_sink {
 
   status_area share_;
   ring_history rings_;
+  std::atomic<std::uint64_t> calls_{
+      0};  ///< of both forms of ask(), so that is_due() reads one word
+  std::uint64_t calls_seen_ = 0;
+  bool has_work_ = false;  ///< the last step has left some
   std::atomic<std::uint64_t> asked_{0};
   spsc_ring<client_command, 1024> commands_;
   std::atomic<std::uint64_t> wanted_{0};  ///< bits of the last request
@@ -135,7 +143,6 @@ class status_writer final : public broker::closed_sink {
   std::uint64_t tokens_missing_ = 0;
   bool rows_ = false;   ///< the current refresh includes connections
   bool paths_ = false;  ///< and the transport's figures of each
-  bool lists_ = false;  ///< it includes subscriptions, which are not complete yet
   bool cache_ = false;  ///< it includes figures of the match cache, which are not complete yet
   broker::cache_walk cache_walk_;
   subscription_writer list_;

@@ -1,33 +1,63 @@
 #pragma once
 
-#include "dataplane/broker/types/summaries.hh"
+#include "dataplane/broker/broker.hh"
+#include "protocol/plane/subscription_list.hh"
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
 
 namespace wirebird::worker {
 
-/// Writes a list_record of protocol/plane/memory_layout.hh. The worker's thread.
-class subscription_writer final : public broker::subscription_sink {
+/// Filters one worker's subscriptions for wirebird-control, and writes them in the pieces of
+/// protocol/plane/subscription_list.hh. Between two pieces the walk rests and costs nothing. It
+/// holds at most the entries of one step. The worker's thread, except for ask().
+class subscription_writer final : private broker::subscription_sink {
  public:
-  /// `capacity`: the bytes after the record's sequence.
-  subscription_writer(std::uint8_t* record, std::size_t capacity) noexcept
-      : record_(record), capacity_(capacity) {}
+  struct request {
+    std::uint64_t number = 0;                              ///< not 0
+    std::optional<protocol::plane::list_window> window{};  ///< nothing: continue the last list
+    protocol::plane::subscription_filter filter{};         ///< valid
+  };
 
-  /// Empties the list. Readers ignore it until end().
-  void begin() noexcept;
-  void on_subscription(const broker::subscription_summary&) noexcept override;
-  void end() noexcept;
+  /// `record`: has piece_record_bytes, and outlives this.
+  explicit subscription_writer(std::uint8_t* record) noexcept : record_(record) {}
+  ~subscription_writer() { delete asked_.load(); }
+  subscription_writer(const subscription_writer&) = delete;
+  subscription_writer& operator=(const subscription_writer&) = delete;
 
-  [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
-  /// The subscriptions that did not fit.
-  [[nodiscard]] std::uint64_t missing() const noexcept { return missing_; }
+  /// Main thread. It replaces a request that has not begun.
+  void ask(const request& next) { delete asked_.exchange(new request(next)); }
+  /// One bounded step. returns: whether work is left.
+  [[nodiscard]] bool step(broker::broker&);
+
+  /// Slots of subscription tables visited per iteration, so that a step takes less than 20 us.
+  static constexpr std::size_t slots_per_step = 40;
 
  private:
+  void begin(broker::broker&, request);
+  void walk(broker::broker&);
+  void on_subscription(const broker::subscription_summary&) noexcept override;
+  void finish_piece() noexcept;
+  [[nodiscard]] bool is_window_full() const noexcept {
+    return accepted_ >= window_.skip && accepted_ - window_.skip >= window_.take;
+  }
+
   std::uint8_t* record_;
-  std::size_t capacity_;
-  std::size_t bytes_ = 0;
-  std::uint64_t missing_ = 0;
+  std::atomic<request*> asked_{nullptr};  ///< owned
+  protocol::plane::subscription_filter filter_;
+  protocol::plane::list_window window_;
+  bool is_walk_over_ = true;
+  std::size_t next_client_ = 0;  ///< in the filter's connections
+  broker::subscription_walk in_client_;
+  std::uint64_t accepted_ = 0;
+  std::uint64_t steps_ = 0;
+  std::string unwritten_;
+  std::uint64_t piece_number_ = 0;  ///< 0: no piece is wanted
+  std::size_t piece_bytes_ = 0;
 };
 
 }  // namespace wirebird::worker

@@ -3,6 +3,7 @@
 #include "dataplane/base/time.hh"
 #include "protocol/plane/traffic_layout.hh"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 
@@ -18,6 +19,8 @@ struct traffic_area {
   std::uint8_t* clients = nullptr;
   std::uint8_t* history = nullptr;
   std::uint8_t* lossy_clients = nullptr;  ///< of protocol/plane/network_layout.hh
+  std::uint8_t* responses = nullptr;      ///< of protocol/plane/response_layout.hh
+  std::uint8_t* record = nullptr;         ///< its worker_record
 };
 
 /// Ends a window of the broker's traffic insight once a second, and writes the results into the
@@ -36,15 +39,24 @@ class traffic_writer {
   /// Per iteration, so that a step takes less than 20 us.
   static constexpr std::size_t clients_per_step = 40;
   static constexpr std::size_t subjects_per_step = 64;
+  static constexpr std::size_t requests_per_step = 64;
+  static constexpr std::size_t responses_per_step = 8;
 
  private:
-  enum class phase : std::uint8_t { counting, clients, subjects };
+  enum class phase : std::uint8_t { counting, clients, responses, subjects };
+  struct client_means {
+    std::uint64_t cid;
+    float in_msgs, out_msgs;
+  };
 
   void end_window(broker::broker&, duration busy, instant now) noexcept;
   void write_clients(broker::broker&) noexcept;
+  /// Adds the last window to the means of a client that was among the busiest before.
+  void set_means(protocol::plane::busy_client_row&) const noexcept;
   void write_lossy_clients(broker::broker&) noexcept;
   /// returns: whether all are written.
   [[nodiscard]] bool write_subjects(broker::broker&) noexcept;
+  [[nodiscard]] bool write_responses(broker::broker&, instant now) noexcept;
 
   traffic_area share_;
   phase phase_ = phase::counting;
@@ -56,6 +68,8 @@ class traffic_writer {
   std::size_t client_rows_ = 0;             ///< in use
   std::size_t lossy_rows_ = 0;              ///< likewise
   std::size_t next_subject_ = 0;
+  std::size_t next_response_ = 0;
+  std::array<client_means, protocol::plane::busy_client_rows> means_{};  ///< of the rows in use
 };
 
 }  // namespace wirebird::worker

@@ -42,7 +42,7 @@ enum class section_id : std::uint32_t {
   counters = 4,       ///< per worker one array of 64-bit numbers in the order of counter_names
   connections = 5,    ///< row per connection, an equal share for each worker, which writes it
   closed = 6,         ///< ring of rows per worker, an equal share for each, which writes it
-  subscriptions = 7,  ///< one list_record per worker, which writes it when asked to
+  // 7 and 25 are reserved.
   latency = 8,        ///< per worker one array of counts, as histogram.hh says: messages
   loop_time = 9,      ///< the same: iterations that found something to do
   listing_time = 10,  ///< the same: steps of bringing this memory up to date, one per iteration
@@ -65,15 +65,16 @@ enum class section_id : std::uint32_t {
   subjects = 20,
   busy_clients = 21,
   history = 22,
-  // As connections, subscriptions and open_tokens, for the lookups of the last refresh with any.
+  // As connections and open_tokens, for the lookups of the last refresh with any.
   found_connections = 24,
-  found_subscriptions = 25,
   found_tokens = 26,
   // As network_layout.hh says: an equal share for each worker, which writes it.
   lossy_clients = 27,
   devices = 28,
   gateways = 29,
   network_entries = 30,
+  responses = 31,    ///< as response_layout.hh says
+  list_pieces = 32,  ///< one record per worker, as subscription_list.hh says
 };
 
 struct section_entry {
@@ -93,9 +94,7 @@ struct worker_record {
   std::uint64_t rows_missing;     ///< connections for which there was no row
   std::uint64_t closed_total;     ///< rows ever written to its ring of closed connections
   std::uint64_t subscriptions;    ///< in its table, as of the last refresh
-  std::uint64_t list_refresh;     ///< the refresh that its list of subscriptions is of
-  std::uint64_t list_bytes;       ///< of that list
-  std::uint64_t list_missing;     ///< subscriptions that did not fit into it
+  std::array<std::uint64_t, 3> retired_list;  ///< unused; it keeps the offsets of later fields
   std::uint64_t clients_plus_one;   ///< connected, as of the last refresh; 0: connection_rows tells
   std::uint64_t busy_ns;            ///< spent in iterations with work, as of the heartbeat
   std::uint64_t busy_loops;         ///< those iterations
@@ -121,26 +120,15 @@ struct worker_record {
   std::uint64_t recent_ring_drops;    ///< of the whole NIC, at the worker of its first queue
   std::uint64_t lookup_done;          ///< the refresh that the sections `found_*` are of
   std::uint64_t found_rows;
-  std::uint64_t found_list_bytes;
+  std::uint64_t retired_found_list;     ///< unused
   std::uint64_t tokens_missing;         ///< lines that did not fit into open_tokens
   std::uint64_t client_events_dropped;  ///< of all workers, in the first record; the agent writes
   std::uint64_t refusing_routes;  ///< open ones that have refused interest, as of the last refresh
   std::uint64_t refusing_gateways;      ///< likewise
   std::uint64_t refusing_leaves;        ///< likewise
   std::uint64_t refusing_engine_links;  ///< likewise
+  std::uint64_t response_rows;          ///< rows of the section `responses` that were ever written
 };
-
-/// A list_record is a sequence and then entries one behind the other, each this head, subject,
-/// queue and sid, and zeros up to a multiple of 8 bytes. One may be there twice.
-struct subscription_head {
-  std::uint64_t cid;
-  std::uint64_t msgs;  ///< delivered
-  std::uint32_t max;   ///< of msgs; 0: none
-  std::uint32_t subject_bytes;
-  std::uint32_t queue_bytes;
-  std::uint32_t sid_bytes;
-};
-static_assert(sizeof(subscription_head) == 32);
 
 /// Text of bounded length inside a row: what is longer is cut.
 template <std::size_t Capacity>

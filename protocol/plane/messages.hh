@@ -3,6 +3,7 @@
 #include "protocol/plane/fields.hh"
 #include "protocol/plane/packet.hh"
 #include "protocol/plane/route_messages.hh"
+#include "protocol/plane/subscription_list.hh"
 
 #include <cstddef>
 #include <cstdint>
@@ -57,7 +58,7 @@ struct refresh {
   }
 };
 
-inline constexpr std::uint64_t wanted_subscriptions = 1;
+// The bits 1 and 32 are reserved.
 /// What the transport knows of each connection's path, and the section open_tokens.
 inline constexpr std::uint64_t wanted_paths = 2;
 /// Rows of connections are not needed.
@@ -66,8 +67,6 @@ inline constexpr std::uint64_t wanted_no_rows = 4;
 inline constexpr std::uint64_t wanted_cache = 8;
 /// Rows of accounts.
 inline constexpr std::uint64_t wanted_accounts = 16;
-/// The subscriptions of the connections that the lookups find.
-inline constexpr std::uint64_t wanted_found_subscriptions = 32;
 /// The addresses, routes and neighbours of our own stack.
 inline constexpr std::uint64_t wanted_network = 64;
 
@@ -140,6 +139,14 @@ struct connect_client {
   static void fields(auto&, auto&) {}
 };
 
+/// A worker gives control one connection in this account, which needs no login and may only ask
+/// services for their statistics. Ignored unless the catalogue of services is configured.
+struct connect_catalogue {
+  static constexpr message_type type = message_type::connect_catalogue;
+  std::uint32_t account_id = 0;
+  static void fields(auto& self, auto& of) { of.may_have(field_tag::account, self.account_id); }
+};
+
 /// Control gets the listening socket of the HTTP gateway, if there is one. It is not among those of
 /// hello, at which control serves monitoring pages.
 struct pass_gateway {
@@ -188,11 +195,12 @@ struct reload {
 
 // ---- wirebird says:
 
-/// What a socket is for that wirebird passes on: the one letter of its packet.
+/// What a socket is for that wirebird passes on: the first letter of its packet.
 inline constexpr char connection_of_http_client = '+';
 inline constexpr char connection_to_broker = '$';
 inline constexpr char connection_as_client = 'c';
 inline constexpr char listener_of_gateway = 'g';
+inline constexpr char connection_of_catalogue = 'a';  ///< the account's id follows in digits
 /// A message of this size fits into the smallest arena, so every broker accepts it from control.
 inline constexpr std::uint32_t broker_message_bytes_max = 2 * 1024 * 1024;
 
@@ -337,7 +345,8 @@ using from_control =
                  close_connection, capture, lame_duck, reload, follow_routes, route_texts,
                  dial_route, register_route, send_to_route, close_route, client_urls, log_line,
                  serve_requests, end_is_told, connect_client, pass_gateway, ask_to_leave,
-                 remote_connections, follow_clients, engine_silent>;
+                 remote_connections, follow_clients, engine_silent, list_subscriptions,
+                 connect_catalogue>;
 using from_wirebird =
     std::variant<malformed, unknown, unsupported, hello, taken, refused, resync, opened, closed,
                  slow_consumer, configured, account_client, route_opened, route_info, route_connect,

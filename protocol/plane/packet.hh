@@ -72,6 +72,8 @@ enum class message_type : std::uint16_t {
   remote_connections = 45,
   // 46 is reserved.
   engine_silent = 50,
+  list_subscriptions = 51,
+  connect_catalogue = 52,
   route_confirmed = 55,
   publishers_stalled = 60,
   follow_clients = 70,
@@ -114,6 +116,9 @@ enum class field_tag : std::uint16_t {
   epoch = 70,
   was_announced = 71,
   lookup_keys = 72,
+  list_windows = 73,
+  search = 74,
+  account = 75,
 };
 
 /// Builds one packet.

@@ -76,6 +76,9 @@ struct server_settings : server_block {
   std::uint64_t port = setting(&port, "port");
   text_list connect_urls = setting(&connect_urls, "connect_urls");
   std::string services_account = setting(&services_account, "services_account");  ///< empty: none
+  std::string discovery_prefix = setting(&discovery_prefix, "service_discovery_prefix", "$SRV");
+  /// The part of the memory budget that is resident in the processes, and not in the kernel.
+  std::uint64_t memory_budget = setting(&memory_budget, "memory_budget");
   bool auth_required = setting(&auth_required, "auth_required");
   nanoseconds auth_timeout = setting(&auth_timeout, "auth_timeout");
   nanoseconds cluster_auth_timeout =

@@ -28,6 +28,7 @@ enum class subject_source : std::uint32_t {
   clients,    ///< published by clients of this worker
   links,      ///< arrived from other servers
   unmatched,  ///< published by clients of this worker, and no subscription matched
+  refused,    ///< clients of this worker had no permission to publish them
 };
 
 struct subject_row {
@@ -40,8 +41,9 @@ struct subject_row {
   std::uint64_t bytes_per_second;
   std::int64_t last_seen_ns;  ///< of the monotonic clock
   subject_text subject;
+  row_text<63> client_name;  ///< of `cid`
 };
-static_assert(sizeof(subject_row) == 256);
+static_assert(sizeof(subject_row) == 320);
 
 /// A client that is among the busiest of its worker. It may have several rows.
 struct busy_client_row {
@@ -52,9 +54,11 @@ struct busy_client_row {
   std::array<std::uint8_t, 16> address;  ///< IPv4 in its mapped form
   row_text<159> name;
   row_text<63> user;
-  subject_text subject;  ///< what it published to most; may be empty
+  subject_text subject;  ///< of most of its messages; empty if there is none
+  float mean_in_msgs;    ///< the rates over about ten windows
+  float mean_out_msgs;
 };
-static_assert(sizeof(busy_client_row) == 488);
+static_assert(sizeof(busy_client_row) == 496);
 
 /// One window of one worker. Its place in the ring is its end in seconds, modulo the ring's size.
 struct history_row {
@@ -68,7 +72,7 @@ struct history_row {
 };
 
 /// Rows of each worker.
-inline constexpr std::size_t subject_rows = 512;
+inline constexpr std::size_t subject_rows = 768;
 inline constexpr std::size_t busy_client_rows = 128;
 inline constexpr std::size_t history_rows = 3600;
 

@@ -239,6 +239,7 @@ def test_secrets_of_the_catalogue():
                   f'authorization {{ timeout: 60, {login}: right }}')
         server = Server(config=config, workers=1)
         server.wait_for_status('/servicez')
+        assert 'login_error' not in server.json_of('/servicez')
         secret.write_text('wrong')
         expect_end('wirebird-control', math.inf)  # its successor reads the secret again
         assert server.reload(config)

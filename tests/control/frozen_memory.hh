@@ -3,7 +3,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
-#include <iterator>
 #include <string>
 #include <vector>
 
@@ -58,16 +57,6 @@ class frozen_memory {
     put64(worker_at + 16, index + 1);  // connection_rows
   }
 
-  /// Adds the section of subscriptions, with the worker's list.
-  void put_list(const std::string& entries) {
-    constexpr std::uint64_t section[] = {7, list_at, 1024, 1};
-    put32(16, 6);
-    for (std::size_t i = 0; i < std::size(section); ++i) put64(32 + 5 * 32 + i * 8, section[i]);
-    put64(list_at, 2);
-    std::memcpy(&bytes_[list_at + 8], entries.data(), entries.size());
-    put64(worker_at + 56, entries.size());  // list_bytes
-  }
-
   [[nodiscard]] int descriptor() const {
     const int made = memfd_create("frozen", MFD_CLOEXEC);
     EXPECT_EQ(write(made, bytes_.data(), bytes_.size()), static_cast<ssize_t>(bytes_.size()));
@@ -75,7 +64,7 @@ class frozen_memory {
   }
 
   static constexpr std::size_t settings_at = 1024, names_at = 2048, worker_at = 3072,
-                               counters_at = 3136, rows_at = 4096, list_at = 32 * 1024;
+                               counters_at = 3136, rows_at = 4096;
 
  private:
   std::uint64_t row_stride_;

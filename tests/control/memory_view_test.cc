@@ -85,33 +85,6 @@ TEST(memory_view, moved_connection_is_shown_once) {
   EXPECT_EQ(snapshot::take(view, {.open = true}).connections.size(), 1);
 }
 
-/// An entry of a list, as version 1 has it.
-std::string listed(std::uint64_t cid, std::string_view subject, std::string_view sid) {
-  const std::uint64_t head[] = {cid, 0, subject.size() << 32, sid.size() << 32};
-  std::string entry(reinterpret_cast<const char*>(head), sizeof head);
-  entry.append(subject).append(sid);
-  entry.resize((entry.size() + 7) / 8 * 8);
-  return entry;
-}
-
-TEST(memory_view, subscriptions_are_put_in_order_by_the_first_page) {
-  frozen_memory memory;
-  memory.put_list(listed(9, "b", "1") + listed(5, "a.*", "20") + listed(5, "a.>", "10") +
-                  listed(9, "b", "1"));
-  const memory_view view(memory.descriptor());
-  EXPECT_TRUE(snapshot::take(view, {}).listed().empty());
-  int steps = 0;
-  const snapshot seen = snapshot::take(view, {.subscriptions = true}, [&steps] { ++steps; });
-  EXPECT_EQ(steps, 2) << "control sends heartbeats between lists";
-  EXPECT_EQ(seen.lists.wait_for(std::chrono::seconds(0)), std::future_status::deferred)
-      << "the loop has no time for it";
-  std::string all;
-  for (const listed_subscription& one : seen.listed()) all += std::string(one.subject) + ' ';
-  EXPECT_EQ(all, "a.> a.* b ");
-  EXPECT_EQ(seen.listed_of(5).size(), 2);
-  EXPECT_TRUE(seen.listed_of(6).empty());
-}
-
 TEST(memory_view, wrong_header_is_refused_with_a_reason) {
   const auto error_with = [](std::size_t at, std::uint32_t value) {
     frozen_memory memory;

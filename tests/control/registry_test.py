@@ -349,7 +349,7 @@ def test_gateway_token_may_be_saved_on_any_system():
             text = (f'services {{ catalogue: true, token_file: "{saved(folder, "t", content)}" }}\n'
                     'authorization { token: sesame }')
             one = server.Server(BINARY, '-c', str(saved(folder, 'conf', text.encode())))
-            server.wait_for('the login', lambda: one.get('/servicez').json.get('catalogue'))
+            server.wait_for('the login', lambda: 'catalogue_up 1' in one.get('/metrics').body)
 
 
 if __name__ == '__main__':

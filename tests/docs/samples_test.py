@@ -33,7 +33,7 @@ def logged_line(server, start):
 
 def without_numbers(text):
     """Also drops the subject of a publisher, which is a random sample."""
-    return [re.sub(r'\b\d+|(?<=" on ).*', '0', line).split() for line in text.splitlines()]
+    return [re.sub(r'\b\d+(,\d+)*|(?<=" on ).*', '0', line).split() for line in text.splitlines()]
 
 
 def test_the_memory_line():
@@ -62,6 +62,17 @@ def test_the_balancer_template():
     expect(invoking.run(*words, cwd=home), shown)
 
 
+def test_check_apart_from_its_numbers():
+    words, shown = session('findings.md', 'wirebird check')
+    server = Server(WIREBIRD, '--name', 'n1', config="""gateway { name: east, port: -1,
+        host: "127.0.0.1", gateways: [{name: west, url: "nats://127.0.0.1:1"}] }""")
+    job = server.client(name='import-job')
+    job.publish('ordres.new')
+    wait_for('both findings', lambda: len(server.json_of('/findingz')['findings']) == 2)
+    printed, _ = invoking.finish(invoking.start(*words, '-s', f'127.0.0.1:{server.http_port}'), 6)
+    expect(without_numbers(printed), without_numbers(shown))
+
+
 def test_top_apart_from_its_numbers():
     words, shown = session('cli.md', 'wirebird top')
     server = Server(WIREBIRD, '--name', 'n1')
@@ -72,7 +83,7 @@ def test_top_apart_from_its_numbers():
         top = invoking.start(*words, '-s', f'127.0.0.1:{server.http_port}')
 
         def publish():
-            for subject in 10 * ['orders.new'] + ['order.new']:
+            for subject in 4 * ['orders.new'] + ['order.new']:
                 shop.publish(subject, 'one lamp')
             return top.poll() is not None
         wait_for('the end of top', publish)

@@ -133,7 +133,7 @@ def check_followers_and_traces(first, second):
 
 def check_views(page):
     for name, step in (('orders', 'orders in SHOP'), ('$KV.flags.a.b', 'KV_flags'),
-                       ('$KV.flags', 'The message ends here')):
+                       ('$KV.flags', 'No subscription matches')):
         page.open(f'subject?name={name}&account=SHOP', 'Subject')
         page.wait_for_text('.tree', step)
     page.open('streams', 'Streams')

@@ -25,14 +25,20 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const snapshot seen = snapshot::take(memory, {.open = true,
                                                 .paths = true,
                                                 .closed = true,
-                                                .subscriptions = true,
                                                 .traffic = true,
+                                                .responses = true,
                                                 .history_seconds = 10});
   for (const times& each : seen.latency) static_cast<void>(each.at(0.5));
   std::uint64_t text = seen.clients() + seen.subscriptions() + seen.counter("broker.in_msgs");
   for (const auto& row : seen.connections)
     text += row.name.view().size() + row.reason.view().size();
-  for (const auto& one : seen.listed()) text += one.subject.size() + seen.listed_of(one.cid).size();
+  for (const auto& row : seen.responses) text += row.subject.front.view().size();
+  subscription_list list(std::make_shared<std::atomic<std::uint64_t>>());
+  for (std::size_t i = 0; i < memory.workers() && memory.has_list_pieces(); ++i)
+    if (const auto head_of_piece = memory.piece_head(i, 1))
+      text += list.add(memory.piece(i, head_of_piece->bytes));
+  for (const auto& one : list.entries())
+    text += one.subject().size() + list.entries_of(one.cid).size();
   static volatile std::uint64_t used = 0;  // so that every byte is really read
   used = used + text;
   return 0;

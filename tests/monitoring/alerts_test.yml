@@ -217,17 +217,52 @@ tests:
   # A route that returns within five minutes is not reported.
   - interval: 1m
     input_series:
-      - series: wirebird_routes{instance="a"}
-        values: 2 1x10
-      - series: wirebird_routes{instance="b"}
-        values: 2 1 1 2x8
+      - series: wirebird_findings{instance="a",kind="node_lost",severity="critical"}
+        values: 0 1x10
+      - series: wirebird_findings{instance="b",kind="route_down",severity="warning"}
+        values: 0 1 1 0x8
     alert_rule_test:
       - {alertname: WirebirdRouteLost, eval_time: 3m}
       - alertname: WirebirdRouteLost
         eval_time: 8m
         exp_alerts:
           - exp_labels: {severity: warning, instance: a}
-            exp_annotations: {summary: "a has lost a route. /routez lists the remaining ones."}
+            exp_annotations: {summary: "a lacks a route. wirebird check names it."}
+
+  # The findings of b end before an alert fires.
+  - interval: 1m
+    input_series:
+      - series: wirebird_findings{instance="a",kind="leaf_remote_down"}
+        values: 0 1x10
+      - series: wirebird_findings{instance="b",kind="leaf_remote_down"}
+        values: 0 1 0x9
+      - series: wirebird_findings{instance="a",kind="service_silent"}
+        values: 0 1x10
+      - series: wirebird_findings{instance="b",kind="service_silent"}
+        values: 0 1 0x9
+      - series: wirebird_findings{instance="a",kind="service_slow"}
+        values: 0 1x10
+      - series: wirebird_findings{instance="b",kind="service_slow"}
+        values: 0 1 0x9
+    alert_rule_test:
+      - {alertname: WirebirdLeafRemoteDown, eval_time: 1m}
+      - alertname: WirebirdLeafRemoteDown
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "a has no connection to one of its hubs."}
+      - {alertname: WirebirdServiceSilent, eval_time: 1m}
+      - alertname: WirebirdServiceSilent
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: critical, instance: a}
+            exp_annotations: {summary: "A service instance on a has stopped answering."}
+      - {alertname: WirebirdServiceSlow, eval_time: 1m}
+      - alertname: WirebirdServiceSlow
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: a}
+            exp_annotations: {summary: "A service instance on a is far slower than others."}
 
   # A gateway that returns within five minutes is not reported.
   - interval: 1m

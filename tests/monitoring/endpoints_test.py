@@ -92,7 +92,7 @@ def test_local_pages_read_the_endpoints_of_nats_server_unless_access_is_limited(
                  'healthz ipqueuesz').split():
         for method in 'GET', 'HEAD':
             assert ORIGIN in server.get('/' + name, method, LOCAL_PAGE).headers, name
-    for name in ['', 'connz?sort=x',
+    for name in ['', 'connz?sort=x', 'findingz',
                  *'metrics workerz servicez eventz trafficz historyz streamz tierz netz'.split()]:
         assert ORIGIN not in server.get('/' + name, headers=LOCAL_PAGE).headers, name
     assert 'cross-origin-resource-policy' not in server.get('/varz').headers

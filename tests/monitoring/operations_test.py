@@ -10,7 +10,7 @@ import subprocess
 import tarfile
 
 from tests.harness import (PATIENCE, WIREBIRD, Server, cleanup, cluster, expect, expect_end,
-                           folder, free_port, main, retry, wait_for)
+                           folder, free_port, main, newest, retry, wait_for)
 
 
 def output_of(*words):
@@ -59,8 +59,8 @@ def test_the_first_screen_of_top_has_rates():
     retry('a screen with a rate', shows_a_rate)
 
 
-def test_services_shows_no_count_for_queue_members_on_another_node():
-    near, far = cluster([WIREBIRD] * 2, workers=1)
+def test_services_shows_no_count_for_queue_members_on_a_nats_server():
+    near, far = cluster([WIREBIRD, newest()])
     for each in near, far:
         each.client().subscribe('work q')
     wait_for('both members', lambda: near.text_of('/servicez').count('"id"') == 2)

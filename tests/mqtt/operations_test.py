@@ -60,6 +60,29 @@ def test_the_traffic_insight_sees_topics_and_clients():
     wait_for('the traffic', is_seen)
 
 
+def test_stored_messages_count_for_their_subscription_and_need_no_subscriber():
+    server = Broker()
+    reader, writer = server.device('reader').subscribe('in/+', qos=1), server.device('writer')
+    for _ in range(3):
+        writer.publish('in/a', 'x', qos=1)
+        reader.take()
+    writer.publish('stored', 'x', qos=1).publish('kept', 'x', retain=True).publish('lost', 'x')
+    row, = server.connections('mqtt_client=reader&subs=detail')
+    expect({one['subject']: one['msgs'] for one in row['subscriptions_list_detail']}, {'in.*': 3})
+    missed = wait_for('the subject', lambda: server.json_of('/trafficz')['no_subscriber'])
+    expect([(each['subject'], each['client']) for each in missed], [('lost', 'writer')])
+
+
+def test_the_responses_of_a_device_are_timed():
+    server = Broker()
+    device, caller = server.device5('lamp').subscribe('ask'), server.client()
+    inbox = caller.send_request('ask')
+    device.publish(device.take().properties['response'], 'on')
+    caller.take(inbox)
+    one, = wait_for('the time', lambda: server.json_of('/servicez?measured=1')['responders'])
+    expect((one['client'], one['subject'], one['responses']['samples']), ('lamp', 'ask', 1))
+
+
 @on_both
 def test_mqtt_and_nats_clients_share_max_connections(binary):
     for text in accounts() + 'max_connections: 2', accounts(a='limits { max_connections: 2 }'):

@@ -20,11 +20,11 @@ from tests.harness import certificates
 ENDPOINTS = ('varz', 'connz', 'connz?subs=detail&auth=1', 'connz?state=closed', 'routez?subs=1',
              'subsz?subs=1', 'accountz', 'accstatz', 'healthz', 'gatewayz', 'leafz', 'jsz',
              'workerz', 'eventz', 'servicez', 'trafficz', 'historyz', 'tierz', 'accountz?acc=$G',
-             'streamz', 'netz')
+             'streamz', 'netz', 'findingz')
 # The values of the other labels name workers, peers, connections and services.
 ENUMERATED_LABELS = ('what', 'reason', 'result', 'transport')
 COMMANDS = ('pub', 'sub', 'req', 'reply', 'services', 'register', 'top', 'lb', 'bench', 'trace',
-            'bundle', 'host', 'reload', 'status')
+            'bundle', 'host', 'reload', 'status', 'check')
 TAP_ADDRESS = '10.222.0.2'
 # A port for leaf nodes, and a gateway to a cluster that does not exist.
 LINKS = '''leafnodes { host: "127.0.0.1", port: -1 }
@@ -179,6 +179,10 @@ def start_nodes(cleanup):
                                 f'127.0.0.1:{first.port}', '$SRV.>', json.dumps(stats)],
                                stdout=subprocess.DEVNULL)
     cleanup.callback(service.close)
+    client = cleanup.enter_context(contextlib.closing(streams.client())).subscribe('work')
+    client.publish('work', reply='answer')
+    client.publish(client.take().reply)
+    server.wait_for('a response time', lambda: 'service_response_p99' in streams.metrics())
     for name in ('route_in_msgs_total', 'service_instances', 'http_gateway_connections',
                  'gateway_up', 'leafnodes'):
         server.wait_for(name, lambda name=name: '# TYPE wirebird_' + name in first.metrics())

@@ -137,7 +137,7 @@ BROKER_VOCABULARY = tuple(f'dataplane/broker/{name}.hh' for name in (
     'counters', 'limits', 'options', 'types/auth_client', 'types/client_roster',
     'types/close_reason', 'types/events', 'types/leaf_login_times', 'types/leaf_rules',
     'types/link_census', 'types/link_class', 'types/route_events', 'types/summaries',
-    'types/subscription_totals',
+    'types/subscription_totals', 'types/hash_walk',
     'api/message_taps', 'connection/output/flushed_ages', 'insight/client_ranking',
     'insight/loss_watch', 'insight/message_trace', 'insight/subject_sketch', 'login/quoted',
     'memory/memory_shares', 'subjects/account'))
@@ -156,7 +156,7 @@ BROKER_PORTS = {
         'session_port', 'local_client', 'worker_services', 'heap_charge', 'reply_store')),
     'engine': ('dataplane/broker/api/engine_port.hh', 'dataplane/broker/api/message_hold.hh',
                'dataplane/broker/api/reply_store.hh'),
-    'lame_duck': ('dataplane/broker/api/lame_duck_port.hh',),
+    'lame_duck': ('dataplane/broker/api/lame_duck_port.hh', 'dataplane/broker/api/reply_index.hh'),
 }
 # Self-contained headers that every module except protocol may include.
 VOCABULARY = ('dataplane/base/result.hh', 'dataplane/base/owned_descriptor.hh',
@@ -211,5 +211,5 @@ LAYERS = {
     'control/daemon/': (
         r'plane/.*', r'cluster/.*', r'discovery/.*', r'services/.*', r'gateway/.*',
         r'services_process/.*', r'page/.*', r'monitor/.*', r'orders/.*', r'system/.*', r'tier/.*',
-        r'[^/]+'),
+        r'findings/.*', r'[^/]+'),
 }

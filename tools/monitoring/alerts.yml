@@ -24,11 +24,11 @@ groups:
           summary: "The latest reload of {{ $labels.instance }} has failed."
 
       - alert: WirebirdRouteLost
-        expr: wirebird_routes < max_over_time(wirebird_routes[30m])
+        expr: sum by (instance) (wirebird_findings{kind=~"node_lost|route_down"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has lost a route. /routez lists the remaining ones."
+          summary: "{{ $labels.instance }} lacks a route. wirebird check names it."
 
       - alert: WirebirdGatewayDown
         expr: wirebird_gateway_up == 0
@@ -43,6 +43,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has lost all its leaf connections."
+
+      - alert: WirebirdLeafRemoteDown
+        expr: sum by (instance) (wirebird_findings{kind="leaf_remote_down"}) > 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no connection to one of its hubs."
 
       - alert: WirebirdInterestRefused
         expr: wirebird_links_with_refused_interest > 0
@@ -176,6 +183,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Connection {{ $labels.cid }} ({{ $labels.name }}) on {{ $labels.instance }} stalls its publishers."
+
+      - alert: WirebirdServiceSilent
+        expr: sum by (instance) (wirebird_findings{kind="service_silent"}) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "A service instance on {{ $labels.instance }} has stopped answering."
+
+      - alert: WirebirdServiceSlow
+        expr: sum by (instance) (wirebird_findings{kind="service_slow"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A service instance on {{ $labels.instance }} is far slower than others."
 
       - alert: WirebirdWorkerSaturated
         expr: wirebird_worker_busy_ratio > 0.9

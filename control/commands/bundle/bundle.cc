@@ -48,6 +48,7 @@ constexpr std::array bundled_endpoints{
     bundled_endpoint{"streamz.json", "/streamz"},
     bundled_endpoint{"trafficz.json", "/trafficz"},
     bundled_endpoint{"tierz.json", "/tierz"},
+    bundled_endpoint{"findingz.json", "/findingz"},
     bundled_endpoint{"historyz.json", "/historyz?seconds=3600"},
     bundled_endpoint{"metrics.txt", "/metrics"}};
 

@@ -1,5 +1,7 @@
 #include "control/commands/top/sampler.hh"
 
+#include "control/commands/top/findings_text.hh"
+#include "control/common/internal_subjects.hh"
 #include "protocol/json_access.hh"
 #include "protocol/percent_encoding.hh"
 
@@ -16,23 +18,15 @@ namespace json = boost::json;
 namespace {
 
 json::value document_at(const control::http_endpoint& where, const tls_files& tls,
-                        const std::string& target) {
+                        const std::string& target,
+                        std::chrono::milliseconds limit = control::http_client::usual_limit) {
   try {
     const auto answer =
-        control::http_client({where}, tls).ask(boost::beast::http::verb::get, target);
+        control::http_client({where}, tls).ask(boost::beast::http::verb::get, target, {}, limit);
     return answer.status == 200 ? json::parse(answer.body) : json::value();
   } catch (const std::runtime_error&) {
     return nullptr;
   }
-}
-
-/// The dashboard has the same list (daemon/page/internal.js).
-bool has_internal_subject(const json::value& entry) {
-  const std::string subject = text_at(entry, "/subject");
-  for (const char* prefix : {"$SYS.", "$JS.", "$JSC.", "$NRG.", "$MQTT.", "$SRV.", "$LDS.", "$GR.",
-                             "$GNR.", "_R_.", "_GR_.", "_INBOX."})
-    if (subject.starts_with(prefix)) return true;
-  return false;
 }
 
 }  // namespace
@@ -103,7 +97,8 @@ void top_sampler::add_traffic(const source& from, json::object& row) {
   const auto add = [&](const std::string& list, bool is_filtered) {
     json::array& kept = row[list].emplace_array();
     for (const json::value& entry : list_at(traffic, '/' + list))
-      if (std::ssize(kept) < wanted_.limit && !(is_filtered && has_internal_subject(entry)))
+      if (std::ssize(kept) < wanted_.limit &&
+          !(is_filtered && control::is_internal_subject(text_at(entry, "/subject"))))
         kept.push_back(entry);
   };
   for (const char* list : {"publishers", "subscribers"}) add(list, false);
@@ -132,6 +127,21 @@ void top_sampler::add_clients_of_connz(const source& from, const std::string& fi
     add_to("subscribers", "out_msgs", "out_bytes");
   }
   for (const char* list : {"publishers", "subscribers"}) wanted_.rank(row[list].as_array());
+}
+
+json::value top_sampler::active_findings(const control::http_endpoint& entry) const {
+  json::value page = document_at(entry, tls_, "/findingz", findingz_limit);
+  if (!page.is_object()) return nullptr;
+  json::array active;
+  for (const json::value& each : list_at(page, "/findings")) {
+    const std::string account = text_at(each, "/subject/account");
+    const bool is_wanted = wanted_.account.empty() || account.empty() || account == wanted_.account;
+    if (is_wanted && is_active_finding(each)) active.push_back(each);
+  }
+  // Those counts include all accounts.
+  if (!wanted_.account.empty()) page.get_object().erase("omitted");
+  page.get_object()["findings"] = std::move(active);
+  return page;
 }
 
 std::vector<json::object> top_sampler::sample(const control::http_endpoint& entry,

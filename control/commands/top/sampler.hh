@@ -36,6 +36,9 @@ class top_sampler {
   /// `servers`: the first is reached at `entry`. returns: an object for each server that answers.
   [[nodiscard]] std::vector<boost::json::object> sample(
       const control::http_endpoint& entry, const std::vector<control::server_entry>& servers);
+  /// returns: /findingz without the findings that are resolved or about other accounts; null if
+  /// that server does not give it.
+  [[nodiscard]] boost::json::value active_findings(const control::http_endpoint& entry) const;
   /// The servers that have not answered in the last sample().
   [[nodiscard]] const std::vector<control::server_entry>& unreachable() const noexcept {
     return unreachable_;

@@ -3,6 +3,7 @@
 #include "control/commands/command_line.hh"
 #include "control/commands/commands.hh"
 #include "control/commands/connect/options.hh"
+#include "control/commands/top/findings_text.hh"
 #include "control/commands/top/sampler.hh"
 #include "protocol/json_access.hh"
 
@@ -29,6 +30,15 @@ void print_servers(const std::vector<json::object>& rows) {
                 number("in_msgs_rate"), number("out_msgs_rate"), number("in_bytes_rate") / 1e6,
                 number("out_bytes_rate") / 1e6);
   }
+}
+
+/// Continues the table of print_servers() with the servers that have no figures.
+void print_missing_servers(const json::value& findingz) {
+  for (const json::value& each : list_at(findingz, "/findings"))
+    if (const std::string kind = text_at(each, "/kind");
+        kind == "node_lost" || kind == "node_silent")
+      std::printf("%-24.24s %8s\n", terminal_text(text_at(each, "/subject/node")).c_str(),
+                  kind == "node_lost" ? "lost" : "silent");
 }
 
 /// The columns of print_servers() that also count links and the storage engine, for clients alone.
@@ -89,12 +99,19 @@ void print_busiest(const std::vector<json::object>& rows, const char* list, cons
   }
 }
 
-void print_screen(const std::vector<json::object>& rows, const top_selection& wanted) {
+void print_screen(const std::vector<json::object>& rows, const json::value& findingz,
+                  const top_selection& wanted) {
   const bool is_terminal = isatty(STDOUT_FILENO) != 0;
   if (is_terminal) std::fputs("\033[H\033[J", stdout);
   print_servers(rows);
   // A script that passes --limit 0 expects one line for each server.
-  if (wanted.limit > 0 || is_terminal) print_clients(rows);
+  if (wanted.limit == 0 && !is_terminal) return;
+  print_missing_servers(findingz);
+  if (!list_at(findingz, "/findings").empty()) {
+    std::putchar('\n');
+    print_findings(findingz, false);
+  }
+  print_clients(rows);
   print_busiest(rows, "publishers", "PUBLISHER", wanted);
   print_busiest(rows, "subscribers", "SUBSCRIBER", wanted);
   print_busiest(rows, "subjects", "SUBJECT", wanted);
@@ -111,8 +128,8 @@ int top(const std::vector<std::string>& arguments) {
   bool as_json = false;
   command_line line(
       "top",
-      "Shows the servers of a cluster with their busiest clients and subjects, every\n"
-      "second. Ends by Ctrl-C.");
+      "Shows the servers of a cluster with their findings and their busiest clients and\n"
+      "subjects, every second. Ends by Ctrl-C.");
   line.add("server,s", value_of(server, "URL"),
            "monitoring port of one of them, [https://]HOST:PORT (default: 127.0.0.1:8222)");
   line.add("count", value_of(count, "N"), "end after so many times");
@@ -141,11 +158,14 @@ int top(const std::vector<std::string>& arguments) {
   };
   sample();  // a rate needs an earlier reading
   for (std::uint64_t shown = 0; count == 0 || shown < count; ++shown) {
-    const std::vector<json::object> rows = sample();
+    std::vector<json::object> rows = sample();
+    const json::value findingz = sampler.active_findings(all.last_asked());
+    if (!rows.empty() && findingz.is_object())
+      rows.front()["findings"] = list_at(findingz, "/findings");
     if (as_json)
       for (const json::object& row : rows) std::printf("%s\n", json::serialize(row).c_str());
     else
-      print_screen(rows, wanted);
+      print_screen(rows, findingz, wanted);
     if (std::fflush(stdout) != 0) throw failure("cannot write the output");
     for (const control::server_entry& each : sampler.unreachable())
       std::fprintf(stderr, "wirebird top: warning: cannot read the statistics of %s at %s\n",

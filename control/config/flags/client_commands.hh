@@ -25,6 +25,7 @@ inline constexpr std::array client_commands{
     client_command{"register", "announce an HTTP server while it is healthy"},
     client_command{"reload", "reload a server's configuration and wait for the result"},
     client_command{"status", "wait until a server is ready and show its state"},
+    client_command{"check", "say what is wrong in the tier"},
     client_command{"top", "show servers, and the busiest clients and subjects"},
     client_command{"trace", "show where a message would go"},
     client_command{"bundle", "collect diagnostics without secrets in one archive"},

@@ -45,7 +45,7 @@ constexpr auto services_rows = rows_for<options, &options::services>({
      "Expect a PROXY protocol header from proxy_protocol_trusted on the gateway's port",
      refused_as("services proxy_protocol")},
     {"user", as_text<&services_options::user>,
-     "User as which catalogue and gateway log in (default: no login)"},
+     "User as which the gateway logs in (default: no login)"},
     {"password_file", as_text<&services_options::password_file>,
      "File with the user's password, which wirebird-control reads"},
     {"token_file", as_text<&services_options::token_file>,

@@ -142,11 +142,12 @@ void cluster::on_peers_news(route& one, const protocol::route_info& info) {
   remove_urls(info.server_id);
 }
 
-void cluster::on_closed(std::uint64_t id, instant now) {
+void cluster::on_closed(std::uint64_t id, instant now, std::string_view reason) {
   const auto found = routes_.find(id);
   if (found == routes_.end()) return;
   const route gone = std::move(found->second);
   routes_.erase(found);
+  plan_.note_error(gone.dial, gone.peer ? std::string_view(gone.peer->server_id) : "", reason);
   if (gone.now != route::state::registered || gone.peer == nullptr) {
     if (gone.dial == 0) return;
     const auto failure = plan_.on_failed(gone.dial, now);
@@ -166,6 +167,7 @@ void cluster::on_closed(std::uint64_t id, instant now) {
 }
 
 void cluster::on_dial_failed(std::uint64_t dial, std::string_view reason, instant now) {
+  plan_.note_error(dial, "", reason);
   if (const auto failure = plan_.on_failed(dial, now))
     orders_.log("cannot connect to route " + failure->where.text() + " (attempt " +
                 std::to_string(failure->attempt) + "): " + std::string(reason));
@@ -231,6 +233,7 @@ cluster_view cluster::view() const {
                     .export_rules = {settings_.export_allow, settings_.export_deny}};
   if (std::string text = gateway_warning(); !text.empty()) made.warnings.push_back(std::move(text));
   for (const host_port& each : settings_.routes) made.urls.push_back(each.text());
+  for (const host_port& each : settings_.routes) made.dialled.push_back(plan_.state_of(each));
   made.is_complete = plan_.reaches_all();
   const std::vector<std::string> none;
   made.client_urls = urls_.behind(is_leaving_ ? none : settings_.client_urls);

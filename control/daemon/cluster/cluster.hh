@@ -72,7 +72,7 @@ class cluster {
   void on_info(std::uint64_t route, protocol::route_info, instant now);
   /// `verb`: INFO or CONNECT, whose JSON cannot be read.
   void on_malformed(std::uint64_t route, std::string_view verb, instant now);
-  void on_closed(std::uint64_t route, instant now);
+  void on_closed(std::uint64_t route, instant now, std::string_view reason = {});
   void on_dial_failed(std::uint64_t dial, std::string_view reason, instant now);
   /// wirebird has named every route that exists.
   void on_state_end(instant now);

@@ -5,6 +5,14 @@
 
 namespace wirebird::control {
 
+namespace {
+
+bool is_loopback_address(const host_port& where) {
+  return where.host.starts_with("127.") || where.host == "::1";
+}
+
+}  // namespace
+
 bool dial_plan::is_idle(const target& one) const {
   if (one.peer.empty() || may_be_balanced(one)) return false;
   return one.peer == own_id_ || connected_.contains(one.peer);
@@ -34,6 +42,7 @@ dial_plan::target* dial_plan::add(const host_port& where, target made) {
   if (targets_.size() >= targets_max || where.port == 0) return nullptr;
   const auto known = connected_at_.find(where);
   if (known != connected_at_.end() && where.is_address()) made.peer = known->second;
+  made.down_since = made.next;
   return &targets_.emplace(where, std::move(made)).first->second;
 }
 
@@ -102,9 +111,9 @@ void dial_plan::on_identified(std::uint64_t dial, const std::string& peer) {
   if (found == targets_.end()) return;
   auto& [where, one] = *found;
   one.peer = peer;
-  const bool is_loopback = where.host.starts_with("127.") || where.host == "::1";
-  one.is_own_listener = where.port == listen_.port &&
-                        (where.host == listen_.host || (listen_.is_unspecified() && is_loopback));
+  one.is_own_listener =
+      where.port == listen_.port &&
+      (where.host == listen_.host || (listen_.is_unspecified() && is_loopback_address(where)));
   if (peer != own_id_)
     one.self_answers = 0;
   else
@@ -136,6 +145,7 @@ void dial_plan::on_lost(const std::string& peer, const host_port& where, bool ne
   for (auto& [address, one] : targets_) {
     if (one.peer != peer) continue;
     is_configured = true;
+    one.down_since = now;
     one.next = now + pause(1);
     // The name of the host may lead to another address by now.
     if (const auto name = targets_.find({one.name, address.port}); name != targets_.end())
@@ -189,6 +199,11 @@ std::optional<dial_plan::report> dial_plan::on_failed(std::uint64_t dial, instan
   return made;
 }
 
+void dial_plan::note_error(std::uint64_t dial, std::string_view peer, std::string_view reason) {
+  for (auto& [where, one] : targets_)
+    if ((dial != 0 && one.dial == dial) || (!peer.empty() && one.peer == peer)) one.error = reason;
+}
+
 std::optional<dial_plan::report> dial_plan::on_resolved(const std::string& host,
                                                         const std::vector<std::string>& addresses,
                                                         instant now) {
@@ -224,6 +239,8 @@ std::optional<dial_plan::report> dial_plan::on_resolved(const std::string& host,
     const auto at = targets_.find(name);
     if (at == targets_.end()) continue;
     at->second.is_resolved = !addresses.empty();
+    at->second.error = addresses.empty() ? "cannot look up the host" : "";
+    if (!addresses.empty()) at->second.addresses = addresses;
     if (addresses.empty()) failure = report_of(at->first, at->second);
     if (is_lasting(looked_up) && !addresses.empty()) at->second.failures = 0;
     retry(at, now);
@@ -312,6 +329,49 @@ bool dial_plan::reaches_all() const {
     const target& one = entry.second;
     return one.is_resolved || one.peer == own_id_ || connected_.contains(one.peer);
   });
+}
+
+link_state dial_plan::state_of(const host_port& route) const {
+  using enum link_state::condition;
+  link_state made{.kind = "route", .name = route.text()};
+  const auto written = targets_.find(route);
+  if (written == targets_.end()) {
+    made.state = down;
+    made.error = route.port == 0 ? "its port is missing" : "there are too many routes";
+    return made;
+  }
+  std::vector<host_port> addresses{route};
+  for (const std::string& each : written->second.addresses) addresses.push_back({each, route.port});
+  made.down_since = written->second.down_since;
+  bool leads_here = false;
+  bool lacks_other_host = false;
+  for (const host_port& where : addresses) {
+    const auto found = targets_.find(where);
+    if (found == targets_.end()) continue;
+    const target& one = found->second;
+    if (connected_.contains(one.peer))
+      return {.kind = made.kind,
+              .name = made.name,
+              .state = up,
+              .was_connected = true,
+              .peer_id = one.peer};
+    if (one.peer == own_id_ || (one.peer.empty() && one.self_answers > 0)) {
+      leads_here = true;
+      continue;
+    }
+    if (one.error.empty() && !one.was_connected) continue;
+    lacks_other_host = lacks_other_host || !is_loopback_address(where);
+    made.state = down;
+    if (made.was_connected && !one.was_connected) continue;
+    made.error = one.error;
+    made.peer_id = one.peer;
+    made.was_connected = one.was_connected;
+    if (one.was_connected) made.down_since = one.down_since;
+  }
+  // The name of a whole cluster has this server's address too, and `localhost` has one for IPv6.
+  if (leads_here && (!lacks_other_host || !connected_.empty()))
+    return {.kind = made.kind, .name = made.name, .state = self};
+  return made;
 }
 
 bool dial_plan::is_configured(const host_port& address) const {

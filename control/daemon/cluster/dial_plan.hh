@@ -1,5 +1,6 @@
 #pragma once
 
+#include "control/daemon/plane/link_state.hh"
 #include "control/registry/cluster_types.hh"
 
 #include <cstdint>
@@ -8,6 +9,7 @@
 #include <random>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace wirebird::control {
@@ -74,6 +76,9 @@ class dial_plan {
                bool is_leaving, instant now);
   /// Attempt `dial` failed, or its connection ended before the route was registered.
   std::optional<report> on_failed(std::uint64_t dial, instant now);
+  /// Keeps the reason why attempt `dial` has failed, or why the route to `peer` has ended, for
+  /// state_of(). Either may be unknown: 0 or empty.
+  void note_error(std::uint64_t dial, std::string_view peer, std::string_view reason);
   /// `addresses`: empty if the lookup failed.
   std::optional<report> on_resolved(const std::string& host,
                                     const std::vector<std::string>& addresses, instant now);
@@ -94,6 +99,8 @@ class dial_plan {
   [[nodiscard]] bool is_configured(const host_port& address) const;
   /// returns: whether there are addresses, and each leads to this server or to a connected one.
   [[nodiscard]] bool reaches_all() const;
+  /// returns: the state of a configured route. A name is up if any of its addresses is.
+  [[nodiscard]] link_state state_of(const host_port& route) const;
 
  private:
   enum class origin { configured, found, announced, lost };
@@ -110,9 +117,12 @@ class dial_plan {
     std::uint64_t self_answers = 0;  ///< attempts in a row that led to this server
     std::uint64_t tries_left = 0;    ///< of an announced server
     instant next{};
-    instant expires = instant::max();  ///< of a lost server
-    std::string peer{};                ///< the server that answered last, or that was announced
-    std::string name{};                ///< host whose lookup gave this address; empty: none
+    instant expires = instant::max();      ///< of a lost server
+    std::string peer{};                    ///< the server that answered last, or that was announced
+    std::string name{};                    ///< host whose lookup gave this address; empty: none
+    std::vector<std::string> addresses{};  ///< of a name, as its last successful lookup gave them
+    instant down_since{};                  ///< when it was added, or lost its route
+    std::string error{};
   };
   using targets = std::map<host_port, target>;
 

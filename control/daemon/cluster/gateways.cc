@@ -270,6 +270,12 @@ void gateways::show(cluster_view& into) const {
     if (one.is_up() && !one.peer_id.empty())
       into.gateways.links.push_back({id, one.cluster, one.peer_id, one.address, one.is_outbound});
   std::ranges::stable_sort(into.gateways.links, {}, &gateway_view::link::cluster);
+  for (auto& [cluster, one] : dialer_.states()) {
+    one.kind = "gateway";
+    one.name = cluster;
+    one.is_configured = settings_.remotes.contains(cluster);
+    into.dialled.push_back(std::move(one));
+  }
 }
 
 }  // namespace wirebird::control

@@ -84,6 +84,17 @@ void leaf_nodes::on_time(instant now) {
   if (is_following_ && !is_leaving_) dialer_.on_time(now);
 }
 
+void leaf_nodes::show(cluster_view& into) const {
+  into.leaf = settings_;
+  std::map<std::string, link_state> states = dialer_.states();
+  for (const leaf_settings::remote& each : settings_.remotes) {
+    link_state& one = into.dialled.emplace_back(states[each.key]);
+    one.kind = "leaf";
+    one.account = each.account;
+    for (const std::string& url : each.urls) one.name.append(one.name.empty() ? "" : ", ") += url;
+  }
+}
+
 instant leaf_nodes::next_time() const {
   return is_following_ && !is_leaving_ ? dialer_.next_time() : instant::max();
 }

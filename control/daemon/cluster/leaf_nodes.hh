@@ -42,7 +42,7 @@ class leaf_nodes final : public link_decider {
   void on_routes(const cluster_view&, instant now) override;
   void on_time(instant now) override;
   [[nodiscard]] instant next_time() const override;
-  void show(cluster_view& into) const override { into.leaf = settings_; }
+  void show(cluster_view& into) const override;
 
  private:
   void announce_urls();

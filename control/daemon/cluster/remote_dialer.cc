@@ -6,7 +6,8 @@
 namespace wirebird::control {
 
 void remote_dialer::configure(const std::string& remote, remote_settings settings, instant now) {
-  peer& one = remotes_.try_emplace(remote, peer{dial_plan(random_(), 0)}).first->second;
+  peer& one = remotes_.try_emplace(remote, peer{.plan = dial_plan(random_(), 0), .down_since = now})
+                  .first->second;
   cluster_settings of_plan;
   of_plan.server_id = "own";  // never the empty id of an address that has not answered
   of_plan.routes = settings.proxy ? std::vector{*settings.proxy} : settings.urls;
@@ -65,10 +66,11 @@ void remote_dialer::on_closed(std::uint64_t link, std::string_view reason, insta
   peer& one = found->second;
   one.link = 0;
   one.not_before = now + wait;
-  if (one.is_established)
-    one.plan.on_ended(std::exchange(one.dial, 0), now);
-  else
-    on_dial_failed(one.dial, reason, now);
+  if (!one.is_established) return on_dial_failed(one.dial, reason, now);
+  one.was_connected = true;
+  one.down_since = now;
+  one.error = reason;
+  one.plan.on_ended(std::exchange(one.dial, 0), now);
 }
 
 void remote_dialer::on_dial_failed(std::uint64_t dial, std::string_view reason, instant now) {
@@ -76,6 +78,7 @@ void remote_dialer::on_dial_failed(std::uint64_t dial, std::string_view reason, 
       std::ranges::find(remotes_, dial, [](const auto& entry) { return entry.second.dial; });
   if (found == remotes_.end()) return;
   found->second.dial = 0;
+  found->second.error = reason;
   report(found, found->second.plan.on_failed(dial, now), reason);
 }
 
@@ -83,7 +86,10 @@ void remote_dialer::on_resolved(const std::string& host, const std::vector<std::
                                 instant now) {
   for (auto each = remotes_.begin(); each != remotes_.end();) {
     const auto one = each++;
-    report(one, one->second.plan.on_resolved(host, addresses, now), "cannot look up the host");
+    constexpr std::string_view reason = "cannot look up the host";
+    const auto failure = one->second.plan.on_resolved(host, addresses, now);
+    if (failure) one->second.error = reason;
+    report(one, failure, reason);
   }
 }
 
@@ -131,6 +137,20 @@ void remote_dialer::dial_through_proxy(peer& one, protocol::plane::dial_route co
   command.configured_route = is_configured ? static_cast<std::uint32_t>(index + 1) : 0;
   command.server_name = target.is_address() ? std::string_view() : target.host;
   actions_.dial(command);
+}
+
+std::map<std::string, link_state> remote_dialer::states() const {
+  using enum link_state::condition;
+  std::map<std::string, link_state> all;
+  for (const auto& [name, one] : remotes_)
+    if (one.link != 0 && one.is_established)
+      all[name] = {.state = up, .was_connected = true};
+    else
+      all[name] = {.state = one.error.empty() && !one.was_connected ? connecting : down,
+                   .was_connected = one.was_connected,
+                   .down_since = one.down_since,
+                   .error = one.error};
+  return all;
 }
 
 instant remote_dialer::next_time() const {

@@ -47,6 +47,8 @@ class remote_dialer {
   void remove(const std::string& remote) { remotes_.erase(remote); }
   [[nodiscard]] bool has(const std::string& remote) const { return remotes_.contains(remote); }
   [[nodiscard]] std::size_t size() const noexcept { return remotes_.size(); }
+  /// returns: the state of each remote, by the name that configure() got. The caller describes it.
+  [[nodiscard]] std::map<std::string, link_state> states() const;
   /// Replaces the URLs that gossip has added. Has no effect on an unknown remote.
   void set_learnt_urls(const std::string& remote, const std::vector<std::string>& urls,
                        instant now);
@@ -75,6 +77,9 @@ class remote_dialer {
     instant not_before{};
     std::vector<host_port> learnt_targets{};  ///< with a proxy: the URLs from gossip
     std::size_t next_target = 0;              ///< counts through the configured URLs and these
+    bool was_connected = false;
+    instant down_since{};  ///< when it was added, or lost an established link
+    std::string error{};
   };
   using peers = std::map<std::string, peer>;
 

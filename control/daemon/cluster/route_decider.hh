@@ -27,8 +27,8 @@ class route_decider final : public link_decider, private cluster_actions {
   void on_opened(const opened_link&, instant now) override;
   void on_connect(std::uint64_t id, std::string_view json, instant now) override;
   void on_info(std::uint64_t id, std::string_view json, instant now) override;
-  void on_closed(std::uint64_t id, std::string_view, instant now) override {
-    cluster_.on_closed(id, now);
+  void on_closed(std::uint64_t id, std::string_view reason, instant now) override {
+    cluster_.on_closed(id, now, reason);
   }
   void on_dial_failed(std::uint64_t number, std::string_view reason, instant now) override {
     cluster_.on_dial_failed(number, reason, now);

@@ -33,9 +33,9 @@ using std::chrono::seconds;
 constexpr seconds pause_after_failure{1};
 
 /// What all threads have found so far; each keeps its last view when it finds nothing. Any thread.
-class findings {
+class search_results {
  public:
-  explicit findings(int socket) : socket_(socket) {}
+  explicit search_results(int socket) : socket_(socket) {}
 
   void set(const std::string& source, found_routes servers) {
     const std::lock_guard lock(mutex_);
@@ -75,7 +75,7 @@ class findings {
 /// Logs the first of a series of failures, a change of their cause, and the end of the series.
 class failure_log {
  public:
-  failure_log(findings& into, std::string source) : into_(into), source_(std::move(source)) {}
+  failure_log(search_results& into, std::string source) : into_(into), source_(std::move(source)) {}
 
   /// `error`: empty for a success.
   void note(const std::string& error) {
@@ -90,14 +90,15 @@ class failure_log {
   }
 
  private:
-  findings& into_;
+  search_results& into_;
   std::string source_;
   std::string logged_;  ///< the last error; empty after a success
   std::chrono::steady_clock::time_point logged_at_{};
 };
 
 /// Repeats `step`, which returns the pause until the next one, for ever.
-void repeat(findings& into, const std::string& source, const std::function<milliseconds()>& step) {
+void repeat(search_results& into, const std::string& source,
+            const std::function<milliseconds()>& step) {
   for (failure_log failures(into, source);;) {
     milliseconds pause = pause_after_failure;
     try {
@@ -110,7 +111,8 @@ void repeat(findings& into, const std::string& source, const std::function<milli
   }
 }
 
-void follow_name(findings& into, const discovery_settings& settings, const std::string& name) {
+void follow_name(search_results& into, const discovery_settings& settings,
+                 const std::string& name) {
   name_watch watch(name, settings.dns_server);
   failure_log failures(into, name);
   repeat(into, name, [&]() -> milliseconds {
@@ -121,7 +123,7 @@ void follow_name(findings& into, const discovery_settings& settings, const std::
   });
 }
 
-void follow_registry(findings& into, registry& in, const std::string& own_id) {
+void follow_registry(search_results& into, registry& in, const std::string& own_id) {
   constexpr milliseconds pause{100};  // a registry that answers at once shall not be flooded
   repeat(into, in.name(), [&] {
     constexpr std::size_t host_bytes_max = 255;
@@ -142,7 +144,7 @@ class announcement {
   explicit announcement(std::unique_ptr<registry> in) : in_(std::move(in)) {}
 
   /// Each renewal waits for a sign of life that is newer than the pause before it.
-  void keep(findings& into, seconds ttl) {
+  void keep(search_results& into, seconds ttl) {
     bool is_first = true;
     repeat(into, in_->name() + ": this server", [&]() -> milliseconds {
       if (!std::exchange(is_first, false)) signs_of_life_.wait(signs_of_life_.load());
@@ -155,7 +157,7 @@ class announcement {
     ++signs_of_life_;
     signs_of_life_.notify_one();
   }
-  void withdraw(findings& into) {
+  void withdraw(search_results& into) {
     const std::lock_guard lock(mutex_);
     is_withdrawn_ = true;
     try {
@@ -174,13 +176,13 @@ class announcement {
 };
 
 /// Withdraws from all registries at once: one that is down must not hold up the others.
-void withdraw_all(findings& into, std::vector<std::unique_ptr<announcement>>& all) {
+void withdraw_all(search_results& into, std::vector<std::unique_ptr<announcement>>& all) {
   std::vector<std::thread> threads;
   for (const auto& each : all) threads.emplace_back([&one = *each, &into] { one.withdraw(into); });
   for (std::thread& each : threads) each.join();
 }
 
-void warn_of_clear_text(findings& into, const std::string& source,
+void warn_of_clear_text(search_results& into, const std::string& source,
                         const std::vector<http_endpoint>& servers) {
   for (const http_endpoint& each : servers) {
     const bool is_local = each.host == "localhost" || each.host == "::1" ||
@@ -201,7 +203,7 @@ bool ends_soon(int pidfd, pid_t server) {
 }  // namespace
 
 void search(int socket, const discovery_settings& settings) {
-  static findings found(socket);
+  static search_results found(socket);
   std::vector<std::unique_ptr<announcement>> announcements;
   if (!settings.etcd_user.empty()) warn_of_clear_text(found, "etcd", settings.etcd);
   if (!settings.consul_token_file.empty()) warn_of_clear_text(found, "consul", settings.consul);

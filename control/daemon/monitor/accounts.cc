@@ -3,6 +3,7 @@
 #include "control/common/json_text.hh"
 #include "control/daemon/monitor/engine.hh"
 #include "control/daemon/monitor/http/page.hh"
+#include "control/daemon/monitor/lists/json_selection.hh"
 #include "control/daemon/monitor/text/account_text.hh"
 #include "control/daemon/monitor/text/page_head.hh"
 #include "control/daemon/monitor/text/sublist_text.hh"
@@ -169,9 +170,10 @@ page_plan plan_account_info(const query& asked) {
 }
 
 page_plan plan_accstatz(const query& asked) {
-  return {{.accounts = true}, [with_unused = asked.boolean("unused")](const snapshot& from) {
-            return render_accstatz(from, with_unused, {});
-          }};
+  const auto render = [with_unused = asked.boolean("unused")](const snapshot& from) {
+    return render_accstatz(from, with_unused, {});
+  };
+  return lists::with_selection("accstatz", asked, {{.accounts = true}, render});
 }
 
 page_plan plan_accounts_statz(const query& asked, std::vector<std::string> only) {

@@ -1,9 +1,11 @@
 #include "control/common/go_text.hh"
 #include "control/common/json_text.hh"
 #include "control/daemon/monitor/http/page.hh"
+#include "control/daemon/monitor/lists/connection_search.hh"
 #include "control/daemon/monitor/text/connection_text.hh"
 #include "control/daemon/monitor/text/page_head.hh"
 #include "control/daemon/monitor/text/user_limits.hh"
+#include "control/daemon/plane/abnormal_closes.hh"
 #include "protocol/subject_sets.hh"
 
 #include <algorithm>
@@ -12,6 +14,8 @@
 #include <iterator>
 #include <limits>
 #include <memory>
+#include <optional>
+#include <ranges>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,6 +36,7 @@ enum class connection_state { open, closed, all };  ///< numbered as in nats-ser
 
 struct connz_options {
   std::string sort;
+  std::optional<lists::connection_search> search;
   bool with_auth = false;
   subscription_detail subscriptions = subscription_detail::none;
   std::int64_t offset = 0;
@@ -41,6 +46,7 @@ struct connz_options {
   std::string user;
   std::string account;
   bool is_for_account = false;  ///< asked by the account, which may see no other one
+  bool only_abnormal = false;   ///< connections that were closed, and not routinely
   std::string mqtt_client;
   std::string filter_subject;  ///< open clients need a subscription that overlaps it
 };
@@ -59,6 +65,7 @@ connection_state parse_state(std::string_view text) {
 connz_options read_options(const query& asked) {
   connz_options made;
   made.sort = asked.text("sort");
+  if (lists::list_query::is_in(asked)) made.search.emplace(asked);
   made.with_auth = asked.boolean("auth");
   made.subscriptions = read_subs(asked);
   made.offset = std::max<std::int64_t>(asked.integer("offset"), 0);
@@ -67,6 +74,7 @@ connz_options read_options(const query& asked) {
   made.cid = asked.unsigned_integer("cid");
   if (made.cid != 0) made.limit = 1;
   made.state = parse_state(asked.text("state"));
+  made.only_abnormal = asked.boolean("abnormal");
   made.user = asked.text("user");
   made.account = asked.text("acc");
   made.mqtt_client = asked.text("mqtt_client");
@@ -140,14 +148,17 @@ bool is_wanted(const snapshot& from, const row& one, const connz_options& option
   const bool is_member = is_in_account(from, one, options);
   if (options.cid != 0) return one.cid == options.cid && (is_member || !options.is_for_account);
   if (!is_member) return false;
+  if (options.only_abnormal && (one.stop_ns == 0 || is_routine_close(one.reason.view())))
+    return false;
   if (!options.user.empty() && from.names_of(one).user != options.user) return false;
   if (!options.mqtt_client.empty() &&
       (!is_mqtt(one) || from.names_of(one).name != options.mqtt_client))
     return false;
   if (options.filter_subject.empty() || one.stop_ns != 0) return true;
-  return std::ranges::any_of(from.listed_of(one.cid), [&](const listed_subscription& each) {
-    return protocol::overlap(each.subject, options.filter_subject);
-  });
+  return std::ranges::any_of(from.listed().entries_of(one.cid),
+                             [&](const listed_subscription& each) {
+                               return protocol::overlap(each.subject(), options.filter_subject);
+                             });
 }
 
 struct selection {
@@ -236,6 +247,7 @@ page render_connz(const snapshot& from, const connz_options& options) {
   if (!is_known) return no_account(from, options);
   auto [chosen, total] = select(from, options);
   sort_rows(chosen, options.sort, from.monotonic_now_ns);
+  if (options.search) options.search->apply(from, chosen);
   const std::size_t all = chosen.size();
   const std::size_t begin = std::min(static_cast<std::size_t>(options.offset), all);
   const std::size_t count = std::min(static_cast<std::size_t>(options.limit), all - begin);
@@ -247,6 +259,8 @@ page render_connz(const snapshot& from, const connz_options& options) {
   out.add("total", total);
   out.add("offset", options.offset);
   out.add("limit", options.limit);
+  if (options.search)
+    out.add_json(lists::selection_summary::key, lists::selection_summary{all}.json());
   out.begin_array("connections");
   for (std::size_t i = begin; i < begin + count; ++i)
     add_connection(out, from, *chosen[i], options.with_auth, options.subscriptions);
@@ -256,13 +270,35 @@ page render_connz(const snapshot& from, const connz_options& options) {
   return {.body = std::move(out).take()};
 }
 
+/// The subscriptions that render_connz() reads.
+std::optional<list_request> list_for_connz(const snapshot& from, const connz_options& options) {
+  check_sort(options);
+  protocol::plane::subscription_filter clients{.of_clients = true};
+  if (options.cid == 0) clients.account_id = id_to_list(from, options.account);
+  if (options.cid == 0 && !options.filter_subject.empty()) {
+    // The subscriptions decide which clients are on the page.
+    auto overlapping = clients;
+    overlapping.rule = protocol::plane::subject_rule::overlaps;
+    overlapping.subject = options.filter_subject;
+    const bool needs_others = options.subscriptions != subscription_detail::none;
+    return list_request{!needs_others && overlapping.is_valid() ? overlapping : clients};
+  }
+  row_list chosen = select(from, options).chosen;
+  sort_rows(chosen, options.sort, from.monotonic_now_ns);
+  if (options.search) options.search->apply(from, chosen);
+  std::vector<std::uint64_t> ids;
+  for (const row* const each :
+       chosen | std::views::drop(options.offset) | std::views::take(options.limit))
+    if (each->stop_ns == 0) ids.push_back(each->cid);
+  return subscriptions_of(std::move(ids), std::move(clients));
+}
+
 page_plan plan_with(connz_options options) {
   const bool open = options.state != connection_state::closed;
   rows_wanted wanted{.open = open,
                      .paths = open,
                      .closed = options.state != connection_state::open,
-                     .subscriptions = open && (options.subscriptions != subscription_detail::none ||
-                                               !options.filter_subject.empty()),
+                     .traffic = options.search && options.search->needs_traffic(),
                      .user_tokens = options.with_auth};
   const std::string& name = options.mqtt_client.empty() ? options.user : options.mqtt_client;
   if (options.cid != 0 || !name.empty()) {
@@ -270,10 +306,13 @@ page_plan plan_with(connz_options options) {
         options.cid != 0 ? options.cid : protocol::plane::name_key(options.account, name);
     wanted.accounts = !options.account.empty();
   }
-  const auto render = [options = std::move(options)](const snapshot& from) {
-    return render_connz(from, options);
-  };
-  return {wanted, render};
+  page_plan plan{wanted, [options](const snapshot& from) { return render_connz(from, options); }};
+  if (open &&
+      (options.subscriptions != subscription_detail::none || !options.filter_subject.empty()))
+    plan.lists = [options = std::move(options)](const snapshot& from) {
+      return list_for_connz(from, options);
+    };
+  return plan;
 }
 
 }  // namespace

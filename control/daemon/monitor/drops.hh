@@ -30,7 +30,6 @@ inline constexpr drop drops[] = {
     {"broker.deliveries_no_memory", "message", "no_memory"},
     {"broker.worker_messages_no_memory", "message", "no_memory_between_workers"},
     {"broker.queue_messages_lost", "message", "queue_member_gone"},
-    {"broker.publishes_refused", "message", "reserved_subject"},
     {"broker.policy_dropped_msgs", "message", "slow_consumer_policy"},
     {"broker.slow_consumers", "client", "max_pending"},
     {"broker.slow_consumers_write_deadline", "client", "write_deadline"},

@@ -1,9 +1,11 @@
 #include "control/common/go_text.hh"
 #include "control/common/json_text.hh"
 #include "control/daemon/monitor/http/page.hh"
+#include "control/daemon/monitor/lists/json_selection.hh"
 #include "control/daemon/monitor/text/page_head.hh"
 
 #include <algorithm>
+#include <limits>
 #include <map>
 #include <string_view>
 #include <utility>
@@ -44,6 +46,12 @@ event_clients clients_of_events(const snapshot& from) {
   return found;
 }
 
+/// A client that loses its login later ends for the same reasons, but has an account or traffic.
+bool was_refused_login(const protocol::plane::connection_row& client) {
+  return client.reason.view().starts_with("Authentication") && client.account_id == 0 &&
+         client.in_msgs == 0 && client.out_msgs == 0 && client.subscriptions == 0;
+}
+
 void add_event(json_text& out, const snapshot& from, const plane_event& one,
                const protocol::plane::connection_row* client) {
   out.begin_object();
@@ -58,6 +66,7 @@ void add_event(json_text& out, const snapshot& from, const plane_event& one,
     out.add_unless_empty("name", from.names_of(*client).name);
     out.add_unless_empty("user", from.names_of(*client).user);
     if (!client->account.view().empty()) out.add("account", from.account_of(*client));
+    if (was_refused_login(*client)) out.add("login_refused", true);
   } else {
     out.add_unless_empty("name", one.name);
   }
@@ -88,11 +97,18 @@ page render_eventz(const snapshot& from, std::uint64_t since, std::size_t limit,
 
 page_plan plan_eventz(const query& asked) {
   const std::uint64_t since = asked.unsigned_integer("since");
-  const std::int64_t limit = asked.integer("limit");
+  const std::int64_t limit = lists::list_query::is_in(asked)
+                                 ? std::numeric_limits<std::int64_t>::max()
+                                 : asked.integer("limit");
   const bool with_auth = asked.boolean("auth");
-  return {{.open = with_auth, .closed = with_auth, .events = true},
-          [since, with_auth, most = static_cast<std::size_t>(limit > 0 ? limit : events_default)](
-              const snapshot& from) { return render_eventz(from, since, most, with_auth); }};
+  const rows_wanted rows{.open = with_auth,
+                         .closed = with_auth,
+                         .events = true,
+                         .only_abnormal = asked.boolean("abnormal")};
+  const auto render =
+      [since, with_auth, most = static_cast<std::size_t>(limit > 0 ? limit : events_default)](
+          const snapshot& from) { return render_eventz(from, since, most, with_auth); };
+  return lists::with_selection("eventz", asked, {rows, render});
 }
 
 }  // namespace wirebird::control

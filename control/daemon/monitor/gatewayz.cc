@@ -50,11 +50,17 @@ void add_gateway_connection(json_text& out, const snapshot& from, const gateway_
 void add_gateway_accounts(json_text& out, const snapshot& from, const gateway_view::link& one,
                           const gateway_query& asked) {
   constexpr int threshold = 1000;  // of nats-server's optimistic mode, which is never used
-  std::map<std::string_view, std::vector<listed_subscription>> wanted;
+  std::map<std::string_view, subscription_list::range> wanted;
   for (const account_directory::entry& each : from.accounts->all())
     if (!each.is_removed) wanted.try_emplace(each.name);
-  for (const listed_subscription& each : from.listed_of(one.id))
-    wanted[from.account_of(each)].push_back(each);
+  // A link's sids begin with the account, so those of one account are next to each other.
+  for (subscription_list::range rest = from.listed().entries_of(one.id); !rest.empty();) {
+    const auto end = std::ranges::partition_point(rest, [&rest](const listed_subscription& each) {
+      return each.account_id == rest.front().account_id;
+    });
+    wanted[from.account_of(rest.front())] = {rest.begin(), end};
+    rest = {end, rest.end()};
+  }
   out.begin_array("accounts");
   for (const auto& [name, subscriptions] : wanted) {
     if (!asked.account.empty() && name != asked.account) continue;
@@ -63,10 +69,11 @@ void add_gateway_accounts(json_text& out, const snapshot& from, const gateway_vi
     out.add("interest_mode", "Interest-Only");
     out.add("interest_only_threshold", threshold);
     std::size_t groups = 0;
-    for (const listed_subscription& each : subscriptions) groups += each.queue.empty() ? 0U : 1U;
+    for (const listed_subscription& each : subscriptions) groups += each.queue().empty() ? 0U : 1U;
     out.add_unless_zero("num_subs", subscriptions.size());
     out.add_unless_zero("num_queue_subs", groups);
-    add_subscriptions(out, subscriptions, asked.detail);
+    if (!subscriptions.empty() && asked.detail != subscription_detail::none)
+      add_subscriptions(out, from, subscriptions, asked.detail);
     out.end_object();
   }
   out.end_array();
@@ -150,8 +157,16 @@ page_plan plan_gatewayz(const query& asked) {
                        .with_accounts = asked.boolean("accs"),
                        .detail = read_subs(asked)};
   wanted.with_accounts = wanted.with_accounts || !wanted.account.empty();
-  return {{.subscriptions = wanted.with_accounts},
-          [wanted](const snapshot& from) { return render_gatewayz(from, wanted); }};
+  page_plan plan{{}, [wanted](const snapshot& from) { return render_gatewayz(from, wanted); }};
+  if (wanted.with_accounts)
+    plan.lists = [wanted](const snapshot& from) {
+      std::vector<std::uint64_t> ids;
+      for (const gateway_view::link& each : from.cluster.gateways.links)
+        if (wanted.cluster.empty() || each.cluster == wanted.cluster) ids.push_back(each.id);
+      return subscriptions_of(std::move(ids),
+                              {.of_links = true, .account_id = id_to_list(from, wanted.account)});
+    };
+  return plan;
 }
 
 void add_gateway_options(json_text& out, const gateway_settings& from) {

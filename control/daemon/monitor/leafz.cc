@@ -29,7 +29,7 @@ void add_leaf(json_text& out, const snapshot& from, const protocol::plane::conne
   out.add("in_bytes", one.in_bytes);
   out.add("out_bytes", one.out_bytes);
   out.add("subscriptions", one.subscriptions);
-  if (with_subjects) add_subscriptions(out, from.listed_of(one.cid), subscription_detail::subjects);
+  if (with_subjects) add_subscriptions(out, from, one.cid, subscription_detail::subjects);
   const auto mode = static_cast<protocol::compression_mode>(one.compression);
   out.add("compression", is_on(mode) ? compression_name(mode) : "off");
   if (one.speaks == protocol::plane::client_protocol::websocket) out.add("websocket", true);
@@ -77,10 +77,17 @@ void add_leaf_remote(json_text& out, const leaf_settings::remote& one) {
 
 page_plan plan_leafz(const query& asked) {
   const bool with_subjects = asked.boolean("subs");
-  return {{.open = true, .subscriptions = with_subjects},
-          [with_subjects, account = std::string(asked.text("acc"))](const snapshot& from) {
-            return render_leafz(from, account, with_subjects);
-          }};
+  const std::string account(asked.text("acc"));
+  page_plan plan{{.open = true, .only_leaves = !with_subjects},
+                 [=](const snapshot& from) { return render_leafz(from, account, with_subjects); }};
+  if (with_subjects)
+    plan.lists = [account](const snapshot& from) {
+      std::vector<std::uint64_t> ids;
+      for (const protocol::plane::connection_row& each : from.leaves)
+        if (account.empty() || from.account_of(each) == account) ids.push_back(each.cid);
+      return subscriptions_of(std::move(ids), {.of_links = true});
+    };
+  return plan;
 }
 
 void add_leaf_options(json_text& out, const leaf_settings& of) {

@@ -6,6 +6,7 @@
 #include "control/daemon/monitor/gatewayz.hh"
 #include "control/daemon/monitor/http/page.hh"
 #include "control/daemon/monitor/refused_interest.hh"
+#include "control/daemon/monitor/responders.hh"
 #include "control/daemon/monitor/servicez.hh"
 #include "control/daemon/monitor/streams/stream_metrics.hh"
 #include "control/daemon/monitor/text/account_metrics.hh"
@@ -173,9 +174,8 @@ void add_server(metrics_text& out, const snapshot& from, const engine_query& eng
             "client events for $SYS that were dropped because too many were waiting");
   out.add({}, sum(&record::client_events_dropped));
   out.begin("monitor_omitted_entries", metric_type::gauge,
-            "connections, subscriptions and tokens for which the latest lists had no memory");
-  out.add({},
-          sum(&record::rows_missing) + sum(&record::list_missing) + sum(&record::tokens_missing));
+            "connections and tokens for which the latest lists had no memory");
+  out.add({}, sum(&record::rows_missing) + sum(&record::tokens_missing));
 }
 
 /// One sample for each route. `value_of`: from the figures of a route.
@@ -254,6 +254,13 @@ void add_refused_interest(metrics_text& out, const snapshot& from) {
     out.add({{"kind", kind}}, count);
 }
 
+void add_finding_counts(metrics_text& out, const own_findings& of) {
+  out.begin("findings", metric_type::gauge,
+            "active findings that this server has made without asking others; /findingz has all");
+  for (const own_findings::count& each : of.counts)
+    out.add({{"kind", each.kind}, {"severity", each.severity}}, each.active);
+}
+
 page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t accounts_max,
                     std::uint64_t streams_max, std::uint64_t top, bool with_auth,
                     const engine_query& engine) {
@@ -275,9 +282,11 @@ page render_metrics(const snapshot& from, std::uint64_t paths_max, std::uint64_t
   if (from.stored && !from.is_engine_down()) streams::add_metrics(out, *from.stored, streams_max);
   add_account_metrics(out, from, accounts_max);
   add_service_metrics(out, from);
+  add_response_metrics(out, from);
   add_traffic_metrics(out, from, top, with_auth);
   add_path_metrics(out, from.connections, paths_max);
   add_stall_metrics(out, from);
+  if (from.findings) add_finding_counts(out, *from.findings);
   add_drops(out, from);
   add_counters(out, from);
   return {.content_type = "text/plain; version=0.0.4; charset=utf-8",
@@ -304,6 +313,7 @@ page_plan plan_metrics(const query& asked) {
                            .paths = paths_max > 0,
                            .accounts = true,
                            .traffic = true,
+                           .responses = true,
                            .network = true};
   return {wanted, render, false, engine};
 }

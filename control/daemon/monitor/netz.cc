@@ -3,6 +3,7 @@
 
 #include "control/common/go_text.hh"
 #include "control/daemon/monitor/http/page.hh"
+#include "control/daemon/monitor/lists/json_selection.hh"
 #include "control/daemon/monitor/text/connection_text.hh"
 #include "control/daemon/monitor/text/nic_metrics.hh"
 #include "control/daemon/monitor/text/page_head.hh"
@@ -30,6 +31,7 @@ using protocol::plane::network_entry;
 struct neighbour_range {
   std::size_t offset = 0;
   std::size_t limit = 0;
+  bool is_whole = false;  ///< the response lists all neighbours, and all clients with packet loss
 };
 
 std::string_view entry_state_text(entry_state state) {
@@ -90,8 +92,9 @@ std::vector<network_entry> merged_neighbours(const device_view& nic) {
 void add_neighbours(json_text& out, const snapshot& from, const device_view& nic,
                     const neighbour_range& range) {
   const std::vector<network_entry> all = merged_neighbours(nic);
-  const std::size_t begin = std::min(range.offset, all.size());
-  const std::size_t end = begin + std::min(range.limit, all.size() - begin);
+  const std::size_t begin = range.is_whole ? 0 : std::min(range.offset, all.size());
+  const std::size_t end =
+      range.is_whole ? all.size() : begin + std::min(range.limit, all.size() - begin);
   out.add("total_neighbours", all.size());
   out.begin_array("neighbours");
   for (std::size_t i = begin; i < end; ++i) {
@@ -205,7 +208,8 @@ page render_netz(const snapshot& from, const neighbour_range& range) {
   for (const device_view& nic : from.network.devices) add_device(out, from, nic, range);
   out.end_array();
   add_physical_links(out, from);
-  add_lossy_clients(out, from, lossy_clients_max);
+  add_lossy_clients(out, from,
+                    range.is_whole ? from.network.lossy_clients.size() : lossy_clients_max);
   out.end_object();
   return {.body = std::move(out).take()};
 }
@@ -239,9 +243,10 @@ page_plan plan_netz(const query& asked) {
   const std::int64_t limit = asked.integer("limit");
   const neighbour_range range{
       static_cast<std::size_t>(std::max<std::int64_t>(asked.integer("offset"), 0)),
-      static_cast<std::size_t>(limit <= 0 ? limit_default : std::min(limit, limit_max))};
-  return {{.network = true, .network_lists = true},
-          [range](const snapshot& from) { return render_netz(from, range); }};
+      static_cast<std::size_t>(limit <= 0 ? limit_default : std::min(limit, limit_max)),
+      lists::list_query::is_in(asked)};
+  const auto render = [range](const snapshot& from) { return render_netz(from, range); };
+  return lists::with_selection("netz", asked, {{.network = true, .network_lists = true}, render});
 }
 
 }  // namespace wirebird::control

@@ -5,6 +5,8 @@
 #include "control/daemon/monitor/http/page.hh"
 #include "control/daemon/monitor/netz.hh"
 #include "control/daemon/monitor/refused_interest.hh"
+#include "control/daemon/monitor/text/connection_text.hh"
+#include "control/daemon/monitor/text/link_text.hh"
 
 #include <algorithm>
 #include <chrono>
@@ -33,6 +35,21 @@ void add_stalling_subscribers(json_text& out, const snapshot& from) {
     out.add("cid", each.client);
     out.add_unless_empty("name", each.name);
     out.add("stalled_ms", each.stalled_ms);
+    out.end_object();
+  }
+  out.end_array();
+}
+
+void add_closed_slow_consumers(json_text& out, const snapshot& from) {
+  out.begin_array("closed_slow_consumers");
+  for (const protocol::plane::connection_row& each : from.closed_slow) {
+    out.begin_object();
+    out.add("cid", each.cid);
+    out.add_unless_empty("name", each.name.view());
+    out.add("account", from.account_of(each));
+    if (each.port != 0) out.add("ip", address_text(each.address));
+    out.add("reason", each.reason.view());
+    out.add("age_ms", std::max<std::int64_t>(from.monotonic_now_ns - each.stop_ns, 0) / 1'000'000);
     out.end_object();
   }
   out.end_array();
@@ -122,6 +139,9 @@ page render_nodez(const snapshot& from) {
   add_refusing_links(out, from);
   add_network_faults(out, from);
   add_engine_state(out, from);
+  add_closed_slow_consumers(out, from);
+  add_link_states(out, "configured_links", from);
+  if (from.findings) out.add_json("findings", from.findings->json);
   out.end_object();
   return {.body = std::move(out).take()};
 }

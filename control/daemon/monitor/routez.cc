@@ -65,7 +65,7 @@ void add_route(json_text& out, const snapshot& from, const cluster_view::route& 
   out.add("in_bytes", figures.in_bytes);
   out.add("out_bytes", figures.out_bytes);
   out.add("subscriptions", figures.subscriptions);
-  add_subscriptions(out, from.listed_of(one.id), detail);
+  add_subscriptions(out, from, one.id, detail);
   out.add("compression",
           compression_name(static_cast<protocol::compression_mode>(figures.compression)));
   out.begin_object("wirebird");
@@ -99,8 +99,14 @@ page render_routez(const snapshot& from, subscription_detail detail) {
 
 page_plan plan_routez(const query& asked) {
   const subscription_detail detail = read_subs(asked);
-  return {{.subscriptions = detail != subscription_detail::none},
-          [detail](const snapshot& from) { return render_routez(from, detail); }};
+  page_plan plan{{}, [detail](const snapshot& from) { return render_routez(from, detail); }};
+  if (detail != subscription_detail::none)
+    plan.lists = [](const snapshot& from) {
+      std::vector<std::uint64_t> ids;
+      for (const cluster_view::route& each : from.cluster.routes) ids.push_back(each.id);
+      return subscriptions_of(std::move(ids), {.of_links = true});
+    };
+  return plan;
 }
 
 }  // namespace wirebird::control

@@ -10,7 +10,6 @@
 #include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 namespace wirebird::control {
 
@@ -24,22 +23,34 @@ struct subsz_options {
   std::int64_t limit = subscriptions_default;
   std::string test;  ///< lists only subscriptions that match this subject
   std::string account;
+  std::string search;
+  std::string sort;
+  std::uint64_t cid = 0;
 };
 
-struct subscription_page {
-  std::vector<const listed_subscription*> chosen;
-  std::int64_t total = 0;  ///< on all pages
-};
+list_order order_named(std::string_view sort) {
+  if (sort.empty()) return list_order::any;
+  if (sort == "cid") return list_order::connection;
+  if (sort == "subject") return list_order::subject;
+  if (sort == "msgs") return list_order::messages;
+  throw bad_query("invalid sorting option: " + std::string(sort) + "; use cid, subject or msgs");
+}
 
-subscription_page select(const snapshot& from, const subsz_options& options) {
-  subscription_page made;
-  for (const listed_subscription& one : from.listed()) {
-    if (one.is_of_route()) continue;
-    if (!options.test.empty() && !protocol::matches(one.subject, options.test)) continue;
-    if (!options.account.empty() && from.account_of(one) != options.account) continue;
-    if (made.total++ >= options.offset && std::ssize(made.chosen) < options.limit)
-      made.chosen.push_back(&one);
-  }
+/// throws: bad_query.
+list_request list_for_subsz(const snapshot& from, const subsz_options& options) {
+  using protocol::plane::subject_rule;
+  if (!options.test.empty() && !protocol::is_literal(options.test))
+    throw bad_query("invalid test subject, must be valid publish subject: " + options.test);
+  list_request made{{.of_clients = true,
+                     .account_id = id_to_list(from, options.account),
+                     .rule = options.test.empty() ? subject_rule::any : subject_rule::receives,
+                     .subject = options.test,
+                     .search = options.search},
+                    order_named(options.sort),
+                    static_cast<std::uint64_t>(options.offset),
+                    static_cast<std::uint64_t>(options.limit)};
+  if (options.cid != 0) made.filter.connections = {options.cid};
+  if (!made.filter.is_valid()) throw bad_query("test may have 16 KiB, and search 64 bytes");
   return made;
 }
 
@@ -60,25 +71,18 @@ double ratio(std::uint64_t part, std::uint64_t whole) {
 }
 
 page render_subsz(const snapshot& from, const subsz_options& options) {
-  if (!options.test.empty() && !protocol::is_literal(options.test))
-    throw bad_query("invalid test subject, must be valid publish subject: " + options.test);
-  const auto [chosen, total] = options.lists ? select(from, options) : subscription_page();
+  const list_request wanted = list_for_subsz(from, options);
   json_text out;
   out.begin_object();
   add_page_head(out, from);
   add_sublist_stats(out, from, options.account);
-  out.add("total", total);
+  out.add("total", options.lists ? from.listed().total() : 0);
   out.add("offset", options.offset);
   out.add("limit", options.limit);
   // The whole list of nats-server is never empty, and `nats audit gather` fails without the key.
-  const bool is_whole_list =
-      options.lists && options.offset == 0 && options.test.empty() && options.account.empty();
-  if (!chosen.empty() || is_whole_list) {
-    out.begin_array("subscriptions_list");
-    for (const listed_subscription* const one : chosen)
-      add_subscription(out, *one, from.account_of(*one));
-    out.end_array();
-  }
+  const bool is_whole_list = wanted.offset == 0 && options.test.empty() && options.account.empty();
+  if (options.lists && (is_whole_list || !from.listed().entries().empty()))
+    add_subscriptions(out, from, from.listed().entries(), subscription_detail::with_account);
   out.end_object();
   return {.body = std::move(out).take()};
 }
@@ -91,17 +95,20 @@ subsz_options read_subsz(const query& asked) {
   if (options.limit <= 0) options.limit = subscriptions_default;
   options.test = asked.text("test");
   options.account = asked.text("acc");
+  options.search = asked.text("search");
+  options.sort = asked.text("sort");
+  options.cid = asked.unsigned_integer("cid");
   return options;
 }
 
 page_plan plan_subsz_of(subsz_options options) {
-  const rows_wanted wanted{.open = options.lists,
-                           .subscriptions = options.lists,
-                           .cache = true,
-                           .accounts = !options.account.empty()};
-  return {wanted, [options = std::move(options)](const snapshot& from) {
-            return render_subsz(from, options);
-          }};
+  page_plan plan{{.cache = true, .accounts = !options.account.empty()},
+                 [options](const snapshot& from) { return render_subsz(from, options); }};
+  if (options.lists)
+    plan.lists = [options = std::move(options)](const snapshot& from) {
+      return list_for_subsz(from, options);
+    };
+  return plan;
 }
 
 }  // namespace

@@ -5,6 +5,7 @@
 #include "control/daemon/monitor/http/page.hh"
 #include "control/daemon/monitor/leafz.hh"
 #include "control/daemon/monitor/text/certificate_expiry.hh"
+#include "control/daemon/monitor/text/link_text.hh"
 #include "control/daemon/monitor/text/server_fields.hh"
 #include "control/daemon/monitor/text/times_text.hh"
 #include "control/daemon/monitor/text/token_text.hh"
@@ -221,6 +222,7 @@ page render_varz(const snapshot& from, const engine_query& engine) {
   out.add("conflated_msgs", from.counter("broker.policy_conflated_msgs"));
   add_load(out, from);
   add_engine_state(out, from);
+  if (!from.cluster.dialled.empty()) add_link_states(out, "links", from);
   out.end_object();
   out.end_object();
   return {.body = std::move(out).take()};

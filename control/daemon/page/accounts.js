@@ -1,13 +1,17 @@
 // The accounts of the tier, and the traffic and rules of one.
 
-import {badge, card, facts, h, link, note, patch} from './dom.js';
-import {coverage} from './findings.js';
+import {coverage, lacks_nodes} from './coverage.js';
+import {badge, card, facts, h, link, loading, note, patch} from './dom.js';
 import {byte_rate, exact, rate, sum} from './format.js';
 import {internal} from './internal.js';
+import {ask, ask_each} from './requests.js';
 import {traffic_tables} from './subjects.js';
 import {Table, minor, number_column, text_column} from './table.js';
-import {Rates, ask, ask_each, client_subscriptions} from './tier.js';
+import {Rates, client_subscriptions} from './tier.js';
 import {account_link} from './traffic_tables.js';
+
+// The most that a search of another node returns.
+const accounts_max = 2048;
 
 // A message that crosses a link would count at both of its ends.
 const of_clients = (direction, unit) =>
@@ -26,32 +30,46 @@ function without_engine(measured, account, {status, traffic}) {
   }));
 }
 
-// Returns the accounts with the sums of all nodes.
-async function read_accounts(tier, rates) {
-  const {answers, errors} = await ask_each(tier.readable, 'accstatz', {unused: 1});
+// Older nats-servers do not say which part of an account's traffic came over links.
+const is_mixed_with_links = (one, node, tier) => one.conns > 0 && !one.sent.routes &&
+  (Boolean(node.cluster) || tier.links.some(each => each.from === node.id));
+
+// Returns the accounts with the sums of all nodes. Only those sums can be sorted, so each node
+// sends all accounts that match the `search`.
+async function read_accounts(tier, rates, search) {
+  const {answers, errors} =
+    await ask_each(tier.readable, 'accstatz', {unused: 1, search, limit: search && accounts_max});
+  const extent = {is_unknown: answers.length === 0,
+    has_gaps: errors.length > 0 || lacks_nodes(tier, tier.readable),
+    unloaded: Math.max(0,
+      ...answers.map(({page}) => (page.selection?.matched ?? 0) - accounts_max))};
   const of_clients_only = await Promise.all(answers.map(({node}) =>
     !internal.is_shown && client_subscriptions(node)));
   const by_name = new Map();
   for (const [i, {node, page}] of answers.entries()) {
     if (!internal.is_shown && !of_clients_only[i])
       errors.push(`The subscriptions of ${node.label} include internal ones.`);
+    if (page.account_statz?.some(one => is_mixed_with_links(one, node, tier)))
+      errors.push(`${node.label} does not tell the traffic of clients from that of links, so the ` +
+        'accounts with clients there have no rates.');
     for (const one of page.account_statz || []) {
-      // Older nats-servers do not say which part came over links. Without clients it is all.
+      // Without clients, all traffic is that of links.
       const counted = (direction, unit) => one.conns > 0 ? of_clients(one[direction], unit) : 0;
       const measured = rates.of(`${node.id} ${one.acc}`, Date.parse(page.now), {
         in_msgs: counted('received', 'msgs'), in_bytes: counted('received', 'bytes'),
         out_msgs: counted('sent', 'msgs'), out_bytes: counted('sent', 'bytes')});
       if (of_clients_only[i]) one.num_subscriptions = of_clients_only[i].get(one.acc) || 0;
       by_name.set(one.acc, [...by_name.get(one.acc) || [],
-        {...one, ...without_engine(measured, one.acc, node)}]);
+        {...one, ...is_mixed_with_links(one, node, tier) ? {}
+          : without_engine(measured, one.acc, node)}]);
     }
   }
   rates.finish();
   const keys = ['conns', 'leafnodes', 'num_subscriptions', 'slow_consumers', 'in_msgs', 'in_bytes',
     'out_msgs', 'out_bytes'];
   const total = (parts, key) =>
-    parts.some(one => key in one) ? sum(parts, one => one[key]) : undefined;
-  return {errors, rows: [...by_name].map(([name, parts]) =>
+    parts.every(one => key in one) ? sum(parts, one => one[key]) : undefined;
+  return {errors, extent, rows: [...by_name].map(([name, parts]) =>
     ({name, ...Object.fromEntries(keys.map(key => [key, total(parts, key)]))}))};
 }
 
@@ -70,8 +88,9 @@ export function accounts(root) {
   const [lacking, rates] = [note(), new Rates()];
   root.append(table.element, lacking);
   return async tier => {
-    const {rows, errors} = await read_accounts(tier, rates);
-    table.set(rows);
+    const request = table.request_key;
+    const {rows, errors, extent} = await read_accounts(tier, rates, table.request().search);
+    table.set(rows, {...extent, request});
     patch(lacking, coverage(tier, tier.readable, errors));
   };
 }
@@ -90,21 +109,25 @@ function rules_of({exports = [], imports = [], mappings = {}}) {
 }
 
 export function account(root, {name = ''}) {
-  const summary = h('div', {class: 'body'});
+  const [summary, lacking] = [h('div', {class: 'body'}, loading()), note()];
   const rules = new Table('Exports, imports and mappings', [
     text_column('Kind', one => one.kind,
       {show: (kind, one) => [kind, one.is_invalid && [' ', badge('invalid', 'bad')]]}),
     text_column('Subject', one => one.subject), text_column('Account', one => one.other),
     text_column('Local subject', one => one.to),
-  ], {empty: 'This server has none for the account.'});
-  root.append(card('Summary', link('All accounts', 'accounts'), summary));
-  const update_traffic = traffic_tables(root, one => one.account === name);
+  ], {id: 'rules', empty: 'This server has none for the account.',
+    key: one => `${one.kind} ${one.subject}`});
+  root.append(card('Summary', link('All accounts', 'accounts'), summary), lacking);
+  const update_traffic = traffic_tables(root, name);
   root.append(rules.element);
   const rates = new Rates();
   return async tier => {
-    update_traffic(tier);
-    const one = (await read_accounts(tier, rates)).rows.find(each => each.name === name);
-    patch(summary, !one ? note('No node has this account.') : facts([
+    const [{rows, errors, extent}] =
+      await Promise.all([read_accounts(tier, rates), update_traffic(tier)]);
+    const one = rows.find(each => each.name === name);
+    const absence = extent.has_gaps ? 'No node that has answered' : 'No node';
+    patch(lacking, errors.join(' '));
+    patch(summary, !one ? note(`${absence} has this account.`) : facts([
       ['Account', name], ['Clients', link(exact(one.conns), 'connections', {account: name})],
       ['Subscriptions', exact(one.num_subscriptions)],
       ['Published', `${rate(one.in_msgs)}, ${byte_rate(one.in_bytes)}`],
@@ -112,7 +135,10 @@ export function account(root, {name = ''}) {
       ['JetStream', tier.nodes.some(node => node.jetstream) &&
         link('Streams', 'streams', {account: name})],
       ['Slow consumers', exact(one.slow_consumers)]]));
-    const page = await ask(tier.self, 'accountz', {acc: name}).catch(() => ({}));
+    const page = await ask(tier.self, 'accountz', {acc: name}).catch(error => {
+      if (error.message.endsWith('does not exist')) return {};
+      throw error;
+    });
     rules.set(rules_of(page.account_detail || {}));
   };
 }

@@ -5,7 +5,8 @@ import {card, choice, h, note, patch} from './dom.js';
 import {byte_rate, clock, count, duration, rate} from './format.js';
 import {internal} from './internal.js';
 import {percentile} from './latency.js';
-import {ask_each} from './tier.js';
+import {recall, remember} from './location.js';
+import {ask_each} from './requests.js';
 
 const ranges = [['60', 'Last minute'], ['300', 'Last 5 minutes'], ['900', 'Last 15 minutes'],
   ['3600', 'Last hour']];
@@ -14,8 +15,10 @@ const steps_max = 300;
 const point_span_max_ms = 35_000;
 const newest_point_lasts_ms = 3000;
 
-let range_s = 300;
-const step_ms = () => 1000 * Math.ceil(range_s / steps_max);
+const range_default = '300';
+const range_s = () =>
+  Number(ranges.find(([each]) => each === recall('range'))?.[0] ?? range_default);
+const step_ms = () => 1000 * Math.ceil(range_s() / steps_max);
 
 export const message_series = {format: rate, lines: [['in_msgs', 'Published', '--blue'],
   ['out_msgs', 'Delivered', '--green'], ['no_subscriber_msgs', 'No subscriber', '--amber']]};
@@ -183,20 +186,22 @@ export class History {
   // The first chart gets the control for the range of all.
   chart(title, series) {
     const set_range = seconds => {
-      range_s = Number(seconds);
+      remember({range: seconds === range_default ? '' : seconds});
       this.loaded.clear();
-      this.update(this.nodes, this.departures);
     };
     const tools = this.charts.length === 0 &&
-      choice('Time range', ranges, String(range_s), set_range);
+      choice('Time range', ranges, String(range_s()), set_range);
     this.charts.push(new TimeChart(title, series, tools));
     return this.charts.at(-1).element;
   }
 
   async load(nodes) {
     for (const node of nodes) this.loaded.add(node.id);
-    const seconds = range_s;
+    const seconds = range_s();
     const {answers} = await ask_each(nodes, 'historyz', {seconds});
+    // A node that has not answered is asked again at the next update.
+    for (const node of nodes)
+      if (!answers.some(one => one.node === node)) this.loaded.delete(node.id);
     for (const {node, page} of answers) {
       this.by_node.set(node.id, points_of(page));
       this.known_from.set(node.id, Date.now() - 1000 * seconds);
@@ -204,9 +209,9 @@ export class History {
     if (this.charts[0].element.isConnected) this.draw();
   }
 
+  // `now`: when the figures of the nodes were read.
   // `departures`: as Tier.departures() returns them.
-  update(nodes, departures = []) {
-    const now = Date.now();
+  update(nodes, now, departures = []) {
     // After a pause, the servers fill the gap.
     if (now - this.updated_at > 2 * newest_point_lasts_ms) this.loaded.clear();
     this.updated_at = now;
@@ -215,20 +220,15 @@ export class History {
     // A node that becomes reachable again fills its gap.
     for (const {id} of departures) this.loaded.delete(id);
     for (const {id, rates, connections, subscriptions, latest_latency} of nodes) {
-      const points = (this.by_node.get(id) || []).filter(one => now - one.time < 1000 * range_s);
+      const points = (this.by_node.get(id) || [])
+        .filter(one => one.time < now && now - one.time < 1000 * range_s());
       this.by_node.set(id, [...points,
         {time: now, ...rates, connections, subscriptions, ...latencies_of(latest_latency)}]);
-      this.known_from.set(id, Math.max(this.known_from.get(id) ?? now, now - 1000 * range_s));
+      this.known_from.set(id, Math.max(this.known_from.get(id) ?? now, now - 1000 * range_s()));
     }
     const unloaded = nodes.filter(node => !this.loaded.has(node.id));
     if (unloaded.length > 0) this.load(unloaded);
     else this.draw();
-  }
-
-  // The least that the node's clients have published in a second of the last five minutes.
-  lowest_rate_of(node) {
-    return Math.min(...(this.by_node.get(node.id) || [])
-      .filter(one => Date.now() - one.time < 300_000).map(one => one.in_msgs ?? Infinity));
   }
 
   // A node takes its history with it, except for the part that this view had read by then.
@@ -245,7 +245,7 @@ export class History {
     const step = step_ms();
     const last = Math.floor(Date.now() / step) * step;
     const sums = [];
-    for (let time = last - 1000 * range_s; time <= last; time += step) sums.push({time});
+    for (let time = last - 1000 * range_s(); time <= last; time += step) sums.push({time});
     for (const points of this.by_node.values()) {
       add_points(sums, points);
       add_latencies(sums, points);

@@ -1,6 +1,8 @@
 // Builds and updates elements. Text from servers and clients only ever becomes a text node or an
 // attribute value, never markup.
 
+import {address} from './location.js';
+
 // Spells out the characters that change the direction of text, as the log does. They would hide
 // what a name really is, and reverse the sentence around it.
 export const visible = text => text.replace(/\p{Bidi_Control}/gu,
@@ -37,30 +39,38 @@ function copy_attributes(to, from) {
   }
 }
 
+// Pairs each wanted child with an old one that may become it: the one with the same `data-key`, or
+// without keys the one in the same place.
+function counterparts(parent, wanted) {
+  const by_key = Map.groupBy(parent.childNodes, child => child.dataset?.key);
+  return wanted.map(next => {
+    const old = by_key.get(next.dataset?.key)?.shift();
+    return old?.nodeName === next.nodeName ? old : null;
+  });
+}
+
 // Replaces the content of `parent`, and changes only what differs, so that a refresh disturbs no
 // click, focus or selected text. The new content must have no event handlers.
 export function patch(parent, ...content) {
   const wanted = present(content).map(child => child instanceof Node ? child : new Text(child));
-  wanted.forEach((next, i) => {
-    const old = parent.childNodes[i];
-    if (!old) {
-      parent.append(next);
-    } else if (old.nodeName !== next.nodeName) {
-      old.replaceWith(next);
-    } else if (old instanceof Text) {
+  const children = counterparts(parent, wanted).map((old, i) => {
+    const next = wanted[i];
+    if (old instanceof Text) {
       if (old.data !== next.data) old.data = next.data;
-    } else {
+    } else if (old) {
       copy_attributes(old, next);
       patch(old, ...next.childNodes);
     }
+    return old ?? next;
   });
-  while (parent.childNodes.length > wanted.length) parent.lastChild.remove();
-}
-
-// The address of a view. Parameters without a value are left out.
-export function address(view, parameters = {}) {
-  const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value));
-  return `#/${view}${String(query) && '?'}${query}`;
+  const kept = new Set(children);
+  for (const child of [...parent.childNodes]) if (!kept.has(child)) child.remove();
+  let place = parent.firstChild;
+  for (const child of children) {
+    // An element that moves loses the focus, so the others move around the one that has it.
+    if (child === place || child.contains(document.activeElement)) place = child.nextSibling;
+    else parent.insertBefore(child, place);
+  }
 }
 
 // A long text may be shortened where space is scarce.
@@ -71,6 +81,9 @@ export const link = (text, view, parameters) => h('a',
 export const badge = (text, tone = '') => h('span', {class: `badge ${tone}`}, text);
 
 export const note = (...content) => h('p', {class: 'note'}, content);
+
+// A view that fails replaces the text of each element with this class.
+export const loading = () => h('p', {class: 'note loading'}, 'Loading…');
 
 export const card = (title, tools, ...content) => h('section', {class: 'card'},
   h('div', {class: 'head'}, h('h2', {}, title), h('div', {class: 'tools'}, tools)), content);

@@ -37,6 +37,17 @@ export function span(ms) {
   return `${Math.floor(seconds / 86400)} d`;
 }
 
+// A configured time, with all its units.
+export function exact_span(ms) {
+  if (!(ms > 0)) return missing;
+  const parts = [];
+  for (const [unit, length] of [['d', 864e5], ['h', 36e5], ['min', 6e4], ['s', 1e3]]) {
+    if (ms >= length) parts.push(`${Math.floor(ms / length)} ${unit}`);
+    ms %= length;
+  }
+  return [...parts, ms > 0 && duration(1e6 * ms)].filter(Boolean).join(' ');
+}
+
 export const ago = ms => ms < 3000 ? 'now' : `${span(ms)} ago`;
 
 export const clock = time => new Date(time).toLocaleTimeString([], {hourCycle: 'h23'});

@@ -8,10 +8,13 @@ const shortened = text => is_key(text) ? `${text.slice(0, 8)}…` : text;
 
 let addresses = new Map();  // of the servers without a name, by id
 
+// Returns nothing for a server with a name.
+export const address_of = ({name, host, port, is_self}) => is_key(name) && port && (host || is_self)
+  ? host_port(host || location.hostname, port) : undefined;
+
 // `nodes`: those of /tierz. A shared address, as after a restart, gets a part of the id.
 export function learn_addresses(nodes) {
-  const known = nodes.filter(node => is_key(node.name) && node.port && (node.host || node.is_self))
-    .map(({id, host, port}) => [id, host_port(host || location.hostname, port)]);
+  const known = nodes.filter(address_of).map(node => [node.id, address_of(node)]);
   const is_shared = address => known.filter(([, other]) => other === address).length > 1;
   addresses = new Map(known.map(([id, address]) =>
     [id, is_shared(address) ? `${address} (${shortened(id)})` : address]));
@@ -28,3 +31,9 @@ export function client_name(client) {
   const has_user = user && user !== '[REDACTED]';  // which stands for a token
   return has_user ? `${shortened(user)} (client ${client.cid})` : `client ${client.cid}`;
 }
+
+export const is_literal = subject =>
+  /^\S+$/.test(subject) && subject.split('.').every(token => !['', '*', '>'].includes(token));
+
+// The traffic insight keeps only the front of a long subject, and marks that with three dots.
+export const is_cut = subject => subject.endsWith('...');

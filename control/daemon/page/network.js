@@ -1,13 +1,12 @@
 // The network of a node: its NICs, routes and neighbours, and the clients that lose packets.
 
-import {badge, card, columns, facts, h, link, note, patch} from './dom.js';
-import {ago, exact, peer_address, percent, plural, span} from './format.js';
-import {client_name} from './names.js';
-import {Table, minor, number_column, text_column} from './table.js';
-import {ask} from './tier.js';
-import {client_link, node_link} from './traffic_tables.js';
+import {extent_of} from './coverage.js';
+import {badge, card, columns, facts, h, note, patch} from './dom.js';
+import {ago, exact, percent} from './format.js';
+import {ask} from './requests.js';
+import {Table, by, minor, number_column, text_column} from './table.js';
+import {address_column, client_column} from './traffic_tables.js';
 
-const clients_named_max = 3;
 // A node has to copy and sort its whole neighbour table for each answer.
 const interval_for = page => page.devices.some(one => one.total_neighbours > 256) ? 10_000 : 0;
 
@@ -20,25 +19,6 @@ export const loss_text = ({behind_gap_percent, retransmitted_percent}) => [
   retransmitted_percent > 0 &&
     `${percent(retransmitted_percent)} of the data for it is retransmitted`,
 ].filter(Boolean).join(', and ');
-
-// For the overview: each finding has a tone and its content.
-export function network_findings(node, now) {
-  const {silent_gateways = [], unjoined_links = [], lossy_clients = [], total_lossy_clients = 0} =
-    node.status || {};
-  const more = total_lossy_clients - clients_named_max;
-  return [
-    ...silent_gateways.map(one => ({tone: 'bad', content: [`Gateway ${one.ip} of `, node_link(node),
-      ` has not answered on ${one.device} for ${span(now - Date.parse(one.since))}.`]})),
-    ...unjoined_links.map(name => ({tone: 'warn', content: [`NIC ${name} of `, node_link(node),
-      ' has a link but has not joined its bond.']})),
-    ...lossy_clients.slice(0, clients_named_max).map(one => ({tone: 'warn', content: [
-      client_link({...one, node}), ` (${one.ip}) on `, node_link(node),
-      ` loses packets: ${loss_text(one)}.`]})),
-    ...more > 0 ? [{tone: 'warn', content: [
-      link(plural(more, 'more client'), 'node', {id: node.id}),
-      ` with packet loss on ${node.label}.`]}] : [],
-  ];
-}
 
 const tones = {reachable: 'good', unreachable: 'bad', resolving: 'warn', probing: 'warn'};
 const state_badge = state => badge(state, tones[state]);
@@ -78,22 +58,37 @@ function routes_table() {
 
 function neighbours_table() {
   return new Table('Neighbours', [
-    text_column('Address', one => one.ip), text_column('MAC address', one => one.mac),
-    text_column('State', one => one.state, {show: state_badge}),
-    minor(number_column('Updated', one => one.age, age => Number.isFinite(age) && ago(age))),
+    by('ip', text_column('Address', one => one.ip)),
+    by('mac', text_column('MAC address', one => one.mac)),
+    by('state', text_column('State', one => one.state, {show: state_badge})),
+    minor(by('since', number_column('Updated', one => -one.age,
+      (_, {age}) => Number.isFinite(age) && ago(age)))),
     device_column,
-  ], {page: 10, empty: 'No neighbour is known.'});
+  ], {page: 10, is_served: true, empty: 'No neighbour is known.'});
 }
 
 function losses_table() {
   const share = value => value > 0 && percent(value);
   return new Table('Clients with packet loss', [
-    text_column('Client', client_name, {show: (_, one) => client_link(one)}),
-    minor(text_column('Address', peer_address)),
-    number_column('Incoming, behind a gap', one => one.behind_gap_percent, share),
-    number_column('Outgoing, retransmitted', one => one.retransmitted_percent, share),
-  ], {page: 10, empty: 'No client keeps losing packets.'});
+    client_column, minor(address_column),
+    by('behind_gap_percent',
+      number_column('Incoming, behind a gap', one => one.behind_gap_percent, share)),
+    by('retransmitted_percent',
+      number_column('Outgoing, retransmitted', one => one.retransmitted_percent, share)),
+  ], {page: 10, is_served: true, empty: 'No client keeps losing packets.'});
 }
+
+// Resolves to the answer of /netz with the rows of a table.
+async function read_list(node, table, list, rows_of) {
+  const request = table.request_key;
+  const page = await ask(node, 'netz', {list, ...table.request()});
+  table.set(rows_of(page),
+    {...extent_of({answers: [{node, page}], errors: []}, rows_of, false), request});
+  return page;
+}
+
+const of_devices = (page, list) =>
+  page.devices.flatMap(device => device[list].map(one => ({...one, device: device.name})));
 
 // Returns a part of the node view, and the function that updates it.
 export function network_details() {
@@ -102,26 +97,25 @@ export function network_details() {
   const tables = columns(routes.element, neighbours.element);
   const element = h('div', {class: 'stack', hidden: true},
     card('Network', null, devices), tables, losses.element);
-  let next_time = 0;
+  let [next_time, read_for] = [0, ''];
   const update = async node => {
     // A nats-server has neither this key nor /netz.
     element.hidden = !node?.status?.lossy_clients;
-    if (element.hidden || Date.now() < next_time) return;
-    const page = await ask(node, 'netz');
-    next_time = Date.now() + interval_for(page);
-    const rows = list =>
-      page.devices.flatMap(device => device[list].map(one => ({...one, device: device.name})));
-    const cut = list => page.devices.filter(one => one[list].length < one[`total_${list}`])
-      .map(one => note(`${one.name}: ${exact(one[list].length)} of `,
-        `${exact(one[`total_${list}`])} ${list} are loaded.`));
+    const wanted = neighbours.request_key + losses.request_key;
+    if (element.hidden || (Date.now() < next_time && wanted === read_for)) return;
+    const [page] = await Promise.all([
+      read_list(node, neighbours, 'neighbours', answer => of_devices(answer, 'neighbours')
+        .map(one => ({...one, age: Date.parse(answer.now) - Date.parse(one.since)}))),
+      read_list(node, losses, 'lossy_clients',
+        answer => answer.lossy_clients.map(one => ({...one, node})))]);
+    [next_time, read_for] = [Date.now() + interval_for(page), wanted];
+    const cut = page.devices.filter(one => one.routes.length < one.total_routes);
     tables.hidden = page.devices.length === 0;
-    patch(devices, page.devices.map(one => device_facts(one, page)), cut('routes'),
-      cut('neighbours'), tables.hidden &&
+    patch(devices, page.devices.map(one => device_facts(one, page)),
+      cut.map(one => note(`${one.name}: the server reports ${exact(one.routes.length)} of `,
+        `${exact(one.total_routes)} routes.`)), tables.hidden &&
         note('This node uses kernel sockets, so the commands ip and ss show its network.'));
-    routes.set(rows('routes'));
-    neighbours.set(rows('neighbours').map(one =>
-      ({...one, age: Date.parse(page.now) - Date.parse(one.since)})));
-    losses.set(page.lossy_clients.map(one => ({...one, node})));
+    routes.set(of_devices(page, 'routes'), {has_gaps: cut.length > 0});
   };
   return {element, update};
 }

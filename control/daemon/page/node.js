@@ -1,16 +1,19 @@
 // One node: its state, its history, and for Wirebird its latency and workers.
 
 import {History, byte_series, client_series, latency_series, message_series} from './charts.js';
-import {card, columns, facts, h, link, note, patch, with_bar} from './dom.js';
+import {card, columns, facts, h, link, loading, note, patch, with_bar} from './dom.js';
 import {bytes, count, date_time, duration, exact, percent, plural, rate, sum} from './format.js';
 import {internal} from './internal.js';
 import {difference, histogram_of, latency_window_ms, percentile} from './latency.js';
+import {distinct_links, links_table} from './link_table.js';
+import {recall, remember} from './location.js';
 import {is_key} from './names.js';
 import {network_details} from './network.js';
 import {software, state_badge} from './nodes.js';
+import {ask} from './requests.js';
 import {engine_fault} from './storage.js';
 import {Table, minor, number_column, text_column} from './table.js';
-import {Rates, ask, client_subscriptions} from './tier.js';
+import {Rates, client_subscriptions} from './tier.js';
 
 // Only Wirebird counts the subscriptions of its clients apart from the others.
 async function subscriptions_of(node) {
@@ -32,7 +35,7 @@ function facts_of(node, subscriptions) {
     ['Transport', node.status?.transport],
     ['Started', date_time(node.start)],
     ['Connections', known(node.connections, number =>
-      link(exact(number), 'connections', {node: node.id}))],
+      link(exact(number), 'connections', {node: node.ref}))],
     ['Subscriptions', known(subscriptions, exact)],
     ['With internal subscriptions', internal.is_shown && known(node.all_subscriptions, exact)],
     ['CPU', known(node.cpu, percent)],
@@ -58,7 +61,7 @@ function latency_table() {
   return new Table('Latency, from receiving a message to sending it', [
     text_column('Period', row => row.period),
     at('p50', 0.5), at('p99', 0.99), at('p99.9', 0.999), at('p99.99', 0.9999),
-  ], {is_brief: true});
+  ], {id: 'latency', is_brief: true});
 }
 
 function workers_table() {
@@ -81,10 +84,13 @@ function worker_details() {
   {sort: 'Count', empty: 'Nothing has been dropped, refused or closed.'});
   let readings = [];
   const update = page => {
+    // The counters begin anew when the node restarts.
+    readings = readings.filter(one => one.server_id === page.server_id);
     const time = Date.parse(page.now);
     const buckets = histogram_of(page.workers.map(one =>
       Object.entries(one.latency.buckets || {})));
-    readings = [...readings.filter(one => time - one.time <= latency_window_ms), {time, buckets}];
+    readings = [...readings.filter(one => time - one.time <= latency_window_ms),
+      {time, buckets, server_id: page.server_id}];
     latency.set([{period: 'last 10 s', pairs: difference(buckets, readings[0].buckets)},
       {period: 'since start', pairs: [...buckets]}]);
     workers.set(page.workers.map(one =>
@@ -104,8 +110,9 @@ const jetstream_facts = page => facts([
   ['API errors', exact(page.api?.errors)], ['Meta leader', page.meta_cluster?.leader],
 ]);
 
-export function node(root, {id}) {
-  const [summary, streams] = [h('div', {class: 'body'}), h('div', {class: 'body'})];
+export function node(root) {
+  const [summary, streams] = [1, 2].map(() => h('div', {class: 'body'}, loading()));
+  const links = links_table('It has no routes, leaf connections or gateways.');
   const history = new History();
   const charts = columns(history.chart('Message rate', message_series),
     history.chart('Data rate', byte_series), history.chart('Clients', client_series));
@@ -114,20 +121,25 @@ export function node(root, {id}) {
   const jetstream = card('JetStream', link('All streams', 'streams'), streams);
   jetstream.hidden = true;
   root.append(card('Summary', link('All nodes', 'nodes'), summary), charts, latency_chart,
-    details.element, network.element, jetstream);
+    links.element, details.element, network.element, jetstream);
   return async tier => {
-    const one = tier.by_id.get(id);
+    if (!summary.isConnected) return;
+    const one = tier.find(recall('id'));
+    if (one) remember({id: one.ref});
     const is_readable = tier.readable.includes(one);
     const subscriptions = is_readable ? await subscriptions_of(one) : undefined;
     patch(summary, one ? [facts_of(one, subscriptions), !is_readable && note(why_unreadable(one))]
-      : note('This server knows no such node. A node gets a new id when it restarts.'));
+      : note('This server knows no node with that name or id.'));
+    links.element.hidden = !one;
+    links.update(distinct_links(tier).filter(each => each.from === one || each.to === one),
+      tier.now, {has_gaps: !is_readable});
     charts.hidden = !is_readable;
     latency_chart.hidden = !is_readable || !one.status;
     details.element.hidden = !is_readable || !one.traffic;
     jetstream.hidden = !is_readable || !one.jetstream || Boolean(engine_fault(one));
     await network.update(is_readable ? one : undefined);
     if (!is_readable) return;
-    history.update([one]);
+    history.update([one], tier.time);
     if (one.traffic) details.update(await ask(one, 'workerz', {buckets: 1}));
     if (!jetstream.hidden) patch(streams, jetstream_facts(await ask(one, 'jsz')));
   };

@@ -1,26 +1,27 @@
 // The nodes of the tier: their topology, their links and the state of discovery.
 
+import {coverage, lacks_nodes} from './coverage.js';
 import {badge, card, h, note, patch} from './dom.js';
-import {coverage} from './findings.js';
-import {bytes, duration, exact, nanoseconds, percent, rate, span} from './format.js';
+import {bytes, duration, exact, percent, rate, span} from './format.js';
 import {percentile} from './latency.js';
+import {distinct_links, links_table} from './link_table.js';
 import {engine_fault} from './storage.js';
 import {Table, minor, number_column, text_column} from './table.js';
-import {is_down} from './tier.js';
-import {distinct_links, kind_names, topology} from './topology.js';
+import {is_down, state_name} from './tier.js';
+import {kind_names, topology} from './topology.js';
 import {node_column, node_link} from './traffic_tables.js';
 
 const state_tones = {up: 'good', leaving: 'warn', silent: 'bad', lost: 'bad', left: ''};
 
 export const state_badge = node =>
   engine_fault(node) ? badge(engine_fault(node), 'bad')
-    : badge(node.state, state_tones[node.state]);
+    : badge(state_name(node), state_tones[node.state]);
 export const software = node => `${kind_names[node.kind]} ${node.version || ''}`;
 
 export function nodes_table(options) {
   return new Table('Nodes', [
     text_column('Node', node => node.label, {show: (_, node) => node_link(node)}),
-    text_column('State', node => engine_fault(node) || node.state,
+    text_column('State', node => engine_fault(node) || state_name(node),
       {show: (_, node) => state_badge(node)}),
     minor(text_column('Software', software)),
     minor(text_column('Cluster', node => node.cluster)),
@@ -31,26 +32,8 @@ export function nodes_table(options) {
     number_column('Latency p99', node => percentile(node.latency, 0.99), duration),
     minor(number_column('CPU', node => node.cpu, percent)),
     minor(number_column('Memory', node => node.mem, bytes)),
-    minor(number_column('Uptime', node => Date.now() - Date.parse(node.start), span)),
+    minor(number_column('Uptime', node => node.uptime_ms, span)),
   ], {tone: node => is_down(node) && 'bad', ...options});
-}
-
-function links_table() {
-  const end = name => text_column(name, link => link[name.toLowerCase()].label,
-    {show: (_, link) => node_link(link[name.toLowerCase()])});
-  return new Table('Links', [
-    end('From'), end('To'),
-    text_column('Kind', link => link.kind,
-      {show: (kind, link) => link.is_down ? badge('down', 'bad')
-        : link.is_silent ? badge('silent', 'bad') : kind}),
-    number_column('Sent', link => link.out_msgs_per_sec, rate),
-    number_column('Received', link => link.in_msgs_per_sec, rate),
-    minor(number_column('Pending', link => link.pending, bytes)),
-    minor(number_column('Connections', link => link.route_connections, exact)),
-    minor(number_column('Waits', link => link.waits, exact)),
-    minor(number_column('Round trip', link => nanoseconds(link.rtt), duration)),
-  ], {empty: 'This server has no routes, leaf nodes or gateways.',
-    tone: link => link.is_down && 'bad'});
 }
 
 function discovery_table() {
@@ -60,7 +43,8 @@ function discovery_table() {
     minor(number_column('Servers', row => row.servers, exact)),
     text_column('State', row => row.error || row.state, {show: (text, row) =>
       row.error ? [badge('failing', 'bad'), ' ', text] : badge(text, row.tone)}),
-  ], {empty: 'No node has configured routes, DNS names, etcd or Consul.'});
+  ], {empty: 'No node has configured routes, DNS names, etcd or Consul.',
+    key: row => `${row.node.id} ${row.source}`});
 }
 
 function sources_of(node) {
@@ -77,7 +61,8 @@ export function nodes(root) {
   const drawing = h('div', {id: 'topology'});
   const legend = h('ul', {class: 'legend'}, ['route', 'gateway', 'leaf', 'down'].map(kind =>
     h('li', {class: kind}, kind)));
-  const [list, links, discovery] = [nodes_table(), links_table(), discovery_table()];
+  const [list, discovery] = [nodes_table(), discovery_table()];
+  const links = links_table('This server has no routes, leaf nodes or gateways.');
   const lacking = note();
   root.append(card('Topology', legend, h('div', {class: 'body'}, drawing)), list.element, lacking,
     links.element, discovery.element);
@@ -85,7 +70,7 @@ export function nodes(root) {
     patch(drawing, topology(tier, drawing.clientWidth));
     list.set(tier.nodes);
     patch(lacking, coverage(tier, tier.readable));
-    links.set(distinct_links(tier));
-    discovery.set(tier.nodes.flatMap(sources_of));
+    links.update(distinct_links(tier), tier.now);
+    discovery.set(tier.nodes.flatMap(sources_of), {has_gaps: lacks_nodes(tier, tier.insightful)});
   };
 }

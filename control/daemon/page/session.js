@@ -45,7 +45,8 @@ class Connection {
     return new Promise(done => this.waiting.push(done));
   }
 
-  // `receiver(subject, payload)`. Resolves to a function that unsubscribes, or null after an error.
+  // `receiver(subject, payload, headers)`. Resolves to a function that unsubscribes, or null after
+  // an error.
   async subscribe(subject, receiver) {
     const sid = String(++this.last_sid);
     this.receivers.set(sid, receiver);
@@ -76,7 +77,8 @@ class Connection {
       const payload_end = end + Number(words.at(-1));
       if (bytes.length < payload_end + 2) return 0;
       const header_size = operation === 'HMSG' ? Number(words.at(-2)) : 0;
-      this.receivers.get(words[1])?.(words[0], bytes.subarray(end + header_size, payload_end));
+      this.receivers.get(words[1])?.(words[0], bytes.subarray(end + header_size, payload_end),
+        bytes.subarray(end, end + header_size));
       return payload_end + 2;
     }
     if (operation === 'INFO') {
@@ -98,11 +100,13 @@ const user = h('input', {id: 'console_user', placeholder: 'User', 'aria-label': 
   autocomplete: 'username'});
 const secret = h('input', {id: 'console_secret', type: 'password', autocomplete: 'current-password',
   placeholder: 'Password, or token without a user', 'aria-label': 'Password or token'});
-const button = h('button', {class: 'primary'}, 'Log in');
+// The second click of a double click would log out again.
+const button = h('button', {class: 'primary', onclick: event => event.detail < 2}, 'Log in');
 const status = h('p', {id: 'console_state', class: 'note', role: 'status'},
   'Not connected. The dashboard gets the permissions of the user that you log in as.');
 
 // `connection` is null unless logged in. The event `change` follows each login and logout.
+// The event `user` says that what the last user has received must no longer be shown.
 export const session = Object.assign(new EventTarget(), {connection: null});
 let current = null;
 
@@ -118,19 +122,24 @@ function set_connection(connection) {
 
 function on_close(reason) {
   if (reason) say(`Not connected: ${reason}`, true);
-  else if (session.connection) say('Not connected.');
+  else if (session.connection || current.is_leaving) say('Not connected.');
   else say(`Cannot connect to ${server_url()}. Is the origin ${location.origin} allowed?`, true);
+  if (current.is_leaving) session.dispatchEvent(new Event('user'));
   current = null;
   button.textContent = 'Log in';
   set_connection(null);
 }
 
 async function log_in_or_out() {
-  if (current) return current.socket.close();
+  if (current) {
+    current.is_leaving = true;
+    return current.socket.close();
+  }
   const login = user.value ? {user: user.value, pass: secret.value} : {auth_token: secret.value};
   const made = new Connection(server_url(), login,
     {error: text => say(text, true), close: on_close});
   current = made;
+  session.dispatchEvent(new Event('user'));
   secret.value = '';
   button.textContent = 'Log out';
   say('Connecting…');

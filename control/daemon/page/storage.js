@@ -1,7 +1,8 @@
 // Reads /streamz of all nodes, and merges the replicas of each stream and consumer.
 
 import {badge, link} from './dom.js';
-import {ask, is_down} from './tier.js';
+import {ask} from './requests.js';
+import {is_down} from './tier.js';
 
 const pause_min_ms = 1500;
 // A node without /streamz lists everything for each request, in one message of up to 2 MiB.
@@ -50,6 +51,8 @@ export function replicas_of(row) {
   });
 }
 
+export const is_away = node => is_down(node) || node.state === 'left';
+
 // A few words on why the storage engine of a node does not work, or nothing.
 export function engine_fault(node) {
   const engine = node.status?.engine;
@@ -97,7 +100,7 @@ export class Storage {
     entry.due = Infinity;
     let pause = pause_min_ms;
     try {
-      if (!entry.node.status?.engine) {
+      if (!entry.node.status?.engine && !is_away(entry.node)) {
         const {streams = 0, consumers = 0} = await ask(entry.node, 'jsz');
         if (streams + consumers > foreign_assets_max) throw new Error('too many streams to list');
         pause += foreign_pause_per_asset_ms * (streams + consumers);
@@ -105,7 +108,8 @@ export class Storage {
       const page = await ask(entry.node, 'streamz', this.parameters);
       Object.assign(entry, {page, offset: Date.now() - Date.parse(page.now), error: ''});
     } catch (error) {
-      entry.error = `${entry.node.label}: ${error.message}.`;
+      entry.error = entry.page ? `The figures of ${entry.node.label} are old: ${error.message}.`
+        : `The streams of ${entry.node.label} are unknown: ${error.message}.`;
     }
     entry.due = performance.now() + pause;
     this.combine();
@@ -116,11 +120,13 @@ export class Storage {
     const known = this.by_node;
     const readings = [];
     this.working = tier.nodes.filter(node => node.state === 'up' && !engine_fault(node));
+    this.has_hidden_nodes = tier.nodes.some(node =>
+      !node.via && node.jetstream === undefined && node.state !== 'left');
     this.by_node = new Map();
     for (const node of tier.nodes) {
       const entry = Object.assign(known.get(node.id) || {due: 0}, {node});
       // After a restart of wirebird-control, a frozen node is linked, but of an unknown kind.
-      if ((is_down(node) || node.kind === 'unknown') && entry.page) entry.page.stale = true;
+      if ((is_away(node) || node.kind === 'unknown') && entry.page) entry.page.stale = true;
       else if (!node.jetstream) continue;
       else if (performance.now() >= entry.due) readings.push(this.read(entry));
       this.by_node.set(node.id, entry);
@@ -132,8 +138,11 @@ export class Storage {
   combine() {
     const entries = [...this.by_node.values()];
     const answers = entries.filter(one => one.page);
-    const is_cut = ({page}) => page.partial || page.total_streams > page.streams.length ||
-      page.total_consumers > page.consumers.length;
+    const unloaded = ({page}) => page.selection
+      ? page.selection.matched - page.streams.length - page.consumers.length
+      : page.total_streams - page.streams.length + page.total_consumers - page.consumers.length;
+    const is_cut = one => one.page.partial || one.page.selection?.complete === false ||
+      (!one.page.selection && unloaded(one) > 0);
     this.nodes = entries.map(one => one.node);
     this.is_loading = entries.some(one => !one.page && !one.error);
     const unread = this.working.filter(node => !this.by_node.get(node.id)?.page)
@@ -141,7 +150,11 @@ export class Storage {
     this.streams = merge(answers, 'streams', unread);
     this.consumers = merge(answers, 'consumers', unread);
     this.gaps = [...entries.map(one => one.error), ...answers.filter(is_cut).map(({node}) =>
-      `${node.label} has more streams or consumers than are shown.`)];
+      `${node.label} has more streams or consumers than are shown.`)].filter(Boolean);
+    // Replicas are listed by several nodes, so the rows that they have left out do not add up.
+    this.extent = {is_unknown: answers.length === 0 && entries.length > 0,
+      has_gaps: this.gaps.length > 0 || this.is_loading || this.has_hidden_nodes,
+      unloaded: Math.max(0, ...answers.filter(({page}) => page.selection).map(unloaded))};
     // The meta group of each domain.
     this.groups = new Map();
     for (const answer of answers.filter(({page}) => page.meta && !page.stale)) {
@@ -150,6 +163,3 @@ export class Storage {
     }
   }
 }
-
-// For the findings and the state of the tier. Each node lists what is in trouble first.
-export const tier_storage = new Storage({limit: 100});

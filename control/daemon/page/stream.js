@@ -1,12 +1,12 @@
 // One stream or bucket, and one consumer: configuration, history and replicas.
 
 import {TimeChart} from './charts.js';
-import {badge, card, columns, facts, h, link, note, patch} from './dom.js';
-import {coverage, finding_item} from './findings.js';
-import {bytes, count, date_time, duration, exact, rate, span} from './format.js';
+import {coverage} from './coverage.js';
+import {badge, card, columns, facts, h, link, loading, note, patch} from './dom.js';
+import {finding_items} from './findings.js';
+import {bytes, count, date_time, duration, exact, exact_span, rate, span} from './format.js';
 import {Storage, asset_badge, bucket_of, replicas_of, stream_link} from './storage.js';
-import {asset_finding} from './storage_findings.js';
-import {consumers_table, leader_of} from './streams.js';
+import {asset_rows, consumers_table, leader_of} from './streams.js';
 import {Table, number_column, text_column} from './table.js';
 import {account_link} from './traffic_tables.js';
 
@@ -27,12 +27,14 @@ function stream_facts(row) {
     ['Messages', of_limit(row.messages, row.max_msgs, exact)],
     ['Size', of_limit(row.bytes, row.max_bytes, bytes)],
     ['Consumers', of_limit(row.consumer_count || 0, row.max_consumers, exact)],
-    [has_keys ? 'Keys' : 'Subjects in use', exact(row.num_subjects || 0)],
+    // A deleted key keeps its subject. An object has two, so their number would say nothing.
+    bucket?.kind === 'objects' ? []
+      : [has_keys ? 'Keys, with deleted ones' : 'Subjects in use', exact(row.num_subjects || 0)],
     ['Sequences', row.messages > 0 && `${exact(row.first_seq)} to ${exact(row.last_seq)}`],
     ['Last message', row.messages > 0 && date_time(row.last_ts)],
     ['Storage', row.storage], ['Retention', row.retention],
     ['At a limit', row.discard === 'new' ? 'refuses new' : 'discards old'],
-    ['Maximum age', row.max_age && span(row.max_age / 1e6)],
+    ['Maximum age', row.max_age && exact_span(row.max_age / 1e6)],
     [has_keys ? 'Revisions per key' : 'Messages per subject', row.max_msgs_per_subject],
     ['Largest message', row.max_msg_size && bytes(row.max_msg_size)],
     ['Subjects', row.subjects?.join(', ')],
@@ -46,6 +48,7 @@ const consumer_facts = row => [
   ['Stream', stream_link(row)], ...common_facts(row),
   ['Kind', `${row.durable ? 'durable' : 'ephemeral'}, ${row.deliver_subject ? 'push' : 'pull'}`],
   ['Backlog', exact(row.pending)],
+  ['Oldest waiting message', row.oldest_waiting_seconds && span(1000 * row.oldest_waiting_seconds)],
   ['Unacknowledged', of_limit(row.ack_pending, row.max_ack_pending, exact)],
   ['Redelivered', exact(row.redelivered)], ['Deliveries', exact(row.delivered)],
   ['Acknowledged up to', exact(row.ack_floor)], ['Last delivery', date_time(row.last_active)],
@@ -77,7 +80,12 @@ function asset_view(root, wanted, {list, facts_of, counter, charts, consumers}) 
   const storage =
     new Storage({acc: account, stream: wanted.stream, consumer: wanted.consumer, limit: 2000});
   const attention = h('ul', {id: 'findings', class: 'findings'});
-  const [summary, replicas, lacking] = [h('div', {class: 'body'}), replicas_table(), note()];
+  const summary = h('div', {class: 'body'}, loading());
+  const [replicas, lacking] = [replicas_table(), note()];
+  const update_consumers = consumers && asset_rows(consumers, 'consumers', storage,
+    one => one.scope === scope);
+  const is_about_it = ({subject: one}) => (one.scope ?? '') === scope && one.account === account &&
+    one.stream === wanted.stream && (!wanted.consumer || one.consumer === wanted.consumer);
   const details = h('div', {class: 'stack', hidden: true},
     columns(...charts.map(one => one.element), replicas.element), consumers?.element);
   root.append(attention, card('Summary', link('All streams', 'streams'), summary), details,
@@ -85,18 +93,21 @@ function asset_view(root, wanted, {list, facts_of, counter, charts, consumers}) 
   return async tier => {
     await storage.update(tier);
     const row = storage[list].find(one => one.scope === scope && one.history);
-    patch(summary, row ? facts(facts_of(row))
-      : note(storage.is_loading ? 'Loading…' : 'No node reports it. It may have been deleted.'));
-    patch(attention, [row && asset_finding(row)].filter(Boolean).map(finding_item));
+    const absence = storage.extent.has_gaps
+      ? 'Its state is unknown. It may be on a node that has not answered.'
+      : 'No node has it. It may have been deleted.';
+    patch(summary, row ? facts(facts_of(row)) : storage.is_loading ? loading() : note(absence));
+    patch(attention, finding_items(tier, 'active', is_about_it));
     patch(lacking, coverage(tier, tier.readable, storage.gaps));
     details.hidden = !row;
     if (!row) return;
     const points = row.consumer && !row.is_leader ? [] : points_of(row, counter);
     const seconds = Math.max(60, (Date.now() - points[0]?.time) / 1000 || 0);
+    if (!details.isConnected) return;
     for (const chart of charts) chart.draw(points, Math.min(seconds, 3600));
     replicas.element.hidden = !row.is_clustered;
     replicas.set(replicas_of(row));
-    consumers?.set(storage.consumers.filter(one => one.scope === scope));
+    await update_consumers?.(tier);
   };
 }
 

@@ -1,35 +1,16 @@
-// Reads the endpoints of this server and, through it, those of the other nodes.
+// The state of the tier as /tierz and /findingz report it, and rates from counters.
 
 import {sum} from './format.js';
 import {is_hidden_subject} from './internal.js';
 import {difference, histogram_of, latency_window_ms} from './latency.js';
-import {learn_addresses, node_name} from './names.js';
-
-async function fetch_json(path, parameters = {}) {
-  const query = new URLSearchParams(Object.entries(parameters).filter(([, value]) => value));
-  // A relative URL would inherit a login from the page's URL, and fetch() refuses such a URL.
-  const url = new URL(`${document.body.dataset.base}${path}?${query}`,
-    location.origin + location.pathname);
-  const response = await fetch(url, {cache: 'no-store', signal: AbortSignal.timeout(6000)});
-  if (response.ok) return response.json();
-  throw new Error((await response.text()).slice(0, 200) || `HTTP ${response.status}`);
-}
-
-export const ask = (node, endpoint, parameters) => node.is_self
-  ? fetch_json(endpoint, parameters)
-  : fetch_json('tierz', {node: node.id, endpoint, ...parameters});
-
-// Resolves to the answers as {node, page}, and to a sentence for each node that gave none.
-export async function ask_each(nodes, endpoint, parameters) {
-  const answers = [];
-  const errors = [];
-  await Promise.all(nodes.map((node, i) => ask(node, endpoint, parameters).then(
-    page => { answers[i] = {node, page}; },
-    error => { errors.push(`${node.label}: ${error.message}`); })));
-  return {answers: answers.filter(Boolean), errors};
-}
+import {address_of, learn_addresses, node_name} from './names.js';
+import {ask, fetch_json} from './requests.js';
 
 export const is_down = node => node.state === 'lost' || node.state === 'silent';
+
+// A node behind a link that is down may well be running.
+export const state_name = node => node.cut_off ? 'unreachable' : node.state;
+const is_gone = node => node.state === 'lost' || node.state === 'left';
 
 const recent = [];  // the last minute of answers, oldest first
 
@@ -56,46 +37,70 @@ function recent_latencies(node) {
 // A node with a clustered engine has this suffix on routes.
 const label_of = ({name, cluster}) => node_name(cluster ? name.replace(/-wirebird$/, '') : name);
 
-// A server names a subject for each publisher, even for one that spreads its messages over many.
-// Such a publisher gets `is_spread` instead, so that no subject appears with the rate of all.
-function with_main_subjects(traffic) {
-  const main_share_min = 0.6;
-  const judged_share_min = 0.05;  // a smaller publisher has too few of the node's samples
-  // A subject that is not listed is no busier than the last one that is.
-  const rate_of = ({subject, account}) => {
-    const last = traffic.subjects.at(-1);
-    return traffic.subjects.find(one => one.subject === subject && one.account === account)
-      ?.msgs_per_sec ?? last?.msgs_per_sec + last?.link_msgs_per_sec;
-  };
-  const is_spread = one => one.msgs_per_sec >= judged_share_min * traffic.rates.in_msgs &&
-    rate_of(one) < main_share_min * one.msgs_per_sec;
-  return traffic && {...traffic, publishers: traffic.publishers.map(one =>
-    one.subject && is_spread(one) ? {...one, subject: undefined, is_spread: true} : one)};
+// `answers`: of /trafficz, as {node, page}. `list`: subjects, no_subscriber or refused. A message
+// counts at the node of its publisher. What one node gets over links shows the subjects of nodes
+// without insight.
+export function merged_subjects(answers, list, is_hidden = is_hidden_subject) {
+  const merged = new Map();
+  for (const {node, page} of answers) {
+    for (const one of (page[list] || []).filter(row => !is_hidden(row))) {
+      const key = `${one.subject} ${one.account}`;
+      if (!merged.has(key)) merged.set(key, {subject: one.subject, account: one.account, at: []});
+      merged.get(key).at.push({...one, node,
+        age: Date.parse(page.now) - Date.parse(one.last_seen)});
+    }
+  }
+  return [...merged.values()].map(row => {
+    const total = key => Math.max(sum(row.at, one => one[key]),
+      ...row.at.map(one => one[key] + one[`link_${key}`]));
+    const sources = row.at.filter(one => one.cid)
+      .sort((left, right) => right.msgs_per_sec - left.msgs_per_sec || left.age - right.age);
+    return {...row, sources, msgs_per_sec: total('msgs_per_sec'),
+      bytes_per_sec: total('bytes_per_sec'), msgs: sum(row.at, one => one.msgs),
+      age: Math.min(...row.at.map(one => one.age))};
+  }).sort((left, right) => left.age - right.age);
 }
 
-// One answer of /tierz.
+// One answer of /tierz, with that of /findingz in `report`.
 export class Tier {
   static async read() {
-    const tier = new Tier(await fetch_json('tierz', {auth: 1}));
-    if (recent.push({time: Date.now(), tier}) > 60) recent.shift();
+    const tier =
+      new Tier(...await Promise.all([fetch_json('tierz', {auth: 1}), fetch_json('findingz')]));
+    if (recent.push({time: tier.time, tier}) > 60) recent.shift();
     return tier;
   }
 
-  constructor({now, nodes, links, events}) {
+  constructor({now, nodes, links, down_links, events}, report) {
+    this.time = Date.now();  // of the answer, on the browser's clock
+    this.report = report;
     this.now = Date.parse(now);
     learn_addresses(nodes);
     this.nodes = nodes.map(node => ({...node, label: label_of(node),
-      traffic: with_main_subjects(node.traffic),
       ...recent_latencies(node), all_subscriptions: node.subscriptions,
+      uptime_ms: this.now - Date.parse(node.start),
       subscriptions: node.status?.client_subscriptions ?? node.subscriptions}))
       .sort((left, right) => left.label.localeCompare(right.label, undefined, {numeric: true}));
     this.by_id = new Map(this.nodes.map(node => [node.id, node]));
+    const by_name = Map.groupBy(this.nodes, node => address_of(node) ?? node.label);
+    this.by_name = new Map([...by_name].flatMap(([name, all]) => {
+      const present = all.length > 1 ? all.filter(node => !is_gone(node)) : all;
+      return present.length === 1 ? [[name, present[0]]] : [];
+    }));
+    // A node gets a new id when it restarts, so addresses of views have its name if that is unique.
+    for (const node of this.nodes) node.ref = node.id;
+    for (const [name, node] of this.by_name) node.ref = name;
     this.links = links;
+    this.down_links = down_links;
     this.events = events;
     this.self = this.nodes.find(node => node.is_self);
     // The nodes that answer and admit this viewer, and those of them with traffic insight.
     this.readable = this.nodes.filter(node => node.connections !== undefined);
     this.insightful = this.readable.filter(node => node.traffic);
+  }
+
+  // `ref`: the name or the id of a node.
+  find(ref) {
+    return this.by_id.get(ref) ?? this.by_name.get(ref);
   }
 
   rate(name) {
@@ -123,27 +128,10 @@ export class Tier {
     return this.insightful.flatMap(node => node.traffic[list].map(one => ({...one, node})));
   }
 
-  // `list`: subjects or no_subscriber. A message counts at the node of its publisher. What one node
-  // gets over links shows the subjects of nodes without insight.
-  subjects(list, is_hidden = is_hidden_subject) {
-    const merged = new Map();
-    for (const node of this.insightful) {
-      for (const one of node.traffic[list].filter(row => !is_hidden(row))) {
-        const key = `${one.subject} ${one.account}`;
-        if (!merged.has(key)) merged.set(key, {subject: one.subject, account: one.account, at: []});
-        merged.get(key).at.push({...one, node,
-          age: Date.parse(node.traffic.now) - Date.parse(one.last_seen)});
-      }
-    }
-    return [...merged.values()].map(row => {
-      const total = key => Math.max(sum(row.at, one => one[key]),
-        ...row.at.map(one => one[key] + one[`link_${key}`]));
-      const sources = row.at.filter(one => one.cid)
-        .sort((left, right) => right.msgs_per_sec - left.msgs_per_sec || left.age - right.age);
-      return {...row, sources, msgs_per_sec: total('msgs_per_sec'),
-        bytes_per_sec: total('bytes_per_sec'), msgs: sum(row.at, one => one.msgs),
-        age: Math.min(...row.at.map(one => one.age))};
-    }).sort((left, right) => left.age - right.age);
+  // As merged_subjects().
+  subjects(list, is_hidden) {
+    return merged_subjects(this.insightful.map(node => ({node, page: node.traffic})), list,
+      is_hidden);
   }
 }
 

@@ -1,9 +1,11 @@
 // Draws the nodes, grouped by cluster, and the links between them.
 
-import {address, svg} from './dom.js';
+import {svg} from './dom.js';
 import {plural, rate} from './format.js';
+import {distinct_links} from './link_table.js';
+import {address} from './location.js';
 import {engine_fault} from './storage.js';
-import {is_down} from './tier.js';
+import {is_down, state_name} from './tier.js';
 
 const box = {width: 138, height: 58};
 const gap = 12;
@@ -15,10 +17,15 @@ const labelled_max = 12;  // with more links, their labels would cover each othe
 export const kind_names = {wirebird: 'Wirebird', 'nats-server': 'nats-server', leaf: 'leaf node',
   hub: 'hub', gateway: 'remote cluster', unknown: 'server'};
 
-function groups_of(tier) {
+// The far end of a link that has no node in /tierz. It leads to the node that dials it.
+const placeholder = ({kind, from, to}) => ({...to, ref: from.ref, state: 'lost', cut_off: true,
+  kind: {route: 'unknown', gateway: 'gateway', leaf: 'hub'}[kind]});
+
+function groups_of(tier, placeholders) {
   const has_link = (node, wanted) => tier.links.some(link =>
     wanted.includes(link.kind) && (link.from === node.id || link.to === node.id));
   const title_of = node => {
+    if (node.is_unlisted) return 'Not connected';
     if (node.kind === 'hub') return 'Hubs';
     if (node.kind === 'leaf') return 'Leaf nodes';
     // A leaf node outside any cluster reports its own name as that of its cluster.
@@ -27,7 +34,7 @@ function groups_of(tier) {
     return !node.is_self && has_link(node, ['leaf']) ? 'Leaf nodes' : 'No cluster';
   };
   const groups = new Map([[title_of(tier.self), []]]);
-  for (const node of tier.nodes)
+  for (const node of [...tier.nodes, ...placeholders])
     groups.set(title_of(node), [...groups.get(title_of(node)) || [], node]);
   return [...groups].map(([title, nodes]) => ({
     is_mesh: title.startsWith('Cluster'),
@@ -94,28 +101,6 @@ function place(groups, width) {
   return y - group_gap + 1;
 }
 
-// A lost node keeps a broken link: to the server that had reported it, or to this one.
-function broken_link(node, tier) {
-  if (tier.by_id.has(node.via))
-    return [{kind: node.kind === 'gateway' ? 'gateway' : 'leaf', from: node.via, to: node.id}];
-  const is_peer = node.cluster && node.cluster === tier.self.cluster;
-  return is_peer ? [{kind: 'route', from: tier.self.id, to: node.id}] : [];
-}
-
-// Both ends may report a link.
-export function distinct_links(tier) {
-  const lost = tier.nodes.filter(node => node.state === 'lost')
-    .flatMap(node => broken_link(node, tier));
-  const own = tier.links.filter(link => link.from === tier.self.id);
-  const links = new Map();
-  for (const link of [...own, ...tier.links, ...lost]) {
-    const key = [link.from, link.to].sort().join(' ') + link.kind;
-    const [from, to] = [tier.by_id.get(link.from), tier.by_id.get(link.to)];
-    if (!links.has(key)) links.set(key, {...link, from, to, is_down: is_down(from) || is_down(to)});
-  }
-  return [...links.values()];
-}
-
 function draw_link(link, centres, has_label) {
   const [a, b] = [centres.get(link.from.id), centres.get(link.to.id)];
   const messages = link.is_down ? 0 : link.in_msgs_per_sec + link.out_msgs_per_sec;
@@ -136,9 +121,10 @@ function draw_node(node, {x, y}) {
   const name = /:\d+$/.test(node.label) && node.label.length > 13 ? `…${node.label.slice(-12)}`
     : cut(node.label, 13);
   const load = node.connections === undefined ? ''
-    : `${plural(node.connections, 'client')}, ${rate(node.rates?.in_msgs || 0)}`;
+    : `${plural(node.connections, 'client')}, ${rate(node.rates?.in_msgs)}`;
   const state = engine_fault(node) ? 'silent' : node.state;
-  return svg('a', {href: address('node', {id: node.id}), class: `node ${state}`},
+  return svg('a', {href: address('node', {id: node.ref}), class: `node ${state}`,
+    'data-key': node.id},
     svg('title', {}, node.label),
     svg('g', {transform: `translate(${x - box.width / 2} ${y - box.height / 2})`},
       svg('rect', {...box, rx: 8, class: node.is_self ? 'self' : undefined}),
@@ -146,16 +132,18 @@ function draw_node(node, {x, y}) {
       svg('text', {x: 24, y: 20, class: 'name'}, name),
       svg('text', {x: 10, y: 36}, kind_names[node.kind], node.is_self && ', this one'),
       svg('text', {x: 10, y: 50, class: 'load'},
-        state === 'up' ? cut(load, 21) : engine_fault(node) || state)));
+        state === 'up' ? cut(load, 21) : engine_fault(node) || state_name(node))));
 }
 
 export function topology(tier, width) {
-  const groups = groups_of(tier).map(group => arrange(group, width - 2));
+  const all_links = distinct_links(tier);
+  const placeholders = new Map(all_links.filter(link => link.to.is_unlisted)
+    .map(link => [link.to.id, placeholder(link)]));
+  const groups = groups_of(tier, placeholders.values()).map(group => arrange(group, width - 2));
   const height = place(groups, width);
   const centres = new Map(groups.flatMap(group => group.nodes.map((node, i) =>
     [node.id, {x: group.x + group.places[i].x, y: group.y + group.places[i].y}])));
-  const links = distinct_links(tier)
-    .filter(link => centres.has(link.from.id) && centres.has(link.to.id));
+  const links = all_links.filter(link => centres.has(link.from.id) && centres.has(link.to.id));
   const drawn = links.map(link => draw_link(link, centres, links.length <= labelled_max));
   return svg('svg', {class: 'topology', viewBox: `0 0 ${width} ${height}`, role: 'group',
     'aria-label': 'Nodes and the links between them'},

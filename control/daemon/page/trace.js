@@ -1,16 +1,18 @@
 // Traces a subject as the user of the session, and draws where a message would go. The message has
 // the header Nats-Trace-Only, so no subscriber gets it.
 
-import {address, card, h, link, note, patch} from './dom.js';
+import {card, h, link, note, patch} from './dom.js';
 import {plural} from './format.js';
-import {node_name} from './names.js';
+import {address, remember} from './location.js';
+import {is_literal, node_name} from './names.js';
 import {form, has_websocket, login_form, session} from './session.js';
-import {is_literal} from './subjects.js';
-import {no_subscriber, tree} from './tree.js';
+import {tree} from './tree.js';
 
 const wait_ms = 5000;  // a node waits for its storage engine for up to 4 s
 // As nats-server numbers the kinds of connections.
 const link_kinds = {1: 'route', 2: 'gateway', 4: 'leaf node'};
+
+const no_subscriber = {kind: 'no subscriber', name: 'None that this account can see', tone: 'warn'};
 
 const hop_of = event => event.request.header?.['Nats-Trace-Hop']?.[0] || '';
 const exits = event => event.events.filter(one => one.type === 'eg');
@@ -82,6 +84,23 @@ function understands_tracing({server_id, version = '', headers}, tier) {
   return major > 2 || (major === 2 && minor >= 11);
 }
 
+// A trace does not follow every path that the message would take, so it counts only what it sees.
+function summary_of(events) {
+  const hops = new Set(events.map(hop_of));
+  const stored = events.flatMap(event => event.events).filter(one => one.type === 'js');
+  const [links, clients] = [true, false].map(is_link =>
+    events.flatMap(exits).filter(one => Boolean(link_kinds[one.kind]) === is_link));
+  const streams = stored.filter(one => one.stream && !one.error).length;
+  const unseen = links.filter(one => one.error || !hops.has(one.hop) || !one.hop).length +
+    stored.filter(one => !one.stream).length;
+  return [
+    `The trace sees ${plural(clients.filter(one => !one.error).length, 'subscriber')}`,
+    streams > 0 && ` and ${plural(streams, 'stream')}`, ' that would get it.',
+    unseen > 0 && ` It has no report from behind ${plural(unseen, 'link')} with interest in it.`,
+    ' It does not see into accounts whose import or export lacks allow_trace.',
+    ' Nothing was delivered.'];
+}
+
 async function draw_trace(subject, tier) {
   const {connection} = session;
   if (!connection) throw new Error('Log in first: a trace runs with the permissions of a user.');
@@ -91,9 +110,8 @@ async function draw_trace(subject, tier) {
   const events = await run_trace(connection, subject);
   const first = events.find(event => hop_of(event) === '');
   if (!first) throw new Error('No event came. Is the user allowed to publish to _INBOX.>?');
-  const reached = events.flatMap(exits).filter(one => !link_kinds[one.kind] && !one.error).length;
   return [tree({kind: 'message', name: subject, children: [step_of_server(first, events, 'node')]}),
-    note(`${plural(reached, 'subscriber')} would get it. Nothing was delivered.`)];
+    note(summary_of(events))];
 }
 
 // Logins pass this listener in clear text, so it stays on loopback, and admits only this page.
@@ -119,11 +137,13 @@ export function trace(root, parameters) {
     root.append(without_websocket(subject));
     return () => {};
   }
-  let latest = null;
+  let [latest, traced_by] = [null, null];
   const result = h('div', {id: 'trace_result', 'aria-live': 'polite'},
     note('Shows where a message would go, through mappings, imports and other nodes. It is never ' +
       'delivered. The busiest subjects are under ', link('Subjects', 'subjects'), '.'));
   const submit = async () => {
+    remember({subject: subject.value.trim()});
+    traced_by = session.connection;
     patch(result, note('Tracing…'));
     patch(result, await draw_trace(subject.value.trim(), latest)
       .catch(error => h('p', {class: 'note bad'}, error.message)));
@@ -131,5 +151,10 @@ export function trace(root, parameters) {
   const fields = form('trace_form', submit, subject, h('button', {class: 'primary'}, 'Trace'));
   root.append(card('Login', null, login_form),
     card('Trace a subject', null, h('div', {class: 'body'}, fields, result)));
-  return tier => { latest = tier; };
+  return tier => {
+    latest = tier;
+    if (!traced_by || traced_by === session.connection) return;
+    traced_by = null;
+    patch(result);  // It shows what the last user may see.
+  };
 }

@@ -15,5 +15,3 @@ function draw_step({kind, name, detail, tone = '', children = []}) {
 }
 
 export const tree = step => h('div', {class: 'scroll'}, h('ul', {class: 'tree'}, draw_step(step)));
-
-export const no_subscriber = {kind: 'no subscriber', name: 'The message ends here', tone: 'warn'};

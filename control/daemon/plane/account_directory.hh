@@ -38,6 +38,10 @@ class account_directory {
   /// returns: nothing if the configuration has no such account.
   [[nodiscard]] std::optional<std::size_t> id_of(std::string_view name) const noexcept;
   [[nodiscard]] bool has(std::string_view name) const noexcept { return id_of(name).has_value(); }
+  /// returns: an empty text for an id that only a later configuration has.
+  [[nodiscard]] std::string_view name_of(std::size_t id) const noexcept {
+    return id < entries_.size() ? entries_[id].name : std::string_view();
+  }
   /// returns: the name that the account's token gives it, or else `name`.
   [[nodiscard]] std::string_view name_tag_of(std::string_view name) const noexcept;
 

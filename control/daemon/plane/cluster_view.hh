@@ -2,6 +2,7 @@
 
 #include "control/daemon/plane/gateway_view.hh"
 #include "control/daemon/plane/leaf_settings.hh"
+#include "control/daemon/plane/link_state.hh"
 #include "protocol/route/info.hh"
 
 #include <cstdint>
@@ -42,6 +43,7 @@ struct cluster_view {
   gateway_view gateways{};
   leaf_settings leaf{};
   std::vector<std::string> warnings{};  ///< sentences on messages that this cluster loses
+  std::vector<link_state> dialled{};
 };
 
 }  // namespace wirebird::control

@@ -1,5 +1,8 @@
 #include "control/daemon/plane/events.hh"
 
+#include "control/daemon/plane/abnormal_closes.hh"
+
+#include <algorithm>
 #include <utility>
 
 namespace wirebird::control {
@@ -42,6 +45,20 @@ std::vector<plane_event> event_list::stalls(std::int64_t now_ns) const {
   return recent;
 }
 
+void event_list::keep_if_abnormal(const plane_event& event) {
+  using enum plane::message_type;
+  const bool is_abnormal = event.what == closed
+                               ? !is_routine_close(event.text)
+                               : event.what == slow_consumer || event.what == publishers_stalled;
+  if (!is_abnormal) return;
+  const auto is_alike = [&event](const plane_event& one) {
+    return one.what == event.what && (one.what != closed || one.text == event.text);
+  };
+  if (std::cmp_equal(std::ranges::count_if(abnormal_, is_alike), abnormal_closes::rows_per_reason))
+    abnormal_.erase(std::ranges::find_if(abnormal_, is_alike));
+  abnormal_.push_back(event);
+}
+
 void event_list::add(plane_event event) {
   constexpr std::size_t stalls_max = 16;
   const bool is_stall = event.what == plane::message_type::publishers_stalled;
@@ -52,6 +69,7 @@ void event_list::add(plane_event event) {
 
   event.number = ++total_;
   lost_ += event.lost;
+  keep_if_abnormal(event);
   kept_.push_back(std::move(event));
   if (kept_.size() <= kept_max) return;
   // The backlog that follows a resync can be longer than this list. The resync therefore replaces

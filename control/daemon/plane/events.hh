@@ -50,6 +50,10 @@ class event_list {
   void add(plane_event);
   /// returns: the latest events, oldest first.
   [[nodiscard]] std::vector<plane_event> kept() const { return {kept_.begin(), kept_.end()}; }
+  /// returns: the latest events about slow consumers, stalls and abnormal closes, oldest first.
+  [[nodiscard]] std::vector<plane_event> abnormal() const {
+    return {abnormal_.begin(), abnormal_.end()};
+  }
   /// returns: the latest event of each connection that stalls publishers at this time.
   [[nodiscard]] std::vector<plane_event> stalls(std::int64_t now_ns) const;
   /// returns: how many events were added since the start.
@@ -61,8 +65,11 @@ class event_list {
   static constexpr std::size_t kept_max = 1024;
 
  private:
+  void keep_if_abnormal(const plane_event&);
+
   std::deque<plane_event> kept_;
-  std::deque<plane_event> stalls_;  ///< kept apart, so that other events cannot displace them
+  std::deque<plane_event> abnormal_;  ///< a bounded number for each type and reason of a close
+  std::deque<plane_event> stalls_;    ///< kept apart, so that other events cannot displace them
   std::uint64_t total_ = 0;
   std::uint64_t lost_ = 0;
 };

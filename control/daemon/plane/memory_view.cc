@@ -200,6 +200,19 @@ std::vector<plane::connection_row> memory_view::connections(std::size_t worker_i
               worker(worker_index).connection_rows);
 }
 
+std::vector<plane::connection_row> memory_view::leaves(std::size_t worker_index) const {
+  const section& where = at(plane::section_id::connections);
+  const std::size_t share = where.count / workers();
+  std::vector<plane::connection_row> found;
+  // A worker writes them behind its clients.
+  for (auto i = std::min<std::uint64_t>(worker(worker_index).connection_rows, share); i-- > 0;) {
+    const auto one = row(where, worker_index * share + i);
+    if (one && one->leaf == plane::leaf_role::none) break;
+    if (one) found.push_back(*one);
+  }
+  return found;
+}
+
 std::vector<plane::connection_row> memory_view::found(std::size_t worker_index) const {
   return rows(at(plane::section_id::found_connections), worker_index,
               worker(worker_index).found_rows);
@@ -219,27 +232,46 @@ std::vector<std::uint64_t> memory_view::histogram(plane::section_id which,
   return counts;
 }
 
-std::string memory_view::subscriptions(std::size_t worker_index, bool of_lookups) const {
-  const section& where =
-      at(of_lookups ? plane::section_id::found_subscriptions : plane::section_id::subscriptions);
-  if (worker_index >= where.count) return "";
-  const std::uint64_t size =
-      of_lookups ? worker(worker_index).found_list_bytes : worker(worker_index).list_bytes;
-  if (size % 8 != 0 || size > where.stride - plane::sequence_bytes) return "";
-  std::string bytes(size, '\0');
-  if (!plane::read_locked(record(where, worker_index), bytes.data(), size)) return "";
-  return bytes;
+bool memory_view::has_list_pieces() const noexcept {
+  const section& where = at(plane::section_id::list_pieces);
+  return where.count >= workers() && where.stride >= sizeof(plane::piece_head);
+}
+
+std::optional<plane::piece_head> memory_view::piece_head(std::size_t worker,
+                                                         std::uint64_t number) const noexcept {
+  const std::uint8_t* const found = record(at(plane::section_id::list_pieces), worker);
+  if (plane::load_word(found) != number) return std::nullopt;
+  plane::piece_head head{};
+  plane::load_words(&head, found, sizeof head);
+  return head;
+}
+
+std::string memory_view::piece(std::size_t worker, std::uint64_t bytes) const {
+  const section& where = at(plane::section_id::list_pieces);
+  std::string found(std::min(bytes / 8 * 8, where.stride - sizeof(plane::piece_head)), '\0');
+  plane::load_words(found.data(), record(where, worker) + sizeof(plane::piece_head), found.size());
+  return found;
+}
+
+std::vector<plane::response_row> memory_view::responses(std::size_t worker_index) const {
+  const std::uint64_t count = worker(worker_index).response_rows;
+  if (count == 0) return {};
+  auto found =
+      ring_rows<plane::response_row>(plane::section_id::responses, worker_index, count, count - 1);
+  std::erase_if(found, [](const plane::response_row& one) { return one.cid == 0; });
+  return found;
 }
 
 std::vector<plane::connection_row> memory_view::closed(
-    std::size_t worker_index,
-    const std::function<bool(const plane::connection_row&)>& is_wanted) const {
+    std::size_t worker_index, const std::function<bool(const plane::connection_row&)>& is_wanted,
+    std::uint64_t first) const {
   const section& where = at(plane::section_id::closed);
   const std::size_t share = where.count / workers();
   const std::uint64_t total = worker(worker_index).closed_total;
   std::vector<plane::connection_row> rows;
   if (share == 0) return rows;
-  for (std::uint64_t i = total - std::min<std::uint64_t>(total, share); i < total; ++i)
+  for (std::uint64_t i = std::max(first, total - std::min<std::uint64_t>(total, share)); i < total;
+       ++i)
     if (const auto found = row(where, worker_index * share + i % share);
         found && (!is_wanted || is_wanted(*found)))
       rows.push_back(*found);

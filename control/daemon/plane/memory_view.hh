@@ -2,6 +2,8 @@
 
 #include "control/daemon/plane/account_directory.hh"
 #include "protocol/plane/memory_layout.hh"
+#include "protocol/plane/response_layout.hh"
+#include "protocol/plane/subscription_list.hh"
 
 #include <algorithm>
 #include <array>
@@ -39,12 +41,16 @@ class memory_view {
   [[nodiscard]] std::uint64_t settings_version() const noexcept;
   /// returns: the worker's open connections as of its last refresh.
   [[nodiscard]] std::vector<protocol::plane::connection_row> connections(std::size_t worker) const;
+  /// returns: the leaf connections among those.
+  [[nodiscard]] std::vector<protocol::plane::connection_row> leaves(std::size_t worker) const;
   /// returns: the open connections that the worker's last lookups have found.
   [[nodiscard]] std::vector<protocol::plane::connection_row> found(std::size_t worker) const;
-  /// returns: the worker's closed connections, oldest first, as many as its ring holds.
+  /// returns: the worker's closed connections, oldest first, as many as its ring holds. `first`:
+  /// an earlier value of the worker's `closed_total`, before which no row is read.
   [[nodiscard]] std::vector<protocol::plane::connection_row> closed(
       std::size_t worker,
-      const std::function<bool(const protocol::plane::connection_row&)>& is_wanted = {}) const;
+      const std::function<bool(const protocol::plane::connection_row&)>& is_wanted = {},
+      std::uint64_t first = 0) const;
   /// returns: the worker's routes as of its last refresh.
   [[nodiscard]] std::vector<protocol::plane::connection_row> routes(std::size_t worker) const;
   /// returns: the same object until the accounts change, and also while they are being written.
@@ -61,9 +67,15 @@ class memory_view {
   /// or listing_time.
   [[nodiscard]] std::vector<std::uint64_t> histogram(protocol::plane::section_id which,
                                                      std::size_t worker) const;
-  /// returns: the worker's list of subscriptions as of the last refresh that wanted it, unchecked;
-  /// see protocol/plane/memory_layout.hh. Empty while the worker writes it.
-  [[nodiscard]] std::string subscriptions(std::size_t worker, bool of_lookups = false) const;
+  [[nodiscard]] bool has_list_pieces() const noexcept;
+  /// returns: nothing unless the worker has answered the message `list_subscriptions` with this
+  /// number. requires: has_list_pieces(), as the next.
+  [[nodiscard]] std::optional<protocol::plane::piece_head> piece_head(
+      std::size_t worker, std::uint64_t number) const noexcept;
+  /// `bytes`: as in that head.
+  [[nodiscard]] std::string piece(std::size_t worker, std::uint64_t bytes) const;
+  /// returns: the worker's rows of the section `responses` that are in use.
+  [[nodiscard]] std::vector<protocol::plane::response_row> responses(std::size_t worker) const;
   /// returns: those that were written of `count` rows in the worker's share of a section of
   /// protocol/plane/traffic_layout.hh. The share is a ring, in which `last` is the last row read.
   template <typename Row>
@@ -99,7 +111,7 @@ class memory_view {
   [[nodiscard]] std::optional<protocol::plane::connection_row> row(const section&,
                                                                    std::size_t index) const;
 
-  static constexpr std::size_t known_sections = 32;  ///< ids from 1
+  static constexpr std::size_t known_sections = 48;  ///< ids from 1
 
   unsigned text_wait_ms_;
   const std::uint8_t* memory_ = nullptr;

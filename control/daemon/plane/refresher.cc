@@ -10,8 +10,7 @@ namespace {
 /// returns: the field `wanted` of the message.
 std::uint64_t bits_of(const rows_wanted& wanted) noexcept {
   namespace plane = protocol::plane;
-  return (wanted.subscriptions ? plane::wanted_subscriptions : 0) |
-         (wanted.paths ? plane::wanted_paths : 0) | (wanted.open ? 0 : plane::wanted_no_rows) |
+  return (wanted.paths ? plane::wanted_paths : 0) | (wanted.open ? 0 : plane::wanted_no_rows) |
          (wanted.cache ? plane::wanted_cache : 0) | (wanted.accounts ? plane::wanted_accounts : 0) |
          (wanted.network_lists ? plane::wanted_network : 0);
 }
@@ -40,7 +39,6 @@ rows_wanted refresher::without_those_at_rest(rows_wanted wanted) const noexcept 
   const auto now = clock::now();
   if (!rows_.is_over(now) && (paths_are_there_ || !wanted.paths))
     wanted.open = wanted.paths = false;
-  if (!lists_.is_over(now)) wanted.subscriptions = false;
   return wanted;
 }
 
@@ -48,7 +46,6 @@ void refresher::start() {
   using message = protocol::plane::refresh;
   rows_wanted all;
   keys_.clear();
-  std::uint64_t lookup_bits = 0;
   // What exceeds one message waits for the next refresh.
   for (; !waiting_.empty() && served_.size() < message::lookups_max &&
          all.account_keys.size() < message::accounts_max * message::key_bytes;
@@ -56,17 +53,14 @@ void refresher::start() {
     auto& [wanted, done] = waiting_.front();
     if (wanted.lookup) {
       keys_.push_back(*wanted.lookup);
-      if (wanted.subscriptions) lookup_bits = protocol::plane::wanted_found_subscriptions;
-      wanted.open = wanted.paths = wanted.subscriptions = false;
+      wanted.open = wanted.paths = false;
     }
     all |= wanted;
     served_.push_back(std::move(done));
   }
   at_work_on_ = without_those_at_rest(std::move(all));
   give_up_at_ = clock::now() + patience;
-  // Greater than any number that this control or an earlier one has used.
-  number_ =
-      std::max(number_ + 1, static_cast<std::uint64_t>(clock::now().time_since_epoch().count()));
+  number_ = number_after(number_);
   spent_ns_.clear();
   for (std::size_t i = 0; i < memory_.workers(); ++i)
     spent_ns_.push_back(memory_.worker(i).listing_ns);
@@ -74,7 +68,7 @@ void refresher::start() {
   const std::string_view key_bytes(reinterpret_cast<const char*>(keys_.data()),
                                    keys().size_bytes());
   link_.post(encode(message{.number = number_,
-                            .wanted = bits_of(at_work_on_) | lookup_bits,
+                            .wanted = bits_of(at_work_on_),
                             .accounts = at_work_on_.account_keys,
                             .lookups = key_bytes}));
   look();
@@ -83,12 +77,10 @@ void refresher::start() {
 /// Long lists rest from now on.
 void refresher::finish() {
   std::uint64_t rows = 0;
-  std::uint64_t subscriptions = 0;
   std::uint64_t cost_ns = 0;
   for (std::size_t i = 0; i < memory_.workers(); ++i) {
     const auto record = memory_.worker(i);
     rows = std::max(rows, record.connection_rows);
-    subscriptions = std::max(subscriptions, record.subscriptions);
     cost_ns = std::max(cost_ns, record.listing_ns - std::min(record.listing_ns, spent_ns_[i]));
   }
   const auto now = clock::now();
@@ -97,7 +89,6 @@ void refresher::finish() {
     rows_.begin(now, rows, cost);
     paths_are_there_ = at_work_on_.paths;
   }
-  if (at_work_on_.subscriptions) lists_.begin(now, subscriptions, cost);
 }
 
 void refresher::look() {

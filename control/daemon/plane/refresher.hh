@@ -58,6 +58,11 @@ class refresher {
   /// During a callback: the keys of those lookups, ascending.
   [[nodiscard]] std::span<const protocol::plane::lookup_key> keys() const noexcept { return keys_; }
 
+  /// returns: a number for a message, which is greater than any of this control or an earlier one.
+  [[nodiscard]] static std::uint64_t number_after(std::uint64_t last) noexcept {
+    return std::max(last + 1, static_cast<std::uint64_t>(clock::now().time_since_epoch().count()));
+  }
+
   /// Longer than a machine stalls in normal operation.
   static constexpr auto patience = std::chrono::seconds(3);
   static constexpr auto look_every = std::chrono::microseconds(500);
@@ -75,7 +80,6 @@ class refresher {
   rows_wanted at_work_on_;
   std::vector<protocol::plane::lookup_key> keys_;
   rest rows_;
-  rest lists_;
   std::vector<std::uint64_t>
       spent_ns_;  ///< time that each worker had spent on lists when this refresh began
   bool paths_are_there_ = false;  ///< in the rows that rest

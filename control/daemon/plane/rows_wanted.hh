@@ -15,12 +15,12 @@ struct rows_wanted {
   bool open = false;                ///< open client connections
   bool paths = false;               ///< TCP figures of those connections
   bool closed = false;              ///< closed client connections
-  bool subscriptions = false;       ///< subscriptions of open connections and of routes
   bool cache = false;               ///< figures of the match caches
   bool accounts = false;            ///< statistics of each account
   bool events = false;              ///< the latest events
   bool all_new = false;             ///< no list may rest, see refresher
   bool traffic = false;             ///< the busiest subjects and clients
+  bool responses = false;           ///< how subscriptions answer requests
   std::size_t history_seconds = 0;  ///< the workers' windows of that many seconds
   bool network = false;             ///< NICs, their gateways, and clients with packet loss
   bool network_lists = false;       ///< with `network`: addresses, routes and neighbours
@@ -29,18 +29,20 @@ struct rows_wanted {
       account_keys{};  ///< accounts from tokens whose details are wanted, without separators
   /// The lists of connections are up to date, but need to have only those with this key.
   std::optional<protocol::plane::lookup_key> lookup{};
+  bool only_leaves = false;    ///< with `open`: the snapshot needs no rows of clients
+  bool only_abnormal = false;  ///< with `events`: see event_list::abnormal()
 
   [[nodiscard]] bool operator==(const rows_wanted&) const = default;
   rows_wanted& operator|=(const rows_wanted& more) {
     open = open || more.open;
     paths = paths || more.paths;
     closed = closed || more.closed;
-    subscriptions = subscriptions || more.subscriptions;
     cache = cache || more.cache;
     accounts = accounts || more.accounts;
     events = events || more.events;
     all_new = all_new || more.all_new;
     traffic = traffic || more.traffic;
+    responses = responses || more.responses;
     history_seconds = std::max(history_seconds, more.history_seconds);
     network = network || more.network;
     network_lists = network_lists || more.network_lists;

@@ -8,7 +8,6 @@
 #include <charconv>
 #include <chrono>
 #include <cstdlib>
-#include <cstring>
 #include <iterator>
 #include <utility>
 
@@ -144,17 +143,6 @@ void add_traffic_rows(snapshot& to, const memory_view& memory, std::size_t worke
       std::back_inserter(to.busy_clients));
 }
 
-/// Not with oneTBB: while its thread waits, it may begin another page, which waits for this list.
-subscription_lists in_order(std::vector<std::string> texts) {
-  subscription_lists made{std::move(texts), {}};
-  for (const std::string& list : made.texts) parse_list(list, made.entries);
-  const auto key = [](const listed_subscription& one) { return std::pair(one.cid, one.sid); };
-  std::ranges::sort(made.entries, {}, key);
-  const auto twice = std::ranges::unique(made.entries, {}, key);
-  made.entries.erase(twice.begin(), twice.end());
-  return made;
-}
-
 }  // namespace
 
 connection_names::connection_names(const protocol::plane::connection_row& row,
@@ -201,22 +189,18 @@ snapshot snapshot::take(const memory_view& memory, const rows_wanted& wanted,
     made.latency.emplace_back(memory.histogram(protocol::plane::section_id::latency, i));
     made.loops.emplace_back(memory.histogram(protocol::plane::section_id::loop_time, i));
     made.listing.emplace_back(memory.histogram(protocol::plane::section_id::listing_time, i));
-    if (wanted.open)
+    if (wanted.open && wanted.only_leaves)
+      append(made.connections, memory.leaves(i));
+    else if (wanted.open)
       append(made.connections, made.is_lookup ? memory.found(i) : memory.connections(i));
     if (wanted.closed && !made.is_lookup) append(made.closed, memory.closed(i));
     append(made.routes, memory.routes(i));
     add_traffic_rows(made, memory, i, wanted);
+    if (wanted.responses)
+      std::ranges::copy(memory.responses(i), std::back_inserter(made.responses));
     on_progress();
   }
   if (wanted.closed && made.is_lookup) add_found_closed(made, memory, sorted_keys);
-  if (wanted.subscriptions) {
-    std::vector<std::string> texts;
-    for (std::size_t i = 0; i < memory.workers(); ++i) {
-      texts.push_back(memory.subscriptions(i, made.is_lookup));
-      on_progress();
-    }
-    made.lists = std::async(std::launch::deferred, in_order, std::move(texts));
-  }
   std::ranges::sort(made.routes, {}, &protocol::plane::connection_row::cid);
   made.route_connections = merge_data_connections(made.routes);
   std::ranges::sort(made.connections, {}, &protocol::plane::connection_row::cid);
@@ -251,30 +235,9 @@ std::string_view snapshot::user_token_of(std::uint64_t cid) const {
   return found == all.end() ? std::string_view() : found->second;
 }
 
-std::span<const listed_subscription> snapshot::listed() const {
-  if (!lists.valid()) return {};
-  return lists.get().entries;
-}
-
-std::span<const listed_subscription> snapshot::listed_of(std::uint64_t cid) const {
-  const auto found = std::ranges::equal_range(listed(), cid, {}, &listed_subscription::cid);
-  return {found.begin(), found.end()};
-}
-
-void parse_list(std::string_view bytes, std::vector<listed_subscription>& to) {
-  protocol::plane::subscription_head head;
-  while (bytes.size() >= sizeof head) {
-    std::memcpy(&head, bytes.data(), sizeof head);
-    bytes.remove_prefix(sizeof head);
-    const std::uint64_t text_size =
-        std::uint64_t{head.subject_bytes} + head.queue_bytes + head.sid_bytes;
-    if (text_size > bytes.size()) return;
-    to.push_back(
-        {head.cid, head.msgs, head.max, bytes.substr(0, head.subject_bytes),
-         bytes.substr(head.subject_bytes, head.queue_bytes),
-         bytes.substr(head.subject_bytes + std::size_t{head.queue_bytes}, head.sid_bytes)});
-    bytes.remove_prefix(std::min<std::uint64_t>((text_size + 7) / 8 * 8, bytes.size()));
-  }
+const subscription_list& snapshot::listed() const {
+  if (list == nullptr) throw list_failure(list_error);
+  return *list;
 }
 
 std::uint64_t snapshot::counter(std::string_view name, std::size_t worker) const noexcept {
@@ -336,13 +299,6 @@ std::string_view snapshot::account_of(
     return all[client.account_id - 1].name;
   const std::string_view name = client.account.view();
   return name.empty() ? global_account : name;
-}
-
-std::string_view snapshot::account_of(const listed_subscription& one) const noexcept {
-  if (one.is_of_route()) return one.sid.substr(0, one.sid.find(' '));
-  const auto client =
-      std::ranges::lower_bound(connections, one.cid, {}, &protocol::plane::connection_row::cid);
-  return client != connections.end() && client->cid == one.cid ? account_of(*client) : "";
 }
 
 account_statistics& account_statistics::operator+=(

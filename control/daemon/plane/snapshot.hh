@@ -8,7 +8,9 @@
 #include "control/daemon/plane/latency_history.hh"
 #include "control/daemon/plane/memory_view.hh"
 #include "control/daemon/plane/network_view.hh"
+#include "control/daemon/plane/own_findings.hh"
 #include "control/daemon/plane/rows_wanted.hh"
+#include "control/daemon/plane/subscription_list.hh"
 #include "protocol/plane/memory_layout.hh"
 #include "protocol/plane/settings.hh"
 #include "protocol/plane/traffic_layout.hh"
@@ -48,25 +50,6 @@ struct settings : protocol::plane::server_settings {
   using protocol::plane::server_settings::server_settings;
   /// Members that are missing or malformed keep their defaults.
   [[nodiscard]] static settings parse(const std::string& json);
-};
-
-/// One subscription of a client, or of the peer of a route; texts are views into the snapshot's
-/// lists.
-struct listed_subscription {
-  std::uint64_t cid = 0;
-  std::uint64_t msgs = 0;
-  std::uint32_t max = 0;
-  std::string_view subject, queue, sid;
-  /// Then the sid is what the peer has said: account, subject and queue. A client's has no blank.
-  [[nodiscard]] bool is_of_route() const noexcept { return sid.find(' ') != sid.npos; }
-};
-/// Appends the entries of a worker's list, up to the first one that exceeds the list.
-void parse_list(std::string_view bytes, std::vector<listed_subscription>& to);
-
-/// The subscriptions of all workers.
-struct subscription_lists {
-  std::vector<std::string> texts;            ///< per worker
-  std::vector<listed_subscription> entries;  ///< by connection and sid, each once
 };
 
 /// The lines of protocol/plane/user_tokens.hh of all workers.
@@ -129,10 +112,13 @@ struct snapshot {
   std::vector<protocol::plane::connection_row> routes;  ///< figures of its routes, by id
   /// The connections with FLOW one by one, by route and worker. `routes` has their sums.
   std::vector<protocol::plane::connection_row> route_connections;
-  /// See listed(). The first page that reads them puts them in order, on its own thread: for
-  /// hundreds of thousands, the loop would be silent for too long.
-  std::shared_future<subscription_lists> lists;
-  std::shared_future<user_token_lists> user_tokens;     ///< likewise; see user_token_of()
+  std::vector<protocol::plane::response_row> responses;  ///< if rows_wanted has them
+  /// The subscriptions that the page's plan has chosen, or the reason why they are missing.
+  std::shared_ptr<const subscription_list> list;
+  std::string list_error = late_list_error;
+  bool streams_list = false;  ///< see stream_with_lists()
+  /// The first page that reads them indexes them, on its own thread. See user_token_of().
+  std::shared_future<user_token_lists> user_tokens;
   std::map<std::string, std::uint64_t> requests;        ///< pages served, by path
   std::map<std::string, std::uint64_t> login_refusals;  ///< of monitoring, by reason
   std::vector<plane_event> events;                      ///< if rows_wanted has them, oldest first
@@ -148,6 +134,9 @@ struct snapshot {
   bool is_engine_silent = false;
   /// The JSON object `feature_flags` of the storage engine; empty if the engine has reported none.
   std::string engine_feature_flags;
+  std::shared_ptr<const own_findings> findings;  ///< may be null
+  /// The slow consumers that were closed in the last minute, newest first.
+  std::vector<protocol::plane::connection_row> closed_slow;
 
   [[nodiscard]] bool is_engine_down() const noexcept {
     return server.engine.is_on() && (server.engine.id.empty() || is_engine_silent);
@@ -157,10 +146,8 @@ struct snapshot {
   [[nodiscard]] static snapshot take(
       const memory_view&, const rows_wanted&, const std::function<void()>& on_progress = [] {},
       std::span<const protocol::plane::lookup_key> sorted_keys = {});
-  /// returns: all subscriptions by connection and sid, if rows_wanted has them.
-  [[nodiscard]] std::span<const listed_subscription> listed() const;
-  /// returns: the subscriptions of that client or route, if rows_wanted has them.
-  [[nodiscard]] std::span<const listed_subscription> listed_of(std::uint64_t cid) const;
+  /// throws: list_failure without a `list`.
+  [[nodiscard]] const subscription_list& listed() const;
   /// returns: the JSON object about a client's token, if rows_wanted has them; else an empty text.
   [[nodiscard]] std::string_view user_token_of(std::uint64_t cid) const;
   [[nodiscard]] connection_names names_of(const protocol::plane::connection_row& row) const {
@@ -186,9 +173,9 @@ struct snapshot {
   [[nodiscard]] account_statistics statistics_of(std::string_view account) const noexcept;
   /// returns: the name of a client's account; `$G` before its login.
   [[nodiscard]] std::string_view account_of(const protocol::plane::connection_row&) const noexcept;
-  /// returns: the name of a subscription's account; empty if its client has no row.
-  /// requires: rows_wanted had `open`.
-  [[nodiscard]] std::string_view account_of(const listed_subscription&) const noexcept;
+  [[nodiscard]] std::string_view account_of(const listed_subscription& one) const noexcept {
+    return accounts->name_of(one.account_id);
+  }
   /// returns: the figures of a route; all zero if it is too new.
   [[nodiscard]] protocol::plane::connection_row route(std::uint64_t id) const noexcept;
   /// One worker's value; 0 for an unknown counter.

@@ -13,6 +13,10 @@ namespace {
 // In ticks.
 constexpr std::uint64_t round_interval = 2;
 constexpr std::uint64_t silence_max = 12;
+/// Ten minutes. The server closes a frozen client sooner, unless its PINGs are rare.
+constexpr std::uint64_t silent_listing_max = 3000;
+/// The same for an instance that has never answered on its own subject, which may be a false claim.
+constexpr std::uint64_t unconfirmed_listing_max = 150;
 /// So long a withdrawn permission may go unnoticed.
 constexpr std::uint64_t check_interval = 10;
 /// Each refusal is a line in the server's log.
@@ -41,13 +45,15 @@ void catalogue::tick() {
   if (!broker_.is_logged_in()) return;
   ++now_;
   for (auto each = entries_.begin(); each != entries_.end();) {
-    const entry& one = each->second;
-    if (now_ - one.heard_at >= silence_max) {
+    entry& one = each->second;
+    if (now_ - one.heard_at >= (one.was_confirmed ? silent_listing_max : unconfirmed_listing_max)) {
       each = drop(each);
       continue;
     }
+    if (is_silent(one)) one.is_confirmed = false;
     // The broker tells a stopped instance from a slow one: its subject has no responders.
-    const bool has_missed_round = one.heard_at < last_round_ && !one.is_forbidden;
+    const bool has_missed_round =
+        one.heard_at < last_round_ && !one.is_forbidden && !is_silent(one);
     const bool awaits_confirmation = !one.is_confirmed && one.check != 0;
     if ((has_missed_round && !awaits_confirmation) || now_ >= one.check_at) check(each);
     ++each;
@@ -83,17 +89,19 @@ void catalogue::on_answer_to_all(const requester::answer& one, clock::time_point
   auto found = entries_.find(key_of(*said));
   const bool is_new = found == entries_.end();
   if (is_new) {
-    if (entries_.size() >= instances_max || !has_room(one.body.size())) {
+    if (!has_room(one.body.size(), 1)) {
       ++omitted_;
       return;
     }
     found = entries_.try_emplace(key_of(*said)).first;
+    account_for({}, {.instances = 1});
   }
   entry& known = found->second;
   // Any service can claim any name here. The next tick asks the instance itself.
   if (known.is_confirmed && !is_reached_alike(known.said, *said)) return;
+  const bool needs_check = is_new || is_silent(known);
   store(known, std::move(*said), one.body.size(), asked_at);
-  if (is_new) check(found);
+  if (needs_check) check(found);
 }
 
 void catalogue::check(table::iterator which) {
@@ -116,6 +124,7 @@ void catalogue::on_checked(table::iterator which, const requester::answer& one,
   std::optional<service_instance> said = instance_in(one);
   known.is_confirmed = said && key_of(*said) == which->first &&
                        (one.body.size() <= known.bytes || has_room(one.body.size() - known.bytes));
+  known.was_confirmed = known.was_confirmed || known.is_confirmed;
   if (known.is_confirmed)
     store(known, std::move(*said), one.body.size(), asked_at);
   else if (one.kind == requester::outcome::no_responders)
@@ -143,14 +152,32 @@ void catalogue::judge_address(entry& one) const {
                                  is_loopback(host_port::parse(one.said.http).host);
 }
 
-bool catalogue::has_room(std::size_t bytes) const noexcept {
-  return bytes_ + bytes <= all_stats_bytes_max;
+bool catalogue::is_silent(const entry& one) const noexcept {
+  return now_ - one.heard_at >= silence_max;
+}
+
+bool catalogue::has_room(std::size_t bytes, std::size_t instances) const noexcept {
+  const auto fits = [this](std::size_t catalogue_usage::* part, std::size_t more,
+                           std::size_t most) {
+    const std::size_t own = own_.*part + more;
+    return more == 0 || (shared_ == nullptr ? own : own + shared_->*part + more) <= most;
+  };
+  return fits(&catalogue_usage::bytes, bytes, all_stats_bytes_max) &&
+         fits(&catalogue_usage::instances, instances, instances_max);
+}
+
+void catalogue::account_for(const catalogue_usage& before, const catalogue_usage& after) noexcept {
+  for (catalogue_usage* const each : {&own_, shared_}) {
+    if (each == nullptr) continue;
+    each->instances += after.instances - before.instances;
+    each->bytes += after.bytes - before.bytes;
+  }
 }
 
 void catalogue::store(entry& into, service_instance said, std::size_t bytes,
                       clock::time_point asked_at) {
   if (bytes > into.bytes && !has_room(bytes - into.bytes)) return;
-  bytes_ += bytes - std::exchange(into.bytes, bytes);
+  account_for({.bytes = std::exchange(into.bytes, bytes)}, {.bytes = bytes});
   into.said = std::move(said);
   into.said.rtt_us =
       static_cast<std::uint64_t>((clock::now() - asked_at) / std::chrono::microseconds(1));
@@ -161,13 +188,17 @@ void catalogue::store(entry& into, service_instance said, std::size_t bytes,
 catalogue::table::iterator catalogue::drop(table::iterator which) {
   broker_.forget(which->second.check);
   broker_.forget(which->second.local_check);
-  bytes_ -= which->second.bytes;
+  account_for({1, which->second.bytes}, {});
   return entries_.erase(which);
 }
 
 std::vector<service_instance> catalogue::all() const {
   std::vector<service_instance> found;
-  for (const auto& [key, each] : entries_) found.push_back(each.said);
+  for (const auto& [key, each] : entries_) {
+    found.push_back(each.said);
+    if (is_silent(each))
+      found.back().silent_ms = (now_ - each.heard_at) * std::uint64_t{tick_time.count()};
+  }
   return found;
 }
 

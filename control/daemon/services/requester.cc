@@ -1,6 +1,7 @@
 #include "control/daemon/services/requester.hh"
 
 #include "control/process/own_log.hh"
+#include "protocol/catalogue_inbox.hh"
 #include "protocol/credentials/secret_file.hh"
 #include "protocol/headers.hh"
 #include "protocol/json_reader.hh"
@@ -64,12 +65,35 @@ requester::requester(const services_settings& settings, end_receiver tell_end)
   local_inbox_ += '.';
 }
 
+requester::requester(std::uint64_t max_control_line, end_receiver tell_end)
+    : on_end_(std::move(tell_end)),
+      inbox_(protocol::catalogue_inbox_prefix),
+      max_control_line_(max_control_line) {
+  append_hex(inbox_, random_.next());
+  inbox_ += '.';
+}
+
+requester::~requester() {
+  if (broker_ == nullptr) return;
+  // Its pending operations keep the client alive for a while.
+  broker_->report_to({[](std::string_view) {}, [](std::string_view) {}, [] {}});
+  open_.clear();
+  std::exchange(broker_, nullptr)->end();
+}
+
 void requester::connect(broker_client::socket connected) {
   broker_ = std::make_shared<broker_client>(
       std::move(connected), [this](const broker_client::message& one) { on_message(one); });
-  broker_->log_in(login_, {.on_info = [this](std::string_view text) { on_info(text); },
-                           .on_error = [this](std::string_view text) { on_error(text); },
-                           .on_end = [this] { on_end(); }});
+  broker_client::user_events events{.on_info = [this](std::string_view text) { on_info(text); },
+                                    .on_error = [this](std::string_view text) { on_error(text); },
+                                    .on_end = [this] { on_end(); }};
+  if (login_.empty()) {
+    // Longer than a catalogue accepts, so that it can count such answers.
+    broker_->accept_messages_up_to(2 * broker_client::request_bytes_max);
+    broker_->report_to(std::move(events));
+  } else {
+    broker_->log_in(login_, std::move(events));
+  }
   std::vector<std::string> inboxes{inbox_ + "*"};
   if (!local_inbox_.empty()) inboxes.push_back(local_inbox_ + "*");
   broker_->start(inboxes);

@@ -14,8 +14,8 @@
 
 namespace wirebird::control {
 
-/// Sends requests as an ordinary client of the broker, with the login of the settings. On the loop
-/// of the services process.
+/// Sends requests as an ordinary client of the broker, with the login of the settings, or on
+/// a connection of the catalogue, which needs none. On the loop of the services process.
 class requester {
  public:
   enum class outcome : std::uint8_t {
@@ -37,6 +37,11 @@ class requester {
 
   /// Reads the files with secrets; one that cannot be read costs a line in the log.
   requester(const services_settings&, end_receiver);
+  /// For connections of the catalogue (protocol::plane::connect_catalogue).
+  requester(std::uint64_t max_control_line, end_receiver);
+
+  /// Closes the connection, and calls nothing.
+  ~requester();
 
   /// Logs in. requires: not is_connected().
   void connect(broker_client::socket);
@@ -74,7 +79,7 @@ class requester {
   /// Tells the requests to this subject; empty: all.
   void fail(std::string_view subject, outcome);
 
-  std::string login_;  ///< the JSON of CONNECT
+  std::string login_;  ///< the JSON of CONNECT; empty: none is sent
   end_receiver on_end_;
   random_words random_;
   std::string inbox_ = "_INBOX.";  ///< ends with a point; a ticket follows

@@ -1,6 +1,7 @@
 #include "control/daemon/services_process/process.hh"
 
 #include "control/daemon/gateway/server.hh"
+#include "control/daemon/services/account_catalogues.hh"
 #include "control/daemon/services/catalogue.hh"
 #include "control/os/child_process.hh"
 #include "control/process/own_log.hh"
@@ -65,28 +66,42 @@ class services_process {
 
   void receive() {
     control_.async_wait(descriptor::wait_read, [this](boost::system::error_code error) {
-      std::array<char, 1> letter{};
-      const received_packet got = receive_packet(control_.native_handle(), letter);
+      std::array<char, services_packet::bytes_max> packet;
+      const received_packet got = receive_packet(control_.native_handle(), packet);
       if (error || got.size == 0) return loop_.stop();
-      if (letter[0] == services_packet::reloaded &&
+      if (got.size < 0) return receive();
+      const std::string_view text(packet.data() + 1, static_cast<std::size_t>(got.size - 1));
+      if (packet[0] == services_packet::accounts) accounts_.watch(watched_accounts::parse(text));
+      if (packet[0] == services_packet::reloaded &&
           (!broker_.is_logged_in() || secret_versions() != read_versions_))
         renew_login();
-      for (const int each : got.descriptors) take(letter[0], each);
+      for (const int each : got.descriptors) take(packet[0], text, each);
       receive();
     });
   }
 
-  void take(char purpose, int given) {
+  void take(char purpose, std::string_view digits, int given) {
+    const boost::asio::generic::stream_protocol local(AF_UNIX, 0);
     if (purpose == protocol::plane::connection_as_client && !broker_.is_connected())
-      broker_.connect({loop_, boost::asio::generic::stream_protocol(AF_UNIX, 0), given});
+      broker_.connect({loop_, local, given});
+    else if (purpose == protocol::plane::connection_of_catalogue)
+      accounts_.connect(services_packet::account_in(digits), {loop_, local, given});
     else if (purpose == protocol::plane::listener_of_gateway && !gateway_)
       gateway_.emplace(loop_, given, settings_, broker_, catalogue_);
     else
       close(given);  // it was asked for twice
   }
 
+  [[nodiscard]] std::uint64_t omitted_answers() const noexcept {
+    return catalogue_.omitted() + accounts_.omitted_answers();
+  }
+  /// Whether the gateway's account is listed through the login, which also knows its counts.
+  [[nodiscard]] bool uses_login() const noexcept {
+    return settings_.logs_in && login_error_.empty();
+  }
+
   void report_omitted() {
-    const std::uint64_t omitted = catalogue_.omitted() - logged_omissions_;
+    const std::uint64_t omitted = omitted_answers() - logged_omissions_;
     if (omitted == 0 || clock::now() < omitted_report_at_) return;
     logged_omissions_ += omitted;
     omitted_report_at_ = clock::now() + std::chrono::minutes(1);
@@ -98,6 +113,7 @@ class services_process {
     catalogue_.clear();
     if (!error.empty() && error != last_error_) log_.write("services: the broker says: " + error);
     last_error_ = error;
+    if (!was_logged_in && !error.empty()) login_error_ = error;
     if (was_logged_in)
       login_at_ = {};
     else if (secret_versions() != read_versions_)
@@ -116,11 +132,13 @@ class services_process {
   }
 
   void tick() {
-    if (!broker_.is_connected() && !broker_.is_leaving() && clock::now() >= login_at_ &&
-        send_packet(services_packet::wants_client, ""))
+    if (settings_.logs_in && !broker_.is_connected() && !broker_.is_leaving() &&
+        clock::now() >= login_at_ && send_packet(services_packet::wants_client, ""))
       login_at_ = clock::now() + login_pause;
     if (settings_.has_gateway && !gateway_) send_packet(services_packet::wants_listener, "");
     catalogue_.tick();
+    if (catalogue_.is_complete()) login_error_.clear();
+    accounts_.tick(!uses_login());
     report_omitted();
     if (unsent_.empty()) report();
     timer_.expires_after(catalogue::tick_time);
@@ -129,11 +147,12 @@ class services_process {
 
   void report() {
     services_report made;
-    made.is_complete = catalogue_.is_complete();
-    made.prefix = settings_.prefix;
-    made.instances = catalogue_.all();
-    made.omitted_answers = catalogue_.omitted();
+    made.is_complete = uses_login() ? catalogue_.is_complete() : accounts_.is_complete();
+    made.login_error = login_error_;
+    if (uses_login()) made.instances = catalogue_.all();
+    made.omitted_answers = omitted_answers();
     if (gateway_) gateway_->add_figures(made);
+    accounts_.add_to(made);
     report_ = made.to_json();
     unsent_ = report_;
     send_report();
@@ -165,9 +184,13 @@ class services_process {
   const std::array<file_version, 2> read_versions_ = secret_versions();
   requester broker_;
   catalogue catalogue_{broker_, settings_};
+  account_catalogues accounts_{settings_, [this](std::uint32_t id) {
+                                 send_packet(services_packet::wants_account, std::to_string(id));
+                               }};
   std::optional<gateway::server> gateway_;
   clock::time_point login_at_{};  ///< of the next attempt
   std::string last_error_;
+  std::string login_error_;  ///< from a refused login until a later one has worked
   std::string report_;
   std::string_view unsent_;  ///< the rest of it
   clock::time_point omitted_report_at_{};

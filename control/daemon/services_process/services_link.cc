@@ -3,6 +3,7 @@
 #include "control/daemon/services_process/process.hh"
 #include "control/process/helper_process.hh"
 #include "control/process/packet.hh"
+#include "protocol/plane/messages.hh"
 
 #include <array>
 #include <chrono>
@@ -16,8 +17,8 @@ namespace wirebird::control {
 namespace {
 
 constexpr unsigned silent_seconds_max = 10;
-/// More than a full catalogue needs.
-constexpr std::size_t report_bytes_max = 32 * 1024 * 1024;
+/// More than the full catalogues need.
+constexpr std::size_t report_bytes_max = 64 * 1024 * 1024;
 
 }  // namespace
 
@@ -31,8 +32,15 @@ services_link::services_link(boost::asio::io_context& loop, const services_setti
   watch();
 }
 
-void services_link::pass(char purpose, int descriptor) {
-  if (!send_packet(socket_.native_handle(), {&purpose, 1}, descriptor)) callbacks_.on_end();
+void services_link::pass(std::string_view purpose, int descriptor) {
+  // Many accounts may connect at once and fill the socket. The process asks for them again.
+  if (!send_packet(socket_.native_handle(), purpose, descriptor) &&
+      !purpose.starts_with(protocol::plane::connection_of_catalogue))
+    callbacks_.on_end();
+}
+
+void services_link::tell_accounts(const std::string& text) {
+  static_cast<void>(send_packet(socket_.native_handle(), services_packet::accounts + text));
 }
 
 void services_link::on_reload() {
@@ -56,6 +64,8 @@ void services_link::take(char kind, std::string_view text) {
   silent_seconds_ = 0;
   if (kind == services_packet::wants_client) return callbacks_.on_wants_client();
   if (kind == services_packet::wants_listener) return callbacks_.on_wants_listener();
+  if (kind == services_packet::wants_account)
+    return callbacks_.on_wants_account(services_packet::account_in(text));
   pieces_ += text;
   if (kind == services_packet::report_end)
     report_ = std::make_shared<std::string>(std::exchange(pieces_, {}));

@@ -20,6 +20,8 @@ class services_link {
   struct callbacks {
     /// The process needs a connection to the broker.
     std::function<void()> on_wants_client;
+    /// It needs a connection for the catalogue of this account.
+    std::function<void(std::uint32_t account_id)> on_wants_account;
     /// It needs the gateway's listening socket.
     std::function<void()> on_wants_listener;
     /// It has ended or is silent, and the sandbox allows no other one.
@@ -29,8 +31,10 @@ class services_link {
   /// requires: this process has one thread and is not in its sandbox yet.
   services_link(boost::asio::io_context&, const services_settings&, callbacks);
 
-  /// Passes on a copy of a descriptor that wirebird has sent with the letter `purpose`.
-  void pass(char purpose, int descriptor);
+  /// Passes on a copy of a descriptor that wirebird has sent with the text `purpose`.
+  void pass(std::string_view purpose, int descriptor);
+  /// `text`: of a watched_accounts. The packet may be lost, so the caller repeats it.
+  void tell_accounts(const std::string& text);
   void on_reload();
 
   [[nodiscard]] const services_settings& settings() const noexcept { return settings_; }

@@ -140,6 +140,10 @@ page_plan plan_engine_runtime(std::string_view name, request_options options,
 
 /// Puts a page into the envelope.
 page_plan in_envelope(page_plan shown, request_options options, message_context& context) {
+  if (shown.lists)
+    shown.lists = [choose = std::move(shown.lists), options](const snapshot& from) {
+      return options.names(from) ? choose(from) : std::nullopt;
+    };
   return {shown.rows,
           [render = std::move(shown.render), options = std::move(options),
            &context](const snapshot& from) -> page {
@@ -154,7 +158,7 @@ page_plan in_envelope(page_plan shown, request_options options, message_context&
               return {.body = envelope(from, ++context.number, "null", error)};
             }
           },
-          shown.is_short, shown.engine};
+          shown.is_short, shown.engine, std::move(shown.lists)};
 }
 
 page_plan plan_idz(request_options options) {

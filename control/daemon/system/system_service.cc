@@ -246,7 +246,7 @@ void system_service::answer(const requester& to, const std::string& subject,
   const rows_wanted& rows = plan->rows;
   const bool names_id = rows.lookup && *rows.lookup < protocol::plane::name_key_bit;
   // An account renders one list at a time, which leaves the second thread to the others.
-  const bool is_list = rows.subscriptions || ((rows.open || rows.closed) && !names_id);
+  const bool is_list = plan->lists || ((rows.open || rows.closed) && !names_id);
   const std::shared_ptr<const engine_query> engine = plan->engine;
   const auto on_page = [respond](page made) { respond(std::move(made.body)); };
   if (!engine || engine->name != "PROFILEZ")

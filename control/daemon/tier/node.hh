@@ -1,6 +1,7 @@
 #pragma once
 
 #include "control/daemon/monitor/traffic/history.hh"
+#include "control/daemon/tier/leaf_roll.hh"
 
 #include <array>
 #include <chrono>
@@ -8,7 +9,9 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace wirebird::control::tier {
@@ -18,6 +21,11 @@ struct moment {
   std::chrono::steady_clock::time_point steady{};
   std::int64_t wall_ns = 0;  ///< since 1970
 };
+
+[[nodiscard]] inline moment read_clocks() {
+  const std::chrono::nanoseconds wall = std::chrono::system_clock::now().time_since_epoch();
+  return {std::chrono::steady_clock::now(), wall.count()};
+}
 
 enum class node_state : std::uint8_t {
   up,
@@ -44,6 +52,31 @@ struct node_link {
 struct link_report {
   std::map<std::string, node_link> by_peer;  ///< by the id of the other node
   moment time;
+};
+
+/// A link that a server should have, or has had until recently.
+struct down_link {
+  std::string kind{};  ///< route, gateway or leaf
+  std::string from{};  ///< id of that server
+  std::string to{};    ///< id of the other end; empty if it is unknown
+  std::string name{};  ///< of the other cluster or the leaf node, or the addresses that are dialled
+  std::string account{};
+  std::string error{};
+  std::int64_t since_ns = 0;  ///< 0: unknown
+  bool is_configured = false;
+  bool has_never_connected = false;
+  bool is_accepted = false;  ///< a leaf node had dialled that server
+};
+
+/// What a server's answers say about the links that it should have; see down_links.hh.
+struct link_facts {
+  bool is_reported = false;  ///< its NODEZ has the next two, so the rest need not be compared
+  std::vector<down_link> dialled_down;
+  leaf_roll::times lost_leaves;
+  std::set<std::string> gateways;  ///< the clusters in its configuration
+  std::set<std::string> connected_gateways;
+  std::string first_remote;  ///< an address of its first leaf remote
+  leaf_roll leaves;
 };
 
 /// Which viewers a server's own monitoring port would admit.
@@ -90,7 +123,17 @@ struct node {
   std::map<std::string, std::string> members{};  ///< of its object in /tierz, as JSON
   std::optional<traffic_counts> counts{};
   std::deque<history_point> history{};  ///< from STATSZ, for a server without /historyz
+  link_facts wanted_links{};
+  std::string findings{};  ///< JSON of those that it has made itself; empty if it makes none
+  /// When it last answered each kind of request that a round makes.
+  std::map<std::string, std::chrono::steady_clock::time_point, std::less<>> answer_times{};
 
+  /// Whether its answer to this kind of request is recent enough to describe the present. Rounds
+  /// ask for some kinds only every 1.5 s, and a hung storage engine delays some answers by 2 s.
+  [[nodiscard]] bool has_answered(std::string_view request, moment now) const {
+    const auto found = answer_times.find(request);
+    return found != answer_times.end() && now.steady - found->second < std::chrono::seconds(6);
+  }
   [[nodiscard]] bool is_gone() const noexcept {
     return state == node_state::lost || state == node_state::left;
   }

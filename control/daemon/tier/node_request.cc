@@ -41,6 +41,10 @@ constexpr std::array<node_endpoint, 17> node_endpoints{{
 
 }  // namespace
 
+bool is_subject_token(std::string_view id) noexcept {
+  return id.find_first_of(" \t\r\n.*>") == std::string_view::npos;
+}
+
 bool is_listed_by_jsz(const node& of, const query& asked) {
   return asked.text("endpoint") == "streamz" && !of.serves_streamz;
 }
@@ -55,8 +59,7 @@ node_request request_for_endpoint(const node& of, const query& asked) {
   }
   if (found->is_wirebird_only && !of.has_insight())
     throw bad_query(of.name + " does not serve " + name + " to other servers");
-  // The id is a peer's text, and becomes part of a protocol line.
-  if (of.id.find_first_of(" \t\r\n.*>") != std::string::npos)
+  if (!is_subject_token(of.id))
     throw bad_query("the id of " + of.name + " cannot be part of a subject");
   if (is_listed_by_jsz(of, asked))
     return {"$SYS.REQ.SERVER." + of.id + ".JSZ", streams::listing_options(true)};

@@ -1,20 +1,17 @@
 #include "control/daemon/tier/observer.hh"
 
 #include "control/daemon/system/requests.hh"
+#include "control/daemon/tier/peer_search.hh"
 #include "control/daemon/tier/peer_secrets.hh"
 #include "control/daemon/tier/reports.hh"
 
 #include <charconv>
+#include <memory>
 #include <utility>
 
 namespace wirebird::control::tier {
 
 namespace {
-
-moment read_clocks() {
-  const std::chrono::nanoseconds wall = std::chrono::system_clock::now().time_since_epoch();
-  return {std::chrono::steady_clock::now(), wall.count()};
-}
 
 page refusal(unsigned status, std::string text) {
   return {.status = status,
@@ -33,8 +30,31 @@ observer::observer(boost::asio::io_context& loop, const std::string& server_id,
       round_timer_(loop),
       tick_timer_(loop),
       // Above the numbers of an earlier control, whose answers may still arrive.
-      last_number_(static_cast<std::uint64_t>(clock::now().time_since_epoch().count())) {
+      last_number_(static_cast<std::uint64_t>(clock::now().time_since_epoch().count())),
+      census_(census_actions()) {
   tick();
+}
+
+stream_census::actions observer::census_actions() {
+  const auto subject = [](const std::string& id, const char* kind) {
+    return "$SYS.REQ.SERVER." + id + "." + kind;
+  };
+  return {.ask_for_totals =
+              [this, subject](const std::string& id) {
+                if (!is_subject_token(id)) return;
+                send_to(id, {subject(id, "JSZ"), ""}, std::nullopt, [this, id](const page& answer) {
+                  if (answer.status == 200) census_.on_totals(id, answer.body, read_clocks());
+                });
+              },
+          .read_list =
+              [this, subject](const std::string& id) {
+                // These two say which viewers may see the list.
+                for (const char* kind : {"VARZ", "NODEZ"})
+                  dependencies_.publish(subject(id, kind), "", inbox_ + kind);
+                send_to(id, {subject(id, "JSZ"), streams::listing_options(true)},
+                        streams::selection(query("limit=1")), [](const page&) {});
+              },
+          .forget_list = [this](const std::string& id) { samples_.erase(id); }};
 }
 
 void observer::tick() {
@@ -44,10 +64,8 @@ void observer::tick() {
     open_.extract(open_.begin())
         .mapped()
         .user(refusal(504, "the node has not answered in time, or its answer is above 2 MiB"));
-  std::erase_if(samples_, [&now](const auto& each) {
-    const std::chrono::milliseconds age(now.wall_ns / 1'000'000 - each.second.time_ms);
-    return age > std::chrono::minutes(5);
-  });
+  std::erase_if(samples_, [this](const auto& each) { return roster_.find(each.first) == nullptr; });
+  if (roster_.nodes().size() > 1) census_.on_tick(roster_, dependencies_.has_engine(), now);
   tick_timer_.expires_after(std::chrono::seconds(1));
   tick_timer_.async_wait([this](boost::system::error_code error) {
     if (!error) tick();
@@ -64,10 +82,12 @@ void observer::on_message(const broker_client::message& one) {
 }
 
 void observer::on_request(const query& asked, const viewer& asking, respond user) {
-  if (awaited_ == 0 && clock::now() - round_at_ < round_lifetime)
-    return answer(asked, asking, user);
-  waiting_.emplace_back(
-      [this, asked, asking, user = std::move(user)] { answer(asked, asking, user); });
+  after_round([this, asked, asking, user = std::move(user)] { answer(asked, asking, user); });
+}
+
+void observer::after_round(std::function<void()> user) {
+  if (awaited_ == 0 && clock::now() - round_at_ < round_lifetime) return user();
+  waiting_.push_back(std::move(user));
   if (awaited_ == 0) begin_round();
 }
 
@@ -137,15 +157,29 @@ void observer::ask_node(const query& asked, const viewer& asking, const respond&
   const node_request request = request_for_endpoint(*target, asked);
   std::optional<streams::selection> listing;
   if (is_listed_by_jsz(*target, asked)) listing.emplace(asked);
+  if (std::optional<std::string> remembered = last_streams(*target, asked))
+    return user({.body = std::move(*remembered)});
   if (target->is_gone()) return user(refusal(502, target->name + " is not connected"));
+  // The workers themselves search the subscriptions.
+  if (!lists::list_query::is_in(asked) || asked.text("endpoint") == "subsz")
+    return send_to(target->id, request, listing, user);
+  const auto send = [this, id = target->id, listing](const node_request& one, const respond& next) {
+    send_to(id, one, listing, next);
+  };
+  const bool is_whole = listing || asked.text("endpoint") == "accstatz";
+  std::make_shared<peer_search>(asked, request, is_whole, send, user)->start();
+}
+
+void observer::send_to(const std::string& node_id, const node_request& request,
+                       std::optional<streams::selection> listing, const respond& user) {
   if (open_.size() == node_requests_max)
     return user(refusal(503, "too many requests wait for other nodes"));
   const std::uint64_t number = ++last_number_;
-  const bool is_self = target->id == roster_.own_id();
+  const bool is_self = node_id == roster_.own_id();
   if (!is_self &&
       !dependencies_.publish(request.subject, request.body, inbox_ + std::to_string(number)))
     return user(refusal(503, "this server cannot send requests in the system account now"));
-  open_[number] = {target->id, clock::now() + node_timeout, user, std::move(listing)};
+  open_[number] = {node_id, clock::now() + node_timeout, user, std::move(listing)};
   if (is_self)
     ask_self(request,
              [this, number](const page& response) { on_node_answer(number, response.body); });
@@ -161,6 +195,17 @@ void observer::on_node_answer(std::uint64_t number, std::string_view json) {
   if (!opened->error.empty()) return open.user(refusal(400, opened->error));
   if (open.listing) return open.user({.body = list_streams(open, json)});
   open.user({.body = without_secrets(*asked, std::move(opened->data), dependencies_.own_users())});
+}
+
+std::optional<std::string> observer::last_streams(const node& of, const query& asked) const {
+  const auto found = samples_.find(of.id);
+  const bool is_down = of.is_gone() || of.state == node_state::silent;
+  if (asked.text("endpoint") != "streamz" || !is_down || found == samples_.end())
+    return std::nullopt;
+  std::string whole = streams::render_streamz(found->second, streams::selection(asked), of.id,
+                                              read_clocks().wall_ns, true);
+  if (!lists::list_query::is_in(asked)) return whole;
+  return lists::json_selection("streamz", asked).applied_to(whole);
 }
 
 std::string observer::list_streams(const open_request& open, std::string_view jsz) {

@@ -1,6 +1,7 @@
 #include "control/daemon/tier/reports.hh"
 
 #include "control/common/networks.hh"
+#include "control/daemon/tier/down_links.hh"
 #include "protocol/json_access.hh"
 #include "protocol/plane/traffic_layout.hh"
 #include "protocol/statsz_role.hh"
@@ -24,6 +25,7 @@ namespace json = boost::json;
 
 /// Longer documents are left out, which bounds the roster's memory.
 constexpr std::size_t member_bytes_max = 128 * 1024;
+constexpr std::size_t findings_bytes_max = 4 * member_bytes_max;
 constexpr std::size_t counted_links_max = 256;
 
 void keep(node& in, const std::string& key, const json::value& value) {
@@ -119,6 +121,10 @@ void read_nodez(node& of, json::value nodez) {
   for (const json::value& each : list_at(nodez, list)) of.access.allowed->push_back(name_at(each));
   nodez.get_object().erase("monitor_allow");
   nodez.get_object().erase("monitor_login_allow");
+  const json::value& findings = json_at(nodez, "/findings");
+  of.findings = findings.is_object() ? json::serialize(findings) : "";
+  if (of.findings.size() > findings_bytes_max) of.findings.clear();
+  nodez.get_object().erase("findings");
   of.serves_streamz = json_at(nodez, "/engine").is_object();
   keep(of, "status", nodez);
 }
@@ -260,6 +266,9 @@ void read_report(roster& all, std::string_view kind, std::string_view document, 
   const json::value& data = json_at(whole, "/data");
   // A node that is gone may lose its place in the roster while its links are read.
   if (!data.is_object() || from->is_gone()) return;
+  for (const char* each : {"VARZ", "NODEZ", "TRAFFICZ", "LEAFZ", "GATEWAYZ"})
+    if (kind == each) from->answer_times[each] = now.steady;
+  read_link_facts(*from, kind, data, now);
   if (kind == "VARZ") read_varz(*from, data);
   if (kind == "NODEZ") read_nodez(*from, data);
   if (kind == "TRAFFICZ") {

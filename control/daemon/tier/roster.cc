@@ -18,14 +18,13 @@ node_state state_of(const node& one, bool is_linked, moment now) {
   return is_silent ? node_state::silent : node_state::up;
 }
 
-/// A node with a clustered storage engine has a suffix on routes.
+}  // namespace
+
 std::string_view configured_name(std::string_view name) {
   if (name.ends_with(protocol::broker_name_suffix))
     name.remove_suffix(protocol::broker_name_suffix.size());
   return name;
 }
-
-}  // namespace
 
 roster::roster(std::string own_id, moment now) : own_id_(std::move(own_id)) {
   nodes_[own_id_] = {.id = own_id_, .since_ns = now.wall_ns};

@@ -13,6 +13,9 @@
 
 namespace wirebird::control::tier {
 
+/// returns: the name without the suffix that a node with a clustered storage engine has on routes.
+[[nodiscard]] std::string_view configured_name(std::string_view name);
+
 struct node_event {
   std::uint64_t number = 0;
   std::int64_t time_ns = 0;

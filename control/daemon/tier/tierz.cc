@@ -3,6 +3,7 @@
 #include "control/common/go_text.hh"
 #include "control/common/json_text.hh"
 #include "control/common/networks.hh"
+#include "control/daemon/tier/down_links.hh"
 #include "control/daemon/tier/reports.hh"
 
 #include <array>
@@ -19,7 +20,8 @@ constexpr std::array<std::string_view, 5> state_names{"up", "leaving", "silent",
 
 using id_set = std::set<std::string_view>;
 
-void add_node(json_text& out, const node& one, bool is_self, bool is_admitted, bool with_auth) {
+void add_node(json_text& out, const node& one, bool is_self, bool is_admitted, bool has_logged_in,
+              bool with_auth, bool is_cut_off) {
   out.begin_object();
   out.add("id", one.id);
   out.add("name", one.name);
@@ -28,6 +30,7 @@ void add_node(json_text& out, const node& one, bool is_self, bool is_admitted, b
   out.add("state", state_names[static_cast<std::size_t>(one.state)]);
   out.add("since", go_time(one.since_ns));
   out.add("is_self", is_self);
+  if (is_cut_off) out.add("cut_off", true);
   out.add_unless_empty("via", one.reporter);
   if (is_admitted) {
     out.add_unless_empty("version", one.version);
@@ -35,10 +38,11 @@ void add_node(json_text& out, const node& one, bool is_self, bool is_admitted, b
     out.add_unless_zero("port", one.port);
   }
   if (!is_admitted && one.access.is_known) out.add("restricted", true);
-  if (!is_admitted && one.access.needs_login) out.add("needs_login", true);
+  if (!is_admitted && one.access.needs_login && !has_logged_in) out.add("needs_login", true);
   // The last statistics of a node that does not answer would pass for current ones.
-  if (is_admitted && !one.is_gone() && one.state != node_state::silent)
-    for (const auto& [key, value] : one.members)
+  const bool is_answering = !one.is_gone() && one.state != node_state::silent;
+  for (const auto& [key, value] : one.members)
+    if (is_admitted && (is_answering || key == "jetstream"))
       out.add_json(key, key == "traffic" && !with_auth ? without_users(value) : value);
   out.end_object();
 }
@@ -64,6 +68,18 @@ void add_links_of(json_text& out, const node& from, const id_set& shown) {
       }
       out.end_object();
     }
+}
+
+void add_down_link(json_text& out, const down_link& one, const id_set& shown) {
+  out.begin_object();
+  out.add("kind", one.kind);
+  out.add("from", one.from);
+  if (shown.contains(one.to)) out.add("to", one.to);
+  out.add("name", one.name);
+  if (one.since_ns != 0) out.add("since", go_time(one.since_ns));
+  out.add_unless_empty("error", one.error);
+  out.add("configured", one.is_configured);
+  out.end_object();
 }
 
 void add_node_event(json_text& out, const node_event& one) {
@@ -96,6 +112,7 @@ std::string render_tierz(const roster& all, const viewer& asking, moment now, bo
   const auto is_shown = [&](const std::string& reporter) {
     return reporter.empty() || admitted.contains(reporter);
   };
+  const link_survey survey(all, now);
   id_set shown;
   json_text out;
   out.begin_object();
@@ -105,12 +122,17 @@ std::string render_tierz(const roster& all, const viewer& asking, moment now, bo
   for (const auto& [id, each] : all.nodes()) {
     if (!is_shown(each.reporter)) continue;
     shown.insert(id);
-    add_node(out, each, id == all.own_id(), admitted.contains(id), with_auth);
+    add_node(out, each, id == all.own_id(), admitted.contains(id), asking.has_logged_in, with_auth,
+             survey.cut_off.contains(id));
   }
   out.end_array();
   out.begin_array("links");
   for (const auto& [id, each] : all.nodes())
     if (admitted.contains(id) && each.state != node_state::silent) add_links_of(out, each, shown);
+  out.end_array();
+  out.begin_array("down_links");
+  for (const down_link& each : survey.down)
+    if (admitted.contains(each.from)) add_down_link(out, each, shown);
   out.end_array();
   out.begin_array("events");
   for (const node_event& each : all.events())

@@ -39,7 +39,7 @@ bool shrink_lists(status_memory::shape& lists, bool is_required) noexcept {
     bool has_shrunk = false;
     for (const auto& [size, least] :
          {std::pair(&lists.connections, rows_min), std::pair(&lists.accounts, rows_min),
-          std::pair(&lists.list_bytes, bytes_min)}) {
+          std::pair(&lists.token_bytes, bytes_min)}) {
       if (*size <= least) continue;
       *size = std::max(least, *size / 32 * 24);
       has_shrunk = true;
@@ -47,8 +47,8 @@ bool shrink_lists(status_memory::shape& lists, bool is_required) noexcept {
     return has_shrunk;
   };
   const status_memory::shape usual{};
-  return shrink_to(usual.connections, usual.list_bytes) ||
-         (is_required && shrink_to(1024, std::size_t{1} << 20U));
+  return shrink_to(usual.connections, usual.token_bytes) ||
+         (is_required && shrink_to(1024, std::size_t{1} << 19U));
 }
 
 std::uint64_t wall_clock_ns() {
@@ -143,6 +143,7 @@ void control_link::prepare_process(const config::options& options, surroundings&
     address_.clients_wanted.fetch_add(1, std::memory_order_relaxed);
     workers_.front()->wake();
   };
+  around.orders.has_catalogue = [this] { return has_catalogue_; };
   around.orders.pass_gateway = [this] { listeners_.pass_gateway(address_.handover); };
   around.orders.describe_accounts = [this](std::string_view keys) {
     if (memory_)
@@ -172,7 +173,8 @@ result<> control_link::make_memory(const memory_budget& budget, std::size_t clos
   const std::string names = worker::counter_names(*workers_.front());
   status_memory::shape wanted{.workers = workers_.size(),
                               .counter_names = names,
-                              .list_bytes = budget.list_bytes(workers_.size())};
+                              .token_bytes = budget.token_bytes(workers_.size())};
+  resident_budget_ = budget.total - budget.kernel;
   // A worker may have four times its share of the clients and leaf nodes. Unused rows take only
   // address space.
   const std::size_t all = std::size_t{budget.connections_max()} * 5 / 4 + 1024;
@@ -190,8 +192,8 @@ result<> control_link::make_memory(const memory_budget& budget, std::size_t clos
                            std::strerror(memory_->error()));
   if (is_reduced)
     log_.warning("Monitoring lists at most " + std::to_string(wanted.connections) +
-                 " connections and " + std::to_string(wanted.list_bytes >> 20U) +
-                 " MiB of subscriptions for each worker: raise ulimit -f and ulimit -v for more");
+                 " connections and " + std::to_string(wanted.token_bytes >> 10U) +
+                 " KiB of user tokens for each worker: raise ulimit -f and ulimit -v for more");
   for (std::size_t i = 0; i < workers_.size(); ++i) {
     workers_[i]->status.emplace(memory_->share(i));
     workers_[i]->broker.keep_closed(*workers_[i]->status);
@@ -211,10 +213,10 @@ void control_link::wait_for_pages(const std::function<bool()>& is_interrupted) {
 result<std::string> control_link::describe(const config::options& options,
                                            const worker::snapshot& shown) const {
   if (!memory_) return "";
-  std::string text = settings_text(
-      options, shown.identity, shown.rules,
-      {host_, port_, link_ports_, cluster_name_, *engine_, ocsp_cache_, has_reload_failed_}, times_,
-      workers_.size());
+  std::string text = settings_text(options, shown.identity, shown.rules,
+                                   {host_, port_, link_ports_, cluster_name_, *engine_, ocsp_cache_,
+                                    has_reload_failed_, resident_budget_},
+                                   times_, workers_.size());
   if (text.size() <= status_memory::settings_bytes_max) return text;
   return std::unexpected(
       "the settings for wirebird-control are too large (" + std::to_string(text.size()) +

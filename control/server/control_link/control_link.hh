@@ -111,6 +111,7 @@ class control_link {
   std::string ocsp_cache_;
   std::uint64_t reported_drops_ = 0;  ///< of client events
   instant next_drop_report_{};
+  std::uint64_t resident_budget_ = 0;  ///< see server_settings::memory_budget
   bool has_catalogue_ = false;
   bool has_reload_failed_ = false;
   std::uint16_t port_ = 0;  ///< number of the monitoring port, also if the kernel chose it; 0: none

@@ -22,7 +22,7 @@ worker::lookup_writer::request lookups_of(const plane::refresh& order) {
   if (!keys.empty()) std::memcpy(keys.data(), order.lookups.data(), keys.size() * sizeof keys[0]);
   std::sort(keys.begin(), keys.end());
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
-  return {order.number, (order.wanted & plane::wanted_found_subscriptions) != 0, std::move(keys)};
+  return {order.number, std::move(keys)};
 }
 
 }  // namespace
@@ -38,6 +38,17 @@ struct control_orders::visitor {
       if (!lookups.keys.empty()) each->status->lookups.ask(lookups);
       each->status->ask(order.number, order.wanted);
       each->wake();
+    }
+    return {};
+  }
+
+  answer operator()(const plane::list_subscriptions& order) const {
+    worker::subscription_writer::request piece{.number = order.number, .filter = order.filter()};
+    if (!piece.filter.is_valid()) return {};
+    for (std::size_t i = 0; i < self.workers_.size(); ++i) {
+      piece.window = order.window_of(i);
+      self.workers_[i]->status->ask(piece);
+      self.workers_[i]->wake();
     }
     return {};
   }
@@ -123,6 +134,15 @@ struct control_orders::visitor {
   }
   answer operator()(const plane::connect_client&) const {
     self.server_.connect_client();
+    return {};
+  }
+  answer operator()(const plane::connect_catalogue& order) const {
+    worker::worker& first = *self.workers_.front();
+    // Control asks again if the command is lost.
+    if (self.server_.has_catalogue() &&
+        first.status->command({.what = worker::client_command::action::connect_catalogue,
+                               .account = order.account_id}))
+      first.wake();
     return {};
   }
   answer operator()(const plane::pass_gateway&) const {

@@ -28,6 +28,7 @@ struct server_orders {
   std::function<void(std::string_view)> log_warning{};
   std::function<void()> connect_client{};
   std::function<void()> pass_gateway{};
+  std::function<bool()> has_catalogue{};
   /// `keys`: as in protocol::plane::refresh.
   std::function<void(std::string_view keys)> describe_accounts{};
 };

@@ -300,6 +300,8 @@ std::string settings_text(const config::options& options, const protocol::server
   made.transport = options.nic.empty() ? "kernel" : "dpdk";
   if (!listens.engine.version.empty()) add_engine(made.engine, listens.engine);
   made.engine.domain = identity.domain;
+  made.memory_budget = listens.memory_budget;
+  made.discovery_prefix = options.services.prefix;
   if (options.services.is_on()) made.services_account = services_account(options);
   return text_within_limit(std::move(made), options, identity, listens);
 }

@@ -22,6 +22,7 @@ struct other_listeners {
   engine_status engine{};
   std::string ocsp_cache{};  ///< its statistics
   bool has_reload_failed = false;
+  std::uint64_t memory_budget = 0;  ///< as in server_settings
 
   [[nodiscard]] std::uint16_t port_of(protocol::link_kind kind) const noexcept {
     return link_ports[index_of(kind)];

@@ -4,6 +4,8 @@
 #include "protocol/plane/histogram.hh"
 #include "protocol/plane/memory_layout.hh"
 #include "protocol/plane/network_layout.hh"
+#include "protocol/plane/response_layout.hh"
+#include "protocol/plane/subscription_list.hh"
 #include "protocol/plane/traffic_layout.hh"
 
 #include <algorithm>
@@ -52,7 +54,7 @@ status_memory::status_memory(const shape& wanted)
   // The additional row of each share replaces one that a paused worker still holds.
   const std::size_t closed_per_share = (wanted.closed + wanted.workers - 1) / wanted.workers + 1;
   closed_ = reserve(end, plane::row_stride, wanted.workers * closed_per_share);
-  lists_ = reserve(end, aligned(plane::sequence_bytes + wanted.list_bytes), wanted.workers);
+  lists_ = reserve(end, plane::piece_record_bytes, wanted.workers);
   constexpr std::size_t histogram_bytes = aligned(8 * plane::histogram_buckets);
   latency_ = reserve(end, histogram_bytes, wanted.workers);
   loops_ = reserve(end, histogram_bytes, wanted.workers);
@@ -68,13 +70,13 @@ status_memory::status_memory(const shape& wanted)
   history_ =
       reserve(end, plane::stride_of<plane::history_row>, wanted.workers * plane::history_rows);
   details_ = reserve(end, aligned(plane::text_head_bytes + directory_bytes_max), 1);
-  open_tokens_ =
-      reserve(end, aligned(plane::text_head_bytes + wanted.list_bytes / 2), wanted.workers);
-  const std::size_t closed_token_bytes = std::min(wanted.list_bytes / 32, std::size_t{4} << 20U);
+  open_tokens_ = reserve(end, aligned(plane::text_head_bytes + wanted.token_bytes), wanted.workers);
+  const std::size_t closed_token_bytes = std::min(wanted.token_bytes / 16, std::size_t{4} << 20U);
   closed_tokens_ = reserve(end, aligned(plane::text_head_bytes + closed_token_bytes),
                            wanted.workers * plane::closed_token_records);
   found_connections_ = reserve(end, connections_.stride, connections_.count);
-  found_lists_ = reserve(end, lists_.stride, lists_.count);
+  responses_ =
+      reserve(end, plane::stride_of<plane::response_row>, wanted.workers * plane::response_rows);
   found_tokens_ = reserve(end, open_tokens_.stride, open_tokens_.count);
   lossy_clients_ = reserve(end, plane::stride_of<plane::lossy_client_row>,
                            wanted.workers * plane::lossy_client_rows);
@@ -126,7 +128,7 @@ void status_memory::write_header() noexcept {
       entry(plane::section_id::counters, counters_),
       entry(plane::section_id::connections, connections_),
       entry(plane::section_id::closed, closed_),
-      entry(plane::section_id::subscriptions, lists_),
+      entry(plane::section_id::list_pieces, lists_),
       entry(plane::section_id::latency, latency_),
       entry(plane::section_id::loop_time, loops_),
       entry(plane::section_id::listing_time, steps_),
@@ -141,7 +143,7 @@ void status_memory::write_header() noexcept {
       entry(plane::section_id::open_tokens, open_tokens_),
       entry(plane::section_id::closed_tokens, closed_tokens_),
       entry(plane::section_id::found_connections, found_connections_),
-      entry(plane::section_id::found_subscriptions, found_lists_),
+      entry(plane::section_id::responses, responses_),
       entry(plane::section_id::found_tokens, found_tokens_),
       entry(plane::section_id::lossy_clients, lossy_clients_),
       entry(plane::section_id::devices, devices_),
@@ -190,7 +192,6 @@ worker::status_area status_memory::share(std::size_t worker) const noexcept {
   made.rows = memory_ + connections_.offset + worker * shape_.connections * plane::row_stride;
   made.row_count = shape_.connections;
   made.list = memory_ + lists_.offset + worker * lists_.stride;
-  made.list_bytes = shape_.list_bytes;
   made.latency = memory_ + latency_.offset + worker * latency_.stride;
   made.loops = memory_ + loops_.offset + worker * loops_.stride;
   made.listing_steps = memory_ + steps_.offset + worker * steps_.stride;
@@ -203,8 +204,8 @@ worker::status_area status_memory::share(std::size_t worker) const noexcept {
   };
   made.closed = closed_ring_.get();
   made.closed_rows = {first_row(closed_), closed_.count / shape_.workers * closed_.stride};
-  made.traffic = {first_row(subjects_), first_row(busy_clients_), first_row(history_),
-                  first_row(lossy_clients_)};
+  made.traffic = {first_row(subjects_),      first_row(busy_clients_), first_row(history_),
+                  first_row(lossy_clients_), first_row(responses_),    made.record};
   made.network = {first_row(devices_), first_row(gateways_), first_row(network_entries_)};
   const auto lines = [&](const region& of, std::size_t index) {
     return plane::line_record(first_row(of) + index * of.stride, of.stride);
@@ -213,8 +214,6 @@ worker::status_area status_memory::share(std::size_t worker) const noexcept {
   made.found = {.record = made.record,
                 .rows = first_row(found_connections_),
                 .row_count = shape_.connections,
-                .list = first_row(found_lists_),
-                .list_bytes = shape_.list_bytes,
                 .tokens = {lines(found_tokens_, 0), {}}};
   return made;
 }

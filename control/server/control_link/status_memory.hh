@@ -23,10 +23,9 @@ class status_memory {
     std::size_t closed = 10'000;       ///< rows of all workers together
     std::size_t routes = 512;          ///< rows of each worker, for routes and gateways
     std::size_t accounts = 65'536;     ///< rows of each worker
-    /// Bytes of each worker's list of subscriptions: about 1.5 million entries. The kernel provides
-    /// only the pages that a list has filled. The user tokens of its open clients get half as
-    /// much, and those of its closed clients a sixteenth, up to 8 MiB.
-    std::size_t list_bytes = std::size_t{128} << 20;
+    /// Bytes for the user tokens of each worker's open clients. The kernel provides only the pages
+    /// that are filled. The tokens of its closed clients get an eighth as much, up to 8 MiB.
+    std::size_t token_bytes = std::size_t{64} << 20;
   };
 
   /// See error().
@@ -71,7 +70,7 @@ class status_memory {
   region settings_, names_, workers_, counters_, connections_, closed_, lists_, latency_, loops_,
       steps_, routes_, nic_, directory_, accounts_;
   region subjects_, busy_clients_, history_, details_, open_tokens_, closed_tokens_;
-  region found_connections_, found_lists_, found_tokens_;
+  region found_connections_, found_tokens_, responses_;
   region lossy_clients_, devices_, gateways_, network_entries_;
   owned_descriptor descriptor_;
   int error_ = 0;

@@ -23,7 +23,7 @@ constexpr std::uint64_t backlogs_per_arena = 16;
 constexpr std::uint64_t heap_least = 8 * mebi;
 /// The kernel's memory for an idle socket.
 constexpr std::uint64_t socket_bytes = 5 * 1024;
-constexpr std::size_t list_bytes_most = 1024 * mebi;
+constexpr std::size_t token_bytes_most = 512 * mebi;
 
 }  // namespace
 
@@ -68,8 +68,8 @@ sockets::kernel_buffers memory_budget::buffers() const noexcept {
   return made;
 }
 
-std::size_t memory_budget::list_bytes(std::size_t workers) const noexcept {
-  return std::clamp<std::size_t>(heap / 4 / workers, mebi, list_bytes_most);
+std::size_t memory_budget::token_bytes(std::size_t workers) const noexcept {
+  return std::clamp<std::size_t>(heap / 8 / workers, mebi / 2, token_bytes_most);
 }
 
 }  // namespace wirebird::agent

@@ -24,8 +24,8 @@ struct memory_budget {
   /// Sizes of the kernel's buffers for one connection: some thousand clients that do not read, and
   /// some hundred that we do not read, fit at the same time.
   [[nodiscard]] sockets::kernel_buffers buffers() const noexcept;
-  /// Size of each worker's list of subscriptions for monitoring.
-  [[nodiscard]] std::size_t list_bytes(std::size_t workers) const noexcept;
+  /// Size of each worker's list of user tokens for monitoring.
+  [[nodiscard]] std::size_t token_bytes(std::size_t workers) const noexcept;
 };
 
 /// Divides `total` bytes between `workers`, at least one. First come the fixed parts: the program,

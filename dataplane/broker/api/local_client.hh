@@ -9,6 +9,7 @@ struct internal_message {
   std::string_view payload{};
   std::string_view headers{};  ///< a whole block, or empty
   std::string_view reply{};
+  bool is_kept = false;  ///< the module also stores or retains it, so it needs no subscriber
 };
 
 /// A client in whose name a module publishes.

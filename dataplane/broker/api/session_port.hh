@@ -134,8 +134,10 @@ class session_port : public message_source {
   virtual void send_last(std::string_view bytes) = 0;
   /// Counts a message that the dialect sends itself.
   virtual void count_delivered(std::size_t payload_bytes) = 0;
-  /// The client gets a live request. Flow control then treats the client as a service.
-  virtual void note_request(std::string_view reply) = 0;
+  /// Counts such a message for its subscription, if that still exists.
+  virtual void count_for_subscription(std::string_view sid) noexcept = 0;
+  /// The subscription gets a live request. Flow control then treats the client as a service.
+  virtual void note_request(std::string_view sid, std::string_view reply) = 0;
   /// Lets a client with `allow_responses` publish to this reply subject.
   /// `headers`: of the request; they name the account of an importer.
   virtual void permit_response(std::string_view reply, std::string_view headers) = 0;

@@ -78,6 +78,8 @@ inline void client_input::parse(client_session& owner, const slice& piece, std::
   const protocol::parser& parser = input_.parser();
   if (owner.flow_.rules.trace) [[unlikely]]
     trace_input(owner, parser, found);
+  if (owner.is_catalogue_ && !owner.admits_as_catalogue(found, parser, now)) [[unlikely]]
+    return false;
   switch (found) {
     case protocol::event::need_more: return false;
     case protocol::event::need_line_buffer:

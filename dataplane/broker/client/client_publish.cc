@@ -126,8 +126,8 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
 }
 
 inline bool client_session::publishes_directly() const noexcept {
-  return !verbose_ && limiter_ == nullptr && !account().is_inspected && with_.routed.empty() &&
-         with_.fanouts.may_append();
+  return !verbose_ && !is_catalogue_ && limiter_ == nullptr && !account().is_inspected &&
+         with_.routed.empty() && with_.fanouts.may_append();
 }
 
 inline bool client_session::admits_directly(const protocol::batch_item& item) {
@@ -139,7 +139,7 @@ inline bool client_session::admits_directly(const protocol::batch_item& item) {
 
 [[gnu::noinline]] const char* client_session::take_item(publication& next, match_result& plan,
                                                         const char* line, instant now) {
-  if (pedantic_ && !plan.is_literal()) return line;
+  if (pedantic_ && (!plan.is_literal() || is_catalogue_)) return line;
   protocol::batch_item& item = next.item;
   match_ref current(plan);
   for (std::uint32_t left = item.count;; current = with_.interest.match(next.key())) {
@@ -289,7 +289,7 @@ void client_session::publish_gathered(stored_handle whole, instant now) {
     publication request = next.only(done);
     if (asks_for_user)
       answer_user_info(request, plan, now);
-    else if (!with_.bridge.publish(request, plan, self, now))
+    else if (!with_.bridge.publish(request, plan, self, now) && !next.is_kept)
       note_if_unmatched(request, plan);
   } while (++done < count && may_read() && !with_.fanouts.holds(*this));
   next.item.count = done;

@@ -70,6 +70,9 @@ class client_session final : public publisher {
     terms_.account = &in;
     no_responders_ = true;
   }
+  /// After become_internal(): see catalogue_client.cc.
+  void become_catalogue() noexcept;
+  [[nodiscard]] bool is_catalogue() const noexcept { return is_catalogue_; }
 
   /// For an internal client. lifetime: the limits outlive it.
   void set_limits(const protocol::limits& of_parser) noexcept { input_.set_limits(of_parser); }
@@ -227,9 +230,14 @@ class client_session final : public publisher {
   void refuse_reserved(std::string_view how, std::string_view subject, instant now);
   void refuse_subject(std::string_view subject, instant now);
 
+  /// Closes the catalogue unless it may carry out this operation of the parser.
+  [[nodiscard]] bool admits_as_catalogue(protocol::event, const protocol::parser&, instant now);
+
   // client_traffic.cc: the traffic insight.
   void sample_published(const protocol::batch_item&, instant now) noexcept;
   void note_if_unmatched(const publication&, const match_result& targets) noexcept;
+  void note_refused(std::string_view subject, instant now) noexcept;
+  [[nodiscard]] sampled_client as_sampled() const noexcept;
 
   // client_ops.cc: one handler per operation.
   void on_connect(std::string_view json, instant now);
@@ -267,6 +275,7 @@ class client_session final : public publisher {
   bool is_connected_ : 1 = false;      ///< its CONNECT was accepted
   bool verbose_ : 1 = true;
   bool pedantic_ : 1 = true;
+  bool is_catalogue_ : 1 = false;
   bool has_ponged_ : 1 = false;             ///< to the client, after its CONNECT
   bool is_counted_out_ : 1 = false;         ///< it is off the number of open clients already
   bool is_member_ : 1 = false;              ///< it has joined account()

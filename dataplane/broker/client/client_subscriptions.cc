@@ -3,6 +3,7 @@
 #include "dataplane/broker/bridge/account_bridge.hh"
 #include "dataplane/broker/client/deny_rules.hh"
 #include "dataplane/broker/client/stream_shadows.hh"
+#include "dataplane/broker/connection/input/response_sampler.hh"
 #include "dataplane/broker/connection/publisher.hh"
 #include "dataplane/broker/connection/slow_consumers/client_backlog.hh"
 #include "dataplane/broker/connection/slow_consumers/interval_client.hh"
@@ -13,6 +14,7 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 namespace wirebird::broker {
 
@@ -91,6 +93,7 @@ void client_subscriptions::remove(subscription& leaving) {
   WIREBIRD_ASSERT(!leaving.retired);
   if (leaving.owner->has_policy()) [[unlikely]]
     leaving.owner->dropping().on_unsubscribed(leaving, with_.tasks.now());
+  if (leaving.is_sampled) leaving.owner->flow().responses->forget(leaving);
   by_sid_.erase(hash_of(leaving.sid()), leaving);
   const std::string_view queue =
       leaving.group == nullptr ? std::string_view() : leaving.group->text();
@@ -122,18 +125,14 @@ void client_subscriptions::remove_some() {
 
 bool client_subscriptions::list_some(std::uint64_t client, subscription_walk& walk,
                                      std::size_t slots, subscription_sink& sink) const {
-  if (walk.client != client || walk.layout != by_sid_.layout()) {
-    walk.client = client;
-    walk.layout = by_sid_.layout();
-    walk.cursor = 0;
-  }
-  walk.cursor = by_sid_.visit_some(walk.cursor, slots, [&](const subscription& one) {
+  if (std::exchange(walk.client, client) != client) walk.in_client = {};
+  const auto list = [&](const subscription& one) {
     const std::string_view queue = one.group == nullptr ? std::string_view() : one.group->text();
     const account_state& account = *one.owner->terms().account;
     sink.on_subscription({client, plain_subject(one.subject->text()), queue, one.sid(),
                           one.delivered, one.max, account.name, account.id});
-  });
-  if (walk.cursor != 0) return false;
+  };
+  if (!by_sid_.visit_next(walk.in_client, static_cast<std::uint32_t>(slots), list)) return false;
   walk.client = 0;
   return true;
 }

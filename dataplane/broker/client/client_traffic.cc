@@ -3,16 +3,24 @@
 
 namespace wirebird::broker {
 
+sampled_client client_session::as_sampled() const noexcept {
+  return {id(), account().id, connect_ == nullptr ? std::string_view() : connect_->name};
+}
+
 [[gnu::noinline]] void client_session::sample_published(const protocol::batch_item& item,
                                                         instant now) noexcept {
-  with_.traffic.sample(item, account().id, id(), terms_.is_control ? nullptr : &meter_, now);
+  with_.traffic.sample(item, as_sampled(), terms_.is_control ? nullptr : &meter_, now);
 }
 
 [[gnu::noinline]] void client_session::note_if_unmatched(const publication& message,
                                                          const match_result& plan) noexcept {
   const bool is_probe = message.from.trace != nullptr && message.from.trace->is_trace_only();
-  if (terms_.is_control || is_probe || plan.fan_out() != 0) return;
-  with_.traffic.on_unmatched(message.item, account().id, id(), last_input_);
+  if (terms_.is_control || is_probe || message.is_kept || plan.fan_out() != 0) return;
+  with_.traffic.on_unmatched(message.item, as_sampled(), last_input_);
+}
+
+void client_session::note_refused(std::string_view subject, instant now) noexcept {
+  with_.traffic.on_refused(subject, as_sampled(), now);
 }
 
 void client_session::rank_traffic() noexcept {
@@ -36,7 +44,9 @@ void client_session::rank_traffic() noexcept {
   row.address = remote().address.octets;
   row.name.assign(self.name);
   row.user.assign(self.user);
-  const protocol::plane::subject_row* const subject = counted.busiest.find(meter_.subject_key());
+  const std::uint64_t key = meter_.subject_key();
+  const protocol::plane::subject_row* const subject =
+      key == 0 ? nullptr : counted.busiest.find(key);
   if (subject != nullptr && subject->account_id == row.account_id) row.subject = subject->subject;
   counted.clients.add(row);
 }

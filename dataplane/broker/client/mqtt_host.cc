@@ -155,7 +155,10 @@ std::optional<publication> mqtt_host::publication_of(const internal_message& mes
   bare.item.total_size = static_cast<std::uint32_t>(message.payload.size());
   bare.item.body_bytes = bare.item.total_size + 2;
   auto rebuilt = with.builder.rebuild(bare, message.subject, message.reply, message.headers);
-  if (!rebuilt) counts.deliveries_no_memory.add();
+  if (rebuilt)
+    rebuilt->is_kept = message.is_kept;
+  else
+    counts.deliveries_no_memory.add();
   return rebuilt;
 }
 

@@ -185,7 +185,13 @@ class mqtt_port final : public session_port {
     count_output(owner_.flow().counts, *owner_.terms().account, link_class::none, 1, payload_bytes);
     owner_.on_delivered(1, payload_bytes, false, now(), now());
   }
-  void note_request(std::string_view reply) override { owner_.on_request(reply); }
+  void count_for_subscription(std::string_view sid) noexcept override {
+    if (subscription* const known = find(sid)) ++known->delivered;
+  }
+  void note_request(std::string_view sid, std::string_view reply) override {
+    owner_.on_request(reply);
+    if (subscription* const known = find(sid)) owner_.count_request(*known, reply);
+  }
   void permit_response(std::string_view reply, std::string_view headers) override {
     host_.with.output.clients.permit_reply(owner_, reply, headers, now());
   }

@@ -2,6 +2,7 @@
 
 #include "dataplane/base/check.hh"
 #include "dataplane/broker/connection/back_pressure/wait_ids.hh"
+#include "dataplane/broker/connection/input/response_sampler.hh"
 #include "dataplane/broker/connection/output/output_trace.hh"
 #include "dataplane/broker/connection/slow_consumers/client_backlog.hh"
 #include "dataplane/broker/limits.hh"
@@ -234,13 +235,21 @@ std::uint8_t publisher::pace_flags() const noexcept {
   // The storage engine is no caller: it delivers again what is not acknowledged.
   if (reply.starts_with("$JS")) return;
   const open_batch& batch = flow_.batch;
-  if (requests_ == nullptr) {
-    requests_ = std::make_unique<open_requests>(*this);
-    if (awaited() != nullptr) requests_->on_wait(batch.now);
-  }
   const bool is_unnamed = batch.from.link != nullptr && batch.from.at_peer == 0;
   const auto member = is_unnamed ? open_requests::member_by_inbox(reply) : batch.from.at_peer;
-  requests_->on_request({connection_of(batch.from), member}, reply, batch.now);
+  served_requests().on_request({connection_of(batch.from), member}, reply, batch.now);
+}
+
+open_requests& publisher::served_requests() {
+  if (requests_ == nullptr) {
+    requests_ = std::make_unique<open_requests>(*this);
+    if (awaited() != nullptr) requests_->on_wait(flow_.batch.now);
+  }
+  return *requests_;
+}
+
+[[gnu::noinline]] void subscriber::sample_request(subscription& by, std::string_view reply) {
+  flow_.responses->sample(by, reply);
 }
 
 [[gnu::noinline]] void publisher::note_answer_of_service(std::string_view subject,

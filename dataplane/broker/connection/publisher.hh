@@ -92,6 +92,8 @@ class publisher : public subscriber,
 
   // For the requests that it serves.
   void on_request(std::string_view reply) final;
+  /// The first call makes it a service.
+  [[nodiscard]] open_requests& served_requests();
   /// returns: the subscriber or the window that it waits for, or null.
   [[nodiscard]] const laggard* awaited() const noexcept;
   /// Ends those waits. This may close the connection.

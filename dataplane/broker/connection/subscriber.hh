@@ -112,6 +112,11 @@ class subscriber : public stream::handler,
     else
       flow_.flushes.add_messages(*this, is_shared ? 0 : bytes, flow_.batch.from.is_busy, now);
   }
+  /// Counts a request of the open batch to this subscription of the client, and times some.
+  void count_request(subscription& by, std::string_view reply) {
+    if (by.requests_to_skip()-- == 0) [[unlikely]]
+      sample_request(by, reply);
+  }
   /// The client has got a request of the open batch.
   virtual void on_request(std::string_view /*reply*/) {}
   /// The same for a request that is written through the outlet, where `reply` lies. Only the last
@@ -295,6 +300,7 @@ class subscriber : public stream::handler,
     if (!flow_.flushes.postpones(*this, unflushed_messages_, now)) flush(now);
   }
   void commit_outlet();
+  [[gnu::cold]] void sample_request(subscription&, std::string_view reply);
   /// Whether no setting has changed its write deadline, or made that strict.
   [[nodiscard]] bool has_default_deadline() const noexcept;
   /// returns: how long the peer may take no output at all.

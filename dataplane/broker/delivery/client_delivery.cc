@@ -99,7 +99,10 @@ inline std::uint32_t client_delivery::append_repeats(subscription& by, const pub
     last = &by;
   }
   by.delivered += done;
-  if (!item.reply.empty()) by.owner->on_request(item.reply);
+  if (!item.reply.empty()) {
+    by.owner->on_request(item.reply);
+    for (std::uint32_t i = 0; i < done; ++i) by.owner->count_request(by, item.reply);
+  }
   writer_.on_written(*by.owner, *message.from.account, done, done * item.total_size, last != &by);
   return done;
 }
@@ -243,7 +246,10 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
   if (reply_permits* const permits = target.terms().replies;
       permits != nullptr && !shown.reply.empty())
     grant_for_request(*permits, message, shown.reply, now);
-  if (!shown.reply.empty() && target.is_open()) target.on_request(shown.reply);
+  if (!shown.reply.empty() && target.is_open()) {
+    target.on_request(shown.reply);
+    target.count_request(by, shown.reply);
+  }
   if (const char* const reply = message.item.reply.data(); shown.reply.data() != reply)
     with_.routed.remember(*target.terms().account, target.id(),
                           {reply, protocol::routed_prefix_bytes + shown.reply.size()}, now);

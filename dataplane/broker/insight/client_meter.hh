@@ -18,12 +18,15 @@ class client_meter {
     if (key == subject_key_) {
       lead(lead_ + messages);
     } else if (messages <= lead_) {
+      is_contested_ = true;
       lead(lead_ - messages);
     } else {
+      is_contested_ = is_contested_ || lead_ > 0;
       subject_key_ = key;
       lead(messages - lead_);
     }
   }
+  /// returns: 0 after a window in which no subject had a clear majority.
   [[nodiscard]] std::uint64_t subject_key() const noexcept { return subject_key_; }
   [[nodiscard]] loss_mark& losses() noexcept { return losses_; }
 
@@ -37,13 +40,17 @@ class client_meter {
     out_msgs_ = out_msgs;
     in_bytes_ = total.in_bytes;
     out_bytes_ = total.out_bytes;
+    // The vote always has a winner. One with five eighths of the messages leads by a quarter.
+    if (is_contested_ && lead_ < added.in_msgs / 4) subject_key_ = 0;
+    is_contested_ = false;
     lead_ = 0;
     return added;
   }
 
  private:
   void lead(std::uint64_t messages) noexcept {
-    lead_ = static_cast<std::uint32_t>(std::min<std::uint64_t>(messages, UINT32_MAX));
+    constexpr std::uint32_t lead_max = UINT32_MAX / 2;
+    lead_ = std::min<std::uint64_t>(messages, lead_max) & lead_max;
   }
 
   std::uint64_t in_bytes_ = 0;
@@ -51,7 +58,8 @@ class client_meter {
   std::uint64_t subject_key_ = 0;
   std::uint32_t in_msgs_ = 0;  ///< modulo 2^32, which no window reaches
   std::uint32_t out_msgs_ = 0;
-  std::uint32_t lead_ = 0;
+  std::uint32_t lead_ : 31 = 0;
+  bool is_contested_ : 1 = false;  ///< the samples of this window have several subjects
   loss_mark losses_;
 };
 

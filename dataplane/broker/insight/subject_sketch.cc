@@ -55,7 +55,8 @@ void subject_sketch::add(const subject_sample& sample, instant now) noexcept {
   counted.score += sample.msgs * score_per_message + sample.bytes;
   counted.msgs += sample.msgs;
   counted.bytes += sample.bytes;
-  rows_[slot].cid = sample.client;
+  if (std::exchange(rows_[slot].cid, sample.client) != sample.client)
+    rows_[slot].client_name.assign(sample.client_name);
   rows_[slot].last_seen_ns = now.time_since_epoch().count();
 }
 
@@ -67,7 +68,8 @@ const protocol::plane::subject_row* subject_sketch::find(std::uint64_t key) cons
 const protocol::plane::subject_row* subject_sketch::end_window(std::size_t slot,
                                                                duration window) noexcept {
   tally& counted = tallies_[slot];
-  counted.score /= 2;
+  counted.windows = (counted.windows + 1) % half_life_;
+  if (counted.windows == 0) counted.score /= 2;
   if (!std::exchange(counted.had_traffic, counted.msgs > 0) && counted.msgs == 0) return nullptr;
   protocol::plane::subject_row& row = rows_[slot];
   row.msgs += counted.msgs;

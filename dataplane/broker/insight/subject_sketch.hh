@@ -17,6 +17,7 @@ struct subject_sample {
   protocol::plane::subject_source source{};
   std::uint32_t account = 0;
   std::uint64_t client = 0;
+  std::string_view client_name{};
   std::uint64_t msgs = 0;
   std::uint64_t bytes = 0;
 };
@@ -27,10 +28,14 @@ struct subject_sample {
 /// The busiest subjects in fixed memory: Space-Saving (Metwally, Agrawal and El Abbadi 2005) within
 /// each of 32 sets of 8 slots. A new subject replaces the one with the lowest score in its set and
 /// inherits that score, so a subject with more than an eighth of its set's traffic always has a
-/// slot. Scores halve with each window. The reported counts inherit nothing. One worker.
+/// slot. Scores halve regularly. The reported counts inherit nothing. One worker.
 class subject_sketch {
  public:
   static constexpr std::size_t slots = 256;
+
+  subject_sketch() = default;
+  /// `half_life`: of the scores, in windows; at least 1, which is the default.
+  explicit subject_sketch(std::uint32_t half_life) noexcept : half_life_(half_life) {}
 
   void add(const subject_sample&, instant now) noexcept;
   /// returns: null if the subject has no slot.
@@ -47,7 +52,8 @@ class subject_sketch {
     std::uint64_t score = 0;
     std::uint64_t msgs = 0;  ///< in this window
     std::uint64_t bytes = 0;
-    bool had_traffic = false;  ///< in the window before
+    std::uint32_t windows = 0;  ///< since the score was halved
+    bool had_traffic = false;   ///< in the window before
   };
 
   [[nodiscard]] static std::size_t first_slot(std::uint64_t key) noexcept {
@@ -57,6 +63,7 @@ class subject_sketch {
   [[nodiscard]] std::size_t slot_of(std::uint64_t key) const noexcept;
   [[nodiscard]] std::size_t replace_weakest(const subject_sample&) noexcept;
 
+  std::uint32_t half_life_ = 1;
   std::array<std::uint64_t, slots> keys_{};
   std::array<tally, slots> tallies_{};
   std::array<protocol::plane::subject_row, slots> rows_{};

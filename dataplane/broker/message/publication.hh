@@ -24,6 +24,8 @@ struct publication {
   std::uint64_t batch = 0;
   /// A client has sent nothing behind this item so far. A view does not inherit the flag.
   bool ends_input = false;
+  /// MQTT also stores or retains it, so it needs no subscriber. A view does not inherit the flag.
+  bool is_kept = false;
 
   /// The hash is valid on all workers, and travels with the item.
   void hash_subject(const subscriptions& interest) noexcept {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/check.hh"
+#include "dataplane/broker/types/hash_walk.hh"
 
 #include <algorithm>
 #include <cstddef>
@@ -10,14 +11,6 @@
 #include <vector>
 
 namespace wirebird::broker {
-
-/// How far a walk over a hash_index is.
-struct hash_walk {
-  std::uint64_t segment = 0;   ///< first of the tags there
-  std::uint32_t home = 0;      ///< the next slot there
-  std::uint32_t capacity = 0;  ///< of the segment when the walk was there last, as the next
-  unsigned depth = 0;
-};
 
 /// Finds objects by hash: open addressing with linear probing, 16 bytes per slot, at most three
 /// quarters full; erasing closes the gap, so nothing ages. Owns none of its objects and no memory

@@ -66,6 +66,7 @@ struct subscription final : with_text<subscription> {
   bool is_offered : 1 = false;  ///< this and the next two are the values of delivery_hook
   bool is_encoded : 1 = false;
   bool is_withheld : 1 = false;
+  bool is_sampled : 1 = false;  ///< the response_sampler knows it
   subscriber_kind kind = subscriber_kind::client;
   std::uint16_t number = 0;          ///< of the worker or the route that it stands for
   subscriber* owner = nullptr;       ///< not to be followed once retired
@@ -82,6 +83,8 @@ struct subscription final : with_text<subscription> {
   bool is_shadow = false;
   bool is_mqtt = false;  ///< its owner gets PUBLISH packets
   [[nodiscard]] std::string_view sid() const noexcept { return text(); }
+  /// Before the next one is timed. A client's subscription has no other use for `number`.
+  [[nodiscard]] std::uint16_t& requests_to_skip() noexcept { return number; }
   /// A queue member on standby is not announced, and gets only what no other member can take.
   [[nodiscard]] bool is_standby() const noexcept { return weight == 0; }
 };

@@ -5,6 +5,7 @@
 #include "dataplane/base/address.hh"
 #include "dataplane/base/time.hh"
 #include "dataplane/broker/types/close_reason.hh"
+#include "dataplane/broker/types/hash_walk.hh"
 #include "dataplane/broker/types/link_class.hh"
 #include "dataplane/stream/connection.hh"
 #include "dataplane/stream/local_peer.hh"
@@ -112,8 +113,15 @@ struct account_summary {
 struct subscription_walk {
   std::size_t place = 0;     ///< one past the place of the next session; counts down
   std::uint64_t client = 0;  ///< the session that is listed in part; 0: none
-  std::uint32_t layout = 0;  ///< of its index when the walk entered it
-  std::size_t cursor = 0;
+  hash_walk in_client{};
+  std::size_t cursor = 0;  ///< in a leaf connection
+};
+
+/// Whose subscriptions a walk visits.
+struct listing_scope {
+  bool has_clients = true;
+  bool has_links = true;
+  std::optional<accounts::account_id> account{};  ///< of the clients; nothing: all
 };
 
 /// How far a walk over the match cache of a broker is, and what it has counted.

@@ -79,6 +79,18 @@ TEST(subject_sketch, a_new_subject_replaces_the_one_quiet_for_longest_and_inheri
   EXPECT_EQ(sketch->find(subject_sketch::slots)->msgs_per_second, 0U);
 }
 
+TEST(subject_sketch, with_a_long_half_life_a_large_count_outlasts_newer_single_messages) {
+  const auto sketch = std::make_unique<subject_sketch>(60);
+  sketch->add({.key = 0, .subject = "ordres", .client = 17, .client_name = "job", .msgs = 50},
+              instant{});
+  for (int i = 0; i < 30; ++i) end_sketch_window(*sketch);
+  for (std::uint64_t number = 1; number <= 16; ++number)
+    sketch->add({.key = number * subject_sketch::slots, .subject = "s", .msgs = 1},
+                instant(std::chrono::seconds(30)));
+  ASSERT_NE(sketch->find(0), nullptr);
+  EXPECT_EQ(sketch->find(0)->client_name.view(), "job");
+}
+
 TEST(client_ranking, keeps_the_busiest_by_messages_and_by_bytes_and_sums_all) {
   const auto ranking = std::make_unique<client_ranking>();
   constexpr std::uint64_t clients = 1000;
@@ -108,6 +120,16 @@ TEST(client_meter, counts_across_2_to_the_32_and_names_the_subject_of_most_messa
   for (std::uint64_t other = 2; other < 40; ++other) meter.vote(other, 1);
   EXPECT_EQ(meter.subject_key(), 1U);
   EXPECT_EQ(meter.end_window({.in_msgs = 0x1'0000'0010}).in_msgs, 0x20U);
+}
+
+TEST(client_meter, names_no_subject_if_the_messages_are_spread_over_several) {
+  client_meter meter;
+  for (std::uint64_t i = 0; i < 101; ++i) meter.vote(1 + i % 2, 1);
+  static_cast<void>(meter.end_window({.in_msgs = 101}));
+  EXPECT_EQ(meter.subject_key(), 0U);
+  meter.vote(2, 1);
+  static_cast<void>(meter.end_window({.in_msgs = 200}));
+  EXPECT_EQ(meter.subject_key(), 2U) << "a single sample stands for a quiet client";
 }
 
 }  // namespace

@@ -132,7 +132,7 @@ def test_a_server_that_requires_tls_gets_no_password_in_clear():
 
 def test_wrong_words_and_help():
     for name in ('pub', 'sub', 'req', 'reply', 'register', 'services', 'top', 'trace', 'bundle',
-                 'lb', 'reload', 'status'):
+                 'lb', 'reload', 'status', 'check'):
         code, out = run(name, '--help')
         assert code == DONE and out.startswith(f'Usage: wirebird {name}'), out
         assert run(name, '--nonsense')[0] == USAGE

@@ -92,6 +92,26 @@ class Browser:
         self.value(f'''(one => {{ one.value = {json.dumps(text)};
             one.dispatchEvent(new Event('input')); }})(all({json.dumps(selector)})[0])''')
 
+    def choose(self, label, value):
+        self.wait(f'''(one => [...one.options].some(each => each.value === {json.dumps(value)}) && (
+            one.value = {json.dumps(value)}, one.dispatchEvent(new Event('change'))))(
+            all('select').find(one => one.ariaLabel === {json.dumps(label)}))''')
+
+    def press(self, key, code):
+        """A key of the keyboard, which goes to the element that has the focus."""
+        for kind in 'rawKeyDown', 'keyUp':
+            self.call('Input.dispatchKeyEvent', type=kind, key=key, windowsVirtualKeyCode=code)
+
+    def reload(self):
+        self.value('window.is_old = true')
+        self.call('Page.reload')
+        self.wait('!window.is_old && document.querySelector("#views a") !== null')
+
+    def wait_for_status(self, title, text):
+        """Of the table with this title: the line below its rows."""
+        self.wait(f'table({json.dumps(title)})?.closest(".card").querySelector(".foot span")'
+                  '.textContent', lambda found: found == text)
+
     def screenshot(self, path):
         """Of the whole page."""
         width, height = self.value('[innerWidth, document.documentElement.scrollHeight]')

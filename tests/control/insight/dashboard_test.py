@@ -40,8 +40,8 @@ def start_tier(more=''):
         nodes.NEWER[-1], 'n3', more, [first.route_port])
 
 
-def visit(node):
-    the_browser().visit(f'http://127.0.0.1:{node.http_port}/')
+def visit(node, view=''):
+    the_browser().visit(f'http://127.0.0.1:{node.http_port}/' + (view and '#/' + view))
     return the_browser()
 
 
@@ -115,7 +115,7 @@ def check_trace(page, reader):
     log_in('wrong', 'Not connected: Authorization Violation')
     log_in('shop', 'Connected to')
     trace('two words', 'no blanks')
-    trace('nowhere', 'The message ends here')
+    trace('nowhere', 'None that this account can see')
     trace('old.traced', 'mapped toorders.traced', 'by routen2', 'subscribertraced reader',
           'by routen3', 'subscriberaudit', 'queue group pickersworker', '3 subscribers')
     # A message from the same node follows the trace on the route.
@@ -201,9 +201,9 @@ def test_latency_is_shown_and_internal_subjects_are_left_out_unless_asked():
     page.wait_for_text('dl', 'Subscriptions1CPU')
     page.click('#internal')
     page.wait_for_text('dl', 'Subscriptions1With internal subscriptions')
-    page.open('accounts', 'Accounts')
+    page.click('nav a', 'Accounts')
     subscriptions_are(lambda counts: counts.get('$SYS', 0) > 10)
-    page.open('subjects', 'Subjects')
+    page.click('nav a', 'Subjects')
     page.wait_for_text('tbody', '$JS.API.INFO', '_INBOX.>')
     assert page.value('errors') == []
 

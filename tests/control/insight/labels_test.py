@@ -7,31 +7,13 @@ from tests.control.insight.stage import Steady
 from tests.harness import local, nodes
 
 
-def test_a_feed_is_no_flood_and_no_subject_gets_the_rate_of_all():
-    def set_busiest_worker(share):
-        """A loaded machine must not decide whether the node counts as saturated."""
-        page.value(f'window.busiest = {share}')
-
+def test_a_feed_is_named_and_no_subject_gets_the_rate_of_all():
     node = nodes.Node(nodes.BINARY, 'n1', workers=1)
-    Steady(node, 'screen', subscribe=['feed.*', 'orders'])
-    page = visit(node)
-    page.value('''void (window.fetch = (real => async (target, options) => {
-        const response = await real(target, options);
-        if (!response.ok || !String(target).includes('tierz')) return response;
-        const tier = await response.json();
-        for (const {status = {}} of tier.nodes ?? []) status.busiest_worker = window.busiest;
-        return Response.json(tier);
-      })(window.fetch))''')
-    set_busiest_worker(0.2)
+    Steady(node, 'screen', subscribe=['feed.*'])
     Steady(node, 'feed', [f'feed.S{number}' for number in range(100)], each=2)
-    page.wait('''all("#findings")[0].textContent.includes("Nothing needs attention") &&
-                 /several[\\d.]+k/.test(table("Busiest publishers").textContent)''')
-    set_busiest_worker(0.95)
-    page.wait_for_text('#findings', 'feed on n1 publishes', 'a second to several subjects')
-    set_busiest_worker(0.2)
-    page.wait_for_text('#findings', 'Nothing needs attention')
-    # Beside other publishers, it is a surge, because the node was quiet a moment ago.
-    Steady(node, 'checkout', ['orders'], each=2)
+    page = visit(node)
+    page.wait_for_rows('Busiest publishers',
+                       lambda rows: rows and rows[0][:3] == ['feed', 'n1', '–'])
     page.wait_for_text('#findings', 'feed on n1 publishes', 'a second to several subjects')
     assert page.value('errors') == []
 

@@ -85,6 +85,39 @@ def test_an_account_sees_its_own_traffic_and_imports_count_as_subscribers():
     assert 'secret' not in node.get('/trafficz?acc=A').body
 
 
+def test_the_largest_mistake_stays_first_and_has_its_publishers_name():
+    node = single()
+    job = node.client(name='nightly')
+    job.command('PUB ordres.new 0\r\n\r\n' * 50)
+    job.close()
+    wait_for_page(node, '/trafficz', lambda page: names(page, 'no_subscriber') == ['ordres.new'])
+    node.client().command(''.join(f'PUB once.{n} 0\r\n\r\n' for n in range(8)))
+    first = wait_for_page(node, '/trafficz?limit=8',
+                          lambda page: len(page['no_subscriber']) == 8)['no_subscriber'][0]
+    assert (first['subject'], first['msgs'], first['client']) == ('ordres.new', 50, 'nightly')
+
+
+def test_a_publisher_with_several_subjects_has_its_rate_and_no_subject():
+    node = single()
+    Steady(node, 'feed', [f'px.{n}' for n in range(50)], each=2)
+    wait_for_page(node, '/trafficz', lambda page: any(
+        each['msgs_per_sec'] >= 100 and each['mean_msgs_per_sec'] > 0 and 'subject' not in each
+        for each in page['publishers']))
+
+
+def test_a_violation_of_permissions_names_its_client_and_is_no_drop():
+    node = single('authorization { users: [{user: a, password: a, '
+                  'permissions: {publish: {deny: "pay.>"}}}] }')
+    client = node.client('a', name='till')
+    assert len(client.errors_of('PUB pay.card 0\r\n\r\n' * 3)) == 3
+    page = wait_for_page(node, '/trafficz', lambda page: sum(
+        each['msgs'] for each in page['refused']) == 3)
+    one, = page['refused']
+    assert (one['subject'], one['client'], one['cid']) == ('pay.card', 'till', client.cid), one
+    assert page['refused_total'] == 3 and not page['no_subscriber'], page
+    assert not any(node.samples('drops_total', 'what="message"'))
+
+
 def test_user_names_need_auth():
     node = single(ACCOUNTS)
     Steady(node, 'writer', ['shared'], user='b')

@@ -45,29 +45,33 @@ def test_instances_of_a_cluster_have_their_nodes():
     assert len(subprocess.check_output([*command, 'work']).splitlines()) == 2
 
 
-def test_a_stopped_instance_leaves_at_once_and_a_frozen_one_later():
-    """By the catalogue's own clock: it asks a frozen instance each 200 ms, so 15 times are 3 s."""
+def test_a_stopped_instance_leaves_and_a_frozen_one_stays_as_not_answering():
     node = Node()
-    stopped, frozen = announce(node, 'stopped', 'A'), announce(node, 'frozen', 'B')
-    asked = []
-    answering, frozen.handlers = frozen.handlers, [lambda *_: asked.append(1), lambda *_: None]
+    stopped = announce(node, 'stopped', 'A')
+    frozen = announce(node, 'frozen', 'B', endpoints={'get': 'frozen.get'})
+    web = announce(node, 'web', 'C', address=stage.http_service(lambda _: b''))
+    frozen.is_frozen = web.is_frozen = True
     stopped.stop()
-    node.await_instances('stopped', 0)
-    node.await_instances('frozen', 0)
-    assert len(asked) < 15, asked
-    frozen.handlers = answering
-    node.await_instances('frozen', 1)
 
-    def only_the_frozen_one_stays():  # a pause of the machine may spoil an attempt
-        pair = [announce(node, 'pair', own_id) for own_id in 'AB']
-        pair[0].is_frozen = True
-        pair[1].stop()
-        server.wait_for('the stopped one to leave',
-                        lambda: '"B"' not in node.get('/servicez?name=pair').body)
-        stays = 'pair' in node.services()
-        pair[0].stop()
-        return stays
-    server.wait_for('the stopped one to leave first', only_the_frozen_one_stays)
+    def states():
+        return {name: one['instances'][0].get('is_answering', True)
+                for name, one in node.services().items()}
+    server.wait_for('the silence', lambda: states() == {'frozen': False, 'web': False})
+    silent, = node.services()['web']['instances']
+    assert silent['silent_ms'] >= 2400 and 'http' not in silent, silent
+    assert node.services()['frozen']['errors'] == 2 and node.call('/web').status == 503
+    assert node.metric('service_instances{service="web"}') == 0
+    web.is_frozen = False
+    frozen.stop()
+    server.wait_for('the answers', lambda: states() == {'web': True})
+    node.await_status('/web', 200)
+
+
+def test_a_stopped_instance_leaves_although_a_tap_takes_its_requests():
+    node = Node()
+    Responder(node, {'>': lambda *_: None})
+    announce(node, 'stopped', 'A').stop()
+    node.await_instances('stopped', 0)
 
 
 def test_nonsense_and_false_claims_change_nothing():

@@ -174,7 +174,7 @@ def test_it_has_the_permissions_of_its_user():
     node = Node(login, users('first', ['closed']), is_healthy=False)
     Responder(node, {'open': mirror, 'closed': mirror}, **app)
     assert refusal(node.call('/open')) == (503, 'unavailable')
-    assert node.get('/servicez').status == 503
+    server.wait_for('the reason', lambda: 'login_error' in node.get('/servicez').json)
     assert 'every address may send requests as the user gate' in node.log
 
     secret.write_text('first\n')

@@ -235,7 +235,8 @@ struct fake_port final : broker::session_port {
   }
   void send_last(view bytes) override { output.append(bytes); }
   void count_delivered(std::size_t) override {}
-  void note_request(view) override {}
+  void count_for_subscription(view) noexcept override {}
+  void note_request(view, view) override {}
   void permit_response(view reply, view headers) override { permits.emplace(reply, headers); }
   std::size_t output_bytes() const noexcept override { return output.size(); }
   broker::output_range output_positions() const noexcept override {

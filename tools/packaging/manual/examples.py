@@ -36,7 +36,7 @@ COMMANDS: dict[str, list[Example]] = {
          '''wirebird reply hello --exec 'echo "Hello $(cat)"\'''')],
     'services': [
         ('List all services:', 'wirebird services'),
-        ('Read the catalogue of a server that was started with --catalogue:',
+        ('Show the response times of the instances on all nodes:',
          'wirebird services --monitor 127.0.0.1:8222')],
     'register': [
         ('Start an HTTP server, and announce it as "shop" while it passes its health check:',
@@ -49,6 +49,11 @@ COMMANDS: dict[str, list[Example]] = {
         ('Check the only server on this machine:', 'sudo wirebird status'),
         ('Ask the monitoring port of a running server, and allow a minute until it is ready:',
          'wirebird status -s http://nats.example:8222 --timeout 1m')],
+    'check': [
+        ('Ask the monitoring port of one server what is wrong in its tier:',
+         'wirebird check -s nats.example:8222'),
+        ('Print JSON, and accept that one client sends most messages:',
+         'wirebird check --json --ignore flood')],
     'top': [
         ('Watch a cluster through the monitoring port of one server:',
          'wirebird top -s nats.example:8222'),

@@ -43,6 +43,30 @@ std::int64_t now_ns() {
       .count();
 }
 
+/// A Body of Beast for page::stream.
+struct streamed_body {
+  using value_type = std::function<bool(std::string&)>;
+
+  class writer {
+   public:
+    using const_buffers_type = boost::asio::const_buffer;
+
+    template <bool IsRequest, typename Fields>
+    writer(const http::header<IsRequest, Fields>&, const value_type& source) : source_(source) {}
+    static void init(error_code& error) { error = {}; }
+    boost::optional<std::pair<const_buffers_type, bool>> get(error_code& error) {
+      error = {};
+      part_.clear();
+      const bool has_more = source_(part_);
+      return {{boost::asio::buffer(part_), has_more}};
+    }
+
+   private:
+    const value_type& source_;
+    std::string part_;
+  };
+};
+
 /// What other sites may do with a response.
 struct sharing {
   bool is_restricted = false;
@@ -270,8 +294,17 @@ void http_connection::write(page made) {
     auto response = std::make_shared<http::response<http::empty_body>>(
         static_cast<http::status>(made.status), version);
     set_fields(*response, made, shared);
-    response->content_length(made.body.size());
+    if (!made.stream) response->content_length(made.body.size());
     response->keep_alive(keeps_alive);
+    send(std::move(response));
+    return;
+  }
+  if (made.stream) {
+    auto response = std::make_shared<http::response<streamed_body>>(
+        static_cast<http::status>(made.status), version, std::move(made.stream));
+    set_fields(*response, made, shared);
+    response->chunked(version >= 11);
+    response->keep_alive(keeps_alive && version >= 11);
     send(std::move(response));
     return;
   }

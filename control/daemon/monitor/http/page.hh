@@ -23,6 +23,9 @@ struct page {
   bool is_document = false;   ///< HTML that loads files from this server only
   std::string connects_to{};  ///< of a document: where else its scripts may connect, as CSP says it
   bool is_for_other_sites = false;  ///< those that admission::grant_to() admits may read it
+  /// If set, it stands for `body`: each call appends the next part, which is not empty, and returns
+  /// whether more follows.
+  std::function<bool(std::string&)> stream{};
 };
 
 /// A page with parsed parameters: the rows that it needs, and the function that renders it.
@@ -32,6 +35,10 @@ struct page_plan {
   std::function<page(const snapshot&)> render;
   bool is_short = false;                   ///< rendered on the loop, before longer pages
   std::shared_ptr<engine_query> engine{};  ///< asked before `render` runs, if there is an engine
+  /// If set, chooses the subscriptions for snapshot::listed() from the snapshot that `render` gets.
+  /// Runs on any thread. It returns nothing if none are needed, and may throw bad_query.
+  std::function<std::optional<list_request>(const snapshot&)> lists{};
+  bool may_stream = false;  ///< its reader knows page::stream
 };
 
 // One function per page: parses the parameters (throws bad_query). Keys, their order and which ones

@@ -1,5 +1,6 @@
 #include "control/daemon/monitor/http/router.hh"
 
+#include "control/daemon/monitor/text/subscription_text.hh"
 #include "protocol/percent_encoding.hh"
 
 #include <algorithm>
@@ -141,6 +142,7 @@ std::variant<page_plan, page, tier_request> router::route(std::string_view targe
   }
   if (!path->starts_with(base)) return plain_error(404, "404 page not found\n", true);
   if (*path == base + "/tierz") return tier_request{asked};
+  if (*path == base + "/findingz") return tier_request{asked, true};
   if (auto file = dashboard_file(std::string_view(*path).substr(base.size()))) return *file;
   const auto* const found =
       std::ranges::find(endpoints, path->substr(base.size()), &endpoint::path);
@@ -151,6 +153,7 @@ std::variant<page_plan, page, tier_request> router::route(std::string_view targe
     if (found->when == counting::before_parameters) count();
     page_plan plan = found->plan(asked);
     if (found->when == counting::after_parameters) count();
+    plan.may_stream = true;
     if (lacks_login) omit_health_details(plan);
     if (!found->is_own) offer_to_other_sites(plan);
     return plan;
@@ -189,7 +192,11 @@ void router::restore(std::string_view state) {
 
 page render(const page_plan& plan, const snapshot& from) {
   try {
-    return plan.render(from);
+    page made = plan.render(from);
+    if (from.streams_list) made.stream = stream_with_lists(std::exchange(made.body, {}), from);
+    return made;
+  } catch (const list_failure& failure) {
+    return plain_error(503, failure.what());
   } catch (const bad_query& wrong) {
     return plain_error(400, wrong.what());
   }

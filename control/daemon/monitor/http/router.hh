@@ -12,9 +12,10 @@
 
 namespace wirebird::control {
 
-/// A request for /tierz, whose answer depends on other servers.
+/// A request for /tierz or /findingz, whose answer depends on other servers.
 struct tier_request {
   query parameters;
+  bool is_for_findings = false;
 };
 
 /// Finds the page for the target of a request, and counts the pages served. On the loop.

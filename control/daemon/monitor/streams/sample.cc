@@ -7,6 +7,7 @@
 #include <initializer_list>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <span>
 #include <tuple>
 #include <utility>
@@ -24,8 +25,12 @@ constexpr std::int64_t history_ms = 60 * minute_ms;
 constexpr std::size_t recent_points = 30;
 /// A Raft leader hears from each follower once a second.
 constexpr std::uint64_t replica_silence_max_ns = 5'000'000'000;
-constexpr std::uint64_t backlog_min = 1000;
-constexpr std::int64_t backlog_ms_min = 10'000;
+/// A consumer is behind when a message has waited this long. It is the default of `ack_wait`, which
+/// is how long a reader may take for one message.
+constexpr std::int64_t waiting_ms_max = 30'000;
+/// An MQTT session or an ephemeral consumer may be without a reader by design, so it is behind only
+/// with this many waiting messages.
+constexpr std::uint64_t unattended_backlog_min = 1000;
 /// Of subjects, replicas and sources.
 constexpr std::size_t listed_max = 8;
 
@@ -64,17 +69,29 @@ condition condition_of_group(const value& group, const std::string& own_name) {
   return reachable < std::ssize(followers) ? condition::degraded : condition::ok;
 }
 
-/// The backlog has been large for a while, and has not shrunk in up to a minute.
-bool is_behind(const std::vector<point>& history) {
+/// The engine reports no times of messages. But a consumer delivers in order, so a message that
+/// waited at an earlier point still waits if fewer have been delivered since than waited then.
+/// returns: the time since the earliest such point, which is a lower bound of the message's age.
+std::int64_t oldest_waiting_ms(const std::vector<point>& history) {
   const point& now = history.back();
-  const point* first = &now;
-  for (auto each = history.rbegin();
-       each != history.rend() && (*each)[consumer_value::pending] >= backlog_min; ++each) {
-    first = &*each;
-    if (now.time_ms - first->time_ms >= minute_ms) break;
+  const auto rise = [](std::uint64_t from, std::uint64_t to) { return to - std::min(from, to); };
+  std::int64_t since_ms = now.time_ms;
+  for (const point& each : history | std::views::reverse) {
+    // The first count includes redeliveries, and the second the messages that a filter has skipped.
+    const std::uint64_t delivered =
+        std::min(rise(each[consumer_value::delivered], now[consumer_value::delivered]),
+                 rise(each.delivered_stream_seq, now.delivered_stream_seq));
+    if (each[consumer_value::pending] <= delivered) break;
+    since_ms = each.time_ms;
   }
-  return now.time_ms - first->time_ms >= backlog_ms_min &&
-         now[consumer_value::pending] >= (*first)[consumer_value::pending];
+  return now.time_ms - since_ms;
+}
+
+bool is_behind(const asset& consumer) {
+  const bool needs_reader = consumer.is_durable && !consumer.stream.starts_with("$MQTT_");
+  return consumer.waiting_ms >= waiting_ms_max &&
+         (needs_reader ||
+          consumer.history.back()[consumer_value::pending] >= unattended_backlog_min);
 }
 
 double share_of(const value& used, const value& limit) {
@@ -207,9 +224,14 @@ class asset_reader {
     continue_history(parsed, {pending.value_or(0), number_at(consumer, "/num_ack_pending"),
                               number_at(consumer, "/num_redelivered"),
                               number_at(consumer, "/delivered/consumer_seq")});
+    parsed.history.back().delivered_stream_seq = number_at(consumer, "/delivered/stream_seq");
+    if (parsed.is_leader) {
+      parsed.waiting_ms = oldest_waiting_ms(parsed.history);
+      out.add("oldest_waiting_seconds", parsed.waiting_ms / 1000);
+    }
     if (flag_at(consumer, "/paused"))
       parsed.state = std::min(parsed.state, condition::paused);
-    else if (parsed.is_leader && is_behind(parsed.history))
+    else if (is_behind(parsed))
       parsed.state = std::min(parsed.state, condition::behind);
     out.add("durable", parsed.is_durable);
     out.add("ack_floor", number_at(consumer, "/ack_floor/stream_seq"));

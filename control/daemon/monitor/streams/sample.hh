@@ -14,7 +14,7 @@ namespace wirebird::control::streams {
 enum class condition : std::uint8_t {
   no_quorum,
   full,      ///< a stream refuses new messages
-  behind,    ///< a consumer has a large backlog that does not shrink
+  behind,    ///< a message has waited for a consumer for too long
   degraded,  ///< a replica is missing
   paused,
   ok,
@@ -42,7 +42,8 @@ struct point {
   }
 
   std::int64_t time_ms = 0;
-  std::array<std::uint64_t, 4> values{};  ///< as stream_values or consumer_values names them
+  std::array<std::uint64_t, 4> values{};   ///< as stream_values or consumer_values names them
+  std::uint64_t delivered_stream_seq = 0;  ///< of a consumer
 };
 
 /// A stream or a consumer.
@@ -54,8 +55,10 @@ struct asset {
   condition state = condition::ok;
   bool is_leader = true;  ///< only the leader knows all values
   bool is_durable = true;
-  double limit_ratio = 0;      ///< of a stream: the larger share of `max_msgs` and of `max_bytes`
-  std::string details;         ///< a JSON object with its configuration and its replicas
+  double limit_ratio = 0;  ///< of a stream: the larger share of `max_msgs` and of `max_bytes`
+  std::int64_t waiting_ms =
+      0;                ///< of a consumer on its leader: the age of its oldest waiting message
+  std::string details;  ///< a JSON object with its configuration and its replicas
   std::vector<point> history;  ///< oldest first; the last point is the present
 };
 

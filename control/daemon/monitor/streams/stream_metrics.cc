@@ -95,9 +95,12 @@ void add_metrics(metrics_text& out, const sample& of, std::size_t named_max) {
                      "messages that await an acknowledgement");
   consumer.add_value("consumer_redelivered_msgs", consumer_value::redelivered,
                      "unacknowledged messages that were delivered more than once");
+  consumer.add("consumer_oldest_waiting_seconds",
+               "how long the oldest undelivered message has waited at least", true,
+               [](const asset& one) { return static_cast<double>(one.waiting_ms) / 1000; });
   consumer.add_condition("consumer_no_quorum", no_quorum, "1 while a consumer has no quorum");
   consumer.add_condition("consumer_behind", behind,
-                         "1 while a backlog of 1000 messages or more does not shrink");
+                         "1 while a message has waited for a consumer for 30 s or more");
 }
 
 }  // namespace wirebird::control::streams

@@ -3,6 +3,7 @@
 #include "control/common/go_text.hh"
 #include "control/common/json_text.hh"
 #include "control/daemon/monitor/http/page.hh"
+#include "control/daemon/monitor/lists/json_selection.hh"
 
 #include <utility>
 #include <vector>
@@ -55,7 +56,9 @@ void add_assets(json_text& out, const std::string& key, const std::vector<asset>
     if (!matches(each.account, wanted.account) || !matches(each.stream, wanted.stream) ||
         !matches(each.consumer, wanted.consumer))
       continue;
-    if (++total > wanted.limit || list.size() > list_bytes_max) continue;
+    if (wanted.omits_internal && each.stream.starts_with("$MQTT_")) continue;
+    ++total;
+    if (!wanted.is_whole && (total > wanted.limit || list.size() > list_bytes_max)) continue;
     const bool is_named = each.stream == wanted.stream && each.consumer == wanted.consumer;
     list.append(list.empty() ? "\n    " : ",\n    ").append(asset_json(each, names, is_named));
   }
@@ -69,7 +72,9 @@ selection::selection(const query& asked)
     : account(asked.text("acc")),
       stream(asked.text("stream")),
       consumer(asked.text("consumer")),
-      limit(asked.unsigned_integer("limit")) {
+      limit(asked.unsigned_integer("limit")),
+      is_whole(lists::list_query::is_in(asked)),
+      omits_internal(asked.boolean("no_internal")) {
   if (limit == 0) limit = rows_default;
 }
 
@@ -99,12 +104,13 @@ std::string render_streamz(const sample& of, const selection& wanted, const std:
 }  // namespace streams
 
 page_plan plan_streamz(const query& asked) {
-  return {{}, [wanted = streams::selection(asked)](const snapshot& from) {
-            const streams::sample none;
-            return page{.body = streams::render_streamz(from.stored ? *from.stored : none, wanted,
-                                                        from.server.server_id, from.now_ns,
-                                                        from.is_engine_down())};
-          }};
+  const auto render = [wanted = streams::selection(asked)](const snapshot& from) {
+    const streams::sample none;
+    return page{.body = streams::render_streamz(from.stored ? *from.stored : none, wanted,
+                                                from.server.server_id, from.now_ns,
+                                                from.is_engine_down())};
+  };
+  return lists::with_selection("streamz", asked, {{}, render});
 }
 
 }  // namespace wirebird::control

@@ -17,7 +17,9 @@ struct selection {
   std::string account;
   std::string stream;
   std::string consumer;
-  std::size_t limit;  ///< of each list
+  std::size_t limit;    ///< of each list
+  bool is_whole;        ///< no limit applies, because a list_query follows
+  bool omits_internal;  ///< the streams of MQTT and their consumers are left out
 };
 
 /// `is_stale`: the server has stopped answering since the sample.

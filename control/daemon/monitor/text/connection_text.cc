@@ -156,7 +156,7 @@ void add_connection(json_text& out, const snapshot& from,
     out.add_unless_empty("authorized_user", names.user);
     if (from.account_of(one) != global_account) out.add("account", from.account_of(one));
   }
-  if (!is_closed) add_subscriptions(out, from.listed_of(one.cid), detail);
+  if (!is_closed) add_subscriptions(out, from, one.cid, detail);
   if (with_auth)
     add_user_token(out, from.user_token_of(one.cid),
                    from.accounts->name_tag_of(from.account_of(one)));

@@ -3,6 +3,7 @@
 #include "protocol/utf8.hh"
 
 #include <algorithm>
+#include <cmath>
 #include <map>
 #include <tuple>
 #include <utility>
@@ -31,18 +32,23 @@ std::uint64_t measure_of(const traffic_amount& amount, const traffic_filter& fil
   return filter.by_bytes ? amount.bytes : amount.msgs;
 }
 
+/// `source`: `clients` also stands for links.
 std::vector<subject_traffic> busiest_subjects(const snapshot& from, const traffic_filter& filter,
-                                              bool unmatched) {
+                                              subject_source source) {
   std::map<std::pair<std::string_view, std::string>, subject_traffic> merged;
   for (const protocol::plane::subject_row& row : from.subjects) {
-    if ((row.source == subject_source::unmatched) != unmatched) continue;
+    if ((row.source == subject_source::links ? subject_source::clients : row.source) != source)
+      continue;
     const auto account = wanted_account(from, row.account_id, filter);
     if (!account) continue;
     subject_traffic& sum = merged[{*account, shown_subject(row.subject)}];
     add_amount(row.source == subject_source::links ? sum.link_rate : sum.rate, row.msgs_per_second,
                row.bytes_per_second);
     add_amount(sum.total, row.msgs, row.bytes);
-    if (row.cid != 0 && (sum.cid == 0 || row.last_seen_ns > sum.last_seen_ns)) sum.cid = row.cid;
+    if (row.cid != 0 && (sum.cid == 0 || row.last_seen_ns > sum.last_seen_ns)) {
+      sum.cid = row.cid;
+      sum.client_name = row.client_name.view();
+    }
     sum.last_seen_ns = std::max(sum.last_seen_ns, row.last_seen_ns);
   }
   std::vector<subject_traffic> list;
@@ -54,6 +60,16 @@ std::vector<subject_traffic> busiest_subjects(const snapshot& from, const traffi
     return std::pair(measure_of(one.rate, filter) + measure_of(one.link_rate, filter),
                      one.last_seen_ns);
   });
+  if (source != subject_source::clients && filter.ranks_mistakes_by_total)
+    std::ranges::stable_sort(list, std::ranges::greater(), [&](const subject_traffic& one) {
+      constexpr double minute_ns = 60e9;
+      // A subject that has had messages for several seconds is expected to go on for a minute.
+      const std::uint64_t total = measure_of(one.total, filter),
+                          rate = measure_of(one.rate, filter);
+      const std::uint64_t expected = 60 * std::min(rate, (total - std::min(rate, total)) / 2);
+      return std::log2(static_cast<double>(total + expected)) +
+             static_cast<double>(one.last_seen_ns) / minute_ns;
+    });
   list.resize(std::min(list.size(), filter.limit));
   return list;
 }
@@ -83,8 +99,9 @@ std::vector<client_traffic> busiest_clients(const snapshot& from, const traffic_
 }  // namespace
 
 traffic_summary::traffic_summary(const snapshot& from, const traffic_filter& filter)
-    : subjects(busiest_subjects(from, filter, false)),
-      unmatched(busiest_subjects(from, filter, true)),
+    : subjects(busiest_subjects(from, filter, subject_source::clients)),
+      unmatched(busiest_subjects(from, filter, subject_source::unmatched)),
+      refused(busiest_subjects(from, filter, subject_source::refused)),
       publishers(busiest_clients(from, filter, true)),
       subscribers(busiest_clients(from, filter, false)) {
   for (const protocol::plane::history_row& each : from.last_windows) {

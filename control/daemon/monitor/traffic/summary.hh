@@ -27,6 +27,7 @@ struct subject_traffic {
   traffic_amount total{};
   std::int64_t last_seen_ns = 0;
   std::uint64_t cid = 0;  ///< of a recent publisher; 0: none is on this server
+  std::string_view client_name{};
 };
 
 struct client_traffic {
@@ -39,6 +40,9 @@ struct traffic_filter {
   std::optional<std::string> account{};  ///< nothing: all accounts
   std::size_t limit = 0;                 ///< of each list
   bool by_bytes = false;
+  /// Subjects without a subscriber and refused ones are ranked by their totals, which count half as
+  /// much for each minute without a message. Otherwise their rates decide.
+  bool ranks_mistakes_by_total = false;
 };
 
 /// The traffic insight of all workers together. Each list has the busiest entry first. It points
@@ -51,6 +55,7 @@ struct traffic_summary {
   std::uint64_t unmatched_rate = 0;         ///< likewise
   std::vector<subject_traffic> subjects;
   std::vector<subject_traffic> unmatched;
+  std::vector<subject_traffic> refused;
   std::vector<client_traffic> publishers;
   std::vector<client_traffic> subscribers;
 };

@@ -1,11 +1,14 @@
 #include "control/common/go_text.hh"
 #include "control/common/json_text.hh"
 #include "control/daemon/monitor/http/page.hh"
+#include "control/daemon/monitor/lists/json_selection.hh"
 #include "control/daemon/monitor/text/connection_text.hh"
 #include "control/daemon/monitor/text/page_head.hh"
 #include "control/daemon/monitor/traffic/summary.hh"
 
 #include <algorithm>
+#include <cmath>
+#include <limits>
 #include <string>
 #include <utility>
 #include <vector>
@@ -32,13 +35,14 @@ void add_busy_subjects(json_text& out, std::string_view key, const snapshot& fro
     out.add("bytes", each.total.bytes);
     out.add("last_seen", go_time(from.wall_ns(each.last_seen_ns)));
     out.add_unless_zero("cid", each.cid);
+    out.add_unless_empty("client", each.client_name);
     out.end_object();
   }
   out.end_array();
 }
 
 void add_busy_clients(json_text& out, std::string_view key, const std::vector<client_traffic>& list,
-                      bool with_subject, bool with_auth) {
+                      bool of_publishers, bool with_auth) {
   out.begin_array(key);
   for (const client_traffic& each : list) {
     out.begin_object();
@@ -50,7 +54,9 @@ void add_busy_clients(json_text& out, std::string_view key, const std::vector<cl
     out.add("port", each.row->port);
     out.add("msgs_per_sec", each.rate.msgs);
     out.add("bytes_per_sec", each.rate.bytes);
-    if (with_subject) out.add_unless_empty("subject", shown_subject(each.row->subject));
+    out.add("mean_msgs_per_sec",
+            std::llround(of_publishers ? each.row->mean_in_msgs : each.row->mean_out_msgs));
+    if (of_publishers) out.add_unless_empty("subject", shown_subject(each.row->subject));
     out.end_object();
   }
   out.end_array();
@@ -74,9 +80,11 @@ page render_trafficz(const snapshot& from, const traffic_filter& filter, bool wi
     out.add("no_subscriber_msgs", summary.unmatched_rate);
     out.end_object();
     out.add("no_subscriber_total", from.counter("broker.no_subscriber_msgs"));
+    out.add("refused_total", from.counter("broker.publishes_refused"));
   }
   add_busy_subjects(out, "subjects", from, summary.subjects);
   add_busy_subjects(out, "no_subscriber", from, summary.unmatched);
+  add_busy_subjects(out, "refused", from, summary.refused);
   add_busy_clients(out, "publishers", summary.publishers, true, with_auth);
   add_busy_clients(out, "subscribers", summary.subscribers, false, with_auth);
   out.end_object();
@@ -91,12 +99,15 @@ page_plan plan_trafficz(const query& asked) {
     throw bad_query("invalid sorting option: " + std::string(sort) + "; use msgs or bytes");
   const std::uint64_t limit = asked.unsigned_integer("limit");
   traffic_filter filter{.limit = limit == 0 ? busiest_default : std::min(limit, busiest_max),
-                        .by_bytes = sort == "bytes"};
+                        .by_bytes = sort == "bytes",
+                        .ranks_mistakes_by_total = true};
   if (!asked.text("acc").empty()) filter.account = asked.text("acc");
-  return {{.traffic = true},
-          [filter = std::move(filter), with_auth = asked.boolean("auth")](const snapshot& from) {
-            return render_trafficz(from, filter, with_auth);
-          }};
+  if (lists::list_query::is_in(asked)) filter.limit = std::numeric_limits<std::size_t>::max();
+  const auto render = [filter = std::move(filter),
+                       with_auth = asked.boolean("auth")](const snapshot& from) {
+    return render_trafficz(from, filter, with_auth);
+  };
+  return lists::with_selection("trafficz", asked, {{.traffic = true}, render});
 }
 
 }  // namespace wirebird::control

@@ -1,6 +1,7 @@
 #include "dataplane/broker/connection/input/open_requests.hh"
 
 #include "dataplane/base/flow_limits.hh"
+#include "dataplane/broker/connection/input/response_sampler.hh"
 #include "dataplane/broker/connection/publisher.hh"
 
 #include <algorithm>
@@ -28,6 +29,28 @@ std::string_view inbox_of(std::string_view reply) noexcept {
 
 std::uint64_t open_requests::member_by_inbox(std::string_view reply) noexcept {
   return tag_of(inbox_of(reply));
+}
+
+std::uint32_t open_requests::add_sample(std::string_view reply) noexcept {
+  const std::uint32_t tag = tag_of(reply);
+  for (std::uint8_t* const each : counters_of(tag))
+    if (*each != UINT8_MAX) ++*each;
+  return tag;
+}
+
+void open_requests::remove_sample(std::uint32_t tag) noexcept {
+  for (std::uint8_t* const each : counters_of(tag)) {
+    WIREBIRD_ASSERT(*each > 0);
+    if (*each != UINT8_MAX) --*each;
+  }
+}
+
+[[gnu::noinline]] void open_requests::on_possible_sample(std::string_view subject,
+                                                         std::uint32_t tag,
+                                                         std::uint32_t count) noexcept {
+  if (*counters_of(tag)[1] != 0)
+    service_.flow().responses->on_published(service_.id(), subject, service_.flow().tasks.now());
+  note_message(subject.front(), tag, count);
 }
 
 [[gnu::noinline]] void open_requests::on_answer() noexcept {

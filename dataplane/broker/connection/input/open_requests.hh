@@ -62,15 +62,14 @@ class open_requests final : private timer {
   /// The service has published so many messages. requires: a subject that is not empty.
   void on_published(std::string_view subject, std::uint32_t count) noexcept {
     const std::uint32_t tag = tag_of(subject);
-    latest_.is_repeated = count > 1 || tag == latest_.tag;
-    if (tag == latest_.tag) return;
-    latest_.tag = tag;
-    latest_.initial = subject.front();
-    latest_.is_answer = false;
-    std::uint32_t matches = 0;
-    for (const std::uint32_t each : tags_) matches += each == tag ? 1U : 0U;
-    if (matches != 0) on_answer();
+    // Both ways end in their only call, so that the usual message needs no stack frame.
+    if (sampled_[tag % sampled_count] != 0) [[unlikely]]
+      return on_possible_sample(subject, tag, count);
+    note_message(subject.front(), tag, count);
   }
+  /// The response_sampler times a request with this reply subject. returns: its tag.
+  [[nodiscard]] std::uint32_t add_sample(std::string_view reply) noexcept;
+  void remove_sample(std::uint32_t tag) noexcept;
   /// The service has begun to wait for a subscriber.
   void on_wait(instant now) noexcept;
   /// The service is closed.
@@ -82,6 +81,7 @@ class open_requests final : private timer {
  private:
   static constexpr std::size_t recent_count = 4;
   static constexpr std::size_t timed_count = 4;
+  static constexpr std::size_t sampled_count = 128;
 
   struct request {
     caller from;
@@ -112,6 +112,22 @@ class open_requests final : private timer {
     }
     return static_cast<std::uint32_t>(mixed_id(mixed_id(middle) + end) >> 32U);
   }
+  void note_message(char initial, std::uint32_t tag, std::uint32_t count) noexcept {
+    latest_.is_repeated = count > 1 || tag == latest_.tag;
+    if (tag == latest_.tag) return;
+    latest_.tag = tag;
+    latest_.initial = initial;
+    latest_.is_answer = false;
+    std::uint32_t matches = 0;
+    for (const std::uint32_t each : tags_) matches += each == tag ? 1U : 0U;
+    if (matches != 0) on_answer();
+  }
+  void on_possible_sample(std::string_view subject, std::uint32_t tag,
+                          std::uint32_t count) noexcept;
+  /// returns: the two counters of the tag in `sampled_`.
+  [[nodiscard]] std::array<std::uint8_t*, 2> counters_of(std::uint32_t tag) noexcept {
+    return {&sampled_[tag % sampled_count], &sampled_[tag / sampled_count % sampled_count]};
+  }
   void on_answer() noexcept;
   void on_timer(instant now) override;
   /// Copies the open requests of further callers to the timed ones.
@@ -128,6 +144,9 @@ class open_requests final : private timer {
   instant sampled_at_{};
   std::uint8_t newest_ = 0;  ///< the position in the ring
   std::uint8_t flags_ = 0;
+  /// A counting Bloom filter of the tags of samples, with two counters for each. A counter that has
+  /// reached its maximum stays there.
+  std::array<std::uint8_t, sampled_count> sampled_{};
 };
 
 }  // namespace wirebird::broker

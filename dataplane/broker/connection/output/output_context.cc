@@ -2,6 +2,7 @@
 
 #include "dataplane/base/check.hh"
 #include "dataplane/broker/connection/back_pressure/back_pressure.hh"
+#include "dataplane/broker/connection/input/response_sampler.hh"
 #include "dataplane/broker/connection/slow_consumers/interval_groups.hh"
 #include "dataplane/broker/connection/subscriber.hh"
 #include "dataplane/broker/replies/budgeted_replies.hh"
@@ -16,7 +17,8 @@ output_context::output_context(const flow_collaborators& with, unsigned worker_n
     : flow_collaborators(with),
       worker(worker_number),
       replies(make_reply_store({rules.heap_bytes_max, counts, timers,
-                                [this] { return tenants.has_several(); }, secret, worker})) {
+                                [this] { return tenants.has_several(); }, secret, worker})),
+      responses(std::make_unique<response_sampler>(*this, secret)) {
   weigh_output();
 }
 

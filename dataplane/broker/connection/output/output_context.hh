@@ -28,6 +28,7 @@
 namespace wirebird::broker {
 
 class interval_groups;
+class response_sampler;
 struct metered_tag;
 
 /// What flow control, and every connection with it, needs from the rest of its worker.
@@ -77,6 +78,7 @@ struct output_context : flow_collaborators {
   remote_publishers* elsewhere = nullptr;  ///< set before the first connection
   std::size_t workers = 1;                 ///< likewise
   const std::unique_ptr<reply_store> replies;
+  const std::unique_ptr<response_sampler> responses;
   std::unique_ptr<interval_groups> intervals;  ///< null until a client has had an `interval`
   /// The highest `max_pending` since the start; only builds with assertions keep it.
   std::uint64_t max_pending_max = 0;
