@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <deque>
+#include <tuple>
 
 namespace wirebird::load {
 
@@ -94,7 +95,11 @@ class object_load final : public workload {
   }
   void reach(client_connection& link) const override {
     workload::reach(link);
-    api_client(settings_, link).reach(stream_.get_subject() + stream_.probe_key(), "");
+    api_client api(settings_, link);
+    api.reach(stream_.get_subject() + stream_.probe_key(), "");
+    // A nats-server announces its prefix for the API's responses with its first call. A consumer's
+    // node that has not yet read this announcement drops the response to the consumer's creation.
+    std::ignore = stream_.last_sequence(api);
   }
   void begin() override {
     reach(admin_.link);
