@@ -117,6 +117,14 @@ class subscriber : public stream::handler,
     if (by.requests_to_skip()-- == 0) [[unlikely]]
       sample_request(by, reply);
   }
+  /// The same for so many requests with one reply subject.
+  void count_requests(subscription& by, std::string_view reply, std::uint32_t count) {
+    for (std::uint16_t& left = by.requests_to_skip(); count > left;) [[unlikely]] {
+      count -= left + 1U;
+      sample_request(by, reply);
+    }
+    by.requests_to_skip() -= static_cast<std::uint16_t>(count);
+  }
   /// The client has got a request of the open batch.
   virtual void on_request(std::string_view /*reply*/) {}
   /// The same for a request that is written through the outlet, where `reply` lies. Only the last

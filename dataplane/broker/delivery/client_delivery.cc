@@ -101,7 +101,7 @@ inline std::uint32_t client_delivery::append_repeats(subscription& by, const pub
   by.delivered += done;
   if (!item.reply.empty()) {
     by.owner->on_request(item.reply);
-    for (std::uint32_t i = 0; i < done; ++i) by.owner->count_request(by, item.reply);
+    by.owner->count_requests(by, item.reply, done);
   }
   writer_.on_written(*by.owner, *message.from.account, done, done * item.total_size, last != &by);
   return done;
