@@ -20,10 +20,12 @@ subdir('commands')
 # The programs are built side by side, as they are installed, because each one looks for the others
 # in its own directory.
 wirebird_exe = executable('wirebird', 'server/main.cc', commit_source,
-  cpp_args: control_args, install: true,
+  cpp_args: control_args, link_args: program_link_args, install: true,
   # A sanitizer has an allocator of its own.
   dependencies: [server_dep, cpu_check_dep, get_option('b_sanitize') == 'none' ? jemalloc_dep : []])
 control_exe = executable('wirebird-control', 'daemon/main.cc',
-  cpp_args: control_args, dependencies: [control_dep, cpu_check_dep], install: true)
+  cpp_args: control_args, link_args: program_link_args, install: true,
+  dependencies: [control_dep, cpu_check_dep])
 client_exe = executable('wirebird-client', 'commands/main.cc',
-  cpp_args: control_args, dependencies: [commands_dep, cpu_check_dep], install: true)
+  cpp_args: control_args, link_args: program_link_args, install: true,
+  dependencies: [commands_dep, cpu_check_dep])

@@ -4,23 +4,27 @@ balancer_templates = custom_target('balancer_templates', output: 'templates.cc',
   input: ['balancer/haproxy.template', 'balancer/nginx.template'],
   command: [find_program('../daemon/page/embed.py'), 'control/commands/balancer/templates.hh',
     'wirebird::commands', '@OUTPUT@', '@INPUT@'])
+commands_deps = [config_dep, jwt_dep, openssl_dep, os_dep, program_options_dep, zlib_dep]
+# wirebird-bench links only this part.
+connect_lib = static_library('connect', 'command_line.cc',
+  'connect/connection.cc', 'connect/context.cc', 'connect/options.cc',
+  include_directories: root_include, cpp_args: control_args,
+  dependencies: commands_deps, override_options: control_groups)
 commands_lib = static_library('commands', 'balancer/balance.cc', 'balancer/render.cc',
   'balancer/settings.cc',
-  'balancer/template.cc', 'balancer/tier.cc', 'bench.cc', 'command_line.cc',
+  'balancer/template.cc', 'balancer/tier.cc', 'bench.cc',
   'messages/publish.cc', 'messages/request.cc', 'messages/services.cc', 'messages/text.cc',
   'messages/trace.cc', 'top/sampler.cc', 'top/top.cc',
   'registry_options.cc', 'register/announcer.cc',
   'register/child.cc', 'register/options.cc', 'register/presence.cc', 'register/register.cc',
   balancer_templates,
-  'connect/connection.cc', 'connect/context.cc', 'connect/options.cc',
   'bundle/archive.cc', 'bundle/bundle.cc', 'bundle/configuration.cc', 'bundle/redactor.cc',
   'balancer/node_addresses.cc', 'server/local_server.cc', 'server/reload_and_status.cc',
   'server/remote_server.cc', 'messages/shell_command.cc', 'messages/stop_signals.cc',
   'messages/line_writer.cc', 'messages/tier_services.cc',
   'top/check.cc', 'top/findings_text.cc',
   include_directories: root_include, cpp_args: control_args,
-  dependencies: [config_dep, jwt_dep, openssl_dep, os_dep, program_options_dep, zlib_dep],
-  override_options: control_groups)
+  link_with: connect_lib, dependencies: commands_deps, override_options: control_groups)
 ena_polls = have_port and dpdk_dep.version().version_compare('>=24.03')
 # DPDK needs libarchive for compressed firmware. Zstandard came with 24.07 and two stable releases.
 reads_xz = have_port and cpp.get_define('RTE_HAS_LIBARCHIVE', prefix: '#include <rte_config.h>',

@@ -45,6 +45,6 @@ load_dep = declare_dependency(link_with: [compare_lib, load_lib, client_lib],
   dependencies: [signing_dep, openssl_dep, program_options_dep, threads_dep])
 
 wirebird_bench = executable('wirebird-bench', 'main.cc', 'wire/tls_client.cc', 'access.cc',
-  link_with: [commands_lib, os_lib, own_stack_lib],
+  link_with: [connect_lib, os_lib, own_stack_lib], link_args: program_link_args,
   dependencies: [load_dep, registry_dep, tls_crypto_dep, cpu_check_dep],
   cpp_args: off_path_args, override_options: as_one_unit, install: true)

@@ -38,6 +38,18 @@ def test_size_and_settings():
     assert (container.unpacked() / 'bundle/rootfs/data').stat().st_mode & 0o777 == 0o777
 
 
+def test_each_package_has_its_licence():
+    root = container.unpacked() / 'bundle/rootfs'
+    packages = [each.name for each in (root / 'var/lib/dpkg/status.d').iterdir()]
+    assert any('boost' in name for name in packages), packages
+    for name in 'wirebird', *packages:
+        file, = (root / 'usr/share/doc' / name).glob('copyright*')
+        reader = 'zcat' if file.suffix == '.gz' else 'cat'
+        text = output('chroot', root, f'/usr/bin/{reader}', file.relative_to(root),
+                      errors='replace')
+        assert 'copyright' in text.lower(), name
+
+
 def test_both_indexes_and_the_deployment_files_name_the_image():
     name, = container.manifest()['RepoTags']
     image, = json.loads((container.unpacked() / 'layout/index.json').read_text())['manifests']
