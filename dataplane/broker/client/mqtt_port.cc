@@ -190,7 +190,7 @@ class mqtt_port final : public session_port {
   }
   void note_request(std::string_view sid, std::string_view reply) override {
     owner_.on_request(reply);
-    if (subscription* const known = find(sid)) owner_.count_request(*known, reply);
+    if (subscription* const known = find(sid)) owner_.count_requests(*known, reply);
   }
   void permit_response(std::string_view reply, std::string_view headers) override {
     host_.with.output.clients.permit_reply(owner_, reply, headers, now());

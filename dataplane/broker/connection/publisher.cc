@@ -248,8 +248,9 @@ open_requests& publisher::served_requests() {
   return *requests_;
 }
 
-[[gnu::noinline]] void subscriber::sample_request(subscription& by, std::string_view reply) {
-  flow_.responses->sample(by, reply);
+[[gnu::noinline]] void subscriber::sample_request(subscription& by, std::string_view reply,
+                                                  std::uint32_t more) {
+  flow_.responses->sample(by, reply, more);
 }
 
 [[gnu::noinline]] void publisher::note_answer_of_service(std::string_view subject,

@@ -112,18 +112,13 @@ class subscriber : public stream::handler,
     else
       flow_.flushes.add_messages(*this, is_shared ? 0 : bytes, flow_.batch.from.is_busy, now);
   }
-  /// Counts a request of the open batch to this subscription of the client, and times some.
-  void count_request(subscription& by, std::string_view reply) {
-    if (by.requests_to_skip()-- == 0) [[unlikely]]
-      sample_request(by, reply);
-  }
-  /// The same for so many requests with one reply subject.
-  void count_requests(subscription& by, std::string_view reply, std::uint32_t count) {
-    for (std::uint16_t& left = by.requests_to_skip(); count > left;) [[unlikely]] {
-      count -= left + 1U;
-      sample_request(by, reply);
-    }
-    by.requests_to_skip() -= static_cast<std::uint16_t>(count);
+  /// Counts requests of the open batch to this subscription of the client, and times some. They
+  /// have one reply subject, so at most one of them is timed.
+  void count_requests(subscription& by, std::string_view reply, std::uint32_t count = 1) {
+    if (std::uint16_t& left = by.requests_to_skip(); count <= left) [[likely]]
+      left = static_cast<std::uint16_t>(left - count);
+    else
+      sample_request(by, reply, count - left - 1);
   }
   /// The client has got a request of the open batch.
   virtual void on_request(std::string_view /*reply*/) {}
@@ -308,7 +303,7 @@ class subscriber : public stream::handler,
     if (!flow_.flushes.postpones(*this, unflushed_messages_, now)) flush(now);
   }
   void commit_outlet();
-  [[gnu::cold]] void sample_request(subscription&, std::string_view reply);
+  [[gnu::cold]] void sample_request(subscription&, std::string_view reply, std::uint32_t more);
   /// Whether no setting has changed its write deadline, or made that strict.
   [[nodiscard]] bool has_default_deadline() const noexcept;
   /// returns: how long the peer may take no output at all.

@@ -248,7 +248,7 @@ bool client_delivery::deliver_checked(subscription& by, publication& message, st
     grant_for_request(*permits, message, shown.reply, now);
   if (!shown.reply.empty() && target.is_open()) {
     target.on_request(shown.reply);
-    target.count_request(by, shown.reply);
+    target.count_requests(by, shown.reply);
   }
   if (const char* const reply = message.item.reply.data(); shown.reply.data() != reply)
     with_.routed.remember(*target.terms().account, target.id(),

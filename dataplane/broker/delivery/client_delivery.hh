@@ -74,7 +74,7 @@ class client_delivery {
         const std::string_view reply = item.reply;
         target.on_request_in_outlet({body, reply.size()});
         body = protocol::copy_argument(body, reply);
-        target.count_request(by, reply);
+        target.count_requests(by, reply);
       }
       std::memcpy(body, item.body, item.body_bytes);
     } while (++next != end);

@@ -49,7 +49,7 @@ std::size_t response_sampler::responders_max() const noexcept {
   return std::clamp(bytes / sizeof(responder), fewest, protocol::plane::response_rows);
 }
 
-void response_sampler::sample(subscription& by, std::string_view reply) {
+void response_sampler::sample(subscription& by, std::string_view reply, std::uint32_t more) {
   const instant now = flow_.tasks.now();
   // A message from a stream wants an acknowledgement, and the stream measures those itself.
   const bool is_request = !reply.starts_with("$JS");
@@ -59,7 +59,7 @@ void response_sampler::sample(subscription& by, std::string_view reply) {
     return;
   }
   own->rate.on_sample();
-  count(*own, own->skipped + 1, now);
+  count(*own, own->skipped + 1 + more, now);
   if (!is_request) return;
   const std::uint64_t key = hash_(reply, by.owner->id());
   request_entry* const known = samples_.find(key);

@@ -25,7 +25,7 @@ struct output_context;
 /// each subscription's requests, from their delivery until the same client publishes to their reply
 /// subject. It keeps only a hash of that subject.
 ///
-/// A request that is no sample costs a decrement (subscriber::count_request()). A client that has
+/// A request that is no sample costs a decrement (subscriber::count_requests()). A client that has
 /// got requests pays one table lookup for each message that it publishes (open_requests), and other
 /// clients pay nothing. Only a sample allocates, and a worker takes at most 1024 in a second.
 ///
@@ -39,8 +39,8 @@ class response_sampler {
   response_sampler(output_context&, const siphash_key& secret);
   ~response_sampler();
 
-  /// The subscription's countdown has ended at this request.
-  void sample(subscription&, std::string_view reply);
+  /// The subscription's countdown has ended at this request, and so many `more` came with it.
+  void sample(subscription&, std::string_view reply, std::uint32_t more);
   /// The client has published to a subject that may be the reply subject of a sample.
   void on_published(std::uint64_t client, std::string_view subject, instant now) noexcept;
   /// The subscription ends. Its open samples count for nothing. requires: `is_sampled`.
