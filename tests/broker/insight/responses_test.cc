@@ -2,6 +2,7 @@
 #include "dataplane/broker/connection/input/response_sampler.hh"
 #include "tests/broker/world.hh"
 
+#include <format>
 #include <map>
 #include <numeric>
 #include <string>
@@ -157,7 +158,7 @@ TEST_F(responses, few_samples_estimate_a_busy_service_that_ignores_every_fourth_
   pass(7s);
   const response_row busy = row_of("work");
   EXPECT_EQ(busy.requests, requests);
-  EXPECT_NEAR(static_cast<double>(busy.unanswered), bursts * burst / 4, bursts * burst / 10);
+  EXPECT_NEAR(static_cast<double>(busy.unanswered), bursts * burst / 4.0, bursts * burst / 10.0);
   EXPECT_LT(busy.recent.samples, 400U);
   EXPECT_EQ(answered_after(busy, 250ms), answered(busy));
   EXPECT_EQ(answered(row_of("rare")), 4U) << "it never ends a batch";
@@ -183,7 +184,7 @@ TEST_F(responses, the_table_is_bounded_and_a_queue_member_displaces_another_subs
   constexpr std::size_t many = protocol::plane::response_rows + 100;
   for (std::size_t i = 0; i < many; ++i) {
     const std::string subject = "device." + std::to_string(i);
-    service.send("SUB " + subject + " " + subject + "\r\n");
+    service.send(std::format("SUB {0} {0}\r\n", subject));
     serve(subject, 2ms);
   }
   EXPECT_EQ(around.broker_->response_places(), protocol::plane::response_rows);
