@@ -6,14 +6,11 @@ namespace wirebird::broker {
 
 namespace {
 
-bool is_catalogue_inbox(std::string_view subject) noexcept {
-  return subject.starts_with(protocol::catalogue_inbox_prefix);
-}
-
 /// Whether the message is an empty request to `PREFIX.STATS`, or to a subject below that.
 bool asks_for_statistics(const protocol::publish_op& op, std::string_view prefix) noexcept {
   constexpr std::string_view verb = ".STATS";
-  if (!op.subject.starts_with(prefix) || op.total_size != 0 || !is_catalogue_inbox(op.reply))
+  if (!op.subject.starts_with(prefix) || op.total_size != 0 ||
+      !protocol::is_catalogue_inbox(op.reply))
     return false;
   const std::string_view rest = op.subject.substr(prefix.size());
   return rest == verb || (rest.starts_with(verb) && rest[verb.size()] == '.');
@@ -30,10 +27,10 @@ void client_session::become_catalogue() noexcept {
 bool client_session::admits_as_catalogue(protocol::event found, const protocol::parser& parser,
                                          instant now) {
   using enum protocol::event;
-  const bool is_permitted = found == publish
-                                ? asks_for_statistics(parser.publish(), flow_.rules.service_prefix)
-                            : found == subscribe ? is_catalogue_inbox(parser.subscribe().subject)
-                                                 : found != connect && found != info;
+  const bool is_permitted =
+      found == publish     ? asks_for_statistics(parser.publish(), flow_.rules.service_prefix)
+      : found == subscribe ? protocol::is_catalogue_inbox(parser.subscribe().subject)
+                           : found != connect && found != info;
   if (is_permitted && account().defined != nullptr) return true;
   close(close_reason::protocol_violation, now);
   return false;

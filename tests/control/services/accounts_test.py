@@ -50,6 +50,16 @@ def test_it_lists_each_account_of_the_cluster_without_a_login():
     wait_for_page(near, '/servicez', lambda page: listed(page) == [('orders', 'A', 'same')])
 
 
+def test_a_service_that_may_not_reply_to_it_gets_no_error():
+    node = Server(config=CATALOGUE + '''accounts { A { users: [
+        {user: a, password: a}, {user: b, password: b, permissions: {publish: "own.>"}}] } }''')
+    service, tap = node.client('b').subscribe('$SRV.STATS'), node.client('a').subscribe('_INBOX.>')
+    service.publish(service.take().reply, '{"name": "orders", "id": "B"}')
+    expect((service.flush().errors, tap.flush().messages), ([], []))
+    service.publish('_INBOX.other', '')
+    expect(len(service.flush().errors), 1)
+
+
 def test_it_follows_the_accounts_of_a_reload():
     node = Server(config=ACCOUNTS + CATALOGUE, workers=1)
     announce(node, 'old', 'O', **login('b'))
