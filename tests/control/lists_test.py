@@ -1,9 +1,11 @@
 #!/usr/bin/env python3
 """Lists of subscriptions are whole, and the workers filter and page them."""
 
+import concurrent.futures
 import json
 import signal
 import socket
+import threading
 
 from tests.harness import PATIENCE, Server, UnixConnection, ask, expect, folder, main
 
@@ -48,6 +50,27 @@ def test_a_long_list_is_whole_in_one_response_and_in_pages():
     expect(pairs(json.loads(body)['subscriptions_list']), wanted)
     own = node.client('sys').ask('ACCOUNT.B.SUBSZ', limit=9000)['data']['subscriptions_list']
     expect(pairs(own), [each for each in wanted if each[0] == clients[3].cid])
+
+
+def test_subscriptions_that_come_and_go_displace_none_that_stay():
+    node, _, wanted = crowded()
+    churners, done = [node.client('a') for _ in range(2)], threading.Event()
+
+    def churn():
+        while not done.is_set():
+            for line in 'SUB t.{0} {0}\r\n', 'UNSUB {0}\r\n':
+                for each in churners:
+                    each.command(''.join(map(line.format, range(100))))
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        churning = pool.submit(churn)
+        try:
+            for limit in range(9000, 9012):  # another limit needs another list
+                page = node.json_of(f'/subsz?subs=1&limit={limit}')
+                expect(set(wanted) - set(pairs(page['subscriptions_list'])), set())
+        finally:
+            done.set()
+        churning.result()
 
 
 def test_filters_and_orders_cover_all_subscriptions():

@@ -89,6 +89,9 @@ void subscription_lister::on_walk_over(const std::vector<protocol::plane::piece_
       list_->set_total(total);
     } else {
       page_total_ = total;
+      // Subscriptions that are made meanwhile must not displace others from a page with room.
+      for (protocol::plane::list_window& each : windows)
+        if (each.take > 0) each.take += take;
       return begin_walk(windows, 0, request_.limit);
     }
   } else {
