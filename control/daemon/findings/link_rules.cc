@@ -28,7 +28,7 @@ void judge_dialled_link(observations& out, const node_name& from, const tier::do
   if (!link.error.ends_with('.')) one << ".";
 }
 
-/// A server without a name returns under a new id, so only its address shows that it is back.
+/// A server without a name may have returned under a new id before its loss showed.
 bool has_successor(const tier::node& lost, const tier::roster& all) {
   return lost.port != 0 && !lost.host.empty() &&
          std::ranges::any_of(all.nodes(), [&lost](const auto& each) {

@@ -123,6 +123,9 @@ gaps tier_watch::find_gaps(const tier::link_survey& survey, tier::moment now) co
       found[id] = {"it has too many streams and consumers to list"};
     else if (!pages.services.error.empty())
       found[id] = {"its services are unknown: " + pages.services.error};
+    else if (each.findings.empty() &&
+             (each.kind == "nats-server" || each.members.contains("status")))
+      found[id] = {"it makes no findings about its clients and services"};
   }
   return found;
 }

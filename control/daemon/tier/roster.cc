@@ -64,7 +64,22 @@ bool roster::remove_predecessors(const node& server) {
     was_gone = was_gone || (is_same && other.is_gone());
     return is_same;
   });
-  return was_gone;
+  return was_gone || remove_unnamed_predecessor(server);
+}
+
+bool roster::remove_unnamed_predecessor(const node& server) {
+  if (!is_generated_name(server.name)) return false;
+  auto latest = nodes_.end();
+  for (auto each = nodes_.begin(); each != nodes_.end(); ++each) {
+    const node& other = each->second;
+    if (other.is_gone() && other.had_route && other.cluster == server.cluster &&
+        is_generated_name(other.name) &&
+        (latest == nodes_.end() || other.since_ns > latest->second.since_ns))
+      latest = each;
+  }
+  if (latest == nodes_.end()) return false;
+  nodes_.erase(latest);
+  return true;
 }
 
 node* roster::on_server_message(const std::string& id, const std::string& name,

@@ -64,6 +64,9 @@ class roster {
   /// Removes the nodes that a server with this id, name and cluster succeeds.
   /// returns: whether one of them was gone.
   bool remove_predecessors(const node& server);
+  /// Servers without a name have no identity, so a new one replaces the last one that has gone from
+  /// this server's cluster. returns: whether there was one.
+  bool remove_unnamed_predecessor(const node& server);
   [[nodiscard]] std::set<std::string> linked_ids(const cluster_view& own, moment now);
   void enter(node&, node_state, moment now);
   void add_event(const node&, std::string_view type, std::string_view reason, moment now);

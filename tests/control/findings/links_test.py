@@ -118,6 +118,8 @@ def test_the_links_of_each_release_of_nats_server_are_judged_too():
         node(f'old{number}', SYSTEM + remote_at(free_port()) + gateway('c', free_port()), binary,
              routes=[first.route_port])
     wait_for_kinds(first, *['leaf_remote_down'] * len(peers))
+    expect(sorted(each['node'] for each in checked(first, CRITICAL)['unchecked']),
+           [f'old{number}' for number in range(len(peers))])
     alone = node('old', SYSTEM + gateway('c', free_port(), west=free_port()), nodes.NEWER[-1],
                  routes=[first.route_port])
     assert 'from old to the cluster west' in wait_for_kind(first, 'gateway_down')['text']
@@ -145,6 +147,22 @@ def test_check_and_top_name_lost_and_frozen_nodes():
     assert re.search(r'^killed +lost$', text, re.M) and 'Node killed was lost.' in text, text
     row = json.loads(command('top', first, '--count', 1, '--json').splitlines()[0])
     expect(row['findings'][0]['subject']['node'], 'killed')
+
+
+def test_a_node_without_a_name_is_back_when_another_one_joins():
+    port = free_port()
+
+    def unnamed(listen):
+        return harness.Server(workers=1, config=f'''cluster {{
+            name: c, listen: "127.0.0.1:{listen}", routes: ["nats://127.0.0.1:{port}"] }}''')
+
+    first, second = unnamed(port), unnamed(free_port())
+    wait_for('the route', first.routes)
+    wait_for_reviews(first, 2)
+    second.kill()
+    wait_for('the metric', lambda: first.samples('findings', '"node_lost"') == [1])
+    unnamed(free_port())
+    wait_for('its end', lambda: first.samples('findings', '"node_lost"') == [0])
 
 
 def test_a_viewer_gets_only_the_findings_of_the_nodes_that_admit_it():

@@ -190,7 +190,7 @@ def test_latency_is_shown_and_internal_subjects_are_left_out_unless_asked():
     page.wait('all(".tile").map(one => one.textContent).join()',
               lambda text: re.search(r'Median latency[\d.]+ .?sp99: \d.*No subscriber0/s', text))
     page.wait_for_rows('Busiest subjects', lambda rows: [row[0] for row in rows] == ['orders.new'])
-    page.wait_for_text('#findings', 'Nothing needs attention')
+    page.wait_for_text('#findings', 'The nodes that were checked have no findings')
 
     def subscriptions_are(condition):
         page.wait_for_rows('Accounts', lambda rows: condition(
