@@ -4,6 +4,7 @@
 #include "control/common/http_client.hh"
 #include "protocol/json_access.hh"
 #include "protocol/percent_encoding.hh"
+#include "protocol/statsz_role.hh"
 
 #include <algorithm>
 #include <array>
@@ -57,7 +58,9 @@ void merge_node(std::vector<instance_row>& all, const std::string& node,
   }
   std::set<service_key> remote_groups;
   const auto is_remote_group = [&node](const instance_row& one) {
-    return flag_at(one, "/counts_unknown") && text_at(one, "/node") == node;
+    const std::string on_route = text_at(one, "/node");
+    return flag_at(one, "/counts_unknown") &&
+           (on_route == node || on_route == node + std::string(protocol::broker_name_suffix));
   };
   for (const instance_row& each : all)
     if (is_remote_group(each)) remote_groups.insert(service_key_of(each));

@@ -73,7 +73,9 @@ function instances_of(key, listings, responders, answering) {
  */
 export function merged_services(answers) {
   const responders = responders_by_instance(answers);
-  const answering = new Set(answers.flatMap(({node}) => [node.name, node.label]));
+  // On routes, a node with a clustered storage engine has a suffix.
+  const answering = new Set(
+    answers.flatMap(({node}) => [node.name, node.label, `${node.name}-wirebird`]));
   const listings = answers.flatMap(({node, page}) =>
     (page.services || []).map(one => ({...one, server: node})));
   return [...Map.groupBy(listings, one => JSON.stringify([one.name, one.kind, one.account]))]

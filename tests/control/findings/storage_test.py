@@ -1,7 +1,10 @@
 #!/usr/bin/env python3
 """Findings in a tier with JetStream: none while it works, and the streams of a lost node."""
 
+import json
+
 from tests import harness
+from tests.control.commands import invoking
 from tests.control.findings.reading import CRITICAL, check, wait_for_kinds, wait_for_reviews
 from tests.engine import engines
 from tests.harness import expect, folder, free_port, repeat, settle, wait_for
@@ -49,6 +52,9 @@ def test_services_streams_and_devices_cause_no_finding_around_a_rolling_restart(
     for each in servers:
         wait_for_kinds(each)
     assert check(servers[2]).endswith('Nothing needs attention.\n')
+    listed = invoking.start('services', 'quote', '--json', '--monitor',
+                            f'127.0.0.1:{servers[0].http_port}')
+    expect([json.loads(row)['node'] for row in invoking.finish(listed)[0].splitlines()], ['n2'])
 
 
 def test_the_first_check_after_the_loss_of_a_node_names_its_streams():
