@@ -41,7 +41,7 @@ class item_sampler {
 
   std::uint32_t left_ = 1;  ///< items up to and including the next chosen one
   std::uint32_t gap_ = 1;   ///< the value at which `left_` began
-  sampling_rate<1U << 20U> rate_;
+  sampling_rate<1U << 20U, 32> rate_;
   std::uint64_t items_ = 0;  ///< in this window, up to the last sample
   random choices_;
 };

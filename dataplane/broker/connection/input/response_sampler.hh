@@ -63,8 +63,8 @@ class response_sampler {
 
     subscription& by;
     response_history history;
-    sampling_rate<1U << 15U> rate;    ///< its gaps fit into subscription::requests_to_skip()
-    std::vector<std::uint64_t> keys;  ///< of its samples, oldest first
+    sampling_rate<1U << 15U, 8> rate;  ///< its gaps fit into subscription::requests_to_skip()
+    std::vector<std::uint64_t> keys;   ///< of its samples, oldest first
     std::uint64_t window_requests = 0;
     std::uint64_t unsampled = 0;  ///< requests that no sample stands for yet
     std::uint32_t skipped = 0;    ///< the value at which the countdown began
