@@ -43,8 +43,6 @@ host_command_lib = static_library('host_command', 'host/change.cc', 'host/cpu_se
     '-DWIREBIRD_DPDK_READS_XZ=' + reads_xz.to_string(),
     '-DWIREBIRD_DPDK_READS_ZSTD=' + reads_zstd.to_string()],
   dependencies: [protocol_dep, program_options_dep], override_options: control_groups)
-# The programs load libcurl at run time. This link makes the package and the image include it.
 commands_dep = declare_dependency(
-  link_args: '-Wl,--push-state,--no-as-needed,-lcurl,--pop-state',
   link_with: [host_command_lib, commands_lib, client_lib],
   dependencies: [config_dep, jwt_dep, registry_dep, program_options_dep, threads_dep, zlib_dep])

@@ -66,6 +66,8 @@ def test_default_command_is_pid_1_and_not_root():
         assert shipped.is_wirebird(shipped.info_of(4222)) and not shipped.info_of(6222)
         one.wait_until_healthy()
         shipped.assert_sub_receives_from_pub([*one.exec, 'wirebird'])
+        # This loads libcurl.
+        assert 'ready' in output(*one.exec, 'wirebird', 'status', '-s', 'http://127.0.0.1:8222')
         assert output(*one.exec, '/nats-server', '--version').startswith('nats-server: v2.')
         assert '[ERR]' not in one.log(), one.log()
         one.signal('TERM')

@@ -183,7 +183,7 @@ def test_dependencies_exist_and_have_only_our_drivers():
     # libdpdk-dev installs every driver, so dpkg knows each name that is spelled right.
     output('dpkg-query', '--status', *drivers)
     assert any('net-virtio' in name for name in drivers), drivers
-    assert 'libjemalloc2' in names, names
+    assert {'libjemalloc2', 'libcurl4'} <= names, names
     assert not [name for name in names if re.search('-dev$|^dpdk|crypto-|event|meta', name)]
 
 

@@ -85,6 +85,8 @@ def test_all_four_programs_do_their_work():
         # wirebird-control renders this page in a task of oneTBB.
         page = inside('busybox', 'wget', '-qO-', f'http://{monitor}/connz?sort=subs')
         server.wait_for('monitoring', lambda: '"num_connections"' in attempt(*page).stdout)
+        # This loads libcurl.
+        assert 'ready' in output(*inside('wirebird', 'status', '-s', f'http://{monitor}'))
 
 
 def test_the_programs_catch_the_exceptions_of_boost():
