@@ -21,8 +21,9 @@ subdir('commands')
 # in its own directory.
 wirebird_exe = executable('wirebird', 'server/main.cc', commit_source,
   cpp_args: control_args, link_args: program_link_args, install: true,
-  # A sanitizer has an allocator of its own.
-  dependencies: [server_dep, cpu_check_dep, get_option('b_sanitize') == 'none' ? jemalloc_dep : []])
+  dependencies: [server_dep, cpu_check_dep, command_dispatch_dep,
+    # A sanitizer has an allocator of its own.
+    get_option('b_sanitize') == 'none' ? jemalloc_dep : []])
 control_exe = executable('wirebird-control', 'daemon/main.cc',
   cpp_args: control_args, link_args: program_link_args, install: true,
   dependencies: [control_dep, cpu_check_dep])

@@ -6,7 +6,6 @@
 #include "control/server/check_options.hh"
 #include "control/server/commit.hh"
 #include "control/server/process/inherited_state.hh"
-#include "control/server/process/other_programs.hh"
 #include "control/server/process/send_signal.hh"
 #include "control/server/process/standard_files.hh"
 #include "control/server/server.hh"
@@ -35,6 +34,7 @@ void print_outcome(const wirebird::config::command& command) {
 
 }  // namespace
 
+// A command such as `wirebird pub` does not get here; see command_dispatch.cc.
 int main(int argc, char** argv) {
   wirebird::agent::allocator::stop_early_thread();
   wirebird::tls::count_library_memory();
@@ -47,11 +47,6 @@ int main(int argc, char** argv) {
     std::fputs("this is Wirebird, which cannot be its own storage engine\n", stderr);
     return 1;
   }
-  if (argc > 1 && wirebird::agent::has_client_command({argv + 1, argv + argc})) {
-    std::fprintf(stderr, "%s: %s\n", argv[0], wirebird::agent::become_client(argv).c_str());
-    return 1;
-  }
-  wirebird::agent::show_help_of_command({argv, argv + argc});
   const wirebird::agent::hidden_arguments arguments({argv, argv + argc}, {"pass", "auth"});
   const char* const* const words = arguments.given().data();
   std::string sleep_reason;

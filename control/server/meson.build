@@ -63,6 +63,9 @@ allocator_lib = static_library('allocator', 'workers/allocator.cc',
 server_dep = declare_dependency(
   link_with: [server_lib, server_ocsp_lib, server_base_lib, allocator_lib, secret_file_lib],
   dependencies: server_deps)
+# The loader calls this code. It is linked behind cpu_check_dep, so that the check runs first.
+command_dispatch_dep = declare_dependency(link_whole: static_library('command_dispatch',
+  'command_dispatch.cc', include_directories: root_include, cpp_args: control_args))
 
 # `git archive` replaces this placeholder. --git-dir keeps Git out of an enclosing repository.
 archived_commit = '$Format:%h$'

@@ -2,8 +2,9 @@
 
 namespace wirebird::agent {
 
-/// Repairs state that the parent process may have left and that would break a server. main() calls
-/// it first, before any other thread exists. It applies to this process and its children:
+/// Repairs state that the parent process may have left and that would break a server. It runs
+/// before any other thread exists, and allocates no memory. It applies to this process and its
+/// children:
 ///
 /// - No signal is blocked, and SIGCHLD is not ignored: otherwise the kernel would hide how
 ///   wirebird-control ended.
