@@ -23,7 +23,8 @@ using protocol::plane::server_phase;
 using protocol::plane::state_file_bytes;
 using protocol::plane::state_record;
 
-constexpr std::chrono::milliseconds record_poll_interval{10};
+/// An idle server answers a signal within the first pause. Each further one is twice as long.
+constexpr std::chrono::microseconds record_pause_min{100}, record_pause_max{10'000};
 /// A new process makes its record as soon as it has read its configuration.
 constexpr std::chrono::seconds record_wait_max{3};
 
@@ -126,7 +127,7 @@ class server_process final : public managed_server {
           throw failure("cannot read the state of " + label_ + ": " + std::strerror(errno));
         memory_.reset(static_cast<std::uint8_t*>(mapped));
       } else if (clock::now() < end) {
-        std::this_thread::sleep_for(record_poll_interval);
+        std::this_thread::sleep_for(record_pause_max);
       } else {
         throw failure(label_ + " is not a Wirebird server, or does not report its state");
       }
@@ -135,7 +136,7 @@ class server_process final : public managed_server {
 
   /// returns: the first record that `is_wanted` accepts. `delay`: what a timeout means.
   state_record await(clock::time_point end, const char* delay, auto is_wanted) const {
-    for (;; std::this_thread::sleep_for(record_poll_interval)) {
+    for (auto pause = record_pause_min;; pause = std::min(2 * pause, record_pause_max)) {
       // access() would ignore the capabilities that let a unit's commands see its server.
       struct stat about {};
       const bool has_ended = stat(path_.c_str(), &about) != 0;
@@ -146,6 +147,7 @@ class server_process final : public managed_server {
         return now;
       if (has_ended) throw failure(label_ + " has ended");
       if (is_late) throw failure(label_ + ' ' + delay, exit_timeout);
+      std::this_thread::sleep_for(pause);
     }
   }
 
