@@ -50,7 +50,7 @@ client::session open_session(connect_settings settings, std::optional<double> re
 }  // namespace
 
 bool message::means_no_responders() const {
-  return client::means_no_responders({subject, reply, headers, body});
+  return client::means_no_responders(view());
 }
 
 connection::connection(connect_settings settings)
@@ -137,23 +137,26 @@ void connection::flush() {
   if (status != WIREBIRD_OK) throw command_failure(session_.last_failure());
 }
 
-std::optional<message> connection::next(clock::time_point end) {
+const protocol::message_view* connection::next_view(clock::time_point end) {
   if (is_draining_) end = clock::now() + timeout_;
   for (;;) {
     wirebird_status status = send_all();
     if (status == WIREBIRD_OK) status = wait(&client::session::next, end);
     if (status == WIREBIRD_TIMEOUT && is_draining_)
       throw failure("the server does not answer", exit_timeout);
-    if (status == WIREBIRD_TIMEOUT || (status == WIREBIRD_CLOSED && is_draining_))
-      return std::nullopt;
+    if (status == WIREBIRD_TIMEOUT || (status == WIREBIRD_CLOSED && is_draining_)) return nullptr;
     if (status == WIREBIRD_OK) break;
-    if (status != WIREBIRD_RECONNECTED && !recover(status, end)) return std::nullopt;
+    if (status != WIREBIRD_RECONNECTED && !recover(status, end)) return nullptr;
   }
-  const std::uint64_t subscription = session_.received().subscription;
-  has_used_up_limit_ = session_.count_message(subscription);
-  const protocol::message_view& whole = session_.received().message;
-  return message{std::string(whole.subject), std::string(whole.reply), std::string(whole.headers),
-                 std::string(whole.body), subscription};
+  has_used_up_limit_ = session_.count_message(session_.received().subscription);
+  return &session_.received().message;
+}
+
+std::optional<message> connection::next(clock::time_point end) {
+  const protocol::message_view* const one = next_view(end);
+  if (one == nullptr) return std::nullopt;
+  return message{std::string(one->subject), std::string(one->reply), std::string(one->headers),
+                 std::string(one->body), session_.received().subscription};
 }
 
 bool connection::recover(wirebird_status status, clock::time_point end) {

@@ -21,6 +21,9 @@ struct message {
   std::string body{};
   std::uint64_t subscription = 0;
 
+  [[nodiscard]] protocol::message_view view() const noexcept {
+    return {subject, reply, headers, body};
+  }
   /// returns: whether the server says that the subject of a request has no subscription.
   [[nodiscard]] bool means_no_responders() const;
 };
@@ -51,12 +54,15 @@ class connection {
   void subscribe(std::string_view subject, std::string_view queue, std::uint64_t limit = 0);
   /// Makes up for a message that is not to count against the limit of its subscription.
   void extend_limit(const message& ignored, std::string_view subject, std::string_view queue);
-  /// Ends the subscriptions. next() returns the messages that are under way, and then nothing.
+  /// Ends the subscriptions. next() returns the messages that are under way, whatever its `end`,
+  /// and then nothing.
   void drain();
   /// Until the server has dealt with everything before.
   void flush();
   /// returns: the next message, or nothing at `end`.
   [[nodiscard]] std::optional<message> next(clock::time_point end);
+  /// The same without a copy. returns: null, or a view that is valid until the next call.
+  [[nodiscard]] const protocol::message_view* next_view(clock::time_point end);
   /// Makes next() return nothing while the descriptor is readable, until drain(). The function runs
   /// before each sleep.
   void interrupt_by(int descriptor, std::function<void()> before_sleep);

@@ -60,16 +60,19 @@ int subscribe(const std::vector<std::string>& arguments) {
   from.interrupt_by(stop.descriptor(), [&output] { output.flush(); });
   const auto end = end_after(seconds);
   std::uint64_t received = 0;
+  std::string text;
+  const auto print_next = [&] {
+    const protocol::message_view* const one = from.next_view(end);
+    if (one == nullptr) return false;
+    format_line(text, *one, as_json, true);
+    output.add(text);
+    return true;
+  };
   try {
-    for (; (count == 0 || received < count) && !stop.has_arrived(); ++received) {
-      const std::optional<message> one = from.next(end);
-      if (!one) break;
-      output.add(line_of(*one, as_json, true));
-    }
+    while ((count == 0 || received < count) && !stop.has_arrived() && print_next()) ++received;
     if (takes_jobs) {
       from.drain();
-      for (; const auto one = from.next(end_after(0)); ++received)
-        output.add(line_of(*one, as_json, true));
+      while (print_next()) ++received;
     }
     output.flush();
   } catch (const failure&) {

@@ -66,7 +66,7 @@ int request(const std::vector<std::string>& arguments) {
     if (answer->means_no_responders())
       throw failure(words[0] + " has no subscription" + jetstream_hint(words[0]),
                     exit_no_responders);
-    print(*answer, as_json, false);
+    print(answer->view(), as_json, false);
     for (const auto& [name, value] : protocol::headers(answer->headers))
       if (name == "Nats-Service-Error") error = "the service says: " + std::string(value);
   }
@@ -110,7 +110,7 @@ int reply(const std::vector<std::string>& arguments) {
       return;
     }
     ++answers;
-    if (as_json) print(one, true, false);
+    if (as_json) print(one.view(), true, false);
     if (command.empty())
       return send_answer(to, one, block, words.size() == 2 ? words[1] : one.body);
     const shell_result made = run_for_request(command, one, to.max_payload());

@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
+#include <cstdint>
 #include <cstdio>
 #include <cstring>
 #include <utility>
@@ -19,13 +20,38 @@ namespace wirebird::commands {
 
 namespace {
 
+constexpr std::size_t word_bytes = sizeof(std::uint64_t);
+
+/// returns: whether the text begins with `word_bytes` ASCII characters.
+bool is_ascii_word(std::string_view text) {
+  if (text.size() < word_bytes) return false;
+  std::uint64_t word = 0;
+  std::memcpy(&word, text.data(), word_bytes);
+  return (word & 0x8080'8080'8080'8080) == 0;
+}
+
 bool is_utf8(std::string_view text) {
   while (!text.empty()) {
-    const std::size_t length = protocol::utf8_length(text);
+    const std::size_t length = is_ascii_word(text) ? word_bytes : protocol::utf8_length(text);
     if (length == 0) return false;
     text.remove_prefix(length);
   }
   return true;
+}
+
+std::string json_of(const protocol::message_view& one) {
+  protocol::json_object_writer text;
+  text.add("subject", one.subject);
+  text.add_if_set("reply", one.reply);
+  std::vector<std::string> headers;
+  for (const auto& [name, value] : protocol::headers(one.headers))
+    headers.push_back(std::string(name) + ": " + std::string(value));
+  text.add_if_set("headers", headers);
+  if (is_utf8(one.body))
+    text.add("data", one.body);
+  else
+    text.add("base64", std::string_view(protocol::to_base64(one.body)));
+  return std::move(text).finish();
 }
 
 }  // namespace
@@ -78,28 +104,21 @@ std::string read_input() {
   return read_all(STDIN_FILENO, "standard input", SIZE_MAX);
 }
 
-std::string line_of(const message& one, bool as_json, bool with_subject) {
-  std::string line = (with_subject ? one.subject + " " : "") + one.body;
+void format_line(std::string& line, const protocol::message_view& one, bool as_json,
+                 bool with_subject) {
+  line.clear();
   if (as_json) {
-    protocol::json_object_writer text;
-    text.add("subject", std::string_view(one.subject));
-    text.add_if_set("reply", one.reply);
-    std::vector<std::string> headers;
-    for (const auto& [name, value] : protocol::headers(one.headers))
-      headers.push_back(std::string(name) + ": " + std::string(value));
-    text.add_if_set("headers", headers);
-    if (is_utf8(one.body))
-      text.add("data", std::string_view(one.body));
-    else
-      text.add("base64", std::string_view(protocol::to_base64(one.body)));
-    line = std::move(text).finish();
+    line += json_of(one);
+  } else {
+    if (with_subject) line.append(one.subject) += ' ';
+    line += one.body;
   }
   line += '\n';
-  return line;
 }
 
-void print(const message& one, bool as_json, bool with_subject) {
-  const std::string line = line_of(one, as_json, with_subject);
+void print(const protocol::message_view& one, bool as_json, bool with_subject) {
+  std::string line;
+  format_line(line, one, as_json, with_subject);
   std::fwrite(line.data(), 1, line.size(), stdout);
   if (std::fflush(stdout) != 0 || std::ferror(stdout) != 0)
     throw failure("cannot write the output");

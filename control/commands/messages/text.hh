@@ -25,8 +25,8 @@ namespace wirebird::commands {
 /// One line for each message: a JSON object; otherwise the body, behind the subject if
 /// `with_subject`. In JSON `data` is the body, or `base64` if it is no UTF-8. Throws if
 /// the output is closed or full.
-void print(const message&, bool as_json, bool with_subject);
-/// The line that print() writes.
-[[nodiscard]] std::string line_of(const message&, bool as_json, bool with_subject);
+void print(const protocol::message_view&, bool as_json, bool with_subject);
+/// Replaces `line` with what print() writes. A caller that keeps the string reuses its memory.
+void format_line(std::string& line, const protocol::message_view&, bool as_json, bool with_subject);
 
 }  // namespace wirebird::commands
