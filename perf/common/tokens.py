@@ -6,6 +6,7 @@ import ctypes
 import ctypes.util
 import json
 import time
+from collections.abc import Mapping
 
 SODIUM = ctypes.CDLL(ctypes.util.find_library('sodium'))
 USER_LIMITS = dict.fromkeys(('subs', 'payload', 'data'), -1)
@@ -36,9 +37,12 @@ class Key:
         return base64url(signature.raw)
 
     def issue(self, subject: 'Key', **nats: object) -> str:
-        claims = {'jti': subject.public[:52], 'iat': int(time.time()), 'iss': self.public,
-                  'name': subject.role, 'sub': subject.public,
-                  'nats': nats | {'type': subject.role, 'version': 2}}
+        return self.token(subject.public, subject.role, nats)
+
+    def token(self, subject: str, kind: str, nats: Mapping[str, object], **top: object) -> str:
+        """`subject` is a public key, and `top` has further claims beside `nats`."""
+        claims = {'jti': subject[:52], 'iat': int(time.time()), 'iss': self.public, 'name': kind,
+                  'sub': subject, 'nats': {**nats, 'type': kind, 'version': 2}, **top}
         text = '.'.join(base64url(json.dumps(part, separators=(',', ':')).encode())
                         for part in ({'typ': 'JWT', 'alg': 'ed25519-nkey'}, claims))
         return text + '.' + self.sign(text)

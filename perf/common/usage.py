@@ -48,6 +48,19 @@ def cpu_seconds(*servers: Running) -> float:
     return total
 
 
+def wait_until_asleep(*servers: Running, seconds_max: float = 1.0) -> None:
+    """Waits for work that servers do after their last response. It also makes their CPU clocks
+    exact, because the kernel adds the time of a running thread only at its next tick."""
+    def is_runnable(path: str) -> bool:
+        return read(path).rpartition(') ')[2].startswith('R')
+
+    end = time.monotonic() + seconds_max
+    paths = [f'{pid}/task/{each}/stat' for pid in family_of(*servers) for each in threads_of(pid)]
+    while time.monotonic() < end and (busy := next(filter(is_runnable, paths), None)):
+        while time.monotonic() < end and is_runnable(busy):
+            time.sleep(0.001)
+
+
 def thread_times(*servers: Running) -> ThreadTimes:
     return {(pid, thread): int(text.split()[0]) for pid in family_of(*servers)
             for thread in threads_of(pid) if (text := read(f'{pid}/task/{thread}/schedstat'))}

@@ -3,7 +3,7 @@
 import socket
 from typing import Any
 
-from common import servers, usage
+from common import processes, servers, usage
 from common.namespaces import Namespace
 from common.servers import Server
 from tests import harness
@@ -42,9 +42,16 @@ def own_stack(nic: str, address: str = SERVER_IP) -> tuple[str, ...]:
     return '--nic', nic, '--ip', f'{address}/24'
 
 
-def wait_for_tap(server: Server) -> None:
+def wait_for_tap(server: Server, device: str = TAP_DEVICE) -> None:
     servers.wait_until(server, 'the TAP device',
-                       lambda: TAP_DEVICE in dict(socket.if_nameindex()).values())
+                       lambda: device in dict(socket.if_nameindex()).values())
+
+
+def connect_tap(server: Server, device: str = TAP_DEVICE, address: str = GENERATOR_IP) -> None:
+    """Gives the kernel's side of the server's device an address in the current namespace."""
+    wait_for_tap(server, device)
+    processes.run('ip', 'address', 'replace', f'{address}/24', 'dev', device)
+    processes.run('ip', 'link', 'set', device, 'up')
 
 
 class Veth(Loopback):
@@ -70,9 +77,7 @@ class Tap(Loopback):
     server_flags = own_stack(f'tap:{TAP_DEVICE}')
 
     def connect(self, server: Server) -> None:
-        wait_for_tap(server)
-        self.generator_side.run(f'ip address replace {GENERATOR_IP}/24 dev {TAP_DEVICE}',
-                                f'ip link set {TAP_DEVICE} up')
+        connect_tap(server)
         super().connect(server)
 
 

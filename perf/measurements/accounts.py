@@ -58,17 +58,22 @@ def rates(options: Options, program: str) -> Figures:
     return figures
 
 
-@processes.scope()
-def start_with_tenants(program: str, count: int) -> tuple[float, int]:
-    """Returns the seconds until the server is ready, and its memory."""
+def with_tenants(count: int) -> str:
+    """Returns a configuration, whose users are user0, user1 and so on, with the password p."""
     tenants = ''.join(
         f'T{n} {{users: [{{user: user{n}, password: p}}], limits: {{max_connections: 100}}, '
         f'imports: [{{stream: {{account: HUB, subject: "feed.>"}}, prefix: hub}}, '
         f'{{service: {{account: HUB, subject: "api.T{n}.>"}}, to: "api.>"}}]}}\n'
         for n in range(count))
     hub = 'HUB {exports: [{stream: "feed.>"}, {service: "api.*.>", account_token_position: 2}]}'
-    began = time.monotonic()
-    server = servers.start(program, config=f'accounts {{\n{hub}\n{tenants}}}\n', wait='ready')
+    return f'accounts {{\n{hub}\n{tenants}}}\n'
+
+
+@processes.scope()
+def start_with_tenants(program: str, count: int) -> tuple[float, int]:
+    """Returns the seconds until the server is ready, and its memory."""
+    config, began = with_tenants(count), time.monotonic()
+    server = servers.start(program, config=config, wait='ready')
     seconds = time.monotonic() - began
     server.wait_for_status('/healthz')
     return seconds, usage.data_bytes(server)

@@ -36,13 +36,14 @@ def add_options(parser: Parser) -> None:
     parser.number('--connections', 64, 1)
 
 
-def start_nginx(blocks: str) -> None:
+def start_nginx(blocks: str) -> Background:
     folder = stage.folder()
     (folder / 'conf').write_text(
         f'daemon off; master_process off; pid {folder}/pid; events {{ worker_connections 8192; }}\n'
         f'http {{ access_log off; keepalive_requests 1000000000; {blocks} }}')
-    Background('/usr/sbin/nginx', '-e', 'stderr', '-c', folder / 'conf', stdout=None)
+    nginx = Background('/usr/sbin/nginx', '-e', 'stderr', '-c', folder / 'conf', stdout=None)
     harness.wait_for('nginx', (folder / 'pid').exists)
+    return nginx
 
 
 def start(options: Options) -> dict[str, str]:

@@ -29,12 +29,19 @@ def add_options(parser: Parser) -> None:
     parser.number('--subjects', 5, about='of each leaf node')
 
 
-def handshake(options: Options, number: int) -> bytes:
+def configuration(port: int, account_count: int) -> str:
+    accounts = '\n'.join(f'A{i} {{ users: [{{user: u{i}, password: p}}] }}'
+                         for i in range(account_count))
+    return (f'accounts {{\n{accounts}\n}}\nleafnodes {{ compression: off, '
+            f'listen: "127.0.0.1:{port}", authorization {{ timeout: 60 }} }}\n')
+
+
+def handshake(number: int, accounts: int, subject_count: int) -> bytes:
     name = f'site{number}'
-    login = {'user': f'u{number % options.accounts}', 'pass': 'p', 'name': name, 'cluster': name,
+    login = {'user': f'u{number % accounts}', 'pass': 'p', 'name': name, 'cluster': name,
              'server_id': name, 'headers': True, 'version': '2.12.0', 'compress_mode': 'off',
              'remote_account': '$G', 'protocol': 3}
-    subjects = [f'$LDS.{number:022}', *(f'{name}.{i}' for i in range(options.subjects))]
+    subjects = [f'$LDS.{number:022}', *(f'{name}.{i}' for i in range(subject_count))]
     return (f'CONNECT {json.dumps(login)}\r\n' + ''.join(f'LS+ {each}\r\n' for each in subjects)
             + 'PING\r\n').encode()
 
@@ -69,13 +76,10 @@ def connect_all(port: int, handshakes: list[bytes]) -> None:
 @processes.scope()
 def restart(options: Options, program: str) -> Figures:
     port = harness.free_port()
-    handshakes = [handshake(options, number) for number in range(options.leaves)]
-    accounts = '\n'.join(f'A{i} {{ users: [{{user: u{i}, password: p}}] }}'
-                         for i in range(options.accounts))
-    began = time.monotonic()
-    hub = servers.start(program, wait=None, config=(
-        f'accounts {{\n{accounts}\n}}\nleafnodes {{ compression: off, '
-        f'listen: "127.0.0.1:{port}", authorization {{ timeout: 60 }} }}\n'))
+    handshakes = [handshake(number, options.accounts, options.subjects)
+                  for number in range(options.leaves)]
+    config, began = configuration(port, options.accounts), time.monotonic()
+    hub = servers.start(program, wait=None, config=config)
     connect_all(port, handshakes)
     seconds = time.monotonic() - began
     return {Metric(f'memory of a hub with {options.leaves:,} leaf nodes', 'MiB'):

@@ -8,6 +8,7 @@ clients   The memory of idle clients, which have connected one by one.
 """
 
 import contextlib
+import functools
 import ssl
 from collections.abc import Callable
 from typing import TypeVar
@@ -34,11 +35,16 @@ def add_options(parser: Parser) -> None:
     parser.rows(PARTS)
 
 
-def start(program: str) -> tuple[Server, ssl.SSLContext]:
+@functools.cache
+def context_of(certificate: str | None = None) -> ssl.SSLContext:
     # A machine's OpenSSL may prefer a curve that costs ten times as much.
-    context = certificates.context(curve='X25519')
+    context: ssl.SSLContext = certificates.context(certificate, curve='X25519')
     context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
-    server = servers.start(program, config=certificates.block())
+    return context
+
+
+def start(program: str) -> tuple[Server, ssl.SSLContext]:
+    server, context = servers.start(program, config=certificates.block()), context_of()
     server.client(tls=context).close()  # The first handshake initialises the library.
     return server, context
 
@@ -77,6 +83,15 @@ class SteppedClient:
     STEPS = (prepare_hello, send, prepare_login, send, wait_for_pong)
 
 
+def log_in_together(server: Server, context: ssl.SSLContext,
+                    count: int) -> list[harness.Connection]:
+    wave = [SteppedClient(server, context) for _ in range(count)]
+    for step in SteppedClient.STEPS:
+        for client in wave:
+            step(client)
+    return [client.connection for client in wave]
+
+
 @processes.scope()
 def messages(options: Options, program: str) -> Figures:
     server, _ = start(program)
@@ -91,10 +106,7 @@ def waves(options: Options, program: str) -> Figures:
     server, context = start(program)
     meter = usage.Meter(server)
     for first in range(0, options.clients, WAVE):
-        wave = [SteppedClient(server, context) for _ in range(min(WAVE, options.clients - first))]
-        for step in SteppedClient.STEPS:
-            for client in wave:
-                step(client)
+        log_in_together(server, context, min(WAVE, options.clients - first))
     return {Metric(f'TLS handshakes per CPU second, {WAVE} at a time', more_is_better=True):
             options.clients / meter.cpu_seconds()}
 

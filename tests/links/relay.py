@@ -12,8 +12,8 @@ from tests.harness import cleanup, free_port
 TUNNEL_IS_OPEN = b'HTTP/1.1 200 Connection established\r\nVia: test\r\n\r\n'
 
 
-def json_messages(count):
-    choices = random.Random(1)
+def json_messages(count, seed=1):
+    choices = random.Random(seed)
     return [json.dumps({
         'device': f'sensor-{choices.randrange(200):04}', 'sequence': number,
         'site': choices.choice(['rotterdam', 'singapore', 'santos']),

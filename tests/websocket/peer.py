@@ -17,7 +17,7 @@ MORE, TEXT, BINARY, CLOSE, PING, PONG = 0, 1, 2, 8, 9, 10
 FINAL, COMPRESSED = 0x80, 0x40
 FLUSH_TAIL = b'\0\0\xff\xff'
 DEFLATE = {'Sec-WebSocket-Extensions': 'permessage-deflate; client_max_window_bits'}
-WIREBIRD = os.environ['WIREBIRD_BINARY']
+WIREBIRD = server.WIREBIRD
 
 
 @contextlib.contextmanager
