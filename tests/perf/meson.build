@@ -5,7 +5,8 @@ test('load', executable('load_test',
   cpp_args: test_args, dependencies: [load_dep, gtest_dep],
   override_options: in_test_groups))
 
-foreach name : ['baseline', 'regressions', 'program', 'manual', 'disturbance', 'library_turns']
+foreach name : ['baseline', 'regressions', 'program', 'manual', 'disturbance', 'library_turns',
+                'features']
   test('perf_' + name, find_program('python3'), args: files(name + '_test.py'),
     env: {'PYTHONPATH': meson.project_source_root() / 'perf'}, suite: 'lint')
 endforeach
