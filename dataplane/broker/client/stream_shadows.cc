@@ -15,7 +15,7 @@
 
 namespace wirebird::broker {
 
-void stream_shadows::update(subscription& original, std::span<const stream_source> imports,
+void stream_shadows::update(subscription& original, const stream_imports& imports,
                             std::string_view subgroup, std::size_t& heap_bytes) {
   if (imports.empty() && !original.has_shadows && subgroup.empty()) return;
   std::vector<shadow> before;
@@ -27,6 +27,7 @@ void stream_shadows::update(subscription& original, std::span<const stream_sourc
   const std::string_view queue = queue_of(original);
   std::vector<shadow> after;
   std::string key;
+  std::size_t last_kept = 0;
   const auto keep_or_add = [&](const stream_source& source, std::string_view wanted,
                                std::string_view group) {
     if (source.rule != nullptr && !protocol::overlap(wanted, source.rule->local())) return;
@@ -34,13 +35,17 @@ void stream_shadows::update(subscription& original, std::span<const stream_sourc
                                      ? std::string(wanted)
                                      : source.rule->to_importer.sources_of(
                                            protocol::intersection(wanted, source.rule->local()));
-    const auto same = std::ranges::find_if(before, [&](const shadow& one) {
+    const auto is_same = [&](const shadow& one) {
       return one.entry != nullptr && one.source.rule == source.rule &&
              queue_of(*one.entry) == group && plain_subject(one.entry->subject->text()) == exported;
-    });
-    if (same != before.end()) {
-      interest_.set_filtered(*same->entry, original.filtered);
-      return after.push_back(std::exchange(*same, {}));
+    };
+    // Imports mostly keep their order, so the search begins at the shadow that was kept last.
+    for (std::size_t i = 0; i < before.size(); ++i) {
+      shadow& same = before[(last_kept + i) % before.size()];
+      if (!is_same(same)) continue;
+      last_kept += i;
+      interest_.set_filtered(*same.entry, original.filtered);
+      return after.push_back(std::exchange(same, {}));
     }
     // No message can have a longer subject, and a peer would close the route for such a line.
     if (exported.empty() || exported.size() + group.size() > control_line_bytes_max) return;
@@ -66,9 +71,9 @@ void stream_shadows::update(subscription& original, std::span<const stream_sourc
                     restricted_queue_of(queue));
   };
   join_subgroup({account_of(original.subject->text()), nullptr});
-  for (const stream_source& source : imports) {
-    keep_or_add(source, subject, queue);
-    join_subgroup(source);
+  for (const stream_source* const source : imports.overlapping(subject)) {
+    keep_or_add(*source, subject, queue);
+    join_subgroup(*source);
   }
   retire(before, heap_bytes);
   for (const shadow& each : after) share_deny_rules(interest_, *each.entry);

@@ -22,7 +22,7 @@ class stream_shadows {
   /// that this takes or frees. requires: the subscription is in the table.
   /// With a `subgroup`, it joins that in its own account and in those of the exporters. Later calls
   /// keep the membership.
-  void update(subscription&, std::span<const stream_source> imports, std::string_view subgroup,
+  void update(subscription&, const stream_imports& imports, std::string_view subgroup,
               std::size_t& heap_bytes);
   /// returns: its shadows, in the order of the imports.
   [[nodiscard]] std::vector<subscription*> of(const subscription&) const;

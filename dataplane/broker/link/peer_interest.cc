@@ -36,8 +36,8 @@ bool peer_interest::set(account_state& account, std::string_view origin, interes
   } else {
     const std::uint32_t before = with_.linked.set(*own_, change);
     if (before != change.members && is_account_edge(own_->of))
-      for (const stream_source& source : account.streams)
-        change_import(account, source, subject, change.queue, change.weight() - active_of(before));
+      for (const stream_source* const source : account.streams.overlapping(subject))
+        change_import(account, *source, subject, change.queue, change.weight() - active_of(before));
     if ((before > 0) == (change.members > 0)) return false;
   }
   const std::size_t step = change.members > 0 ? 1 : std::size_t(-1);

@@ -2,6 +2,7 @@
 
 #include "dataplane/accounts/account_table.hh"
 #include "dataplane/broker/subjects/account.hh"
+#include "dataplane/broker/tenants/stream_imports.hh"
 #include "dataplane/broker/types/summaries.hh"
 #include "protocol/limits.hh"
 
@@ -12,12 +13,6 @@
 #include <vector>
 
 namespace wirebird::broker {
-
-/// A stream import that its exporter authorizes.
-struct stream_source {
-  account_id exporter = accounts::global_id;
-  std::shared_ptr<const accounts::import_rule> rule;  ///< stays the same while it is unchanged
-};
 
 /// A service import that its exporter authorizes. It points into the current account table.
 struct service_target {
@@ -67,7 +62,7 @@ struct account_state : account_summary {
   std::size_t message_bytes = 0;  ///< of unfinished messages
   std::size_t claimed_bytes = 0;  ///< that those may still take
   std::size_t line_bytes = 0;     ///< of unfinished lines
-  std::vector<stream_source> streams;
+  stream_imports streams;
   std::vector<service_target> services;  ///< sorted by prefix
 };
 

@@ -171,7 +171,8 @@ void local_accounts::resolve_streams(account_state& account) const {
     return std::tie(one.account, one.subject);
   };
   const auto key_of_source = [&key_of](const stream_source& one) { return key_of(*one.rule); };
-  std::vector<stream_source> before = std::exchange(account.streams, {});
+  std::vector<stream_source> before(account.streams.begin(), account.streams.end());
+  std::vector<stream_source> after;
   std::ranges::sort(before, {}, key_of_source);
   std::span<const accounts::import_rule> rules;
   if (account.defined != nullptr) rules = account.defined->stream_imports;
@@ -183,13 +184,14 @@ void local_accounts::resolve_streams(account_state& account) const {
     const auto similar = std::ranges::equal_range(before, key_of(rule), {}, key_of_source);
     const auto same = std::ranges::find_if(similar, is_same);
     if (same == similar.end()) {
-      account.streams.push_back({found.exporter, {account.defined, &rule}});
+      after.push_back({found.exporter, {account.defined, &rule}});
     } else {
-      account.streams.push_back(*same);
+      after.push_back(*same);
       ++kept;
     }
   }
-  if (kept != before.size() || kept != account.streams.size()) ++account.streams_version;
+  if (kept != before.size() || kept != after.size()) ++account.streams_version;
+  account.streams = stream_imports(std::move(after));
 }
 
 void local_accounts::resolve_services(account_state& account) const {

@@ -1,10 +1,46 @@
 // Isolation, stream imports and subject mappings.
+#include "dataplane/broker/tenants/stream_imports.hh"
+#include "protocol/subject_sets.hh"
 #include "tests/broker/accounts/placed.hh"
+#include "tests/support/seeds.hh"
 
+#include <algorithm>
+#include <array>
+#include <memory>
 #include <string>
+#include <vector>
 
 namespace wirebird::broker {
 namespace {
+
+/// Some tokens continue others with a byte that sorts before or behind the dot.
+TEST(stream_import_index, finds_what_a_scan_finds_in_the_same_order) {
+  const auto [first, last] = support::seeds_up_to(30);
+  std::size_t found = 0;
+  for (std::uint64_t seed = first; seed <= last; ++seed) {
+    random dice(seed);
+    const auto any_pattern = [&] {
+      constexpr std::array tokens{"a", "a-", "ab", "b", "*", "*a", ">a", "\xc3\xa4"};
+      std::string text;
+      for (auto more = dice.below(4); more > 0; --more)
+        text.append(tokens[dice.below(tokens.size())]).append(".");
+      return text + (dice.below(6) == 0 ? ">" : tokens[dice.below(tokens.size())]);
+    };
+    std::vector<stream_source> sources(dice.below(300));
+    for (stream_source& each : sources)
+      each.rule = std::make_shared<accounts::import_rule>(import_of("S", any_pattern()));
+    const stream_imports imports(std::move(sources));
+    for (int i = 0; i < 100; ++i) {
+      const std::string pattern = any_pattern();
+      std::vector<const stream_source*> expected;
+      for (const stream_source& each : imports)
+        if (protocol::overlap(pattern, each.rule->local())) expected.push_back(&each);
+      ASSERT_EQ(imports.overlapping(pattern), expected) << "seed " << seed << " " << pattern;
+      found += expected.size();
+    }
+  }
+  EXPECT_GT(found, 0U);
+}
 
 class streams : public placed {
  protected:
@@ -106,6 +142,25 @@ TEST_P(streams, a_reload_changes_the_imports_of_connected_clients) {
   cluster.reload();
   from.send("PUB ev.a.b 0\r\n\r\nPUB new 0\r\n\r\nPUB feed.x 0\r\n\r\n");
   EXPECT_EQ(to.take(), "MSG new 1 0\r\n\r\nMSG imp.feed.x 1 0\r\n\r\n");
+}
+
+TEST_P(streams, a_reload_that_reorders_many_imports_keeps_one_shadow_for_each) {
+  auto& imports = cluster["A"].stream_imports;
+  imports.clear();
+  std::string sent;
+  for (int i = 0; i < 20; ++i) {
+    imports.push_back(import_of("S", "feed." + std::to_string(i) + ".*"));
+    sent += "PUB feed." + std::to_string(i) + ".x 0\r\n\r\n";
+  }
+  cluster.reload();
+  auto from = exporter();
+  auto to = importer();
+  to.send("SUB feed.*.x 1\r\nSUB feed.7.x 2\r\nSUB feed.*.y 3\r\n");
+  imports.erase(imports.begin() + 3);
+  std::ranges::reverse(imports);
+  cluster.reload();
+  from.send(sent);
+  EXPECT_EQ(to.messages().size(), 19U + 1);
 }
 
 TEST_P(streams, a_reload_in_the_middle_of_a_wide_fan_out_loses_nothing) {
