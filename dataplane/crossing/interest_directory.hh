@@ -22,6 +22,9 @@ struct alignas(cache_line_bytes) recent_times {
 struct interest_directory {
   static constexpr std::size_t key_cells = 32'768;
   static constexpr std::size_t shape_cells = 4096;
+  static constexpr std::size_t inner_cells_per_shape_cell = 4;
+  static constexpr std::size_t all_cells =
+      key_cells + shape_cells * (1 + inner_cells_per_shape_cell);
 
   /// The workers that keep a copy of one class of interest (broker/subjects/interest_mirror.hh).
   struct mirror_set {
@@ -40,7 +43,10 @@ struct interest_directory {
   /// half counts their changes, and its lower half their holders. A shape cell serves the first
   /// tokens with its hash, and has a bit for each shape of pattern that has begun with one of them.
   /// An outdated bit costs a lookup one more hash, and may lengthen the parent of a shared plan.
-  alignas(cache_line_bytes) std::array<std::atomic<std::uint64_t>, key_cells + shape_cells> cells{};
+  /// Patterns with inner wildcards have too many shapes for that cell, so they share one bit of it
+  /// and continue in its inner cells. The first of those counts like a key cell for all of these
+  /// patterns, and the others have the bits of their shapes.
+  alignas(cache_line_bytes) std::array<std::atomic<std::uint64_t>, all_cells> cells{};
 };
 
 }  // namespace wirebird::crossing

@@ -2,6 +2,7 @@
 #include "dataplane/broker/subjects/interest_mirror.hh"
 #include "tests/sim/work_clock.hh"
 
+#include <array>
 #include <atomic>
 #include <chrono>
 #include <memory>
@@ -52,6 +53,44 @@ TEST(shared_interest_on_threads, never_misses_a_holder_that_moves_between_subjec
     mirror.release(link);
   } while (writers > 0);
   EXPECT_NE(interest.table().find_entry(" 1.stays"), nullptr);
+}
+
+/// The first shapes fit the stamp of a plan, and the later ones exceed it.
+TEST(shared_interest_on_threads, never_misses_a_holder_that_moves_between_inner_wildcards) {
+  constexpr std::array patterns{"a.*.c.d.e", "a.b.c.d.e", "a.b.*.>",   "a.*.*.d.e", "a.>",
+                                "a.b.*.d.e", "a.*.>",     "a.b.c.*.e", "a.*.c.>",   "a.*.c.*.e",
+                                "a.*.*.*.*", "a.b.*.*.e", "a.*.*.>"};
+  const auto directory = std::make_unique<crossing::interest_directory>(2);
+  shared_interest own(directory.get(), {1, 2}, 0);
+  counters counts;
+  subscriptions interest({1, 2}, counts);
+  interest.follow(own);
+  own.set(patterns[0], {.worker = 1}, true);
+
+  // The writer never runs ahead of the reader, so that the moves spread over all lookups.
+  constexpr std::size_t moves = 2000;
+  std::atomic<std::size_t> allowed{0};
+  const std::jthread mover([&] {
+    shared_interest writer(directory.get(), {1, 2}, 1);
+    const auto pattern_at = [&](std::size_t i) {
+      return patterns[i % (i < moves / 2 ? 5 : patterns.size())];
+    };
+    for (std::size_t i = 0; i < moves; ++i) {
+      allowed.wait(i);
+      writer.set(pattern_at(i + 1), {.worker = 1}, true);
+      writer.set(pattern_at(i), {.worker = 1}, false);
+    }
+  });
+  std::size_t missed = 0;
+  for (std::size_t i = 0; i < moves; ++i) {
+    ++allowed;
+    allowed.notify_one();
+    for (int repeat = 0; repeat < 20; ++repeat) {
+      interest.refresh();
+      if (interest.match("a.b.c.d.e")->workers() != 0b10U) ++missed;
+    }
+  }
+  EXPECT_EQ(missed, 0U);
 }
 
 }  // namespace

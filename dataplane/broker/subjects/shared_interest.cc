@@ -5,6 +5,8 @@
 #include "protocol/subject.hh"
 
 #include <algorithm>
+#include <bit>
+#include <tuple>
 
 namespace wirebird::broker {
 namespace {
@@ -15,8 +17,23 @@ constexpr std::size_t shared_subject_bytes_max = 512;
 /// the holders of all its passes, which no cache keeps.
 constexpr unsigned shared_lookups_max = 8;
 
-/// The key of a pattern is its prefix, and its context holds the wildcard above the account.
+/// The key of a pattern is its prefix, and its context holds the wildcard above the account. The
+/// key of a pattern with an inner wildcard is all of it, and has this mark in place of the
+/// wildcard.
 constexpr unsigned wildcard_shift = 40;
+constexpr char whole_pattern_mark = '.';
+
+/// The bit of a shape cell that stands for all shapes with an inner wildcard.
+constexpr std::uint64_t inner_shapes_bit = 1;
+// The offsets of the inner cells that have the bits of shapes. A shape is open if it ends with `>`.
+// The closed shapes of the greatest length continue in a second cell.
+constexpr std::size_t closed_shapes_offset = 1;
+constexpr std::size_t open_shapes_offset = 3;
+constexpr unsigned shapes_per_cell = 64;
+
+static_assert(1U << shared_prefix_tokens_max == shapes_per_cell);
+static_assert(crossing::interest_directory::all_cells <= UINT16_MAX + 1);
+static_assert(std::tuple_size_v<decltype(pattern_stamp::cells)> > shared_prefix_tokens_max + 2);
 
 std::uint64_t context_of_pattern(char wildcard, account_id account) noexcept {
   return static_cast<std::uint64_t>(wildcard) << wildcard_shift | account;
@@ -31,6 +48,36 @@ bool ends_with_wildcard(std::string_view subject) noexcept {
   return subject.ends_with(".*") || subject.ends_with(".>");
 }
 
+/// requires: a valid subscription that begins with a literal token.
+bool has_inner_wildcard(std::string_view subject) noexcept {
+  return subject.contains(".*.");
+}
+
+/// returns: a 1 for the first token, followed by a bit for each further one, which is set for `*`.
+/// A final `>` has no bit.
+unsigned stars_of(std::string_view pattern) noexcept {
+  unsigned stars = 0;
+  for (const std::string_view token : protocol::tokens(pattern))
+    if (token != ">") stars = 2 * stars + (stars == 0 || token == "*" ? 1 : 0);
+  return stars;
+}
+
+/// returns: the bits of an inner cell whose stars_of() describe at most so many tokens.
+std::uint64_t shapes_up_to(std::size_t tokens) noexcept {
+  return tokens >= shared_prefix_tokens_max ? UINT64_MAX : (std::uint64_t{1} << (1U << tokens)) - 1;
+}
+
+std::size_t first_inner_cell_of(std::size_t shape_cell) noexcept {
+  using directory = crossing::interest_directory;
+  return directory::key_cells + directory::shape_cells +
+         (shape_cell - directory::key_cells) * directory::inner_cells_per_shape_cell;
+}
+
+/// The load keeps the cache line shared when the bit is set already.
+void add_shape_bit(std::atomic<std::uint64_t>& cell, std::uint64_t bit) noexcept {
+  if ((cell & bit) == 0) cell |= bit;
+}
+
 }  // namespace
 
 bool shared_interest::covers(std::string_view subject) noexcept {
@@ -40,19 +87,17 @@ bool shared_interest::covers(std::string_view subject) noexcept {
   if (subject.starts_with("_GR_.") || subject.starts_with(loop_detection_prefix) ||
       subject.starts_with("$JS."))
     return false;
-  if (ends_with_wildcard(subject)) {
-    subject.remove_suffix(2);
-    if (subject.starts_with('$') || protocol::count_tokens(subject) > shared_prefix_tokens_max)
-      return false;
-  }
-  return !protocol::has_wildcard(subject);
+  if (!protocol::has_wildcard(subject)) return true;
+  const std::string_view first = subject.substr(0, protocol::first_token_size(subject));
+  return first != "*" && first != ">" && !first.starts_with('$') &&
+         protocol::count_tokens(subject) <= shared_prefix_tokens_max + 1;
 }
 
 std::string shared_interest::subject_of(const crossing::interest_key& key) {
   std::string buffer;
   std::string subject(table_subject(key.text, static_cast<account_id>(key.context), buffer));
-  if (const auto wildcard = static_cast<char>(key.context >> wildcard_shift))
-    subject.append({'.', wildcard});
+  const auto wildcard = static_cast<char>(key.context >> wildcard_shift);
+  if (wildcard != 0 && wildcard != whole_pattern_mark) subject.append({'.', wildcard});
   return subject;
 }
 
@@ -68,25 +113,42 @@ void shared_interest::set(std::string_view subject, const crossing::interest_hol
   WIREBIRD_ASSERT(covers(subject));
   const account_id account = account_of(subject);
   crossing::interest_key key{0, account, plain_subject(subject)};
-  if (ends_with_wildcard(key.text)) {
+  auto& cells = directory_->cells;
+  std::atomic<std::uint64_t>* inner_summary = nullptr;
+  if (has_inner_wildcard(key.text)) {
+    key.context = context_of_pattern(whole_pattern_mark, account);
+    const std::size_t shape_cell = shape_cell_of(key.text, account);
+    const std::size_t first_cell = first_inner_cell_of(shape_cell);
+    const std::size_t offset = key.text.ends_with(".>") ? open_shapes_offset : closed_shapes_offset;
+    const unsigned stars = stars_of(key.text);
+    add_shape_bit(cells[first_cell + offset + stars / shapes_per_cell],
+                  std::uint64_t{1} << stars % shapes_per_cell);
+    add_shape_bit(cells[shape_cell], inner_shapes_bit);
+    inner_summary = &cells[first_cell];
+  } else if (ends_with_wildcard(key.text)) {
     key.context = context_of_pattern(subject.back(), account);
     key.text.remove_suffix(2);
-    const std::uint64_t shape = shape_bit(protocol::count_tokens(key.text), subject.back());
-    std::atomic<std::uint64_t>& shapes = directory_->cells[shape_cell_of(key.text, account)];
-    if ((shapes & shape) == 0) shapes |= shape;
+    add_shape_bit(cells[shape_cell_of(key.text, account)],
+                  shape_bit(protocol::count_tokens(key.text), subject.back()));
   }
   key.hash = hash_(key.text, key.context);
   const int added = directory_->table.set(key, holder, is_wanted);
-  directory_->cells[key.hash % crossing::interest_directory::key_cells] +=
-      static_cast<std::uint64_t>((std::int64_t{1} << 32U) + added);
+  const auto change = static_cast<std::uint64_t>((std::int64_t{1} << 32U) + added);
+  cells[key.hash % crossing::interest_directory::key_cells] += change;
+  if (inner_summary != nullptr) *inner_summary += change;
   ++directory_->changes;
+}
+
+inline void shared_interest::depend_on(std::size_t cell, std::uint64_t value) noexcept {
+  pattern_stamp& stamp = found_.patterns;
+  WIREBIRD_ASSERT(stamp.count < stamp.cells.size());
+  stamp.cells[stamp.count++] = static_cast<std::uint16_t>(cell);
+  stamp.sum += value;
 }
 
 inline std::uint64_t shared_interest::depend_on(std::size_t cell) noexcept {
   const std::uint64_t value = directory_->cells[cell];
-  pattern_stamp& stamp = found_.patterns;
-  stamp.cells[stamp.count++] = static_cast<std::uint16_t>(cell);
-  stamp.sum += value;
+  depend_on(cell, value);
   return value;
 }
 
@@ -105,7 +167,8 @@ bool shared_interest::add_holders(const crossing::interest_key& key) {
 inline void shared_interest::match_patterns(std::string_view subject, account_id account) {
   found_.patterns = {};
   found_.uncompared = subject.size();
-  const std::uint64_t shapes = depend_on(shape_cell_of(subject, account));
+  const std::size_t shape_cell = shape_cell_of(subject, account);
+  const std::uint64_t shapes = depend_on(shape_cell);
   if (shapes == 0 || subject.starts_with('$') || !protocol::is_well_formed(subject)) return;
   std::size_t dot = protocol::first_token_size(subject);
   for (std::size_t tokens = 1; dot < subject.size() && shapes >= shape_bit(tokens, '*'); ++tokens) {
@@ -123,6 +186,71 @@ inline void shared_interest::match_patterns(std::string_view subject, account_id
     dot += 1 + protocol::first_token_size(rest);
     if (dot == subject.size()) look_up('*');
   }
+  if ((shapes & inner_shapes_bit) != 0)
+    match_inner_patterns(subject, account, first_inner_cell_of(shape_cell));
+}
+
+[[gnu::noinline]] void shared_interest::match_inner_patterns(std::string_view subject,
+                                                             account_id account,
+                                                             std::size_t first_cell) {
+  const auto& cells = directory_->cells;
+  // This is read first, because it may have to stand for all cells that are read below.
+  const std::uint64_t summary = cells[first_cell];
+  if (!has_holders(summary)) return depend_on(first_cell, summary);
+  const std::size_t tokens = protocol::count_tokens(subject);
+  const unsigned closed_base = tokens > shared_prefix_tokens_max ? shapes_per_cell : 0;
+  const std::size_t closed_cell = first_cell + closed_shapes_offset + closed_base / shapes_per_cell;
+  const std::size_t open_cell = first_cell + open_shapes_offset;
+  const std::uint64_t all_closed = cells[closed_cell];
+  const std::uint64_t all_open = cells[open_cell];
+  // An open shape needs fewer tokens than the subject has, and a closed one exactly as many.
+  const std::uint64_t open = all_open & shapes_up_to(tokens - 1);
+  std::uint64_t closed = tokens <= shared_prefix_tokens_max + 1 ? all_closed : 0;
+  if (closed_base == 0) closed &= shapes_up_to(tokens) & ~shapes_up_to(tokens - 1);
+
+  const int needed_cells = 2 + std::popcount(open) + std::popcount(closed);
+  const bool names_cells =
+      found_.patterns.count + needed_cells <= std::ssize(found_.patterns.cells);
+  if (names_cells) {
+    depend_on(closed_cell, all_closed);
+    depend_on(open_cell, all_open);
+  } else {
+    depend_on(first_cell, summary);
+  }
+  const std::uint64_t context = context_of_pattern(whole_pattern_mark, account);
+  const auto look_up = [&](std::uint64_t shapes, unsigned base, bool is_open) {
+    for (; shapes != 0; shapes &= shapes - 1) {
+      const unsigned stars = base + static_cast<unsigned>(std::countr_zero(shapes));
+      if (!spell_pattern(subject, stars, is_open)) continue;
+      const std::uint64_t hash = hash_(pattern_, context);
+      const std::size_t cell = hash % crossing::interest_directory::key_cells;
+      if (has_holders(names_cells ? depend_on(cell) : cells[cell].load()))
+        add_holders({hash, context, pattern_});
+    }
+  };
+  look_up(open, 0, true);
+  look_up(closed, closed_base, false);
+}
+
+bool shared_interest::spell_pattern(std::string_view subject, unsigned stars, bool is_open) {
+  pattern_.clear();
+  for (unsigned bit = std::bit_floor(stars); bit != 0; bit /= 2) {
+    WIREBIRD_ASSERT(!subject.empty());
+    const std::string_view token = subject.substr(0, protocol::first_token_size(subject));
+    subject.remove_prefix(std::min(token.size() + 1, subject.size()));
+    if (!pattern_.empty() && (stars & bit) != 0) {
+      pattern_.append("*.");
+      continue;
+    }
+    found_.uncompared = std::min(found_.uncompared, subject.size());
+    if (pattern_.size() + token.size() > shared_subject_bytes_max) return false;
+    pattern_.append(token).push_back('.');
+  }
+  if (is_open)
+    pattern_.push_back('>');
+  else
+    pattern_.pop_back();
+  return true;
 }
 
 const shared_interest::matches& shared_interest::match(std::string_view subject, std::uint64_t hash,

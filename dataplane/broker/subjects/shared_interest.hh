@@ -14,7 +14,7 @@
 
 namespace wirebird::broker {
 
-/// A shared pattern has at most so many tokens in front of its wildcard.
+/// A shared pattern has at most so many tokens in front of its last one.
 inline constexpr std::size_t shared_prefix_tokens_max = 6;
 
 /// The cells of the directory that cover the patterns which a subject could match.
@@ -23,12 +23,16 @@ struct pattern_stamp {
 
   std::uint64_t sum = 0;  ///< of the cells, when the patterns were looked up
   std::uint8_t count = 0;
-  std::array<std::uint16_t, shared_prefix_tokens_max + 2> cells{};
+  /// Patterns with only a final wildcard need at most shared_prefix_tokens_max + 2 of these. If the
+  /// rest is too few for the other patterns, one coarser cell stands for all of those.
+  std::array<std::uint16_t, 11> cells{};
 };
 
 /// One worker's access to the plain interest that the server stores once for all workers
-/// (crossing/INTEREST.md). It covers literal subjects, and patterns whose only wildcard is the last
-/// token, because a few hash lookups find all of those that match a subject.
+/// (crossing/INTEREST.md). It covers literal subjects, and short patterns that begin with a literal
+/// token. The *shape* of a pattern is its length and the positions of its wildcards. A subject
+/// matches at most one pattern of each shape, so one hash lookup for each shape that is in use with
+/// its first token finds all matches.
 class shared_interest {
  public:
   struct matches {
@@ -90,14 +94,22 @@ class shared_interest {
   [[nodiscard]] std::size_t shape_cell_of(std::string_view subject, account_id) const noexcept;
   /// returns: the value of the cell, which becomes part of the stamp.
   std::uint64_t depend_on(std::size_t cell) noexcept;
+  /// The same for a value that was read earlier.
+  void depend_on(std::size_t cell, std::uint64_t value) noexcept;
   /// returns: whether the key has any holder.
   bool add_holders(const crossing::interest_key&);
   void match_patterns(std::string_view subject, account_id);
+  /// `first_cell`: the first inner cell of the subject's shape cell.
+  void match_inner_patterns(std::string_view subject, account_id, std::size_t first_cell);
+  /// Spells in `pattern_` the one pattern of this shape that matches the subject.
+  /// returns: false if it is too long to be shared. requires: the subject has enough tokens.
+  [[nodiscard]] bool spell_pattern(std::string_view subject, unsigned stars, bool is_open);
 
   crossing::interest_directory* directory_;
   subject_hash hash_;
   unsigned worker_;
   matches found_;
+  std::string pattern_;  ///< for reuse
 };
 
 }  // namespace wirebird::broker

@@ -6,11 +6,13 @@
 #include "protocol/subject.hh"
 #include "tests/broker/lanes/two_workers.hh"
 #include "tests/broker/route/route_peers.hh"
+#include "tests/support/seeds.hh"
 
 #include <algorithm>
 #include <set>
 #include <string>
 #include <tuple>
+#include <vector>
 
 namespace wirebird::broker {
 namespace {
@@ -50,6 +52,91 @@ TEST(shared_plans, equal_those_of_a_naive_match_after_every_change) {
     }
   }
   EXPECT_GT(counts.match_cache_hits.value(), 2 * counts.match_cache_misses.value());
+}
+
+/// Few shapes let a plan depend on the cells of its keys, and many shapes need the coarser cell.
+/// Some patterns are too long to be shared, and some subjects have tokens that look like wildcards.
+TEST(shared_plans, with_inner_wildcards_equal_those_of_a_naive_match) {
+  const auto [first, last] = support::seeds_up_to(12);
+  std::size_t matched = 0;
+  for (std::uint64_t seed = first; seed <= last; ++seed) {
+    crossing::mesh lanes(3);
+    shared_interest directory(lanes.peers_of(0).interest, {1, seed}, 0);
+    counters counts;
+    subscriptions reader({1, seed}, counts);
+    reader.follow(directory);
+    random dice(seed);
+    const std::uint64_t tokens_max = 3 + seed % 6;
+    const auto any_text = [&](std::uint64_t stars_percent) {
+      std::string text = "a";
+      for (auto more = dice.below(tokens_max); more > 0; --more) {
+        if (dice.below(100) < stars_percent)
+          text += ".*";
+        else if (dice.below(50) == 0)
+          text += "." + std::string(300, 'x');
+        else
+          text += dice.below(3) == 0 ? ".b" : ".a";
+      }
+      return text;
+    };
+    std::vector<std::string> repeated(12);
+    for (std::string& each : repeated) each = any_text(3) + (dice.below(10) == 0 ? ".>" : "");
+    std::set<std::tuple<std::string, account_id, std::uint8_t, bool>> model;
+    for (int step = 0; step < 250; ++step) {
+      const bool adds = model.size() <= dice.below(seed % 2 == 0 ? 3 : 16);
+      const auto worker = static_cast<std::uint8_t>(1 + dice.below(2));
+      const auto changed =
+          adds ? std::tuple(any_text(50) + (dice.below(3) == 0 ? ".>" : ""),
+                            static_cast<account_id>(dice.below(2)), worker, worker == 2)
+               : *std::next(model.begin(), static_cast<int>(dice.below(model.size())));
+      if (!shared_interest::covers(get<0>(changed))) continue;
+      model.erase(changed);
+      if (adds) model.insert(changed);
+      std::string buffer;
+      directory.set(table_subject(get<0>(changed), get<1>(changed), buffer),
+                    {.worker = get<2>(changed), .filtered = get<3>(changed)}, adds);
+      reader.refresh();
+      for (account_id i = 0; i < 20; ++i) {
+        const std::string subject = i < repeated.size()
+                                        ? repeated[i]
+                                        : any_text(0) + (i < 16 ? "." + std::to_string(step) : "");
+        std::uint64_t expected = 0;
+        std::uint64_t sure = 0;
+        for (const auto& [pattern, account, holder, filtered] : model) {
+          if (account != i % 2 || !protocol::matches(pattern, subject)) continue;
+          expected |= 1U << holder;
+          if (!filtered) sure |= 1U << holder;
+          if (pattern.contains(".*.")) ++matched;
+        }
+        const match_ref plan = reader.match(subject, i % 2);
+        ASSERT_EQ(plan->workers(), expected) << "seed " << seed << " " << step << " " << subject;
+        ASSERT_EQ(plan->sure_workers(), sure) << "seed " << seed << " " << step << " " << subject;
+      }
+    }
+  }
+  EXPECT_GT(matched, 0U);
+}
+
+TEST(shared_plans, survive_changes_of_similar_patterns_that_do_not_match) {
+  crossing::mesh lanes(2);
+  shared_interest directory(lanes.peers_of(0).interest, {1, 2}, 0);
+  counters counts;
+  subscriptions reader({1, 2}, counts);
+  reader.follow(directory);
+  directory.set("site.0.*.state", {.worker = 1}, true);
+  for (int i = 1; i < 100; ++i) {
+    directory.set("site." + std::to_string(i) + ".*.state", {.worker = 1}, true);
+    reader.refresh();
+    EXPECT_EQ(reader.match("site.0.lamp.state")->workers(), 0b10U);
+  }
+  EXPECT_EQ(counts.match_cache_misses.value(), 2U);
+}
+
+TEST(shared_interest, covers_short_patterns_that_begin_with_a_literal_token) {
+  for (const char* const each : {"a.*.b", "a.*.>", "*a.*.*", " 1.a.*.c.d.e.f.g", "a.*.*.*.*.*.>"})
+    EXPECT_TRUE(shared_interest::covers(each)) << each;
+  for (const char* const each : {"*", ">", "*.b", " 1.*.b.*", "$A.*.b", "a.*.c.d.e.f.g.h"})
+    EXPECT_FALSE(shared_interest::covers(each)) << each;
 }
 
 TEST(interest_mirror, copies_only_the_accounts_of_its_links) {
@@ -120,6 +207,35 @@ TEST_F(shared_subjects, take_effect_without_a_record_or_a_wait) {
   EXPECT_EQ(reader.ask("UNSUB 1\r\nPING\r\n"), "MSG service 1 inbox 0\r\n\r\nPONG\r\n");
   EXPECT_EQ(writer.ask(request), no_responders);
   EXPECT_EQ(bytes_sent_by(0), 0U);
+}
+
+TEST_F(shared_subjects, with_inner_wildcards_need_no_record_and_keep_no_responders_exact) {
+  writer.send("SUB inbox 9\r\n");
+  const std::string request = "PUB site.7.lamp.state inbox 0\r\n\r\n";
+  const std::string refusal = writer.ask(request);
+  EXPECT_TRUE(refusal.contains("503"));
+  EXPECT_EQ(reader.ask("SUB site.7.*.power 1\r\nSUB site.*.door.> 2\r\nPING\r\n"), "PONG\r\n");
+  for (int i = 0; i < 3; ++i) EXPECT_EQ(writer.ask(request), refusal);
+  EXPECT_EQ(bytes_sent_by(1), 0U);
+  EXPECT_EQ(reader.ask("SUB site.7.*.state 3\r\nPING\r\n"), "PONG\r\n");
+  EXPECT_EQ(writer.ask(request), "");
+  EXPECT_EQ(reader.ask("UNSUB 3\r\nPING\r\n"), "MSG site.7.lamp.state 3 inbox 0\r\n\r\nPONG\r\n");
+  EXPECT_EQ(writer.ask(request), refusal);
+  EXPECT_EQ(bytes_sent_by(0), 0U);
+}
+
+TEST_F(shared_subjects, with_inner_wildcards_are_announced_as_they_are_spelled) {
+  reader.send("SUB a.*.b 1\r\n");
+  client peer = open_route();
+  settle();
+  EXPECT_TRUE(peer.take().contains("RS+ $G a.*.b\r\n"));
+  reader.send("SUB a.*.> 2\r\nUNSUB 1\r\n");
+  settle();
+  EXPECT_EQ(peer.take(), "RS+ $G a.*.>\r\nRS- $G a.*.b\r\n");
+  peer.send("RS+ $G b.*.c\r\n");
+  reader.send("PUB b.b.b 0\r\n\r\nPUB b.b.c 0\r\n\r\n");
+  settle();
+  EXPECT_EQ(peer.take(), "RMSG $G b.b.c 0\r\n\r\n");
 }
 
 TEST_F(shared_subjects, of_a_peer_need_no_record) {
