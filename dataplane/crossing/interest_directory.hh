@@ -45,7 +45,8 @@ struct interest_directory {
   /// An outdated bit costs a lookup one more hash, and may lengthen the parent of a shared plan.
   /// Patterns with inner wildcards have too many shapes for that cell, so they share one bit of it
   /// and continue in its inner cells. The first of those counts like a key cell for all of these
-  /// patterns, and the others have the bits of their shapes.
+  /// patterns, and the others have the bits of their shapes. A leading `*` counts as an inner
+  /// wildcard, and as a first token like any other.
   alignas(cache_line_bytes) std::array<std::atomic<std::uint64_t>, all_cells> cells{};
 };
 

@@ -57,9 +57,9 @@ TEST(shared_interest_on_threads, never_misses_a_holder_that_moves_between_subjec
 
 /// The first shapes fit the stamp of a plan, and the later ones exceed it.
 TEST(shared_interest_on_threads, never_misses_a_holder_that_moves_between_inner_wildcards) {
-  constexpr std::array patterns{"a.*.c.d.e", "a.b.c.d.e", "a.b.*.>",   "a.*.*.d.e", "a.>",
+  constexpr std::array patterns{"a.*.c.d.e", "a.b.c.d.e", "a.b.*.>",   "*.b.*.d.e", "a.>",
                                 "a.b.*.d.e", "a.*.>",     "a.b.c.*.e", "a.*.c.>",   "a.*.c.*.e",
-                                "a.*.*.*.*", "a.b.*.*.e", "a.*.*.>"};
+                                "a.*.*.*.*", "a.b.*.*.e", "a.*.*.>",   "*.*.c.>",   "a.*.*.d.e"};
   const auto directory = std::make_unique<crossing::interest_directory>(2);
   shared_interest own(directory.get(), {1, 2}, 0);
   counters counts;

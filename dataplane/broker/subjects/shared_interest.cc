@@ -25,6 +25,9 @@ constexpr char whole_pattern_mark = '.';
 
 /// The bit of a shape cell that stands for all shapes with an inner wildcard.
 constexpr std::uint64_t inner_shapes_bit = 1;
+/// All shape cells get this bit with the first pattern that begins with `*`. Until then, no lookup
+/// has to read the shape cell of that token.
+constexpr std::uint64_t leading_star_bit = 2;
 // The offsets of the inner cells that have the bits of shapes. A shape is open if it ends with `>`.
 // The closed shapes of the greatest length continue in a second cell.
 constexpr std::size_t closed_shapes_offset = 1;
@@ -33,7 +36,7 @@ constexpr unsigned shapes_per_cell = 64;
 
 static_assert(1U << shared_prefix_tokens_max == shapes_per_cell);
 static_assert(crossing::interest_directory::all_cells <= UINT16_MAX + 1);
-static_assert(std::tuple_size_v<decltype(pattern_stamp::cells)> > shared_prefix_tokens_max + 2);
+static_assert(std::tuple_size_v<decltype(pattern_stamp::cells)> >= shared_prefix_tokens_max + 4);
 
 std::uint64_t context_of_pattern(char wildcard, account_id account) noexcept {
   return static_cast<std::uint64_t>(wildcard) << wildcard_shift | account;
@@ -48,9 +51,9 @@ bool ends_with_wildcard(std::string_view subject) noexcept {
   return subject.ends_with(".*") || subject.ends_with(".>");
 }
 
-/// requires: a valid subscription that begins with a literal token.
+/// Whether a wildcard precedes the last token. requires: a valid subscription.
 bool has_inner_wildcard(std::string_view subject) noexcept {
-  return subject.contains(".*.");
+  return subject.starts_with("*.") || subject.contains(".*.");
 }
 
 /// returns: a 1 for the first token, followed by a bit for each further one, which is set for `*`.
@@ -78,6 +81,15 @@ void add_shape_bit(std::atomic<std::uint64_t>& cell, std::uint64_t bit) noexcept
   if ((cell & bit) == 0) cell |= bit;
 }
 
+/// The last cell gets the bit last, so each writer that finds it there knows that all have it.
+void add_leading_star_bits(crossing::interest_directory& directory) noexcept {
+  const auto shape_cells = std::span(directory.cells)
+                               .subspan(crossing::interest_directory::key_cells,
+                                        crossing::interest_directory::shape_cells);
+  if ((shape_cells.back() & leading_star_bit) != 0) return;
+  for (std::atomic<std::uint64_t>& each : shape_cells) add_shape_bit(each, leading_star_bit);
+}
+
 }  // namespace
 
 bool shared_interest::covers(std::string_view subject) noexcept {
@@ -88,8 +100,8 @@ bool shared_interest::covers(std::string_view subject) noexcept {
       subject.starts_with("$JS."))
     return false;
   if (!protocol::has_wildcard(subject)) return true;
-  const std::string_view first = subject.substr(0, protocol::first_token_size(subject));
-  return first != "*" && first != ">" && !first.starts_with('$') &&
+  // An account has few patterns that consist only of wildcards, and they match most subjects.
+  return !subject.starts_with('$') && subject.find_first_not_of("*>.") != subject.npos &&
          protocol::count_tokens(subject) <= shared_prefix_tokens_max + 1;
 }
 
@@ -123,7 +135,10 @@ void shared_interest::set(std::string_view subject, const crossing::interest_hol
     const unsigned stars = stars_of(key.text);
     add_shape_bit(cells[first_cell + offset + stars / shapes_per_cell],
                   std::uint64_t{1} << stars % shapes_per_cell);
-    add_shape_bit(cells[shape_cell], inner_shapes_bit);
+    if (key.text.starts_with("*."))
+      add_leading_star_bits(*directory_);
+    else
+      add_shape_bit(cells[shape_cell], inner_shapes_bit);
     inner_summary = &cells[first_cell];
   } else if (ends_with_wildcard(key.text)) {
     key.context = context_of_pattern(subject.back(), account);
@@ -167,10 +182,12 @@ bool shared_interest::add_holders(const crossing::interest_key& key) {
 inline void shared_interest::match_patterns(std::string_view subject, account_id account) {
   found_.patterns = {};
   found_.uncompared = subject.size();
-  const std::size_t shape_cell = shape_cell_of(subject, account);
-  const std::uint64_t shapes = depend_on(shape_cell);
-  if (shapes == 0 || subject.starts_with('$') || !protocol::is_well_formed(subject)) return;
-  std::size_t dot = protocol::first_token_size(subject);
+  std::uint64_t shapes = depend_on(shape_cell_of(subject, account));
+  if (shapes == 0) return;
+  if (subject.starts_with('$')) shapes &= leading_star_bit;
+  if (shapes == 0 || !protocol::is_well_formed(subject)) return;
+  const std::string_view first = subject.substr(0, protocol::first_token_size(subject));
+  std::size_t dot = first.size();
   for (std::size_t tokens = 1; dot < subject.size() && shapes >= shape_bit(tokens, '*'); ++tokens) {
     const std::string_view prefix = subject.substr(0, dot);
     const std::string_view rest = subject.substr(dot + 1);
@@ -186,13 +203,15 @@ inline void shared_interest::match_patterns(std::string_view subject, account_id
     dot += 1 + protocol::first_token_size(rest);
     if (dot == subject.size()) look_up('*');
   }
-  if ((shapes & inner_shapes_bit) != 0)
-    match_inner_patterns(subject, account, first_inner_cell_of(shape_cell));
+  if ((shapes & inner_shapes_bit) != 0) match_inner_patterns(subject, account, first, 1);
+  if ((shapes & leading_star_bit) != 0) match_inner_patterns(subject, account, "*", 0);
 }
 
 [[gnu::noinline]] void shared_interest::match_inner_patterns(std::string_view subject,
                                                              account_id account,
-                                                             std::size_t first_cell) {
+                                                             std::string_view first,
+                                                             int spared_cells) {
+  const std::size_t first_cell = first_inner_cell_of(shape_cell_of(first, account));
   const auto& cells = directory_->cells;
   // This is read first, because it may have to stand for all cells that are read below.
   const std::uint64_t summary = cells[first_cell];
@@ -208,7 +227,7 @@ inline void shared_interest::match_patterns(std::string_view subject, account_id
   std::uint64_t closed = tokens <= shared_prefix_tokens_max + 1 ? all_closed : 0;
   if (closed_base == 0) closed &= shapes_up_to(tokens) & ~shapes_up_to(tokens - 1);
 
-  const int needed_cells = 2 + std::popcount(open) + std::popcount(closed);
+  const int needed_cells = spared_cells + 2 + std::popcount(open) + std::popcount(closed);
   const bool names_cells =
       found_.patterns.count + needed_cells <= std::ssize(found_.patterns.cells);
   if (names_cells) {
@@ -221,7 +240,7 @@ inline void shared_interest::match_patterns(std::string_view subject, account_id
   const auto look_up = [&](std::uint64_t shapes, unsigned base, bool is_open) {
     for (; shapes != 0; shapes &= shapes - 1) {
       const unsigned stars = base + static_cast<unsigned>(std::countr_zero(shapes));
-      if (!spell_pattern(subject, stars, is_open)) continue;
+      if (!spell_pattern(subject, first, stars, is_open)) continue;
       const std::uint64_t hash = hash_(pattern_, context);
       const std::size_t cell = hash % crossing::interest_directory::key_cells;
       if (has_holders(names_cells ? depend_on(cell) : cells[cell].load()))
@@ -232,13 +251,14 @@ inline void shared_interest::match_patterns(std::string_view subject, account_id
   look_up(closed, closed_base, false);
 }
 
-bool shared_interest::spell_pattern(std::string_view subject, unsigned stars, bool is_open) {
+bool shared_interest::spell_pattern(std::string_view subject, std::string_view first,
+                                    unsigned stars, bool is_open) {
   pattern_.clear();
   for (unsigned bit = std::bit_floor(stars); bit != 0; bit /= 2) {
     WIREBIRD_ASSERT(!subject.empty());
     const std::string_view token = subject.substr(0, protocol::first_token_size(subject));
     subject.remove_prefix(std::min(token.size() + 1, subject.size()));
-    if (!pattern_.empty() && (stars & bit) != 0) {
+    if (pattern_.empty() ? first == "*" : (stars & bit) != 0) {
       pattern_.append("*.");
       continue;
     }

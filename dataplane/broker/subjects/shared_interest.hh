@@ -24,15 +24,15 @@ struct pattern_stamp {
   std::uint64_t sum = 0;  ///< of the cells, when the patterns were looked up
   std::uint8_t count = 0;
   /// Patterns with only a final wildcard need at most shared_prefix_tokens_max + 2 of these. If the
-  /// rest is too few for the other patterns, one coarser cell stands for all of those.
+  /// rest is too few for the other patterns, one coarser cell stands for all with one first token.
   std::array<std::uint16_t, 11> cells{};
 };
 
 /// One worker's access to the plain interest that the server stores once for all workers
-/// (crossing/INTEREST.md). It covers literal subjects, and short patterns that begin with a literal
+/// (crossing/INTEREST.md). It covers literal subjects, and short patterns that have a literal
 /// token. The *shape* of a pattern is its length and the positions of its wildcards. A subject
 /// matches at most one pattern of each shape, so one hash lookup for each shape that is in use with
-/// its first token finds all matches.
+/// its first token, or with `*` in that place, finds all matches.
 class shared_interest {
  public:
   struct matches {
@@ -99,11 +99,14 @@ class shared_interest {
   /// returns: whether the key has any holder.
   bool add_holders(const crossing::interest_key&);
   void match_patterns(std::string_view subject, account_id);
-  /// `first_cell`: the first inner cell of the subject's shape cell.
-  void match_inner_patterns(std::string_view subject, account_id, std::size_t first_cell);
+  /// Finds the patterns with an inner wildcard whose first token is `first`. That is the subject's
+  /// first token or `*`. This leaves `spared_cells` of the stamp unused.
+  void match_inner_patterns(std::string_view subject, account_id, std::string_view first,
+                            int spared_cells);
   /// Spells in `pattern_` the one pattern of this shape that matches the subject.
   /// returns: false if it is too long to be shared. requires: the subject has enough tokens.
-  [[nodiscard]] bool spell_pattern(std::string_view subject, unsigned stars, bool is_open);
+  [[nodiscard]] bool spell_pattern(std::string_view subject, std::string_view first, unsigned stars,
+                                   bool is_open);
 
   crossing::interest_directory* directory_;
   subject_hash hash_;

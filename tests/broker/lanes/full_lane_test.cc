@@ -13,7 +13,7 @@ class small_lanes : public two_workers {
   // Subscribes until an interest record finds no room; the other worker is stalled meanwhile.
   void fill(client& subscriber) {
     for (int i = 0; here.counts().worker_queues_full.value() == 0 && i < 1000; ++i)
-      subscriber.send("SUB *." + std::string(100, 'f') + std::to_string(i) + " " +
+      subscriber.send("SUB $.*." + std::string(100, 'f') + std::to_string(i) + " " +
                       std::to_string(i) + "\r\n");
     ASSERT_EQ(here.counts().worker_queues_full.value(), 1U);
   }
@@ -127,7 +127,7 @@ TEST_F(small_lanes, redirected_messages_wait_for_room) {
   here.begin_step();
   leaver.send("UNSUB 1\r\n");
   for (int i = 0; there.counts().worker_queues_full.value() == 0 && i < 1000; ++i)
-    subscriber.send("SUB *.f" + std::to_string(i) + " " + std::to_string(i) + "\r\n");
+    subscriber.send("SUB $.*.f" + std::to_string(i) + " " + std::to_string(i) + "\r\n");
   std::string input;
   std::string expected;
   for (const std::size_t size : {1U, 5000U, 2U, 300U, 6000U, 3U}) {

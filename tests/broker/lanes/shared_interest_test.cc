@@ -68,7 +68,8 @@ TEST(shared_plans, with_inner_wildcards_equal_those_of_a_naive_match) {
     random dice(seed);
     const std::uint64_t tokens_max = 3 + seed % 6;
     const auto any_text = [&](std::uint64_t stars_percent) {
-      std::string text = "a";
+      std::string text = dice.below(8) == 0 ? "$a" : "a";
+      if (seed % 4 < 2 && dice.below(200) < stars_percent) text = "*";
       for (auto more = dice.below(tokens_max); more > 0; --more) {
         if (dice.below(100) < stars_percent)
           text += ".*";
@@ -132,10 +133,11 @@ TEST(shared_plans, survive_changes_of_similar_patterns_that_do_not_match) {
   EXPECT_EQ(counts.match_cache_misses.value(), 2U);
 }
 
-TEST(shared_interest, covers_short_patterns_that_begin_with_a_literal_token) {
-  for (const char* const each : {"a.*.b", "a.*.>", "*a.*.*", " 1.a.*.c.d.e.f.g", "a.*.*.*.*.*.>"})
+TEST(shared_interest, covers_short_patterns_that_have_a_literal_token) {
+  for (const char* const each :
+       {"a.*.b", "*.b", "*.*.c.>", "*a.*.*", " 1.a.*.c.d.e.f.g", "a.*.*.*.*.*.>"})
     EXPECT_TRUE(shared_interest::covers(each)) << each;
-  for (const char* const each : {"*", ">", "*.b", " 1.*.b.*", "$A.*.b", "a.*.c.d.e.f.g.h"})
+  for (const char* const each : {"*", ">", "*.>", " 1.*.*", "$A.*.b", "a.*.c.d.e.f.g.h"})
     EXPECT_FALSE(shared_interest::covers(each)) << each;
 }
 
@@ -254,7 +256,7 @@ TEST_F(shared_subjects, stay_until_all_workers_know_the_pattern_that_replaces_th
   reader.send("SUB a.b 1\r\nSUB service 2\r\nSUB back 3\r\n");
   writer.send("SUB inbox 9\r\n");
   there.begin_step();
-  EXPECT_EQ(reader.ask("SUB *.b 4\r\nUNSUB 1\r\nUNSUB 2\r\nUNSUB 3\r\nSUB back 5\r\nPING\r\n"), "");
+  EXPECT_EQ(reader.ask("SUB *.* 4\r\nUNSUB 1\r\nUNSUB 2\r\nUNSUB 3\r\nSUB back 5\r\nPING\r\n"), "");
   writer.on_wire().send_admitted("PUB a.b 0\r\n\r\n");
   there.end_step();
   settle();
@@ -265,7 +267,7 @@ TEST_F(shared_subjects, stay_until_all_workers_know_the_pattern_that_replaces_th
 }
 
 TEST_F(shared_subjects, that_wait_for_a_stalled_worker_pause_their_client) {
-  std::string text = "SUB *.b pattern\r\n";
+  std::string text = "SUB *.* pattern\r\n";
   for (int i = 0; i < 1000; ++i) text += "SUB " + std::to_string(i) + " 1\r\nUNSUB 1\r\n";
   reader.send(text + "PING\r\n");
   EXPECT_GT(reader.on_wire().unread_bytes(), 0U);
