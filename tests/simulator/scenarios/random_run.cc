@@ -38,7 +38,10 @@ std::size_t random_run::any_running_node() {
 std::string random_run::any_subject(bool may_be_wild) {
   static constexpr std::array endings{".x", ".y", ".x.y", ".*", ".>", ".*.y"};
   const std::string first = may_be_wild && one_in(6) ? "imported.a" : one_in(2) ? "a" : "b";
-  return first + endings[below(may_be_wild ? 6 : 3)];
+  std::string subject = first + endings[below(may_be_wild ? 6 : 3)];
+  // The workers share all of these, but look up `*.x.y` separately, and replicate `*.*.*`.
+  if (subject != "b.*.y") return subject;
+  return std::array{"b.*.y", "*.x.y", "*.*.*"}[sim.seed % 3];
 }
 
 nats_client& random_run::connect(std::size_t node) {
