@@ -21,7 +21,9 @@ enum element_tag : std::uint8_t { literal_tag, copy1_tag, copy2_tag, copy4_tag }
 /// `elements`: any bytes. returns: whether they are valid and fill `out` exactly.
 [[nodiscard]] bool decode_elements(byte_view elements, mutable_bytes out) noexcept;
 
-/// Compresses blocks, each on its own. `fast` is Snappy; the higher levels search hash chains.
+/// Compresses blocks, each on its own. `fast` is Snappy. `better` knows only a few positions of
+/// each match, and takes the first match that it finds. `best` knows all positions, and looks
+/// ahead.
 class block_encoder {
  public:
   static constexpr std::size_t input_bytes_max = 64 * 1024;
@@ -39,7 +41,9 @@ class block_encoder {
     std::size_t saving = 0;  ///< bytes, compared with a literal; 0: there is no match
   };
 
-  [[nodiscard]] std::size_t encode_by_search(std::uint8_t* out) noexcept;
+  // These write the elements of `better` and of `best`, and return their end.
+  [[nodiscard]] std::uint8_t* encode_greedily(std::uint8_t* out) noexcept;
+  [[nodiscard]] std::uint8_t* encode_by_search(std::uint8_t* out) noexcept;
   /// requires: four bytes at `position`, which grows from call to call.
   [[nodiscard]] match find_match(std::size_t position) noexcept;
 
@@ -47,8 +51,7 @@ class block_encoder {
   std::size_t hashed_ = 0;  ///< the positions below are in the chains
   std::size_t last_offset_ = 0;
   unsigned hash_bits_ = 0;
-  unsigned candidates_max_ = 0;
-  // Both hold positions plus one, and 0 ends a chain.
+  // Hash chains, which end with 0. For `best`, both hold positions plus one.
   std::array<std::uint16_t, std::size_t{1} << hash_bits_max> latest_{};  ///< by hash
   std::array<std::uint16_t, input_bytes_max> earlier_{};                 ///< by position
 };

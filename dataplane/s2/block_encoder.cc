@@ -4,6 +4,8 @@
 
 #include <algorithm>
 #include <bit>
+#include <span>
+#include <utility>
 
 #include <snappy-c.h>
 
@@ -14,6 +16,9 @@ namespace {
 constexpr std::size_t match_bytes_min = 4;
 /// A match of this length ends the search, which bounds the work on repetitive input.
 constexpr std::size_t sufficient_match_bytes = 256;
+/// The earlier positions that each level compares with one position.
+constexpr unsigned better_candidates_max = 5;
+constexpr unsigned best_candidates_max = 48;
 constexpr std::size_t copy1_length_max = 11;
 constexpr std::size_t copy1_offset_max = 2047;
 constexpr std::size_t copy2_length_max = 64;
@@ -71,6 +76,69 @@ std::uint8_t* put_match(std::uint8_t* out, std::size_t offset, std::size_t lengt
   return put_repeat(put_copy(out, offset, first), length - first);
 }
 
+/// Finds earlier positions of a block by their first eight bytes, and by their first four.
+///
+/// Invariant: positions are added in ascending order, and have eight bytes. A position that is
+/// returned is an earlier one or 0, and may have other bytes.
+class position_index {
+ public:
+  /// requires: `heads` is all zero, and its size is a power of two.
+  position_index(byte_view input, std::span<std::uint16_t> heads, std::uint16_t* chains) noexcept
+      : input_(input),
+        by_eight_(heads.data()),
+        by_four_(heads.data() + heads.size() / 2),
+        chains_(chains),
+        shift_(64 - std::countr_zero(heads.size() / 2)) {}
+
+  // These add a position, and return the previous one with its hash.
+  std::size_t add_by_eight(std::size_t at) noexcept {
+    return chains_[at] = replace(by_eight_, word_at(at), at);
+  }
+  std::size_t add_by_four(std::size_t at) noexcept {
+    return replace(by_four_, word_at(at) << 32, at);
+  }
+
+  [[nodiscard]] bool share_eight(std::size_t one, std::size_t other) const noexcept {
+    return word_at(one) == word_at(other);
+  }
+  [[nodiscard]] bool share_four(std::size_t one, std::size_t other) const noexcept {
+    return (word_at(one) ^ word_at(other)) << 32 == 0;
+  }
+
+  /// Moves `from`, a result of add_by_eight(at), along its chain to the longest match.
+  /// returns: the length of that match.
+  [[nodiscard]] std::size_t lengthen(std::size_t at, std::size_t& from) const noexcept {
+    const byte_view rest = input_.subspan(at);
+    std::size_t length = matching_bytes(rest, at - from);
+    std::size_t next = from;
+    for (unsigned i = 1; i < better_candidates_max && next != 0 && length < rest.size(); ++i) {
+      next = chains_[next];
+      if (input_[next + length] != rest[length]) continue;
+      if (const std::size_t other = matching_bytes(rest, at - next); other > length) {
+        length = other;
+        from = next;
+      }
+    }
+    return length;
+  }
+
+ private:
+  [[nodiscard]] std::uint64_t word_at(std::size_t at) const noexcept {
+    WIREBIRD_ASSERT(at + 8 <= input_.size());
+    return load_le(input_.data() + at, 8);
+  }
+  std::uint16_t replace(std::uint16_t* table, std::uint64_t key, std::size_t at) const noexcept {
+    return std::exchange(table[key * 0x9e3779b97f4a7c15U >> shift_],
+                         static_cast<std::uint16_t>(at));
+  }
+
+  byte_view input_;
+  std::uint16_t* by_eight_;
+  std::uint16_t* by_four_;
+  std::uint16_t* chains_;  ///< by position: the previous one in `by_eight_`
+  int shift_;
+};
+
 }  // namespace
 
 std::size_t block_encoder::encode(level effort, byte_view input, std::uint8_t* out) noexcept {
@@ -85,12 +153,54 @@ std::size_t block_encoder::encode(level effort, byte_view input, std::uint8_t* o
   }
   input_ = input;
   hashed_ = last_offset_ = 0;
-  candidates_max_ = effort == level::best ? 48 : 6;
   // A short block clears only a small table.
   hash_bits_ = 8;
   while (hash_bits_ < hash_bits_max && (input.size() >> hash_bits_) > 0) ++hash_bits_;
   std::fill_n(latest_.begin(), std::size_t{1} << hash_bits_, std::uint16_t{0});
-  return encode_by_search(out);
+  std::uint8_t* end = out;
+  std::size_t size = input.size();
+  for (; size >= 0x80; size >>= 7) end = store_le(end, size | 0x80, 1);
+  end = store_le(end, size, 1);
+  end = effort == level::best ? encode_by_search(end) : encode_greedily(end);
+  return static_cast<std::size_t>(end - out);
+}
+
+std::uint8_t* block_encoder::encode_greedily(std::uint8_t* out) noexcept {
+  const byte_view input = input_;
+  position_index known(input, std::span(latest_).first(std::size_t{1} << hash_bits_),
+                       earlier_.data());
+  std::size_t done = 0;
+  std::size_t last_offset = 0;
+  for (std::size_t at = 1; at + 8 < input.size();) {
+    std::size_t from = known.add_by_eight(at);
+    const std::size_t short_from = known.add_by_four(at);
+    std::size_t added = at;
+    std::size_t length = 0;
+    if (known.share_eight(from, at)) {
+      length = known.lengthen(at, from);
+    } else if (!known.share_four(short_from, at)) {
+      at += 1 + (at - done) / 32;  // the steps grow in input that does not compress
+      continue;
+    } else if (from = known.add_by_eight(++added); known.share_eight(from, added)) {
+      length = known.lengthen(++at, from);
+    } else {
+      from = short_from;
+      length = matching_bytes(input.subspan(at), at - from);
+    }
+    const std::size_t offset = at - from;
+    const std::size_t end = at + length;
+    while (at > done && at > offset && input[at - 1] == input[at - 1 - offset]) --at;
+    out = put_literal(out, input.subspan(done, at - done));
+    out = put_match(out, offset, end - at, std::exchange(last_offset, offset));
+    at = done = end;
+    if (end + 8 > input.size()) break;
+    // Later matches mostly begin near the ends of earlier ones.
+    known.add_by_eight(added + 1);
+    known.add_by_four(added + 2);
+    if (end - 2 > added + 1) known.add_by_eight(end - 2);
+    known.add_by_four(end - 1);
+  }
+  return put_literal(out, input.subspan(done));
 }
 
 block_encoder::match block_encoder::find_match(std::size_t position) noexcept {
@@ -116,18 +226,14 @@ block_encoder::match block_encoder::find_match(std::size_t position) noexcept {
   if (last_offset_ != 0) consider(last_offset_);
   const std::size_t sufficient = std::min(rest.size(), sufficient_match_bytes);
   std::size_t link = earlier_[position];
-  for (unsigned left = candidates_max_; left > 0 && link != 0 && best.length < sufficient; --left) {
+  for (unsigned i = 0; i < best_candidates_max && link != 0 && best.length < sufficient; ++i) {
     consider(position + 1 - link);
     link = earlier_[link - 1];
   }
   return best;
 }
 
-std::size_t block_encoder::encode_by_search(std::uint8_t* out) noexcept {
-  const std::uint8_t* const begin = out;
-  std::size_t size = input_.size();
-  for (; size >= 0x80; size >>= 7) out = store_le(out, size | 0x80, 1);
-  out = store_le(out, size, 1);
+std::uint8_t* block_encoder::encode_by_search(std::uint8_t* out) noexcept {
   std::size_t done = 0;
   for (std::size_t position = 0; position + match_bytes_min <= input_.size();) {
     match found = find_match(position);
@@ -147,7 +253,7 @@ std::size_t block_encoder::encode_by_search(std::uint8_t* out) noexcept {
     position += found.length;
     done = position;
   }
-  return static_cast<std::size_t>(put_literal(out, input_.subspan(done)) - begin);
+  return put_literal(out, input_.subspan(done));
 }
 
 }  // namespace wirebird::s2

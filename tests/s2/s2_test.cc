@@ -3,6 +3,7 @@
 #include "protocol/route/compression.hh"
 #include "tests/sim/stream_ends.hh"
 
+#include <memory>
 #include <random>
 #include <string>
 
@@ -90,6 +91,43 @@ TEST(s2, each_level_restores_its_input_however_the_frames_are_cut) {
         EXPECT_TRUE(one.session.received == text) << size;
         EXPECT_TRUE(size < 4000 || (sent.size() < size) == (effort != level::uncompressed)) << size;
       }
+}
+
+/// returns: the size of the block. The input has a buffer of its own, so that ASan guards its ends.
+std::size_t restored_block_size(block_encoder& encoder, level effort, std::string_view text) {
+  const std::vector<std::uint8_t> input(text.begin(), text.end());
+  std::vector<std::uint8_t> out(block_encoder::output_bytes_max);
+  out.resize(encoder.encode(effort, input, out.data()));
+  byte_view block = out;
+  EXPECT_EQ(take_decoded_size(block), text.size());
+  EXPECT_TRUE(decoded(as_text(block), text.size()) == text) << text.size();
+  return out.size();
+}
+
+TEST(s2, one_encoder_restores_blocks_of_each_size_and_alphabet) {
+  const auto encoder = std::make_unique<block_encoder>();
+  std::mt19937_64 choices(1);
+  for (std::size_t size = 1; size < 300; ++size)
+    for (const unsigned letters : {1U, 2U, 4U, 256U}) {
+      std::string text(size % 100 == 0 ? block_encoder::input_bytes_max : size, 0);
+      for (char& each : text) each = static_cast<char>(choices() % letters);
+      restored_block_size(*encoder, level::better, text);
+      if (size % 7 == 0) restored_block_size(*encoder, level::best, text);
+    }
+}
+
+TEST(s2, later_levels_send_fewer_bytes) {
+  const auto encoder = std::make_unique<block_encoder>();
+  std::mt19937_64 choices(1);
+  std::string text;
+  for (int number = 0; number < 700; ++number) {
+    text += R"(LMSG data 80\r\n{"device": "sensor-)" + std::to_string(choices() % 200);
+    text += R"(", "sequence": )" + std::to_string(number);
+    text += choices() % 4 == 0 ? R"(, "status": "degraded"})" : R"(, "status": "ok"})";
+  }
+  const std::size_t better = restored_block_size(*encoder, level::better, text);
+  EXPECT_LT(better, restored_block_size(*encoder, level::fast, text));
+  EXPECT_LT(restored_block_size(*encoder, level::best, text), better);
 }
 
 TEST(s2, the_end_of_the_stream_waits_for_a_paused_session) {
