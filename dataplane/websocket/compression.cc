@@ -1,7 +1,6 @@
 #include "dataplane/websocket/compression.hh"
 
 #include "dataplane/base/check.hh"
-#include "dataplane/websocket/limits.hh"
 
 #include <array>
 #include <cstdint>
@@ -15,10 +14,6 @@ namespace {
 
 /// Negative: DEFLATE without zlib's header.
 constexpr int raw_window_bits = -MAX_WBITS;
-/// Each message clears the compressor's hash table: 16 KiB at this level, 64 KiB at zlib's usual.
-constexpr int memory_level = 6;
-/// The end of a flush, which is not sent (RFC 7692 7.2.1).
-constexpr std::array<std::uint8_t, 4> flush_tail{0x00, 0x00, 0xff, 0xff};
 /// In z_stream::data_type: inflate() stands between two blocks.
 constexpr int between_blocks = 128;
 
@@ -30,30 +25,6 @@ void set_buffers(z_stream& zlib, byte_view in, mutable_bytes out) noexcept {
 }
 
 }  // namespace
-
-struct deflater::state {
-  z_stream zlib{};
-  std::array<std::uint8_t, sent_payload_max> out{};
-};
-
-deflater::deflater() : state_(std::make_unique<state>()) {
-  const int result = deflateInit2(&state_->zlib, Z_BEST_SPEED, Z_DEFLATED, raw_window_bits,
-                                  memory_level, Z_DEFAULT_STRATEGY);
-  check(result == Z_OK, "no compressor from zlib");
-}
-
-deflater::~deflater() {
-  deflateEnd(&state_->zlib);
-}
-
-byte_view deflater::compress(byte_view message) noexcept {
-  z_stream& zlib = state_->zlib;
-  const mutable_bytes out = mutable_bytes(state_->out).first(message.size());
-  deflateReset(&zlib);
-  set_buffers(zlib, message, out);
-  if (deflate(&zlib, Z_SYNC_FLUSH) != Z_OK || zlib.avail_out == 0) return {};
-  return out.first(out.size() - zlib.avail_out - flush_tail.size());
-}
 
 /// zlib allocates its tables and its window behind this, so releasing the block frees everything.
 struct inflater::state {

@@ -4,13 +4,24 @@
 #include "dataplane/base/buffer.hh"
 #include "dataplane/base/bytes.hh"
 
+#include <array>
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 
-/// permessage-deflate (RFC 7692) without context takeover, over zlib. One worker.
+/// permessage-deflate (RFC 7692) without context takeover. ISA-L compresses, and zlib decompresses,
+/// because only its state fits an arena block. One worker.
 namespace wirebird::websocket {
 
-/// Compresses whole messages for all connections of a worker. Takes about 200 KiB of heap, once.
+/// The end of a flush, which is not sent (RFC 7692 7.2.1).
+inline constexpr std::array<std::uint8_t, 4> flush_tail{0x00, 0x00, 0xff, 0xff};
+
+/// Compresses whole messages for all connections of a worker. It keeps its latest results, so the
+/// subscribers of a message share the work. Takes about 750 KiB of heap, once.
+///
+/// Invariants:
+/// - A result depends only on its own message. A kept one is used only for exactly the same bytes.
+/// - The window has 32 KiB, so a peer's limit on it has to be declined.
 class deflater {
  public:
   deflater();
@@ -19,6 +30,8 @@ class deflater {
   /// requires: 0 < size <= sent_payload_max. returns: the payload of the compressed message, good
   /// until the next call; empty if it would not be shorter.
   [[nodiscard]] byte_view compress(byte_view message) noexcept;
+  /// The number of calls of compress() that have found no kept result.
+  [[nodiscard]] std::size_t computed() const noexcept;
 
  private:
   struct state;

@@ -12,6 +12,8 @@ inline constexpr auto usual_handshake_timeout = std::chrono::seconds(10);
 inline constexpr std::size_t sent_payload_max = 32 * 1024 - 4;
 /// Shorter output is not compressed: it would hardly shrink.
 inline constexpr std::size_t compressed_bytes_min = 128;
+/// Compressed frames that a worker keeps. Subscribers share the work for messages of up to 256 KiB.
+inline constexpr std::size_t kept_frames_max = 8;
 /// A client that has not logged in behind so many decompressed bytes is closed: the longest
 /// CONNECT, and the rest of the block in which it ends.
 inline constexpr std::size_t inflated_before_login_max = 64 * 1024;

@@ -76,7 +76,7 @@ foreach name, seeds : fuzz_seeds + fuzz_path_seeds
     link_args: fuzz_args, link_with: [fuzz_text_lib, fuzz_rows_lib, fuzz_tls_lib,
       fuzz_websocket_lib, fuzz_s2_lib, fuzz_tap_lib, fuzz_path_lib],
     dependencies: [boost_json_dep, openssl_dep, ipsec_mb_dep, zlib_dep, sodium_dep, cctz_dep,
-      dependency('libcrypt')])
+      isal_dep, dependency('libcrypt')])
   paths = []
   foreach seed : seeds
     paths += meson.current_source_dir() / 'corpus' / name.replace('_fuzz', '') / seed

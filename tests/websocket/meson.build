@@ -1,4 +1,4 @@
-websocket_test = executable('websocket_test', 'stage_test.cc',
+websocket_test = executable('websocket_test', 'deflater_test.cc', 'stage_test.cc',
   include_directories: root_include, cpp_args: test_args, dependencies: [websocket_dep, gtest_dep])
 test('websocket', websocket_test, suite: 'unit', timeout: 120)
 
