@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <gtest/gtest.h>
+#include <openssl/ssl.h>
 
 namespace wirebird::tls::lab {
 namespace {
@@ -213,6 +214,27 @@ TEST_F(tls_listener, a_ticket_survives_one_change_of_keys_but_not_two) {
     EXPECT_TRUE(again.is_ready());
     EXPECT_EQ(counts.resumed.value(), 1U) << change;
   }
+}
+
+/// returns: how many tickets the server plans after this ClientHello.
+std::size_t planned_tickets(const std::string& hello) {
+  const auto rules = context_with({});
+  // These two callbacks need an engine.
+  SSL_CTX_set_keylog_callback(rules->handle(), nullptr);
+  SSL_CTX_set_msg_callback(rules->handle(), nullptr);
+  const owned<SSL> server(SSL_new(rules->handle()));
+  SSL_set_bio(server.get(), BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
+  BIO_write(SSL_get_rbio(server.get()), hello.data(), static_cast<int>(hello.size()));
+  EXPECT_EQ(SSL_get_error(server.get(), SSL_accept(server.get())), SSL_ERROR_WANT_READ);
+  return SSL_get_num_tickets(server.get());
+}
+
+TEST_F(tls_listener, only_a_client_that_offers_resumption_gets_a_ticket) {
+  EXPECT_EQ(planned_tickets(hello), 1U);
+  // OpenSSL always sends `psk_key_exchange_modes`, so this gives the extension an unknown type.
+  const std::size_t modes = hello.find(std::string_view("\0\x2d\0\2\1\1", 6));
+  ASSERT_NE(modes, std::string::npos);
+  EXPECT_EQ(planned_tickets(std::string(hello).replace(modes, 2, "\x7a\x7a")), 0U);
 }
 
 TEST_F(tls_listener, a_ticket_ends_with_the_certificate_of_its_client) {

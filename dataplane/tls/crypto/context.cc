@@ -67,12 +67,24 @@ SSL_TICKET_RETURN judge_ticket(SSL*, SSL_SESSION* session, const unsigned char*,
   return is_valid ? SSL_TICKET_RETURN_USE_RENEW : SSL_TICKET_RETURN_IGNORE_RENEW;
 }
 
+/// A client of TLS 1.3 can use a ticket only if it names a mode for it (RFC 8446 4.2.9). OpenSSL
+/// would issue one anyway, and parses the client's certificate a second time for that. In TLS 1.2,
+/// it issues one only on request.
+int omit_unusable_ticket(SSL* ssl, int*, void*) {
+  const unsigned char* modes = nullptr;
+  std::size_t size = 0;
+  if (SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_psk_kex_modes, &modes, &size) != 1)
+    SSL_set_num_tickets(ssl, 0);
+  return SSL_CLIENT_HELLO_SUCCESS;
+}
+
 /// Sessions live in tickets only: a cache would grow, and need a lock.
 void use_tickets(SSL_CTX* handle, ticket_keys& keys) {
   constexpr unsigned char purpose[] = "wirebird";
   SSL_CTX_set_session_cache_mode(handle, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_session_id_context(handle, purpose, sizeof purpose);
   SSL_CTX_set_num_tickets(handle, 1);
+  SSL_CTX_set_client_hello_cb(handle, omit_unusable_ticket, nullptr);
   SSL_CTX_set_timeout(handle, ticket_keys::period.count());
   SSL_CTX_set_app_data(handle, &keys);
   SSL_CTX_set_tlsext_ticket_key_evp_cb(handle, on_ticket);
