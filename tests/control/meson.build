@@ -4,7 +4,7 @@ test('control', executable('control_test', 'cluster/cluster_test.cc', 'cluster/d
   'go_text_test.cc', 'latency_test.cc', 'link_test.cc', 'memory_view_test.cc', 'networks_test.cc',
   'own_log_test.cc', 'refresher_test.cc', 'remote_clients_test.cc', 'request_queue_test.cc',
   'router_test.cc', 'sandbox_test.cc', 'shortage_test.cc', 'monitor_logins_test.cc',
-  'engine_requests_test.cc', 'subscription_list_test.cc',
+  'engine_requests_test.cc', 'subscription_list_test.cc', 'account_events_test.cc',
   cpp_args: test_args, dependencies: [commands_dep, control_dep, gtest_dep],
   override_options: in_test_groups), timeout: 300)
 test('findings', executable('findings_test', 'findings/facts_test.cc', 'findings/rules_test.cc',

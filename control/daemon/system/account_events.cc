@@ -15,10 +15,22 @@ constexpr std::size_t accounts_per_round = 500;
 /// time.
 constexpr auto pause_per_account = std::chrono::microseconds(5);
 constexpr std::chrono::microseconds retry_pause = std::chrono::milliseconds(200);
+/// After that pause, events gather for this time, or until there are so many that their round costs
+/// little for each. That many fit wirebird's window even with long tokens.
+constexpr auto gathering_time = std::chrono::milliseconds(20);
+constexpr std::size_t gathered_events_max = 64;
 
 /// An account's name becomes part of a subject, where these bytes would end it.
 bool fits_in_subject(std::string_view text) noexcept {
   return text.find_first_of(" \t\r\n") == std::string_view::npos;
+}
+
+/// An account that the directory lacks so far may have a limit.
+bool counts_against_limit(const client_report& client, const account_directory& accounts) {
+  if (client.account_id == 0) return false;
+  if (client.account_id > accounts.all().size()) return true;
+  const account_directory::entry& account = accounts.all()[client.account_id - 1];
+  return account.max_connections || account.max_leafnodes;
 }
 
 }  // namespace
@@ -37,7 +49,8 @@ void account_events::connect(std::shared_ptr<broker_client> broker) {
   round_.clear();
 }
 
-void account_events::on_client(client_report client) {
+void account_events::on_client(client_report client, const account_directory& accounts) {
+  is_urgent_ = is_urgent_ || counts_against_limit(client, accounts);
   clients_.push_back(std::move(client));
   start_round();
 }
@@ -56,7 +69,9 @@ void account_events::announce(scope accounts) {
 }
 
 void account_events::start_round() {
+  if (is_gathering_ && !may_gather()) pause_.cancel();
   if (std::exchange(is_busy_, true)) return;
+  is_urgent_ = false;
   // Clients that arrive after this call may be missing from the snapshot's numbers, so they wait
   // for the next round.
   round_.swap(clients_);
@@ -88,11 +103,23 @@ void account_events::run_round(const snapshot& from) {
   publish_clients(from);
   pause_.expires_after(is_taken ? pause_per_account * std::ssize(from.account_totals)
                                 : retry_pause);
-  pause_.async_wait([this](boost::system::error_code) {
-    is_busy_ = false;
-    if (!clients_.empty() || !changed_.empty() || !repeated_.empty() || wanted_ != scope::none)
-      start_round();
-  });
+  pause_.async_wait([this](boost::system::error_code) { may_gather() ? gather() : end_pause(); });
+}
+
+bool account_events::may_gather() const noexcept {
+  return !is_urgent_ && clients_.size() < gathered_events_max && changed_.empty() &&
+         repeated_.empty() && wanted_ == scope::none;
+}
+
+void account_events::gather() {
+  is_gathering_ = true;
+  pause_.expires_after(gathering_time);
+  pause_.async_wait([this](boost::system::error_code) { end_pause(); });
+}
+
+void account_events::end_pause() {
+  is_busy_ = is_gathering_ = false;
+  if (!clients_.empty() || !may_gather()) start_round();
 }
 
 void account_events::add_accounts(scope accounts, const snapshot& from) {

@@ -323,7 +323,7 @@ void system_service::publish_lame_duck(const snapshot& from) {
 }
 
 void system_service::on_client(client_report client) {
-  if (broker_) events_.on_client(std::move(client));
+  if (broker_) events_.on_client(std::move(client), *server_.accounts());
 }
 
 void system_service::on_lost_events() {

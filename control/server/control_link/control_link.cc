@@ -242,7 +242,14 @@ void control_link::update(const config::options& options, const worker::snapshot
 }
 
 void control_link::show_accounts() {
-  if (memory_) memory_->write_directory(directory_.describe(account_table_()));
+  if (!memory_) return;
+  const accounts::account_table& table = account_table_();
+  memory_->write_directory(directory_.describe(table));
+  bool has_limits = false;
+  for (accounts::account_id id = 0; id < table.size() && !has_limits; ++id)
+    if (const accounts::account* const defined = table.find(id).get())
+      has_limits = defined->limits.connections || defined->limits.leaf_nodes;
+  events_.set_account_limits(has_limits);
 }
 
 void control_link::report_dropped_events() {

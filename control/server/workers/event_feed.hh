@@ -38,6 +38,12 @@ class event_feed {
     return shows_global_.load(std::memory_order_relaxed);
   }
 
+  /// Other servers enforce an account's connection limit by its events. So while any account has
+  /// such a limit, no account event waits for the main thread's next turn.
+  void set_account_limits(bool exist) noexcept { has_account_limits_ = exist; }
+  /// Any thread.
+  [[nodiscard]] bool has_account_limits() const noexcept { return has_account_limits_; }
+
   // The events; ignored while no control has subscribed.
   void on_opened(std::uint64_t client, const endpoint& remote, instant now);
   void on_closed(std::uint64_t client, const endpoint& remote, std::string_view why, instant now);
@@ -77,6 +83,7 @@ class event_feed {
 
   std::atomic<bool> is_watched_{false};
   std::atomic<bool> shows_global_{false};
+  std::atomic<bool> has_account_limits_{false};
   bool begins_anew_ = false;  ///< the subscriber is another control than before
   waiting_messages waiting_{waiting_bytes_max};
   std::uint64_t lost_ = 0;  ///< dropped and not reported yet

@@ -124,7 +124,11 @@ bool event_log::may_wait(kind what) noexcept {
   if ((what != kind::created && what != kind::closed) || debug_.load(std::memory_order_relaxed) ||
       ++routine_events_ % waiting_events_max == 0)
     return false;
-  // Either this reads false, or the write_all() that sets it to false reads the event.
+  return will_be_polled();
+}
+
+bool event_log::will_be_polled() noexcept {
+  // Either this reads false, or the turn whose write_all() sets it to false reads the event.
   return is_polled_.fetch_or(0) != 0;
 }
 
@@ -171,7 +175,8 @@ void event_log::on_account_client(const broker::session_summary& client,
   if (client.account == accounts::global_name && !has_failed && !feed_.shows_global_account())
     return;
   const protocol::plane::connection_row row = worker::row_of(client, why, now);
-  if (feed_.clients.push(row, worker::details_of(client, row), client.was_announced))
+  if (feed_.clients.push(row, worker::details_of(client, row), client.was_announced) &&
+      (feed_.has_account_limits() || !will_be_polled()))
     wake_main_thread();
 }
 

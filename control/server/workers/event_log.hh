@@ -20,7 +20,8 @@ namespace wirebird::agent {
 
 /// Queue of one worker's events for the log and for wirebird-control. The worker copies the facts
 /// of an event into a ring and never waits; the main thread formats them. A full ring drops events
-/// and counts them. While is_polled(), a new or closed connection need not wake the main thread.
+/// and counts them. While is_polled(), a new or closed connection and a login need not wake the
+/// main thread.
 class event_log final : public broker::event_sink {
  public:
   /// All arguments outlive this object. `limit`: the limit of client errors, shared by all workers.
@@ -89,6 +90,7 @@ class event_log final : public broker::event_sink {
 
   void push(head, const broker::client_identity&, std::string_view text = {}) noexcept;
   [[nodiscard]] bool may_wait(kind) noexcept;
+  [[nodiscard]] bool will_be_polled() noexcept;
   void wake_main_thread() noexcept;
   void write(byte_view record, instant now);
   /// Whether the log or control shows each connection.
