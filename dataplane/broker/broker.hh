@@ -186,6 +186,8 @@ class broker final : public stream::acceptor {
   [[nodiscard]] std::size_t places() const noexcept;
   /// returns: the client at that place; nothing when none is open there.
   [[nodiscard]] std::optional<session_summary> summary(std::size_t place) const noexcept;
+  /// returns: only the ID of that summary, or 0. It is several times cheaper.
+  [[nodiscard]] std::uint64_t open_client_at(std::size_t place) const noexcept;
   /// What the transport knows of that client's path: a system call on kernel sockets.
   /// requires: a summary() in this iteration.
   [[nodiscard]] stream::path_facts facts(std::size_t place) const noexcept;

@@ -43,6 +43,10 @@ std::optional<session_summary> broker::summary(std::size_t place) const noexcept
   return state_->sessions[place]->summary();
 }
 
+std::uint64_t broker::open_client_at(std::size_t place) const noexcept {
+  return place < places() && state_->sessions[place]->is_open() ? state_->sessions[place]->id() : 0;
+}
+
 stream::path_facts broker::facts(std::size_t place) const noexcept {
   return state_->sessions[place]->facts();
 }

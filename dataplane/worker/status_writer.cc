@@ -138,12 +138,13 @@ void status_writer::begin(worker& self, std::uint64_t number, instant now) noexc
   at_work_on_ = number;
   rows_ = (wanted & protocol::plane::wanted_no_rows) == 0;
   paths_ = rows_ && (wanted & protocol::plane::wanted_paths) != 0;
-  if (rows_) share_.tokens.clear_open();
-  places_left_ = rows_ ? self.broker.places() : 0;
+  if (rows_) {
+    begin_rows(self);
+    if ((wanted & protocol::plane::wanted_first_rows) != 0 &&
+        self.broker.open_sessions() > protocol::plane::first_rows)
+      ids_left_ = std::exchange(places_left_, 0);
+  }
   leaves_left_ = rows_ ? self.broker.leaf_places() : 0;
-  rows_written_ = 0;
-  rows_missing_ = 0;
-  tokens_missing_ = 0;
   cache_ = (wanted & protocol::plane::wanted_cache) != 0;
   cache_walk_ = {};
   const bool has_accounts = (wanted & protocol::plane::wanted_accounts) != 0;
@@ -151,6 +152,35 @@ void status_writer::begin(worker& self, std::uint64_t number, instant now) noexc
   accounts_written_ = 0;
   if (self.port && (wanted & protocol::plane::wanted_network) != 0)
     network_.begin_list(*self.port, self.number == self.port->first_worker, now);
+}
+
+void status_writer::begin_rows(const worker& self) noexcept {
+  share_.tokens.clear_open();
+  first_ids_.clear();
+  places_left_ = self.broker.places();
+  rows_written_ = 0;
+  rows_missing_ = rows_omitted_ = tokens_missing_ = 0;
+}
+
+void status_writer::choose_first_rows(const worker& self) noexcept {
+  for (std::size_t i = 0; i < ids_per_step && ids_left_ > 0; ++i)
+    if (const std::uint64_t id = self.broker.open_client_at(--ids_left_); id != 0)
+      first_ids_.add(id);
+  if (ids_left_ > 0) return;
+  const std::size_t clients = self.broker.open_sessions();
+  if (!first_ids_.is_full() || clients <= protocol::plane::first_rows) return begin_rows(self);
+  rows_omitted_ = clients - protocol::plane::first_rows;
+}
+
+/// A client that has left, or that the walk has met twice, would leave the page short. All clients
+/// then get a row.
+void status_writer::copy_first_rows(const worker& self) noexcept {
+  const std::size_t rows = paths_ ? rows_with_paths_per_step : rows_per_step;
+  for (std::size_t i = 0; i < rows && !first_ids_.empty(); ++i) {
+    const std::uint64_t id = first_ids_.take_highest();
+    const bool is_repeated = !first_ids_.empty() && first_ids_.highest() == id;
+    if (is_repeated || !copy_row(self, self.broker.place_of(id))) return begin_rows(self);
+  }
 }
 
 void status_writer::add_row(const broker::session_summary& client,
@@ -169,13 +199,16 @@ void status_writer::copy_rows(const worker& self) noexcept {
   // Sessions may have ended since the last step; see broker::places().
   places_left_ = std::min(places_left_, self.broker.places());
   const std::size_t rows = paths_ ? rows_with_paths_per_step : rows_per_step;
-  for (std::size_t i = 0; i < rows && places_left_ > 0; ++i) {
-    const auto summary = self.broker.summary(--places_left_);
-    if (!summary) continue;
-    connection_row row = row_of(*summary, nullptr, {});
-    if (paths_) set_path(row, self.broker.facts(places_left_));
-    add_row(*summary, row);
-  }
+  for (std::size_t i = 0; i < rows && places_left_ > 0; ++i) copy_row(self, --places_left_);
+}
+
+bool status_writer::copy_row(const worker& self, std::size_t place) noexcept {
+  const auto summary = self.broker.summary(place);
+  if (!summary) return false;
+  connection_row row = row_of(*summary, nullptr, {});
+  if (paths_) set_path(row, self.broker.facts(place));
+  add_row(*summary, row);
+  return true;
 }
 
 void status_writer::copy_leaves(const worker& self) noexcept {
@@ -262,7 +295,11 @@ bool status_writer::refresh_some(worker& self, instant now) noexcept {
   }
   lookups.begin(self.broker);  // also during a long list that control has stopped waiting for
   if (lookups.step(self.broker)) return true;
-  if (places_left_ > 0)
+  if (ids_left_ > 0)
+    choose_first_rows(self);
+  else if (!first_ids_.empty())
+    copy_first_rows(self);
+  else if (places_left_ > 0)
     copy_rows(self);
   else if (leaves_left_ > 0)
     copy_leaves(self);
@@ -271,8 +308,8 @@ bool status_writer::refresh_some(worker& self, instant now) noexcept {
   else if (network_.is_listing())
     network_.continue_list(*self.port, now);
   if (accounts_left_ > 0) copy_accounts(self);
-  if (places_left_ == 0 && leaves_left_ == 0 && accounts_left_ == 0 && !cache_ &&
-      !network_.is_listing())
+  if (first_ids_.empty() && ids_left_ == 0 && places_left_ == 0 && leaves_left_ == 0 &&
+      accounts_left_ == 0 && !cache_ && !network_.is_listing())
     finish(self, now);
   return asked_.load(std::memory_order_relaxed) != done_;
 }
@@ -294,6 +331,7 @@ void status_writer::finish(worker& self, instant now) noexcept {
   if (rows_) {
     store(offsetof(worker_record, connection_rows), rows_written_);
     store(offsetof(worker_record, rows_missing), rows_missing_);
+    store(offsetof(worker_record, rows_omitted), rows_omitted_);
     store(offsetof(worker_record, tokens_missing), tokens_missing_);
   }
   copy_routes(self);

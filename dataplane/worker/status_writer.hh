@@ -6,6 +6,7 @@
 #include "dataplane/worker/client_command.hh"
 #include "dataplane/worker/closed_ring.hh"
 #include "dataplane/worker/lookup_writer.hh"
+#include "dataplane/worker/lowest_ids.hh"
 #include "dataplane/worker/network_writer.hh"
 #include "dataplane/worker/ring_history.hh"
 #include "dataplane/worker/subscription_writer.hh"
@@ -105,6 +106,7 @@ class status_writer final : public broker::closed_sink {
   /// thousands.
   static constexpr std::size_t rows_per_step = 40;
   static constexpr std::size_t rows_with_paths_per_step = 5;
+  static constexpr std::size_t ids_per_step = 100;
   static constexpr std::size_t accounts_per_step = 200;
   /// Slots of the match cache visited per iteration; they are contiguous.
   static constexpr std::size_t cache_slots_per_step = 512;
@@ -115,7 +117,13 @@ class status_writer final : public broker::closed_sink {
   /// returns: whether work is left.
   [[nodiscard]] bool refresh_some(worker&, instant now) noexcept;
   void store(std::size_t offset, std::uint64_t value) noexcept;
+  /// Begins the list of all clients, perhaps again.
+  void begin_rows(const worker&) noexcept;
+  void choose_first_rows(const worker&) noexcept;
+  void copy_first_rows(const worker&) noexcept;
   void copy_rows(const worker&) noexcept;
+  /// returns: false if no client is open there.
+  bool copy_row(const worker&, std::size_t place) noexcept;
   void copy_leaves(const worker&) noexcept;
   void count_cache(const worker&) noexcept;
   void copy_accounts(const worker&) noexcept;
@@ -135,11 +143,13 @@ class status_writer final : public broker::closed_sink {
   std::uint64_t at_work_on_ = 0;          ///< number of the current refresh; 0: none
   std::uint64_t done_ = 0;
   std::size_t places_left_ = 0;
+  std::size_t ids_left_ = 0;  ///< places that choose_first_rows() has not seen
   std::size_t leaves_left_ = 0;
   std::size_t rows_written_ = 0;
   std::size_t accounts_left_ = 0;
   std::size_t accounts_written_ = 0;
   std::uint64_t rows_missing_ = 0;
+  std::uint64_t rows_omitted_ = 0;
   std::uint64_t tokens_missing_ = 0;
   bool rows_ = false;   ///< the current refresh includes connections
   bool paths_ = false;  ///< and the transport's figures of each
@@ -148,6 +158,7 @@ class status_writer final : public broker::closed_sink {
   subscription_writer list_;
   network_writer network_;
   instant heartbeat_at_{};
+  lowest_ids first_ids_;  ///< of the clients whose rows copy_first_rows() has yet to write
 };
 
 /// returns: what the memory has of a client. `why`: null while it is open.

@@ -128,7 +128,11 @@ struct worker_record {
   std::uint64_t refusing_leaves;        ///< likewise
   std::uint64_t refusing_engine_links;  ///< likewise
   std::uint64_t response_rows;          ///< rows of the section `responses` that were ever written
+  std::uint64_t rows_omitted;           ///< clients without a row because of `wanted_first_rows`
 };
+
+/// The clients on the first page of `/connz`, unless a request asks for more.
+inline constexpr std::size_t first_rows = 1024;
 
 /// Text of bounded length inside a row: what is longer is cut.
 template <std::size_t Capacity>

@@ -69,6 +69,8 @@ inline constexpr std::uint64_t wanted_cache = 8;
 inline constexpr std::uint64_t wanted_accounts = 16;
 /// The addresses, routes and neighbours of our own stack.
 inline constexpr std::uint64_t wanted_network = 64;
+/// Of a worker's clients, only those with the `first_rows` lowest IDs need rows.
+inline constexpr std::uint64_t wanted_first_rows = 128;
 
 /// The next control gets this in its hello.
 struct keep_state {

@@ -3,11 +3,12 @@
 
 import concurrent.futures
 import json
+import resource
 import signal
 import socket
 import threading
 
-from tests.harness import PATIENCE, Server, UnixConnection, ask, expect, folder, main
+from tests.harness import PATIENCE, Server, UnixConnection, ask, expect, folder, main, wait_for
 
 ACCOUNTS = '''accounts {
   A { users: [{user: a, password: a}] }
@@ -110,6 +111,26 @@ def test_a_list_beyond_the_budget_is_an_error_and_its_pages_are_not():
     expect((page['total'], len(page['subscriptions_list'])), (5600, 100))
     row, = node.json_of('/connz?subs=1&limit=1')['connections']
     expect(len(row['subscriptions_list']), 700)
+
+
+def test_the_first_page_of_many_clients_is_the_front_of_the_whole_list():
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    for workers in (1, 2):
+        with Server(workers=workers) as node:
+            clients = [node.client() for _ in range(1100)]
+            for leaving in clients[:60:2]:  # The server now keeps its clients in another order.
+                leaving.close()
+            wanted = sorted(each.cid for each in clients[1:60:2] + clients[60:])
+            wait_for('the departures', lambda: node.json_of('/varz')['connections'] == len(wanted))
+            for query, part in (('', wanted[:1024]), ('offset=1000&limit=24', wanted[1000:1024]),
+                                ('offset=1000&limit=25', wanted[1000:1025]), ('limit=2000', wanted),
+                                ('sort=cid&subs=1', wanted[:1024]), ('offset=1024', wanted[1024:])):
+                page = node.json_of('/connz?' + query)
+                expect((page['total'], [row['cid'] for row in page['connections']]),
+                       (len(wanted), part))
+                assert all('tcp' in row['wirebird'] for row in page['connections']), query
+            for each in clients:
+                each.close()
 
 
 def test_a_list_that_a_stalled_server_does_not_finish_is_an_error():

@@ -85,6 +85,17 @@ TEST(memory_view, moved_connection_is_shown_once) {
   EXPECT_EQ(snapshot::take(view, {.open = true}).connections.size(), 1);
 }
 
+TEST(memory_view, clients_beyond_the_lowest_ids_are_only_counted) {
+  frozen_memory memory;
+  std::size_t index = 0;
+  for (const std::uint64_t id : {9U, 4U, 7U, 4U}) memory.put_row(index++, 2, id);
+  const auto found = memory_view(memory.descriptor()).connections(2, [] {});
+  ASSERT_EQ(found.rows.size(), 2);
+  EXPECT_EQ(found.rows[0].cid, 4);
+  EXPECT_EQ(found.rows[1].cid, 7);
+  EXPECT_EQ(found.omitted_clients, 1);
+}
+
 TEST(memory_view, wrong_header_is_refused_with_a_reason) {
   const auto error_with = [](std::size_t at, std::uint32_t value) {
     frozen_memory memory;

@@ -30,7 +30,7 @@ using row = protocol::plane::connection_row;
 /// Point into the snapshot, because rows are long.
 using row_list = std::vector<const row*>;
 
-constexpr std::int64_t connections_default = 1024;
+constexpr std::int64_t connections_default = protocol::plane::first_rows;
 
 enum class connection_state { open, closed, all };  ///< numbered as in nats-server's requests
 
@@ -188,6 +188,17 @@ std::size_t count_closed(const snapshot& from, const connz_options& options) {
   return total;
 }
 
+/// Whether the clients with the lowest IDs are all that the page shows. With `auth`, it also sums
+/// up the limited users of all clients.
+bool needs_only_first_rows(const connz_options& options) {
+  const bool is_by_id = options.sort.empty() || options.sort == "cid" || options.sort == "start";
+  const bool has_filter = options.search || options.cid != 0 || options.only_abnormal ||
+                          !options.user.empty() || !options.account.empty() ||
+                          !options.mqtt_client.empty();
+  return is_by_id && !has_filter && !options.with_auth && options.state == connection_state::open &&
+         options.offset <= connections_default - options.limit;
+}
+
 selection select(const snapshot& from, const connz_options& options) {
   selection made;
   const auto is_member = [&](const row& one) { return is_in_account(from, one, options); };
@@ -201,6 +212,7 @@ selection select(const snapshot& from, const connz_options& options) {
   const bool closed_only = options.cid != 0 && options.state == connection_state::all;
   if (options.state != connection_state::closed) look(from.connections, !closed_only);
   if (options.state != connection_state::open) look(from.closed, true);
+  if (needs_only_first_rows(options)) made.total += from.omitted_clients;
   if (from.is_lookup)
     made.total = std::max(made.total, count_open(from, options) + count_closed(from, options));
   return made;
@@ -299,7 +311,8 @@ page_plan plan_with(connz_options options) {
                      .paths = open,
                      .closed = options.state != connection_state::open,
                      .traffic = options.search && options.search->needs_traffic(),
-                     .user_tokens = options.with_auth};
+                     .user_tokens = options.with_auth,
+                     .only_first = needs_only_first_rows(options)};
   const std::string& name = options.mqtt_client.empty() ? options.user : options.mqtt_client;
   if (options.cid != 0 || !name.empty()) {
     wanted.lookup =

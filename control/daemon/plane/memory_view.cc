@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <cstddef>
 #include <cstring>
 #include <utility>
 
@@ -195,9 +196,44 @@ std::vector<plane::connection_row> memory_view::rows(const section& where, std::
   return found;
 }
 
-std::vector<plane::connection_row> memory_view::connections(std::size_t worker_index) const {
-  return rows(at(plane::section_id::connections), worker_index,
-              worker(worker_index).connection_rows);
+/// Rows are long, so their IDs are sorted first, and then each wanted row is copied once.
+memory_view::open_connections memory_view::connections(
+    std::size_t clients_max, const std::function<void()>& on_progress) const {
+  constexpr std::size_t rows_between_calls = 4096;
+  struct entry {
+    std::uint64_t id;
+    std::size_t index;
+    bool is_client;
+  };
+  const section& where = at(plane::section_id::connections);
+  open_connections found;
+  std::vector<entry> entries;
+  plane::connection_row head{};
+  for (std::size_t i = 0; i < workers(); ++i) {
+    const std::size_t share = where.count / workers();
+    const std::size_t head_bytes =
+        std::min(where.stride - plane::sequence_bytes, offsetof(plane::connection_row, address));
+    const plane::worker_record written = worker(i);
+    const std::size_t end = i * share + std::min<std::uint64_t>(written.connection_rows, share);
+    for (std::size_t index = i * share; index < end; ++index)
+      if (plane::read_locked(record(where, index), &head, head_bytes) && head.cid != 0)
+        entries.push_back({head.cid, index, head.leaf == plane::leaf_role::none});
+    found.omitted_clients += written.rows_omitted;
+    on_progress();
+  }
+  std::ranges::sort(entries, {}, &entry::id);
+  entries.erase(std::ranges::unique(entries, {}, &entry::id).begin(), entries.end());
+  found.rows.reserve(std::min(entries.size(), clients_max));
+  std::size_t clients = 0;
+  for (const entry& each : entries) {
+    if (each.is_client && clients++ >= clients_max) {
+      ++found.omitted_clients;
+    } else if (const auto one = row(where, each.index)) {
+      found.rows.push_back(*one);
+      if (found.rows.size() % rows_between_calls == 0) on_progress();
+    }
+  }
+  return found;
 }
 
 std::vector<plane::connection_row> memory_view::leaves(std::size_t worker_index) const {

@@ -39,9 +39,15 @@ class memory_view {
   [[nodiscard]] std::string settings() const;
   /// returns: a number that changes whenever settings() may have changed.
   [[nodiscard]] std::uint64_t settings_version() const noexcept;
-  /// returns: the worker's open connections as of its last refresh.
-  [[nodiscard]] std::vector<protocol::plane::connection_row> connections(std::size_t worker) const;
-  /// returns: the leaf connections among those.
+  struct open_connections {
+    std::vector<protocol::plane::connection_row> rows;  ///< by ID
+    std::uint64_t omitted_clients = 0;
+  };
+  /// returns: the open connections as of each worker's last refresh, but only so many clients with
+  /// the lowest IDs. `on_progress`: called between the rows of a long list.
+  [[nodiscard]] open_connections connections(std::size_t clients_max,
+                                             const std::function<void()>& on_progress) const;
+  /// returns: the worker's leaf connections among those.
   [[nodiscard]] std::vector<protocol::plane::connection_row> leaves(std::size_t worker) const;
   /// returns: the open connections that the worker's last lookups have found.
   [[nodiscard]] std::vector<protocol::plane::connection_row> found(std::size_t worker) const;

@@ -12,7 +12,8 @@ std::uint64_t bits_of(const rows_wanted& wanted) noexcept {
   namespace plane = protocol::plane;
   return (wanted.paths ? plane::wanted_paths : 0) | (wanted.open ? 0 : plane::wanted_no_rows) |
          (wanted.cache ? plane::wanted_cache : 0) | (wanted.accounts ? plane::wanted_accounts : 0) |
-         (wanted.network_lists ? plane::wanted_network : 0);
+         (wanted.network_lists ? plane::wanted_network : 0) |
+         (wanted.open && wanted.only_first ? plane::wanted_first_rows : 0);
 }
 
 }  // namespace
@@ -36,9 +37,11 @@ bool refresher::has_looked_up() const noexcept {
 
 rows_wanted refresher::without_those_at_rest(rows_wanted wanted) const noexcept {
   if (wanted.all_new) return wanted;
-  const auto now = clock::now();
-  if (!rows_.is_over(now) && (paths_are_there_ || !wanted.paths))
+  if (rows_.is_over(clock::now())) return wanted;
+  if ((paths_are_there_ || !wanted.paths) && (all_are_there_ || !wanted.needs_all_clients()))
     wanted.open = wanted.paths = false;
+  else  // the new list has the paths too, or else two kinds of requests could prevent any rest
+    wanted.paths = wanted.paths || paths_are_there_;
   return wanted;
 }
 
@@ -59,6 +62,8 @@ void refresher::start() {
     served_.push_back(std::move(done));
   }
   at_work_on_ = without_those_at_rest(std::move(all));
+  // A stalled worker shortens its list even after this refresh has been given up.
+  if (at_work_on_.open && at_work_on_.only_first) all_are_there_ = false;
   give_up_at_ = clock::now() + patience;
   number_ = number_after(number_);
   spent_ns_.clear();
@@ -88,6 +93,7 @@ void refresher::finish() {
   if (at_work_on_.open) {
     rows_.begin(now, rows, cost);
     paths_are_there_ = at_work_on_.paths;
+    all_are_there_ = !at_work_on_.only_first;
   }
 }
 

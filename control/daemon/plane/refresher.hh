@@ -83,6 +83,7 @@ class refresher {
   std::vector<std::uint64_t>
       spent_ns_;  ///< time that each worker had spent on lists when this refresh began
   bool paths_are_there_ = false;  ///< in the rows that rest
+  bool all_are_there_ = false;    ///< those rows are not only the first ones
   std::vector<callback> served_;  ///< callbacks of the current refresh
   std::uint64_t number_ = 0;      ///< of the current refresh
   std::chrono::steady_clock::time_point give_up_at_;

@@ -31,9 +31,14 @@ struct rows_wanted {
   std::optional<protocol::plane::lookup_key> lookup{};
   bool only_leaves = false;    ///< with `open`: the snapshot needs no rows of clients
   bool only_abnormal = false;  ///< with `events`: see event_list::abnormal()
+  bool only_first = false;     ///< with `open`: it needs only the `first_rows` lowest client IDs
 
+  [[nodiscard]] bool needs_all_clients() const noexcept {
+    return open && !only_first && !only_leaves;
+  }
   [[nodiscard]] bool operator==(const rows_wanted&) const = default;
   rows_wanted& operator|=(const rows_wanted& more) {
+    only_first = (open || more.open) && !needs_all_clients() && !more.needs_all_clients();
     open = open || more.open;
     paths = paths || more.paths;
     closed = closed || more.closed;

@@ -191,8 +191,8 @@ snapshot snapshot::take(const memory_view& memory, const rows_wanted& wanted,
     made.listing.emplace_back(memory.histogram(protocol::plane::section_id::listing_time, i));
     if (wanted.open && wanted.only_leaves)
       append(made.connections, memory.leaves(i));
-    else if (wanted.open)
-      append(made.connections, made.is_lookup ? memory.found(i) : memory.connections(i));
+    else if (wanted.open && made.is_lookup)
+      append(made.connections, memory.found(i));
     if (wanted.closed && !made.is_lookup) append(made.closed, memory.closed(i));
     append(made.routes, memory.routes(i));
     add_traffic_rows(made, memory, i, wanted);
@@ -200,10 +200,17 @@ snapshot snapshot::take(const memory_view& memory, const rows_wanted& wanted,
       std::ranges::copy(memory.responses(i), std::back_inserter(made.responses));
     on_progress();
   }
+  if (wanted.open && !wanted.only_leaves && !made.is_lookup) {
+    auto open =
+        memory.connections(wanted.only_first ? protocol::plane::first_rows : SIZE_MAX, on_progress);
+    made.connections = std::move(open.rows);
+    made.omitted_clients = open.omitted_clients;
+  }
   if (wanted.closed && made.is_lookup) add_found_closed(made, memory, sorted_keys);
   std::ranges::sort(made.routes, {}, &protocol::plane::connection_row::cid);
   made.route_connections = merge_data_connections(made.routes);
-  std::ranges::sort(made.connections, {}, &protocol::plane::connection_row::cid);
+  if (!std::ranges::is_sorted(made.connections, {}, &protocol::plane::connection_row::cid))
+    std::ranges::sort(made.connections, {}, &protocol::plane::connection_row::cid);
   const auto twice =
       std::ranges::unique(made.connections, {}, &protocol::plane::connection_row::cid);
   made.connections.erase(twice.begin(), twice.end());

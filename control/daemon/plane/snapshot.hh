@@ -91,6 +91,7 @@ struct snapshot {
   std::vector<times> listing;  ///< per worker, of steps that copy figures for control
   std::vector<double> busy;    ///< per worker: share of the last second
   std::vector<protocol::plane::connection_row> connections;
+  std::uint64_t omitted_clients = 0;  ///< from those, if rows_wanted has `only_first`
   std::vector<protocol::plane::connection_row> leaves;  ///< by id, if rows_wanted has `open`
   std::vector<protocol::plane::connection_row> closed;  ///< newest last
   /// With `is_lookup`: the number of all closed connections, by connection_row::account_id.
