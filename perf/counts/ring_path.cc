@@ -1,6 +1,6 @@
-// Passes messages from libwirebird through shared memory and one worker back to libwirebird, for
-// perf/ring_instructions. One thread runs both clients and the worker in turn, and the worker's
-// time is virtual, so the counts repeat. Every message is checked.
+// Passes messages from libwirebird through shared memory or a Unix socket and one worker back to
+// libwirebird, for perf/ring_instructions. One thread runs both clients and the worker in turn, and
+// the worker's time is virtual, so the counts repeat. Every message is checked.
 #include "client/include/wirebird.hh"
 #include "dataplane/worker/limits.hh"
 #include "dataplane/worker/poll_loop.hh"
@@ -46,6 +46,7 @@ struct settings {
   std::size_t batch = 1;  ///< messages that are published together
   std::size_t count = 0;  ///< messages that are measured, after as many to warm up
   unsigned counted = 0;   ///< the parts that are measured
+  std::string scheme = "shm";
 };
 
 /// A worker that listens on a Unix socket and offers rings, as with `--idle spin`.
@@ -126,9 +127,8 @@ void receive(clients& both) {
   std::atomic_signal_fence(std::memory_order_seq_cst);  // prevents a tail call
 }
 
-void connect(clients& both, ring_server& server, const std::string& path) {
+void connect(clients& both, ring_server& server, const std::string& url) {
   const std::future<void> connected = std::async(std::launch::async, [&] {
-    const std::string url = "shm://" + path;
     both.publisher.connect(url.c_str());
     both.subscriber.connect(url.c_str());
     both.subscriber.subscribe("bench");
@@ -166,7 +166,7 @@ void exchange(clients& both, ring_server& server, const settings& chosen) {
   const std::string path = folder + "/socket";
   ring_server server(path);
   clients both;
-  connect(both, server, path);
+  connect(both, server, chosen.scheme + "://" + path);
   unlink(path.c_str());
   rmdir(folder.c_str());
   exchange(both, server, {.batch = chosen.batch, .count = chosen.count, .counted = 0});
@@ -189,13 +189,15 @@ unsigned parts_named(std::string_view name) {
 int main(int count, char** words) {
   const std::span arguments(words, static_cast<std::size_t>(count));
   wirebird::bench::settings chosen;
-  if (arguments.size() == 4) {
+  if (arguments.size() == 5) chosen.scheme = arguments[4];
+  if (arguments.size() == 4 || arguments.size() == 5) {
     chosen.counted = wirebird::bench::parts_named(arguments[1]);
     chosen.batch = std::strtoul(arguments[2], nullptr, 10);
     chosen.count = std::strtoul(arguments[3], nullptr, 10);
   }
   if (chosen.counted == 0 || chosen.batch == 0 || chosen.count == 0) {
-    std::cerr << "Usage: ring_path message|library|idle_iteration|empty_poll BATCH MESSAGES\n";
+    std::cerr << "Usage: ring_path message|library|idle_iteration|empty_poll BATCH MESSAGES "
+                 "[shm|unix]\n";
     return 2;
   }
   wirebird::bench::measure(chosen);

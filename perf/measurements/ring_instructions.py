@@ -1,4 +1,4 @@
-"""Instructions for a message of 64 B through shared memory, with libwirebird's side.
+"""Instructions for a message of 64 B through shared memory or a Unix socket, with libwirebird.
 
 Callgrind counts wirebird_publish(), the worker's whole iteration, and the wirebird_next() that
 returns the message (counts/ring_path.cc). The exit code is 1 if a row has grown by 3 % over its
@@ -18,6 +18,7 @@ ROWS = {  # the arguments of ring_path
     'in batches of 1,000, only libwirebird': 'library 1000 100000',
     'an idle iteration of the worker': 'idle_iteration 1 10000',
     'a wirebird_next() that finds nothing': 'empty_poll 1 10000',
+    'a lone message on a Unix socket, without the kernel': 'message 1 2000 unix',
 }
 
 
