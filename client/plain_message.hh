@@ -4,6 +4,7 @@
 #include "protocol/gaps.hh"
 #include "protocol/short_text.hh"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -22,7 +23,16 @@ class plain_message_parser {
   /// returns: as parse_operation(), or 0 if it declines the input.
   [[nodiscard, gnu::always_inline]] std::size_t parse(operation& into) noexcept {
     if (end_ - at_ < message_bytes_min) return 0;
-    const bool has_headers = *at_ == 'H';
+    // The compiler drops all work for headers from the second call.
+    return *at_ == 'H' ? parse_message(true, into) : parse_message(false, into);
+  }
+
+ private:
+  static constexpr std::ptrdiff_t message_bytes_min = sizeof "MSG a 1 0\r\n\r\n" - 1;
+  static constexpr std::ptrdiff_t digits_max = 9;
+
+  [[nodiscard, gnu::always_inline]] std::size_t parse_message(bool has_headers,
+                                                              operation& into) noexcept {
     at_ += has_headers ? 1 : 0;
     if (!protocol::equal_words<std::uint32_t>(at_, "MSG ")) return 0;
     at_ += 4;
@@ -46,11 +56,6 @@ class plain_message_parser {
                     .body = {at_ + header_size_, total_size_ - header_size_}};
     return size;
   }
-
- private:
-  static constexpr std::ptrdiff_t message_bytes_min = sizeof "MSG a 1 0\r\n\r\n" - 1;
-  static constexpr std::ptrdiff_t digits_max = 9;
-
   /// Takes a word and the space behind it.
   [[nodiscard, gnu::always_inline]] bool take_word(std::string_view& word) noexcept {
     const char* const gap = protocol::find_gap(at_, end_);
@@ -62,17 +67,25 @@ class plain_message_parser {
   /// Takes up to nine digits and the `separator` behind them.
   [[nodiscard, gnu::always_inline]] bool take_number(std::uint32_t& value,
                                                      char separator) noexcept {
-    const auto digit_at = [](const char* at) {
-      return static_cast<unsigned char>(*at) - std::uint32_t{'0'};
-    };
-    const char* const first = at_;
-    if (at_ == end_) return false;
-    value = digit_at(at_);
-    if (value > 9) return false;
-    while (++at_ != end_) {
-      if (*at_ == separator) return at_++ - first <= digits_max;
-      if (digit_at(at_) > 9) break;
-      value = value * 10 + digit_at(at_);
+    // Most numbers are short, and the compiler unrolls the first call.
+    constexpr std::ptrdiff_t short_bytes = 4;
+    return (end_ - at_ >= short_bytes && take_number_within(short_bytes, value, separator)) ||
+           take_number_within(std::min(end_ - at_, digits_max + 1), value, separator);
+  }
+  /// The same if both lie within so many bytes.
+  [[nodiscard, gnu::always_inline]] bool take_number_within(std::ptrdiff_t bytes,
+                                                            std::uint32_t& value,
+                                                            char separator) noexcept {
+    std::uint32_t sum = 0;
+    for (std::ptrdiff_t i = 0; i < bytes; ++i) {
+      if (i > 0 && at_[i] == separator) {
+        value = sum;
+        at_ += i + 1;
+        return true;
+      }
+      const std::uint32_t digit = static_cast<unsigned char>(at_[i]) - std::uint32_t{'0'};
+      if (digit > 9) break;
+      sum = sum * 10 + digit;
     }
     return false;
   }
