@@ -135,11 +135,7 @@ void connection::on_info() {
   io_.send();
   const clock::time_point now = clock::now();
   if (io_.below().advance(now)) return event::progress;
-  if (io_.take_progress() && is_established()) {
-    is_probing_ = false;
-    deadline_ = now + settings_.ping_interval;
-  }
-  if (now < deadline_) return event::idle;
+  if (is_in_time(now)) return event::idle;
   on_timeout();
   deadline_ = now + settings_.timeout;
   return event::progress;

@@ -36,6 +36,15 @@ class connection {
     events.add(deadline_);
   }
 
+  /// Takes note of the server's progress. returns: whether no timeout is due.
+  [[nodiscard]] bool is_in_time(clock::time_point now) noexcept {
+    if (io_.take_progress() && is_established()) {
+      is_probing_ = false;
+      deadline_ = now + settings_.ping_interval;
+    }
+    return now < deadline_;
+  }
+
   /// Whether the transport below TLS has connected.
   [[nodiscard]] bool has_opened() const noexcept { return stage_ != stage::opening || is_secure_; }
   [[nodiscard]] bool has_info() const noexcept { return has_info_; }

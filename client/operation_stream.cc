@@ -3,40 +3,14 @@
 #include "client/channel/shm_channel.hh"
 #include "client/channel/tls_channel.hh"
 #include "client/failure.hh"
-#include "protocol/put_text.hh"
+#include "client/in_place.hh"
+#include "client/put_message.hh"
 
 namespace wirebird::client {
 
 namespace {
 
 constexpr std::size_t read_bytes_min = 64 * 1024;
-/// So much queued output leaves without a call of send(). A ring needs no system call for that.
-constexpr std::size_t socket_batch_bytes = 64 * 1024, ring_batch_bytes = 16 * 1024;
-constexpr std::size_t size_digits_max = 10;
-/// All of HPUB except its subjects and its payload.
-constexpr std::size_t framing_bytes_max = sizeof "HPUB    \r\n\r\n" + 2 * size_digits_max;
-
-char* put_size(char* out, std::size_t size) noexcept {
-  *out++ = ' ';
-  return std::to_chars(out, out + size_digits_max, size).ptr;
-}
-
-std::size_t encoded_bytes_max(const protocol::message_view& message) noexcept {
-  return framing_bytes_max + message.subject.size() + message.reply.size() +
-         message.headers.size() + message.body.size();
-}
-
-[[gnu::always_inline]] inline char* put_message(char* out,
-                                                const protocol::message_view& message) noexcept {
-  using protocol::put;
-  const bool has_headers = !message.headers.empty();
-  if (has_headers) out = put(out, 'H');
-  out = protocol::put_argument(put(put(out, "PUB "), message.subject), message.reply);
-  if (has_headers) out = put_size(out, message.headers.size());
-  out = put(put_size(out, message.headers.size() + message.body.size()), "\r\n");
-  if (has_headers) out = put(out, message.headers);
-  return put(put(out, message.body), "\r\n");
-}
 
 }  // namespace
 
@@ -129,15 +103,10 @@ void operation_stream::write(std::string_view operations) {
 }
 
 [[gnu::flatten]] void operation_stream::write(const protocol::message_view& message) {
-  const std::size_t most = encoded_bytes_max(message);
-  char* const in_ring = rings_ != nullptr && output_.empty() ? rings_->reserve(most) : nullptr;
-  char* const begin = in_ring != nullptr ? in_ring : output_.reserve(most).data();
-  const auto size = static_cast<std::size_t>(put_message(begin, message) - begin);
-  if (in_ring != nullptr)
-    rings_->commit(size);
-  else
-    output_.commit(size);
-  unsent_ += size;
+  if (writes_in_place() && write_in_place(message, true)) return;
+  const std::size_t before = output_.size();
+  append_message(output_, message);
+  unsent_ += output_.size() - before;
   if (unsent_ >= (rings_ != nullptr ? ring_batch_bytes : socket_batch_bytes)) send_output();
 }
 

@@ -5,6 +5,7 @@
 #include "client/operation.hh"
 #include "client/settings.hh"
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <utility>
@@ -15,6 +16,13 @@ class shm_channel;
 
 /// Adds the PUB or HPUB of a message.
 void append_message(byte_queue&, const protocol::message_view&);
+
+/// What a short path has found at the front of the input.
+enum class found_in_place : std::uint8_t {
+  message,
+  nothing,
+  other,  ///< input or work for the general path
+};
 
 /// Reads and writes whole operations on a channel. Over shared memory, it buffers only those that
 /// do not fit into a ring. No call waits.
@@ -51,6 +59,22 @@ class operation_stream {
   /// The errno of a failed write, or 0.
   [[nodiscard]] int write_error() const noexcept { return write_error_; }
 
+  // The short paths for shared memory, in in_place.hh.
+  /// Whether the channel is a ring, and no output is buffered in front of it. The next three
+  /// functions require this.
+  [[nodiscard]] bool writes_in_place() const noexcept {
+    return rings_ != nullptr && output_.empty();
+  }
+  /// As write(), and as send() unless `more_follows`. returns: false if it has written nothing,
+  /// because the message would have to be buffered.
+  [[nodiscard]] inline bool write_in_place(const protocol::message_view&,
+                                           bool more_follows) noexcept;
+  /// As read() if no output waits, and the input begins with a whole, plainly spelled message that
+  /// `wants()`. Other input stays for read().
+  [[nodiscard]] found_in_place read_in_place(operation& into, auto wants) noexcept;
+  /// As shm_channel::rests(). requires: read_in_place() has found nothing.
+  [[nodiscard]] inline bool rests(clock::time_point now) noexcept;
+
   /// Whether the server has sent bytes, or made space for refused ones, since the last call.
   [[nodiscard]] bool take_progress() noexcept { return std::exchange(has_progress_, false); }
   /// Sends, and then does as channel::prepare_wait().
@@ -59,6 +83,9 @@ class operation_stream {
   [[nodiscard]] std::unique_ptr<channel> detach(std::string& unread);
 
  private:
+  /// So much queued output leaves without a call of send(). A ring needs no system call for that.
+  static constexpr std::size_t socket_batch_bytes = 64 * 1024, ring_batch_bytes = 16 * 1024;
+
   void send_output();
   void send_buffered();
   void consume_parsed() noexcept;

@@ -127,9 +127,14 @@ wirebird_status session::hold(const protocol::message_view& message) {
   return WIREBIRD_OK;
 }
 
-bool session::find_subscription(const operation& message) {
-  if (!subscriptions_.contains(message.subscription) && !(calls_ && calls_->is_reply(message)))
-    return false;
+bool session::find_subscription(std::uint64_t id) noexcept {
+  if (!subscriptions_.contains(id)) return false;
+  latest_id_ = id;
+  return true;
+}
+
+bool session::is_reply_to_call(const operation& message) {
+  if (!calls_ || !calls_->is_reply(message)) return false;
   latest_id_ = message.subscription;
   return true;
 }

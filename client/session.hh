@@ -57,6 +57,20 @@ class session final : private call_transport {
   /// Prepares that copy for its destructor.
   void leave_to_parent();
 
+  // The short paths for shared memory, in in_place.hh.
+  /// Whether the next three functions may be tried: the session neither fails over nor drains.
+  [[nodiscard]] bool is_steady_on_rings() const noexcept {
+    return state_ == state::connected && drain_ == drain_step::none &&
+           link_->io().writes_in_place();
+  }
+  /// As publish(), for a message without headers. returns: false if publish() has to take it.
+  [[nodiscard]] inline bool publish_in_place(const protocol::message_view&,
+                                             bool more_follows) noexcept;
+  /// As next(), but it does not wait, and leaves received() as it is.
+  [[nodiscard]] inline found_in_place next_in_place(operation& into) noexcept;
+  /// After that has found nothing. returns: whether next() would have no work either.
+  [[nodiscard]] inline bool rests() noexcept;
+
   /// Starts calls, consumers and watches, whose events next() returns. The first use makes it.
   [[nodiscard]] dispatcher& calls();
   /// Null before that.
@@ -121,9 +135,13 @@ class session final : private call_transport {
   [[nodiscard]] wirebird_status take_pending(std::list<pending_status>::iterator);
   [[nodiscard]] bool take_set_aside();
   [[nodiscard]] bool is_subscribed(const operation& message) {
-    return message.subscription == latest_id_ || find_subscription(message);
+    return has_subscription(message.subscription) || is_reply_to_call(message);
   }
-  [[nodiscard]] bool find_subscription(const operation&);
+  [[nodiscard]] bool has_subscription(std::uint64_t id) noexcept {
+    return id == latest_id_ || find_subscription(id);
+  }
+  [[nodiscard]] bool find_subscription(std::uint64_t id) noexcept;
+  [[nodiscard]] bool is_reply_to_call(const operation&);
   [[nodiscard]] std::uint64_t add_subscription(std::string_view subject, std::string_view queue,
                                                subscription_kind, std::uint64_t limit);
   void send_subscribe(std::string_view line, subscription_kind);

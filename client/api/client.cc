@@ -2,6 +2,7 @@
 #include "client/api/client_arguments.hh"
 #include "client/api/handle.hh"
 #include "client/dispatcher.hh"
+#include "client/in_place.hh"
 #include "protocol/subject.hh"
 
 #include <new>
@@ -62,6 +63,60 @@ void end_session(wirebird_client& client) noexcept {
     ended->linger();
   } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch): the output has had its chance
   }
+}
+
+[[gnu::noinline]] wirebird_status publish_any(wirebird_client* client,
+                                              const wirebird_message* message, unsigned flags) {
+  return with_session(client, [&](session& to) {
+    require((flags & ~WIREBIRD_MORE) == 0, "a flag is unknown");
+    return to.publish(checked_message(message, to), flags == WIREBIRD_MORE);
+  });
+}
+
+[[gnu::noinline, gnu::flatten, gnu::hot]] wirebird_status publish_on_rings(
+    wirebird_client* client, const wirebird_message* message, unsigned flags, session& to) {
+  if ((flags & ~WIREBIRD_MORE) != 0 || message == nullptr || message->headers.size != 0)
+    return publish_any(client, message, flags);
+  const auto publish = [&](wirebird_bytes reply) {
+    const wirebird_message plain{message->subject, message->payload, reply, {}, 0};
+    return to.publish_in_place(checked_message(&plain, to), flags == WIREBIRD_MORE);
+  };
+  try {
+    // The compiler drops all work for a reply subject from the first call.
+    if (message->reply.size == 0 ? publish({}) : publish(message->reply)) [[likely]]
+      return WIREBIRD_OK;
+  } catch (const std::exception&) {  // NOLINT(bugprone-empty-catch): publish_any() reports it
+  }
+  return publish_any(client, message, flags);
+}
+
+[[gnu::noinline]] wirebird_status next_any(wirebird_client* client, wirebird_message* message,
+                                           int timeout) {
+  return guarded(client, [&] {
+    session* const from = client->usable_session();
+    if (from == nullptr) return next_without_session(*client, message);
+    require(message != nullptr, "the message is null");
+    const wirebird_status status = from->next(end_of(timeout));
+    if (status == WIREBIRD_OK) return deliver(status, *from, *message);
+    if (status >= WIREBIRD_OUTCOME) [[unlikely]]
+      deliver_event(*client, *from->started_calls(), *message);
+    return status;
+  });
+}
+
+[[gnu::noinline, gnu::flatten, gnu::hot]] wirebird_status next_on_rings(wirebird_client* client,
+                                                                        wirebird_message* message,
+                                                                        int timeout,
+                                                                        session& from) {
+  operation received;
+  const found_in_place found = from.next_in_place(received);
+  if (found == found_in_place::message) [[likely]] {
+    describe(received.message, received.subscription, *message);
+    return WIREBIRD_OK;
+  }
+  if (found == found_in_place::nothing && timeout == 0 && from.rests())
+    return client->last_status = WIREBIRD_TIMEOUT;
+  return next_any(client, message, timeout);
 }
 
 }  // namespace
@@ -125,10 +180,9 @@ wirebird_status wirebird_connect(wirebird_client* client, const char* urls) {
 
 wirebird_status wirebird_publish(wirebird_client* client, const wirebird_message* message,
                                  unsigned flags) {
-  return with_session(client, [&](session& to) {
-    require((flags & ~WIREBIRD_MORE) == 0, "a flag is unknown");
-    return to.publish(checked_message(message, to), flags == WIREBIRD_MORE);
-  });
+  session* const to = client != nullptr ? client->session_on_rings() : nullptr;
+  if (to == nullptr) return publish_any(client, message, flags);
+  return publish_on_rings(client, message, flags, *to);
 }
 
 wirebird_status wirebird_subscribe(wirebird_client* client, const char* subject, const char* queue,
@@ -152,16 +206,9 @@ wirebird_status wirebird_unsubscribe(wirebird_client* client, uint64_t id) {
 }
 
 wirebird_status wirebird_next(wirebird_client* client, wirebird_message* message, int timeout) {
-  return guarded(client, [&] {
-    session* const from = client->usable_session();
-    if (from == nullptr) return next_without_session(*client, message);
-    require(message != nullptr, "the message is null");
-    const wirebird_status status = from->next(end_of(timeout));
-    if (status == WIREBIRD_OK) return deliver(status, *from, *message);
-    if (status >= WIREBIRD_OUTCOME) [[unlikely]]
-      deliver_event(*client, *from->started_calls(), *message);
-    return status;
-  });
+  session* const from = client != nullptr ? client->session_on_rings() : nullptr;
+  if (from == nullptr || message == nullptr) return next_any(client, message, timeout);
+  return next_on_rings(client, message, timeout, *from);
 }
 
 wirebird_status wirebird_request(wirebird_client* client, const wirebird_message* request,

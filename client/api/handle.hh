@@ -32,6 +32,10 @@ struct wirebird_client {
       adopt_session();
     return session.get();
   }
+  /// Null unless the session's short paths may be tried.
+  [[nodiscard]] wirebird::client::session* session_on_rings() const noexcept {
+    return session && !forked.is_set() && session->is_steady_on_rings() ? session.get() : nullptr;
+  }
 
  private:
   [[gnu::cold, gnu::noinline]] void adopt_session() {

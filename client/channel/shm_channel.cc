@@ -3,7 +3,6 @@
 #include "client/failure.hh"
 
 #include <array>
-#include <ctime>
 #include <utility>
 
 namespace wirebird::client {
@@ -97,14 +96,8 @@ ssize_t shm_channel::read(std::span<char> into) {
   return has_ended_ ? 0 : fail_with(EAGAIN);
 }
 
-void shm_channel::flush() {
-  if (!has_ended_ && output_.publish()) wake_server();
-  // A client that only publishes has to notice the end too, without taking a wake-up.
-  timespec coarse{};
-  clock_gettime(CLOCK_MONOTONIC_COARSE, &coarse);
-  const clock::time_point now(std::chrono::seconds(coarse.tv_sec) +
-                              std::chrono::nanoseconds(coarse.tv_nsec));
-  if (ring_bytes_ == 0 || now < next_socket_check_) return;
+[[gnu::noinline]] void shm_channel::check_end(clock::time_point now) noexcept {
+  if (ring_bytes_ == 0) return;
   next_socket_check_ = now + socket_check_interval;
   pollfd end{socket_.descriptor(), POLLRDHUP, 0};
   if (::poll(&end, 1, 0) > 0) has_ended_ = true;
@@ -120,13 +113,10 @@ void shm_channel::wake_server() noexcept {
 }
 
 bool shm_channel::advance(clock::time_point now) {
-  if (ring_bytes_ == 0) return false;
-  if (unreleased_ > 0) release();
+  if (ring_bytes_ == 0 || rests(now)) return false;
   if (std::exchange(has_waited_, false)) {
     input_.cancel_wait();
     output_.cancel_wait();
-  } else if (now < next_socket_check_) {
-    return false;
   }
   next_socket_check_ = now + socket_check_interval;
   std::array<char, 256> wake_ups{};

@@ -22,7 +22,11 @@ class shm_channel final : public channel {
   void on_open_timeout() override;
   ssize_t write(std::string_view bytes) override;
   ssize_t read(std::span<char> into) override;
-  void flush() override;
+  void flush() override {
+    if (!has_ended_ && output_.publish()) wake_server();
+    // A client that only publishes has to notice the end too, without taking a wake-up.
+    if (const clock::time_point now = coarse_now(); now >= next_socket_check_) check_end(now);
+  }
   bool advance(clock::time_point now) override;
   bool has_input() override { return !can_peek(1) || !peek().empty(); }
   bool has_space() override { return has_ended_ || !output_.writable(1).empty(); }
@@ -41,6 +45,11 @@ class shm_channel final : public channel {
     input_.consume(count);
     unreleased_ += count;
     if (unreleased_ >= release_bytes) release();
+  }
+  /// Returns the consumed space to the server. returns: whether advance() has no other work.
+  [[nodiscard]] bool rests(clock::time_point now) noexcept {
+    if (unreleased_ > 0) release();
+    return !has_waited_ && now < next_socket_check_;
   }
 
   /// returns: space in the ring, or null. The server sees it after commit() and flush().
@@ -63,6 +72,7 @@ class shm_channel final : public channel {
   void map_rings();
   void release() noexcept;
   void wake_server() noexcept;
+  void check_end(clock::time_point now) noexcept;
 
   socket_channel socket_;
   owned_descriptor granted_;

@@ -1,8 +1,10 @@
 #!/usr/bin/env python3
 """libwirebird on each transport, against nats-server, and against servers that misbehave."""
 
+import collections
 import functools
 import json
+import random
 import signal
 import socket
 
@@ -154,6 +156,52 @@ def test_a_killed_server_is_an_error_and_subscriptions_return(binary):
     for nats in waiting:
         expect(sorted([nats.payload(), nats.payload()]), ['kept', 'new'])
         nats('requests', 1)
+
+
+def mix_calls(nats, seed):
+    """Random calls of a client that sends messages to itself. Returns all that it receives."""
+    choices, ids, due, got = random.Random(seed), {}, collections.deque(), []
+
+    def take():
+        got.append(nats('next', LONG))
+        expect(got[-1], due.popleft())
+
+    for number in range(400):
+        subject, action = f'{seed}.{choices.choice("ab")}', choices.randrange(24)
+        if subject not in ids:
+            ids[subject], = nats('subscribe', subject)
+        elif action == 0:
+            nats('unsubscribe', ids.pop(subject))
+            due = collections.deque(each for each in due if each[0] != subject)
+        elif action == 1:
+            nats('flush', LONG)
+        elif action == 2:
+            nats('request', 'nobody', '', LONG, gives='no_responders')
+        elif action == 3:
+            nats('is_readable')
+        elif action == 4:
+            nats('publish', 'two words', '', gives='invalid')
+        elif action < 14:
+            size = choices.choice((0, 9, 10, 99, 100, 999, 1000, 9999, 10000, 40000))
+            message = [subject, str(number).ljust(size, '.')[:size], choices.choice(('', 'back')),
+                       choices.choice(('', '', '', 'NATS/1.0\r\nA: 1\r\n\r\n'))]
+            nats('publish', *message, choices.choice(('', 'more')))
+            due.append([*message, ids[subject]])
+        elif due:
+            take()
+        else:
+            nats('next', 0, gives='timeout')
+    nats('drain')
+    while due:
+        take()
+    nats('next', LONG, gives='closed')
+    return got
+
+
+def test_the_short_paths_of_shared_memory_give_what_a_socket_gives():
+    on_socket, on_rings = Site().urls[-2:]
+    for seed in (1, 2):
+        expect(mix_calls(Library(on_rings), seed), mix_calls(Library(on_socket), seed))
 
 
 def test_buffers_are_bounded_and_lose_nothing():
