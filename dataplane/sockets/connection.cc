@@ -176,6 +176,10 @@ void connection::end(stream::end_reason reason) {
 }
 
 [[gnu::flatten]] void connection::step(instant now) {
+  if (!rings_ || !take_lone_from_ring(now)) take_any_step(now);
+}
+
+[[gnu::noinline, gnu::flatten]] void connection::take_any_step(instant now) {
   if (!shared_.batch.empty()) {
     shared_.batch.submit();
     dequeue();  // this step does what the result of its own send asks for

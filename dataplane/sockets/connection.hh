@@ -39,6 +39,8 @@ class connection final : public stream::connection,
 
   // stream::connection
   void flush(instant now) override;
+  [[nodiscard]] char* direct_room(std::size_t size) noexcept override;
+  void send_direct(std::size_t size) noexcept override;
   void pause_reading() noexcept override { paused_ = true; }
   void resume_reading() noexcept override;
   void close(instant now) override;
@@ -91,6 +93,10 @@ class connection final : public stream::connection,
   [[nodiscard]] stream::work_class class_at(instant now) const noexcept;
   /// Reads, writes and calls the handler, one time each at most.
   void step(instant now) override;
+  /// The short step of a ring that has lone input and nothing else to do. returns: false if
+  /// take_any_step() has to follow, which then reads the ring anew.
+  [[nodiscard]] bool take_lone_from_ring(instant now);
+  void take_any_step(instant now);
   /// returns: whether the connection is established.
   [[nodiscard]] bool finish_connecting();
   void turn_while_open(instant now);
@@ -110,6 +116,8 @@ class connection final : public stream::connection,
   /// Grants the request, or ends the connection with an error.
   void switch_to_rings(std::string_view request, instant now);
   void offer(std::size_t new_bytes, instant now);
+  /// returns: whether the handler has taken the bytes. requires: they are lone input.
+  [[nodiscard]] bool offer_lone(byte_view, instant now);
   /// Takes from the kernel what the handler has taken, and the rest unless the handler has paused.
   void take_peeked();
   /// returns: whether the output has joined the send_batch.

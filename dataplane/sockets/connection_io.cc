@@ -1,4 +1,5 @@
 // The system calls of a connection: what is read, written and thrown away.
+#include "dataplane/base/check.hh"
 #include "dataplane/sockets/connection.hh"
 #include "dataplane/sockets/limits.hh"
 #include "dataplane/sockets/rings/ring_channel.hh"
@@ -22,14 +23,14 @@ static_assert(batched_bytes_max <= UINT16_MAX);
 
 /// Names the first `bytes` of the output, or as many as fit. returns: the number of pieces.
 template <std::size_t Count>
-std::size_t gather_pieces(stream::send_queue& output, std::size_t bytes,
+std::size_t gather_pieces(const stream::send_queue& output, std::size_t bytes,
                           std::array<iovec, Count>& pieces) noexcept {
-  std::array<byte_view, Count> runs;
-  const std::size_t found = output.gather(output.begin_position(), runs);
+  const std::size_t found = std::min(output.pieces(), Count);
   std::size_t count = 0;
   for (; count < found && bytes > 0; ++count) {
-    const std::size_t size = std::min(runs[count].size(), bytes);
-    pieces[count] = {const_cast<std::uint8_t*>(runs[count].data()), size};
+    const byte_view run = output.piece(count);
+    const std::size_t size = std::min(run.size(), bytes);
+    pieces[count] = {const_cast<std::uint8_t*>(run.data()), size};
     bytes -= size;
   }
   return count;
@@ -74,14 +75,39 @@ std::size_t connection::receive(instant now) {
     has_spoken_ = true;
     if (peeks) {
       unread_.add_peeked(shared_.block.take(size));
-    } else {
-      unread_.add(shared_.block.take(size));
-      shared_.counts.received_bytes.add(size);
+      return size;
     }
+    shared_.counts.received_bytes.add(size);
+    // The short step of a ring leaves out only the input that ends a silence.
+    const bool is_lone = meter_.is_lone(shared_.tasks, size) && unread_.empty() &&
+                         (!rings_ || class_at(now) == stream::work_class::transition);
+    if (is_lone && offer_lone(room.first(size), now)) return 0;
+    unread_.add(shared_.block.take(size));
     return size;
   }
   on_nothing_received(count == 0 ? 0 : errno, now);
   return 0;
+}
+
+bool connection::take_lone_from_ring(instant now) {
+  if (!ready_.is_readable() || ready_.has_end() || phase_ != phase::open || failure_ || paused_ ||
+      offer_due_ || send_due_ || progress_due_ || !unread_.empty() || !shared_.batch.empty() ||
+      !shared_.tasks.runs_alone() || meter_.class_at(now, false) != stream::work_class::interactive)
+    return false;
+  std::array<std::uint8_t, stream::policy::small_batch_bytes> copy;
+  const std::size_t size = rings_->begin_lone_read(copy);
+  if (size == 0) return false;
+  WIREBIRD_ASSERT(meter_.is_lone(shared_.tasks, size));
+  if (!offer_lone({copy.data(), size}, now)) {
+    rings_->undo_lone_read(size);
+    return false;
+  }
+  shared_.counts.shm_reads.add();
+  shared_.counts.received_bytes.add(size);
+  ready_.on_short_read();
+  // The rings are gone if the handler has closed the connection, and its last send has failed.
+  if (rings_) rings_->end_lone_read(now);
+  return true;
 }
 
 // The quantum counts only the handler's time. Beside quiet clients, the kernel's copy of one block
@@ -161,6 +187,15 @@ void connection::offer(std::size_t new_bytes, instant now) {
   if (phase_ == phase::open) unread_.settle(shared_);
 }
 
+bool connection::offer_lone(byte_view bytes, instant now) {
+  bool is_taken = false;
+  meter_.measure(shared_.tasks, bytes.size(), [&] {
+    is_taken = user().on_lone_input(bytes, now);
+    return !paused_;
+  });
+  return is_taken;
+}
+
 [[gnu::noinline]] void connection::take_peeked() {
   const bool leaves_rest = paused_ && !unread_.empty();
   if (leaves_rest) ready_.on_bytes_left();
@@ -236,6 +271,18 @@ void connection::on_batched_send(ssize_t result, instant now) {
     sent += count;
   }
   if (sent > 0) on_sent(sent);
+}
+
+[[gnu::flatten]] char* connection::direct_room(std::size_t size) noexcept {
+  WIREBIRD_ASSERT(output().empty());
+  if (!rings_ || phase_ != phase::open || failure_ || unsent_max_ != 0) return nullptr;
+  return rings_->room(size);
+}
+
+[[gnu::flatten]] void connection::send_direct(std::size_t size) noexcept {
+  rings_->publish(size);
+  shared_.counts.sent_bytes.add(size);
+  meter_.on_output();
 }
 
 void connection::on_sent(std::size_t bytes) noexcept {

@@ -81,6 +81,11 @@ class handler {
   /// with the transport (and closes the peer's window) and is offered again together with the next
   /// bytes, or after resume_reading(). Not called while reading is paused.
   virtual void on_bytes(slice_queue& unread, instant now) = 0;
+  /// A transport may try this before on_bytes(), with all of the unread input, if
+  /// input_meter::is_lone() holds for it. The handler keeps no reference to the bytes. returns:
+  /// whether it has taken all of them. Otherwise it has taken none, and has not touched its
+  /// connection.
+  [[nodiscard]] virtual bool on_lone_input(byte_view /*bytes*/, instant /*now*/) { return false; }
   /// The peer will send no more (FIN, end of file); everything before it has been offered. Output
   /// still flows until close().
   virtual void on_end_of_stream(instant now) = 0;
@@ -120,6 +125,13 @@ class connection {
   /// Sends what may be sent now; the rest follows as the peer makes room. Once per touched
   /// connection per iteration.
   virtual void flush(instant now) = 0;
+  /// returns: `size` bytes in the memory from which the peer reads, or null. The peer can change
+  /// them, so the caller only writes there. The room is void after any other call. requires:
+  /// output() is empty.
+  [[nodiscard]] virtual char* direct_room(std::size_t /*size*/) noexcept { return nullptr; }
+  /// Sends the first bytes of that room. They never enter output(), so they have no position, and
+  /// no on_progress() follows.
+  virtual void send_direct(std::size_t /*size*/) noexcept {}
   /// A hint without visible effect: output is about to be written and flushed.
   virtual void prefetch_output() const noexcept {}
   /// No on_bytes() until resume_reading(); arriving bytes wait and the peer's window closes behind

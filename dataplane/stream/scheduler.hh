@@ -219,6 +219,10 @@ class scheduler {
     return is_overdue_ = !has_time() && time_ - deadline_ >= policy::overrun_max;
   }
   [[nodiscard]] bool is_interactive() const noexcept { return running_ == work_class::interactive; }
+  /// Whether an interactive task that is woken now would be the next one to run.
+  [[nodiscard]] bool runs_alone() const noexcept {
+    return !has(work_class::interactive) && is_interactive() && !is_between_bursts_;
+  }
   /// Whether the bytes that a handler is being offered come from a busy connection.
   [[nodiscard]] bool is_input_busy() const noexcept { return is_input_busy_; }
   [[nodiscard]] bool has_quiet_clients() const noexcept { return now_ < quiet_until_; }
@@ -307,6 +311,11 @@ class input_meter {
     if (rate_.is_busy(now)) return work_class::input;
     const bool is_active = is_answered_ && now < active_until_ && !is_ending;
     return is_active ? work_class::interactive : work_class::transition;
+  }
+  /// Whether so many unread bytes are lone input: a small batch of a quiet connection, whose output
+  /// no waiting task could add to.
+  [[nodiscard]] bool is_lone(const scheduler& tasks, std::size_t bytes) const noexcept {
+    return tasks.runs_alone() && bytes <= policy::small_batch_bytes && !rate_.is_busy(tasks.now_);
   }
   /// returns: the bytes that the handler is expected to process in a little more than a slice.
   [[nodiscard]] std::size_t quantum(const scheduler&) const noexcept;

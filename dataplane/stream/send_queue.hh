@@ -67,6 +67,10 @@ class send_queue {
   [[nodiscard]] std::size_t size() const noexcept { return bytes_; }
   /// Runs of memory that those bytes lie in.
   [[nodiscard]] std::size_t pieces() const noexcept { return entries_.size(); }
+  /// requires: index < pieces().
+  [[nodiscard]] byte_view piece(std::size_t index) const noexcept {
+    return entries_[index].bytes();
+  }
   /// Memory this queue keeps from others: every block it refers to, in full. A block of its own is
   /// counted once; a shared one that comes back after more than one piece of others, once more.
   [[nodiscard]] std::size_t pinned_bytes() const noexcept { return pinned_bytes_; }

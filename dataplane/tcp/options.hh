@@ -43,6 +43,8 @@ struct options {
   std::uint32_t time_wait_max = 8192;         ///< beyond: the oldest is forgotten
 
   bool ecn = false;  ///< ask for ECN and accept it (RFC 3168)
+  /// Simulations clear this for some seeds, so that all input takes the handler's general path.
+  bool offers_lone_input = true;
 };
 
 }  // namespace wirebird::tcp

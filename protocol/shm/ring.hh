@@ -167,6 +167,8 @@ class consumer {
   }
   /// Drops the first `bytes` of readable(). They stay valid until release().
   void consume(std::size_t bytes) noexcept { consumed_ += bytes; }
+  /// Undoes a part of consume(). requires: no release() since then.
+  void put_back(std::size_t bytes) noexcept { consumed_ -= bytes; }
   /// Returns the consumed space to the producer. returns: whether the caller must wake the peer.
   [[nodiscard]] bool release() noexcept {
     return detail::advance(ring_.state->consumed, consumed_, ring_.state->producer_waits);

@@ -29,7 +29,7 @@ broker_test = executable('broker_test',
   'connection/early_flush_test.cc', 'accounts/value_model_test.cc',
   'connection/engine_window_test.cc', 'connection/engine_link_order_test.cc',
   'memory/uploads_test.cc', 'route/leaks_test.cc',
-  'insight/responses_test.cc', 'client/listing_test.cc',
+  'insight/responses_test.cc', 'client/listing_test.cc', 'client/lone_test.cc',
   include_directories: root_include, cpp_args: test_args,
   dependencies: [broker_dep, engine_dep, lame_duck_dep, gtest_dep],
   link_whole: engine_backlog_test, override_options: in_test_groups)

@@ -37,6 +37,33 @@ void wire::read(std::size_t count) {
   }
 }
 
+char* wire::direct_room(std::size_t size) noexcept {
+  EXPECT_TRUE(output().empty());
+  if (stalled || !is_open() || size > ring_bytes) return nullptr;
+  room_ = std::vector<char>(size);
+  return room_.data();
+}
+
+// The room is overwritten and freed, so a broker that reads it afterwards fails.
+void wire::send_direct(std::size_t size) noexcept {
+  received.append(room_.data(), size);
+  std::ranges::fill(room_, '?');
+  room_ = std::vector<char>();
+  ++direct_sends;
+  ++flushes;
+  if (on_flush) on_flush();
+}
+
+bool wire::offer_lone(instant now) {
+  if (lone_input_by == nullptr || unread_.slices() != 1 ||
+      !meter.is_lone(*lone_input_by, unread_.size()) ||
+      !user().on_lone_input(unread_.front().bytes(), now))
+    return false;
+  unread_.consume(unread_.size());
+  ++lone_inputs;
+  return true;
+}
+
 void wire::poll(instant now) {
   if (ended) return;
   if (closing || aborted || reset_due_) {
@@ -58,7 +85,7 @@ void wire::poll(instant now) {
   if (paused) return;
   if (!unread_.empty() && (std::exchange(arrived_, false) || offer_due_)) {
     offer_due_ = false;
-    user().on_bytes(unread_, now);
+    if (!offer_lone(now)) user().on_bytes(unread_, now);
     return;
   }
   if (unread_.empty() && std::exchange(end_due_, false)) user().on_end_of_stream(now);
@@ -120,6 +147,8 @@ world::~world() {
 client world::connect() {
   wires.push_back(std::make_unique<wire>(memory, options_.one_arena ? memory : input_memory));
   wire& made = *wires.back();
+  if (options_.seed % 3 != 0) made.lone_input_by = &tasks;
+  if (options_.seed % 3 == 2) made.ring_bytes = 1024;
   stream::connection* seen = &made;
   if (options_.filtered) {
     // The filter needs a handler until the broker has returned its session.

@@ -41,6 +41,8 @@ class wire final : public stream::connection {
     if (!stalled) drain();
     if (on_flush) on_flush();
   }
+  [[nodiscard]] char* direct_room(std::size_t size) noexcept override;
+  void send_direct(std::size_t size) noexcept override;
   void pause_reading() noexcept override { paused = true; }
   void set_user_timeout(std::chrono::seconds longest) noexcept override { user_timeout = longest; }
   [[nodiscard]] std::size_t buffer_allowance() const noexcept override { return allowance; }
@@ -99,6 +101,11 @@ class wire final : public stream::connection {
   std::string received;
   std::size_t flushes = 0;
   bool stalled = false;
+  // The short paths, which the world chooses by its seed.
+  const stream::scheduler* lone_input_by = nullptr;  ///< null: it offers no lone input
+  std::size_t ring_bytes = 0;                        ///< the most that direct_room() gives
+  std::size_t lone_inputs = 0;                       ///< that the handler has taken
+  std::size_t direct_sends = 0;
   /// The handler hears of the end of the stream also while it pauses or has left bytes unread.
   bool tells_end_early = false;
   std::chrono::seconds user_timeout{};  ///< as the broker has set it
@@ -111,8 +118,11 @@ class wire final : public stream::connection {
   std::function<void()> on_flush;  ///< called after each flush
 
  private:
+  [[nodiscard]] bool offer_lone(instant now);
+
   arena& input_;
   slice_queue unread_;
+  std::vector<char> room_;
   bool arrived_ = false;
   bool offer_due_ = false;
   bool end_due_ = false;

@@ -42,6 +42,15 @@ void recorder::on_bytes(slice_queue& unread, instant) {
   home_.leave();
 }
 
+bool recorder::on_lone_input(byte_view bytes, instant) {
+  home_.enter();
+  EXPECT_EQ(ends, 0U);
+  const bool is_taken = takes_lone && takes_lone();
+  if (is_taken) received.append(as_text(bytes));
+  home_.leave();
+  return is_taken;
+}
+
 void recorder::on_end_of_stream(instant) {
   home_.enter();
   EXPECT_EQ(ends, 0U);

@@ -29,6 +29,7 @@ class recorder final : public stream::handler {
       : remote(wire.remote()), home_(home), wire_(&wire) {}
 
   void on_bytes(slice_queue& unread, instant now) override;
+  [[nodiscard]] bool on_lone_input(byte_view, instant now) override;
   void on_end_of_stream(instant now) override;
   void on_progress(instant now) override;
   void on_ended(stream::end_reason reason, instant now) override;
@@ -43,6 +44,8 @@ class recorder final : public stream::handler {
 
   /// Stands in for taking everything.
   std::function<void(slice_queue&)> reader;
+  /// Says whether lone input is taken. Without it, none is.
+  std::function<bool()> takes_lone;
   std::function<void()> at_end_of_stream;
   std::function<void()> at_progress;
   std::string received;

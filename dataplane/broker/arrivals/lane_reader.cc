@@ -40,12 +40,21 @@ bool lane_reader::receive_from_all(instant now) {
   return !read.empty();
 }
 
+bool lane_reader::admit_without_records(publisher& reader, std::size_t unread_bytes) {
+  if (lanes_.all.empty()) {
+    reader.set_admitted_bytes(SIZE_MAX);
+    return true;
+  }
+  with_.interest.refresh();
+  if (!has_no_records()) return false;
+  reader.set_admitted_bytes(unread_bytes);
+  return true;
+}
+
 [[gnu::noinline]] bool lane_reader::admit_more(publisher& reader, std::size_t unread_bytes,
                                                instant now) {
-  reader.set_admitted_bytes(lanes_.all.empty() ? SIZE_MAX : unread_bytes);
-  if (lanes_.all.empty()) return true;
-  with_.interest.refresh();
-  if (has_no_records()) return true;
+  if (admit_without_records(reader, unread_bytes)) return true;
+  reader.set_admitted_bytes(unread_bytes);
   // After a turn that has left records, the lanes continue in the next iteration.
   if (merge_.empty()) take_turn(now);
   if (!merge_.empty() && reader.is_open()) {

@@ -58,6 +58,12 @@ class lane_reader {
   [[nodiscard]] bool admit(publisher& reader, std::size_t unread_bytes, instant now) {
     return reader.admitted_bytes() > 0 || admit_more(reader, unread_bytes, now);
   }
+  /// The same for all of the unread input, but only if no record has to be applied first. It
+  /// neither delivers nor pauses.
+  [[nodiscard]] bool admit_at_once(publisher& reader, std::size_t unread_bytes) {
+    return reader.admitted_bytes() >= unread_bytes ||
+           (reader.admitted_bytes() == 0 && admit_without_records(reader, unread_bytes));
+  }
 
   leaf_join_listener* leaf_joins = nullptr;
   route_signal_listener* route_signals = nullptr;
@@ -79,6 +85,7 @@ class lane_reader {
     return lanes_.unread.empty() && lanes_.senders->members().empty();
   }
   bool receive_from_all(instant now);
+  [[nodiscard]] bool admit_without_records(publisher&, std::size_t unread_bytes);
   [[nodiscard]] bool admit_more(publisher&, std::size_t unread_bytes, instant now);
   /// Applies the records that have been released by now, while the scheduler has time.
   /// returns: the lanes that it has read.

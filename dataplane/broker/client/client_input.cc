@@ -28,12 +28,32 @@ namespace wirebird::broker {
     caught_up_bytes_ = is_behind_unsubscribe ? static_cast<std::uint32_t>(input.size()) : 0;
     consume_admitted(unread, offered - input.size());
   }
+  end_read(before, has_written, unread.size(), now);
+}
+
+// Each case that on_bytes() and client_input::parse() treat apart is declined. Without `hot`, GCC
+// takes the code behind so many tests for rare, and optimises it for size.
+[[gnu::flatten, gnu::hot]] bool client_session::on_lone_input(byte_view bytes, instant now) {
+  if (dialect_ != nullptr || caught_up_bytes_ > 0 || !may_read() || is_before_login() ||
+      !input_.is_at_boundary() || flow_.gates.is_active() ||
+      !with_.arrivals.admit_at_once(*this, bytes.size()))
+    return false;
+  const session_traffic before = traffic_;
+  flow_.flushes.forget_output();
+  if (!take_lone(as_text(bytes), now)) return false;
+  use_admitted(bytes.size());
+  end_read(before, flow_.flushes.has_new_output(), 0, now);
+  return true;
+}
+
+inline void client_session::end_read(const session_traffic& before, bool has_written,
+                                     std::size_t left_bytes, instant now) {
   // Quiet reads share the release of the next flush or commit, unless output can confirm their
   // records earlier. A paused client may get such output outside a read.
   if (with_.peers.has_unreleased() && (has_written || !may_read() || flow_.tasks.is_input_busy()))
     with_.peers.release();
   count_input_since(before, now);
-  on_read(unread.size(), now);
+  on_read(left_bytes, now);
 }
 
 void client_session::count_input_since(const session_traffic& before, instant now) {

@@ -30,6 +30,10 @@ class client_input {
   [[nodiscard]] bool is_idle() const noexcept {
     return !input_.has_message() && input_.parser().at_boundary();
   }
+  /// The same, and no line buffer is lent: whole messages can be read in place.
+  [[nodiscard]] bool is_at_boundary() const noexcept {
+    return !input_.has_message() && input_.is_at_boundary();
+  }
   /// For a dialect, which has its own parser.
   [[nodiscard]] partial_input& partial() noexcept { return input_.partial(); }
   /// Frees the memory of unfinished input. requires: the session is closed, and not within parse().

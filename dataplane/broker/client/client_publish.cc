@@ -55,6 +55,12 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
   next.batch = 0;
 }
 
+/// Whether fanout::append() can take the item, if its publisher may send it.
+bool suits_direct_fanout(const protocol::batch_item& item, const match_result& plan) noexcept {
+  return plan.is_direct() && item.count == 1 && !item.is_large() &&
+         (item.reply.empty() || !is_reserved_reply(item.reply));
+}
+
 }  // namespace
 
 [[gnu::noinline]] bool client_session::passes_gates(std::string_view subject, std::size_t bytes,
@@ -95,14 +101,13 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
                         std::string_view*) {
     if (!scanner.scan_client(line, out)) return false;
     hash = interest.hash()(out.subject, id);
-    return !out.has_headers() || (terms_.headers && !has_special_headers(out, account()));
+    return has_plain_headers(out);
   };
   scan_window ahead(interest.cache());
   while (ahead.next(at, scan, next)) {
     match_result& plan = interest.plan_for(next.key());
-    if (is_direct && plan.is_direct() && item.count == 1 && !item.is_large() &&
-        (item.reply.empty() || !is_reserved_reply(item.reply)) &&
-        (is_unchecked || admits_directly(item))) [[likely]] {
+    if (is_direct && suits_direct_fanout(item, plan) && (is_unchecked || admits_directly(item)))
+        [[likely]] {
       at += item.stride;
       item.count = 1;  // repeated for the compiler, which has lost it in a call
       count_published(item, now);
@@ -123,6 +128,51 @@ void follow_pace(publication& next, const wait_rule& rule, instant now) noexcept
   with_.output.end();
   input.remove_prefix(static_cast<std::size_t>(at - front.data()));
   return true;
+}
+
+bool client_session::take_lone(std::string_view input, instant now) {
+  if (flow_.rules.trace || !publishes_directly()) return false;
+  const protocol::batch_scanner scanner(input.data() + input.size(), input_.limits(), 0);
+  protocol::batch_item item;
+  if (!scanner.scan_client(input.data(), item) || item.stride != input.size() ||
+      !has_plain_headers(item))
+    return false;
+  const std::uint64_t hash = with_.interest.hash()(item.subject, account().id);
+  match_result& plan = with_.interest.plan_for({item.subject, hash, account().id});
+  if (!suits_direct_fanout(item, plan) || !admits_directly(item)) [[unlikely]]
+    return take_lone_item(item, hash, plan, input.data(), now);
+  count_published(item, now);
+  last_input_ = now;
+  const wait_rule* const rule = pace();
+  if ((rule != nullptr && rule->is_watching(now)) ||
+      !with_.fanouts.send_lone(item, {.here = this, .account = &account()}, plan, now))
+    append_lone(item, hash, plan, now);
+  return true;
+}
+
+[[gnu::noinline, gnu::flatten, gnu::hot]] void client_session::append_lone(
+    const protocol::batch_item& item, std::uint64_t hash, match_result& plan, instant now) {
+  publication next = begin_publishing(now);
+  next.item = item;
+  next.hash = hash;
+  if (!with_.fanouts.append<false, true>(next, plan, {}, now)) on_fanout(next, now);
+  with_.output.end();
+}
+
+[[gnu::noinline]] bool client_session::take_lone_item(const protocol::batch_item& item,
+                                                      std::uint64_t hash, match_result& plan,
+                                                      const char* line, instant now) {
+  publication next = begin_publishing(now);
+  next.item = item;
+  next.hash = hash;
+  next.ends_input = true;
+  if (take_item(next, plan, line, now) == line) return false;
+  with_.output.end();
+  return true;
+}
+
+inline bool client_session::has_plain_headers(const protocol::batch_item& item) const {
+  return !item.has_headers() || (terms_.headers && !has_special_headers(item, account()));
 }
 
 inline bool client_session::publishes_directly() const noexcept {

@@ -81,6 +81,7 @@ class client_session final : public publisher {
 
   // stream::handler and subscriber.
   void on_bytes(slice_queue& unread, instant now) override;
+  [[nodiscard]] bool on_lone_input(byte_view, instant now) override;
   void on_progress(instant now) override;
   void on_ended(stream::end_reason, instant now) override;
   void prefetch_state() const noexcept override;
@@ -190,6 +191,17 @@ class client_session final : public publisher {
   /// Publishes the messages at the front that lie whole in this input and are plainly spelled.
   /// returns: whether there was one. If not, the parser must read.
   [[nodiscard]] bool take_batch(std::string_view& input, instant now);
+  /// The same for lone input that is exactly one such message, of a client that publishes directly.
+  /// returns: false if on_bytes() has to read it.
+  [[nodiscard]] bool take_lone(std::string_view input, instant now);
+  /// Finishes take_lone() for a message with a direct plan that needs a batch.
+  void append_lone(const protocol::batch_item&, std::uint64_t hash, match_result& plan,
+                   instant now);
+  /// Finishes it for any other message.
+  [[nodiscard]] bool take_lone_item(const protocol::batch_item&, std::uint64_t hash,
+                                    match_result& plan, const char* line, instant now);
+  /// Whether the server has to do nothing about the item's headers.
+  [[nodiscard]] bool has_plain_headers(const protocol::batch_item&) const;
   /// Whether nothing but its permissions stands between its messages and the fan-out.
   [[nodiscard]] bool publishes_directly() const noexcept;
   /// returns: whether the plan that was looked up last permits the message, which then counts as
@@ -223,6 +235,9 @@ class client_session final : public publisher {
   void publish_across(publication&, match_result& targets, instant now);
   /// Answers the first message, which asks for this client's user. In user_info.cc.
   void answer_user_info(publication&, match_result& targets, instant now);
+  /// `before`: its traffic when the read began. `has_written`: the read has caused output.
+  void end_read(const session_traffic& before, bool has_written, std::size_t left_bytes,
+                instant now);
   void count_input_since(const session_traffic& before, instant now);
   void count_published(const protocol::batch_item&, instant now) noexcept;
   /// If the item may not be published, the client gets the error for its first message.

@@ -182,8 +182,11 @@ class publisher : public subscriber,
   /// Counts work that the size of its input does not show (table_work_of). After the deadline
   /// it pauses for pause_reason::turn, which `resumer` has to end.
   void yield_if_late(std::size_t work, stream::task& resumer) noexcept;
-  void consume_admitted(slice_queue& unread, std::size_t bytes) noexcept {
+  void use_admitted(std::size_t bytes) noexcept {
     admitted_bytes_ -= static_cast<std::uint32_t>(bytes);
+  }
+  void consume_admitted(slice_queue& unread, std::size_t bytes) noexcept {
+    use_admitted(bytes);
     unread.consume(bytes);
   }
   /// After reading. `left_bytes`: what the transport still holds of the bytes that were offered.

@@ -7,6 +7,7 @@
 #include "dataplane/broker/connection/publisher.hh"
 #include "dataplane/broker/connection/slow_consumers/client_backlog.hh"
 #include "dataplane/broker/connection/slow_consumers/interval_client.hh"
+#include "dataplane/broker/connection/subscriber_flush.hh"
 #include "dataplane/broker/limits.hh"
 
 #include <algorithm>
@@ -131,16 +132,8 @@ void subscriber::evict(instant now) {
                 now);
 }
 
-void subscriber::flush(instant now) {
-  flow_.flushes.before_flush(*this, unflushed_messages_, now);
-  // Everything flushed before is acknowledged, so the time without progress begins here.
-  if (output_->begin_position() >= flushed_to_) progress_at_ = now;
-  if (output_->size() > stream::send_buffer_bytes) [[unlikely]]
-    note_full_buffer(now);
-  flushed_to_ = output_->end_position();
-  if (unflushed_messages_ > 0) flow_.flushed.add(unflushed_since_, unflushed_messages_);
-  unflushed_messages_ = 0;
-  note_traffic();
+[[gnu::noinline]] void subscriber::flush(instant now) {
+  begin_flush(now);
   connection_->flush(now);
   if (!is_open() || output_->empty()) return;
   if (flow_.memory_use.is_divided()) charge_output();

@@ -102,16 +102,23 @@ class subscriber : public stream::handler,
   /// `is_shared`: the output only refers to the bytes of another connection.
   void on_delivered(std::size_t messages, std::size_t bytes, bool is_bulk, instant received,
                     instant now, bool is_shared = false) {
-    last_delivery_ = now;
-    if (unflushed_messages_ == 0 || received < unflushed_since_) unflushed_since_ = received;
-    unflushed_messages_ += static_cast<std::uint32_t>(messages);
-    traffic_.out_msgs += messages;
-    traffic_.out_bytes += bytes;
+    count_delivered(messages, bytes, received, now);
     if (is_bulk && terms_.link == link_class::none)
       flow_.flushes.add_wide(*this, now);
     else
       flow_.flushes.add_messages(*this, is_shared ? 0 : bytes, flow_.batch.from.is_busy, now);
   }
+  /// Whether a message can be flushed within the read of another connection. The client then
+  /// gathers no output, and the flush cannot close it. requires: is_open().
+  [[nodiscard]] bool may_flush_at_once() const noexcept {
+    return !is_queued() && terms_.link == link_class::none && !has_policy() &&
+           output_->pieces() + 1 < slow_consumer_eviction::long_list_pieces;
+  }
+  /// Sends one message of `bytes`, of which `content_bytes` are headers and payload. `write(char*)`
+  /// spells it, perhaps in memory that the client can change. returns: false without memory.
+  /// requires: may_flush_at_once(), and as open_outlet(). It is defined in subscriber_flush.hh.
+  [[nodiscard]] bool send_at_once(std::size_t bytes, std::size_t content_bytes, instant now,
+                                  const auto& write);
   /// Counts requests of the open batch to this subscription of the client, and times some. They
   /// have one reply subject, so at most one of them is timed.
   void count_requests(subscription& by, std::string_view reply, std::uint32_t count = 1) {
@@ -302,7 +309,17 @@ class subscriber : public stream::handler,
   void step(instant now) final {
     if (!flow_.flushes.postpones(*this, unflushed_messages_, now)) flush(now);
   }
+  void count_delivered(std::size_t messages, std::size_t bytes, instant received,
+                       instant now) noexcept {
+    last_delivery_ = now;
+    if (unflushed_messages_ == 0 || received < unflushed_since_) unflushed_since_ = received;
+    unflushed_messages_ += static_cast<std::uint32_t>(messages);
+    traffic_.out_msgs += messages;
+    traffic_.out_bytes += bytes;
+  }
   void commit_outlet();
+  /// Does all that has to precede the transport's sending of new output.
+  void begin_flush(instant now);
   [[gnu::cold]] void sample_request(subscription&, std::string_view reply, std::uint32_t more);
   /// Whether no setting has changed its write deadline, or made that strict.
   [[nodiscard]] bool has_default_deadline() const noexcept;

@@ -1,6 +1,7 @@
 #pragma once
 
 #include "dataplane/base/check.hh"
+#include "dataplane/broker/connection/subscriber_flush.hh"
 #include "dataplane/broker/delivery/message_writer.hh"
 #include "dataplane/broker/delivery/mqtt_delivery.hh"
 #include "dataplane/broker/message/publication.hh"
@@ -84,6 +85,38 @@ class client_delivery {
   [[nodiscard]] bool append(subscription& by, const protocol::batch_item& item) {
     subscription* const only = &by;
     return append(&only, &only + 1, item) != &only;
+  }
+  /// Writes a lone message to its only receiver and flushes it, without an outlet or a task.
+  /// returns: false if the message needs a batch; nothing has changed then. requires:
+  /// suits_outlets(), no open outlet, and stream::input_meter::is_lone() for the message.
+  [[nodiscard]] bool send_lone(subscription& by, const protocol::batch_item& item,
+                               const publisher_ref& from, instant now) {
+    open_batch& batch = with_.batch;
+    batch.guard.assert_may_publish();
+    WIREBIRD_ASSERT(batch.opened.empty() && item.count == 1 && !item.is_large() &&
+                    !from.needs_checks);
+    if (needs_checks(by)) return false;
+    subscriber& target = *by.owner;
+    const bool has_headers = item.has_headers();
+    const std::size_t bytes = front_bytes(item, has_headers) + by.sid().size() + item.body_bytes;
+    // A transport has not accounted for its input yet, so an echo has to wait for the read's end.
+    if (&target == from.here || from.is_watched() ||
+        !writer_.takes_unchecked(target, has_headers, bytes) || !target.may_flush_at_once())
+      return false;
+    const auto write = [&](char* out) {
+      std::memcpy(write_front(out, item, has_headers, by.sid()), item.body, item.body_bytes);
+    };
+    if (!target.send_at_once(bytes, item.total_size, now, write)) return false;
+    ++by.delivered;
+    count_output(with_.counts, *from.account, link_class::none, 1, item.total_size,
+                 target.terms().is_control);
+    if (!item.reply.empty()) {
+      batch.from = from;
+      batch.now = now;
+      target.count_requests(by, item.reply);
+      target.on_request(item.reply);
+    }
+    return true;
   }
 
  private:

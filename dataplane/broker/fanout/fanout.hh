@@ -107,9 +107,17 @@ class fanout final : private stream::task {
   /// continued, and any connection may be paused or closed, or else `queues` ends with a trail,
   /// and the link has to publish the message. requires: message.suits_outlets(),
   /// plan.is_direct(), no change of the table since the match, and no unfinished fan-out of the
-  /// publisher.
-  template <bool FromRoute>
+  /// publisher. `IsLone`: a queue member that is the only receiver may get the message at once.
+  template <bool FromRoute, bool IsLone = false>
   [[nodiscard]] bool append(publication&, match_result& plan, std::string_view queues, instant now);
+  /// Sends a client's lone message without a batch, if its only receiver is a plain subscription.
+  /// returns: false if append() has to follow. requires: as append(), and as
+  /// client_delivery::send_lone().
+  [[nodiscard]] bool send_lone(const protocol::batch_item& item, const publisher_ref& from,
+                               const match_result& plan, instant now) {
+    return plan.plain().size() == 1 && plan.groups() == 0 && plan.plain_peers() == 0 &&
+           with_.output.clients.send_lone(*plan.plain().front(), item, from, now);
+  }
   /// The same for a message from another worker, for plain subscriptions or for one `group`.
   /// returns: false if the caller has to continue from `done`.
   [[nodiscard]] bool append_arrived(publication&, const match_result& plan, std::string_view group,

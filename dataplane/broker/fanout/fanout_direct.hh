@@ -25,7 +25,7 @@ inline bool fanout::append_to_plain(const publication& message, const match_resu
   return false;
 }
 
-template <bool FromRoute>
+template <bool FromRoute, bool IsLone>
 bool fanout::append(publication& message, match_result& plan, std::string_view queues,
                     instant now) {
   const auto continue_sliced = [&](std::size_t done, drawn_member member = {}) {
@@ -56,6 +56,10 @@ bool fanout::append(publication& message, match_result& plan, std::string_view q
         return continue_sliced(plan.plain().size(), drawn);
       return append_to_peers<FromRoute>(message, plan, &*member, is_taken, is_asking, now);
     }
+    if constexpr (IsLone)
+      if (!is_taken && plan.plain_peers() == 0 &&
+          with_.output.clients.send_lone(*entry, message.item, message.from, now))
+        return true;
     if (!with_.output.clients.append(*entry, message.item)) [[unlikely]]
       return continue_sliced(plan.plain().size(), drawn);
     is_taken = true;

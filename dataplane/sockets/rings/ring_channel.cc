@@ -1,5 +1,6 @@
 #include "dataplane/sockets/rings/ring_channel.hh"
 
+#include "dataplane/base/check.hh"
 #include "dataplane/base/owned_descriptor.hh"
 #include "dataplane/sockets/connection.hh"
 #include "dataplane/sockets/listening/descriptor_message.hh"
@@ -78,6 +79,23 @@ ssize_t ring_channel::read(mutable_bytes into) noexcept {
   return static_cast<ssize_t>(count);
 }
 
+std::size_t ring_channel::begin_lone_read(mutable_bytes into) noexcept {
+  WIREBIRD_ASSERT(!socket_has_end_);
+  const byte_view bytes = in_.readable();
+  if (bytes.size() > into.size() || is_corrupt()) return 0;
+  std::size_t count = bytes.size();
+  asm("" : "+r"(count));  // with a known bound, GCC would use the slow `rep movs`
+  std::memcpy(into.data(), bytes.data(), count);
+  in_.consume(count);
+  return count;
+}
+
+void ring_channel::end_lone_read(instant now) noexcept {
+  awaits_bytes_ = true;
+  keep_polling(now);
+  if (in_.release()) wake_client();
+}
+
 // A copy of the consumer looks at the ring, so that poll() still reports these bytes as new.
 std::size_t ring_channel::unread_bytes() const noexcept {
   return has_read_the_end_ || is_corrupt() ? 0 : protocol::shm::consumer(in_).readable().size();
@@ -111,10 +129,19 @@ ssize_t ring_channel::write(stream::send_queue& output, std::size_t unsent_max,
   }
   const std::size_t count = std::min(wanted, space.size());
   output.read(output.begin_position(), space.first(count));
-  out_.commit(count);
+  publish(count);
+  return static_cast<ssize_t>(count);
+}
+
+char* ring_channel::room(std::size_t size) noexcept {
+  const mutable_bytes space = out_.writable(size);
+  return space.size() < size || is_corrupt() ? nullptr : reinterpret_cast<char*>(space.data());
+}
+
+void ring_channel::publish(std::size_t size) noexcept {
+  out_.commit(size);
   if (out_.publish()) wake_client();
   out_.map_ahead();
-  return static_cast<ssize_t>(count);
 }
 
 // Every further wake-up is an event of its own, so one read is enough.

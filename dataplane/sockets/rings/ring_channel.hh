@@ -15,7 +15,7 @@ namespace wirebird::sockets {
 
 /// The server's end of a pair of rings (protocol/shm/README.md). It behaves like a non-blocking,
 /// edge-triggered socket, so its connection is scheduled, paused and closed like any other. The
-/// client may change the memory at any time: each byte is copied once and never read again.
+/// client may change the memory at any time: a handler acts only on a copy of it.
 class ring_channel : public list_hook<polled_tag> {
  public:
   /// Answers `request` by passing new rings through `socket`, which must outlive the channel.
@@ -29,11 +29,22 @@ class ring_channel : public list_hook<polled_tag> {
 
   /// Like recv(): returns the count, 0 at the end of the stream, or -1 with errno set.
   [[nodiscard]] ssize_t read(mutable_bytes into) noexcept;
+  /// Reads all input if it fits. returns: its size, or else 0. Unless that is 0, one of the next
+  /// two functions has to follow. requires: the socket has not ended.
+  [[nodiscard]] std::size_t begin_lone_read(mutable_bytes into) noexcept;
+  /// Returns the space to the client. That takes a fence, for which the message should not wait.
+  void end_lone_read(instant now) noexcept;
+  /// Leaves the bytes in the ring. They may change there, so nothing may depend on the copy.
+  void undo_lone_read(std::size_t size) noexcept { in_.put_back(size); }
   [[nodiscard]] std::size_t unread_bytes() const noexcept;
   /// Like send(), for the front of `output`, which it does not remove. `unsent_max`: see
   /// stream::connection::set_unsent_max().
   [[nodiscard]] ssize_t write(stream::send_queue& output, std::size_t unsent_max,
                               instant now) noexcept;
+  /// returns: `size` free bytes at the end of the output, or null.
+  [[nodiscard]] char* room(std::size_t size) noexcept;
+  /// Passes the first bytes of the free space to the client.
+  void publish(std::size_t size) noexcept;
   /// Takes a wake-up or the end of the socket. returns: the events for the connection.
   [[nodiscard]] std::uint32_t on_socket_events(std::uint32_t events) noexcept;
 
@@ -43,7 +54,7 @@ class ring_channel : public list_hook<polled_tag> {
   [[nodiscard]] bool prepare_wait() noexcept;
   /// The server maps the pages of a ring on first use, so that an idle client costs it little. A
   /// page fault takes longer than several messages, and this call takes those of the input between
-  /// two messages. write() does the same for the output, after it has published its bytes.
+  /// two messages. publish() does the same for the output, once the client can see its bytes.
   void map_input_ahead() const noexcept { in_.map_ahead(); }
   [[nodiscard]] instant used_at() const noexcept { return used_at_; }
 

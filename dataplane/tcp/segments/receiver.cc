@@ -221,10 +221,14 @@ receiver::offered receiver::offer(stream::handler& user, instant now) {
   withheld_bytes_ = withheld;
   meter.measure(env_.tasks, bytes, [&] {
     env_.credit.on_input(credit_, env_.tasks.is_input_busy(), now);
+    slice_queue& unread = buffer_.unread();
     if (withheld > 0)
       offer_front(user, before - withheld, now);
+    else if (meter.is_lone(env_.tasks, before) && unread.slices() == 1 &&
+             env_.settings.offers_lone_input && user.on_lone_input(unread.front().bytes(), now))
+      unread.consume(before);
     else
-      user.on_bytes(buffer_.unread(), now);
+      user.on_bytes(unread, now);
     return !paused_;
   });
   offering_ = false;

@@ -81,6 +81,15 @@ TEST_F(responses, each_subscription_of_a_client_has_its_own_times) {
   EXPECT_EQ(slow.unanswered + slow.waiting_ns, 0U);
 }
 
+TEST_F(responses, a_request_is_measured_without_reading_the_ring_of_its_service) {
+  service.send("SUB get 1\r\n");
+  service.on_wire().ring_bytes = 1024;
+  serve("get", 2ms);
+  pass(1s);
+  EXPECT_EQ(service.on_wire().direct_sends, 1U);
+  EXPECT_EQ(answered_after(row_of("get"), 2ms), 1U);
+}
+
 TEST_F(responses, a_tap_plain_messages_and_streams_make_no_service) {
   client tap = around.connect_quiet();
   tap.send("SUB > 1\r\n");

@@ -43,7 +43,8 @@ class timeline {
  public:
   static constexpr instant start{std::chrono::hours(1)};
 
-  explicit timeline(std::uint64_t seed) : choices(seed), costs(seed) {}
+  explicit timeline(std::uint64_t seed)
+      : choices(seed), costs(seed), has_lone_input(seed % 3 != 0) {}
 
   [[nodiscard]] instant now() const { return now_; }
   /// An actor may call this too, to let the others run in the middle of its own run.
@@ -54,6 +55,7 @@ class timeline {
 
   random choices;
   const cost_factors costs;
+  const bool has_lone_input;  ///< see tcp::options
 
  private:
   friend actor;

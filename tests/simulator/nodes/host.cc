@@ -19,8 +19,9 @@ unsigned queues_of(const node_options& options) {
   return options.queues == 0 ? options.workers : options.queues;
 }
 
-tcp::options tcp_options_of(const host& owner) {
+tcp::options tcp_options_of(const host& owner, const timeline& time) {
   tcp::options made;
+  made.offers_lone_input = time.has_lone_input;
   made.connections_max = owner.options.connections_max;
   made.half_open_max = std::min(made.half_open_max, made.connections_max);
   made.time_wait_max = std::min(made.time_wait_max, made.connections_max);
@@ -87,8 +88,8 @@ core::core(timeline& time, host& owner, unsigned number)
   const net::link_options addresses{.address = {address_of(device.number), 24},
                                     .gateway = {},
                                     .more_addresses = {{address_of(device.number, true), 64}}};
-  self.port.emplace(addresses, tcp_options_of(owner), *outermost, self.memory, self.port_timers,
-                    self.choices, self.secret, self.tasks);
+  self.port.emplace(addresses, tcp_options_of(owner, time), *outermost, self.memory,
+                    self.port_timers, self.choices, self.secret, self.tasks);
   if (owner.is_server && owner.options.limits_rings) self.port->limit_to(owner.wire_);
   dialer.emplace(
       self.port->tcp, self.timers, self.choices,
