@@ -189,14 +189,19 @@ def test_the_streams_of_a_node_that_died_before_any_page_opened_are_unavailable(
         store = f'jetstream {{ store_dir: "{folder()}", domain: edge{number} }}\n'
         edges.append(nodes.Node(binary, f'edge{number}', SYSTEM + store + remote, cluster=None))
     # The hub reads these lists without a reader, and its requests show when it has them.
-    operator = hub.client('sys').subscribe('$SYS._TIER.>')
+    operator = hub.client('sys')
+    operator.subscribe(f'$SYS._TIER.{operator.info["server_id"]}.>')
     for number, edge in enumerate(edges):
         engines.add_stream(edge.client(), f'S{number}', storage='memory')
     read = set()
 
     def has_read_all():
-        read.update(re.findall(r'"name": ?"(S\d)"', operator.take().body))
-        return len(read) == len(edges)
+        answer = operator.take()
+        read.update(re.findall(r'"name": ?"(S\d)"', answer.body))
+        # VARZ says which viewers may see a list.
+        if answer.subject.endswith('.VARZ'):
+            read.add(answer.json['server']['name'])
+        return all({f'S{each}', f'edge{each}'} <= read for each in range(len(edges)))
     wait_for('the lists of streams', has_read_all, 2 * PATIENCE)
     for edge in edges:
         edge.kill()
