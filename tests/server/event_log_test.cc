@@ -31,31 +31,33 @@ broker::client_identity client(std::uint64_t id) {
 
 TEST(event_log, connections_wake_the_main_thread_only_while_it_does_not_poll) {
   const captured_log captured;
-  log sink(with_debug(false));
-  event_feed feed;
-  feed.watch();
-  line_limit limit;
-  event_log events(sink, limit, feed);
-  const auto is_woken = [&events] {
-    pollfd bell{events.descriptor(), POLLIN, 0};
-    return poll(&bell, 1, 0) == 1;
-  };
-  events.on_client_created(client(1));
-  EXPECT_TRUE(is_woken());
-  events.write_all(instant());
-  ASSERT_TRUE(events.is_polled());
-  events.on_client_created(client(2));
-  EXPECT_FALSE(is_woken());
-  events.on_notice("urgent");
-  EXPECT_TRUE(is_woken());
-  events.write_all(instant());
-  for (unsigned id = 3; id < 300; ++id) events.on_client_created(client(id));
-  EXPECT_TRUE(is_woken());
-  events.write_all(instant());
-  events.write_all(instant());
-  ASSERT_FALSE(events.is_polled());
-  events.on_client_closed(client(1), broker::close_reason::client_closed);
-  EXPECT_TRUE(is_woken());
+  {
+    log sink(with_debug(false));
+    event_feed feed;
+    feed.watch();
+    line_limit limit;
+    event_log events(sink, limit, feed);
+    const auto is_woken = [&events] {
+      pollfd bell{events.descriptor(), POLLIN, 0};
+      return poll(&bell, 1, 0) == 1;
+    };
+    events.on_client_created(client(1));
+    EXPECT_TRUE(is_woken());
+    events.write_all(instant());
+    ASSERT_TRUE(events.is_polled());
+    events.on_client_created(client(2));
+    EXPECT_FALSE(is_woken());
+    events.on_notice("urgent");
+    EXPECT_TRUE(is_woken());
+    events.write_all(instant());
+    for (unsigned id = 3; id < 300; ++id) events.on_client_created(client(id));
+    EXPECT_TRUE(is_woken());
+    events.write_all(instant());
+    events.write_all(instant());
+    ASSERT_FALSE(events.is_polled());
+    events.on_client_closed(client(1), broker::close_reason::client_closed);
+    EXPECT_TRUE(is_woken());
+  }
   EXPECT_NE(captured.text().find("urgent"), std::string::npos);
 }
 
