@@ -3,6 +3,7 @@
 
 import json
 import signal
+import uuid
 
 from tests.client.driving import LONG, LONG_US, Library
 from tests.client.library_test import Site
@@ -20,8 +21,10 @@ def start(binary, config=''):
     return site, peer
 
 
-def store(peer, subject, body, headers=''):
-    repeat(peer, subject, lambda answer: '"seq"' in answer.body, body, headers)
+def store(peer, subject, body, headers=None):
+    """A slow answer makes `repeat` publish again. The ID lets the stream drop the second copy."""
+    repeat(peer, subject, lambda answer: '"seq"' in answer.body, body,
+           {'Nats-Msg-Id': uuid.uuid4()} | (headers or {}))
 
 
 def delivered(nats):
@@ -211,8 +214,8 @@ def test_a_consumer_and_a_watch_outlast_their_storage_engine():
     nats('watch', 'state', '>')
     nats.outcome('caught_up')
     for value in 'before', 'after':
-        store(peer, 'orders', value, {'Nats-Msg-Id': value})
-        store(peer, '$KV.state.a', value, {'Nats-Msg-Id': value})
+        store(peer, 'orders', value)
+        store(peer, '$KV.state.a', value)
         seen = set()
         while len(seen) < 2:  # an acknowledgement may be lost with the engine
             payload, _, _, key, _ = delivered(nats)
