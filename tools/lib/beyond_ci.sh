@@ -16,7 +16,7 @@ download_peers_and_clients() {
 all_sanitizer_checks() {
   download_peers_and_clients || exit 1
   unset WIREBIRD_BINARY WIREBIRD_SANITISED
-  CXX=$clang run_stage sanitised build/sanitised "${fully_sanitised[@]}"
+  CXX=$clang run_stage ubsan build/sanitised "${fully_sanitised[@]}"
   # CI runs most of these only in the release build, which has the strict sandbox.
   run_tests control build/sanitised --suite control --num-processes $((jobs + 1))
   exec tools/summary "$results"
