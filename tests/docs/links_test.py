@@ -14,7 +14,7 @@ TASKS = {
     'docs/clustering.md': 'join-an-existing-cluster',
     'docs/monitoring.md': 'prometheus-and-grafana',
     'docs/troubleshooting.md': 'a-consumer-is-behind',
-    'docs/contributing.md': 'add-an-option replay-a-failed-simulation',
+    'tools/CONTRIBUTING.md': 'add-an-option replay-a-failed-simulation',
 }
 
 
