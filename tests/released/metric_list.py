@@ -1,4 +1,4 @@
-"""Renders docs/metrics.md from the help texts and samples that servers report."""
+"""Renders the two lists of metrics from the help texts and samples that servers report."""
 
 import re
 
@@ -33,8 +33,21 @@ FOREMOST = {
     'wirebird_routes': 'Whether the cluster is complete. Expect one route for each other server.',
     'wirebird_engine_up': 'Whether the storage engine of JetStream and MQTT answers.'}
 ALL = """
-## All metrics
+## Metrics by name
 
+The counters of single packets and sockets serve to debug a transport. Their names begin with
+`wirebird_` and `net_`, `port_`, `sockets_`, `steering_` or `tcp_`. `/metrics` has a help text for
+each, and the source tree [lists them](../dataplane/METRICS.md).
+"""
+TRANSPORT_PREFIXES = tuple(
+    f'wirebird_{module}_' for module in ('net', 'port', 'sockets', 'steering', 'tcp'))
+TRANSPORT_HEAD = """# Metrics of the transports
+
+These metrics describe the TCP/IP stack, the NIC's queues and the kernel's sockets.
+[The manual](../docs/metrics.md) lists all others. `tests/released/metric_list.py` writes both
+pages from the help texts.
+"""
+COLUMNS = """
 | Metric | Type | Labels | Meaning |
 |---|---|---|---|
 """
@@ -44,8 +57,8 @@ def table(rows: dict[str, str]) -> str:
     return ''.join(f'| `{name}` | {cells} |\n' for name, cells in rows.items())
 
 
-def render(texts: list[str]) -> str:
-    """`texts` are responses of /metrics."""
+def render(texts: list[str]) -> dict[str, str]:
+    """Returns each page by its path in the repository. `texts` are responses of /metrics."""
     current = {}
     for text in texts:
         for name, meaning, kind, sample in re.findall(
@@ -54,4 +67,8 @@ def render(texts: list[str]) -> str:
             meaning = re.sub(r'([|<*])', r'\\\1', meaning)
             current[name] = f'{kind} | {labels} | {meaning}'
     assert FOREMOST.keys() <= current.keys(), FOREMOST.keys() - current.keys()
-    return HEAD + table(FOREMOST) + ALL + table(dict(sorted(current.items())))
+    rows = sorted(current.items())
+    of_transports = {name: cells for name, cells in rows if name.startswith(TRANSPORT_PREFIXES)}
+    others = {name: cells for name, cells in rows if name not in of_transports}
+    return {'docs/metrics.md': HEAD + table(FOREMOST) + ALL + COLUMNS + table(others),
+            'dataplane/METRICS.md': TRANSPORT_HEAD + COLUMNS + table(of_transports)}

@@ -15,7 +15,6 @@ from tests import harness as server
 from tests.released import breaks, metric_list, names, surface
 
 HERE = pathlib.Path(__file__).resolve().parent
-METRIC_LIST = HERE.parents[1] / 'docs/metrics.md'
 
 
 def released(*kinds):
@@ -79,11 +78,13 @@ def test_the_manual_lists_every_metric():
         of_engine = server.wait_for('the storage engine', lambda: (
             'wirebird_engine_up 1' in (found := streams.metrics())
             and 'consumer="C"' in found and found))
-        text = metric_list.render([of_engine, *(node.metrics() for node in others)])
-    if os.environ.get('WIREBIRD_UPDATE'):
-        METRIC_LIST.write_text(text)
-    difference = set(text.splitlines()) ^ set(METRIC_LIST.read_text().splitlines())
-    assert not difference, f'set WIREBIRD_UPDATE=1 to renew {METRIC_LIST}: {sorted(difference)}'
+        pages = metric_list.render([of_engine, *(node.metrics() for node in others)])
+    for path, text in pages.items():
+        page = HERE.parents[1] / path
+        if os.environ.get('WIREBIRD_UPDATE'):
+            page.write_text(text)
+        difference = set(text.splitlines()) ^ set(page.read_text().splitlines())
+        assert not difference, f'set WIREBIRD_UPDATE=1 to renew {page}: {sorted(difference)}'
 
 
 if __name__ == '__main__':
