@@ -1,4 +1,4 @@
-"""Runs the cases of docs/compatibility.md on the newest nats-server and on Wirebird.
+"""Runs the cases of docs/compatibility.md and README.md on the newest nats-server and on Wirebird.
 
 A row has words of the page, the result of nats-server, the result of Wirebird, and the input."""
 
@@ -7,6 +7,7 @@ from tests.harness import WIREBIRD, Connection, Server, cleanup, expect, main, n
 from tests.harness.programs import ROOT, oldest
 
 PAGE = (ROOT / 'docs/compatibility.md').read_text(encoding='utf-8')
+MINOR = (ROOT / 'tests/compatibility/README.md').read_text(encoding='utf-8')
 REFUSED, UNKNOWN = 'Authorization Violation', 'Unknown Protocol Operation'
 TOO_LARGE = 'Maximum Payload Violation'
 CONNECT, AS_A = 'CONNECT {}\r\n', 'CONNECT {"user":"a","pass":"a"}\r\n'
@@ -118,9 +119,9 @@ MONITORING = [
 ]
 
 
-def compare(rows, observe, prepare=str):
+def compare(rows, observe, prepare=str, page=PAGE):
     """Calls observe(prepare(program), *input) for each row and both programs."""
-    both, text, wrong = [prepare(newest()), prepare(WIREBIRD)], ' '.join(PAGE.split()), []
+    both, text, wrong = [prepare(newest()), prepare(WIREBIRD)], ' '.join(page.split()), []
     with cleanup.pop_all():  # what prepare() has started serves all rows
         for words, theirs, ours, *given in rows:
             assert words in text, f'the page no longer mentions {words}'
@@ -156,7 +157,7 @@ def test_configuration_files():
 
 def test_client_protocol():
     compare(CLIENT_INPUT, lambda server, text: probes.answer(Connection(server).greeted(), text),
-            Server)
+            Server, MINOR)
 
 
 def test_monitoring():
