@@ -39,13 +39,15 @@ class Market:
         (self.shell.home / 'node_modules').symlink_to(
             manual.ROOT / 'tests/system/node/node_modules')
         self.port, self.http_port, files = free_port(), free_port(), folder()
-        text = (manual.ROOT / 'docs/market-data.md').read_text()
+        text = ''.join((manual.ROOT / page).read_text()
+                       for page in ('docs/market-data.md', 'tools/examples/LAST_PRICES.md'))
         for old, new in ((':4222', f':{self.port}'), (':8222', f':{self.http_port}'),
                          ('/tmp/market.sock', files / 'market.sock'),
                          ('"store"', f'"{files}/store"')):
             assert old in text, old
             text = text.replace(old, str(new))
-        self.steps, self.variant = text.split('\n## A feed that cannot answer\n')
+        guide, self.variant = text.split('\n# Last prices in a stream\n')
+        self.steps, _ = guide.split('\n## A feed that cannot answer\n')
         self.config, = manual.blocks(self.steps, 'conf')
 
     def save(self, name, text, language):
