@@ -1,5 +1,6 @@
 """Plays the same random conversation against Mosquitto and Wirebird. After each step, every client
-must have received the same from both. docs/mqtt.md lists the differences that the steps avoid.
+must have received the same from both. dataplane/mqtt/CONFORMANCE.md lists the differences that the
+steps avoid.
 
 WIREBIRD_SEEDS=7 replays a seed, and WIREBIRD_SEEDS=1-50 searches a range."""
 
