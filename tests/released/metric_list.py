@@ -6,7 +6,8 @@ HEAD = """# Metrics
 
 `/metrics` serves these metrics in Prometheus' text format. A metric appears only when its transport
 or feature is in use; those of single connections need `/metrics?tcp=N`. The series of a histogram
-add `_bucket`, `_sum` and `_count` to its name.
+add `_bucket`, `_sum` and `_count` to its name. Most names that end in `_total` are
+[counters of each worker](#counters-of-each-worker).
 
 ## The ten that matter
 
@@ -32,8 +33,11 @@ FOREMOST = {
         'Whether messages reach no subscriber, as with a misspelt subject or an absent service.',
     'wirebird_routes': 'Whether the cluster is complete. Expect one route for each other server.',
     'wirebird_engine_up': 'Whether the storage engine of JetStream and MQTT answers.'}
-ALL = """
-## Metrics by name
+OTHERS = """
+## Gauges, histograms and other counters
+"""
+TRANSPORTS = """
+## Counters of the transports
 
 The counters of single packets and sockets serve to debug a transport. Their names begin with
 `wirebird_` and `net_`, `port_`, `sockets_`, `steering_` or `tcp_`. `/metrics` has a help text for
@@ -46,6 +50,15 @@ TRANSPORT_HEAD = """# Metrics of the transports
 These metrics describe the TCP/IP stack, the NIC's queues and the kernel's sockets.
 [The manual](../docs/metrics.md) lists all others. `tests/released/metric_list.py` writes both
 pages from the help texts.
+"""
+OF_WORKERS = 'counter | `worker` | '
+COUNTERS = """
+## Counters of each worker
+
+These metrics are counters with the label `worker`.
+
+| Metric | Meaning |
+|---|---|
 """
 COLUMNS = """
 | Metric | Type | Labels | Meaning |
@@ -69,6 +82,9 @@ def render(texts: list[str]) -> dict[str, str]:
     assert FOREMOST.keys() <= current.keys(), FOREMOST.keys() - current.keys()
     rows = sorted(current.items())
     of_transports = {name: cells for name, cells in rows if name.startswith(TRANSPORT_PREFIXES)}
-    others = {name: cells for name, cells in rows if name not in of_transports}
-    return {'docs/metrics.md': HEAD + table(FOREMOST) + ALL + COLUMNS + table(others),
+    counters = {name: cells.removeprefix(OF_WORKERS) for name, cells in rows
+                if cells.startswith(OF_WORKERS) and name not in of_transports}
+    others = {name: cells for name, cells in rows if name not in of_transports | counters}
+    manual = HEAD + table(FOREMOST) + OTHERS + COLUMNS + table(others) + COUNTERS + table(counters)
+    return {'docs/metrics.md': manual + TRANSPORTS,
             'dataplane/METRICS.md': TRANSPORT_HEAD + COLUMNS + table(of_transports)}
