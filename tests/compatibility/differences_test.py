@@ -152,7 +152,7 @@ def test_other_differences():
 
 
 def test_configuration_files():
-    compare(FILES, probes.is_valid)
+    compare(FILES, probes.is_valid, page=MINOR)
 
 
 def test_client_protocol():
