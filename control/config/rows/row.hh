@@ -6,7 +6,7 @@
 #include <concepts>
 #include <type_traits>
 
-/// The notation of rows; docs/contributing.md has an example. The templates check that a row fits
+/// The notation of rows; ../README.md has an example. The templates check that a row fits
 /// its struct, and leave only two small functions for each row. All other code works on `option`.
 namespace wirebird::config {
 
