@@ -7,8 +7,8 @@ source "$(dirname "${BASH_SOURCE[0]}")/toolchain.sh"
 
 jobs=${WIREBIRD_JOBS:-$(nproc)}
 
-# The tests run with Debian's Python, which tools/setup installs, and with cached bytecode. The Python
-# of a version manager lacks profile-guided optimisation, and needs up to 1.7 times the CPU time.
+# The tests run with Debian's Python, which tools/setup installs, and with cached bytecode. A
+# Python without profile-guided optimisation, as pyenv builds it, needs 1.7 times the CPU time.
 if [[ -x /usr/bin/python3 && ! $(type -P python3) -ef /usr/bin/python3 ]]; then
   mkdir -p "$toolchain/bin" && ln -sf /usr/bin/python3 "$toolchain/bin"
   hash -r
