@@ -25,6 +25,9 @@ subdir('nic')
 # Counts are exact, so a busy machine cannot fail these tests. The baselines are for this build.
 if get_option('buildtype') == 'release' and get_option('march') == 'auto'
   test('instructions', find_program('run'), suite: 'counts', timeout: 500,
+    args: ['instructions', '--program', message_path, 'ticks, 1 worker', 'ticks, route',
+      'jobs, 4 workers', 'replies, 1 worker', 'to *'])
+  test('all_instructions', find_program('run'), suite: 'system', timeout: 500,
     args: ['instructions', '--program', message_path])
   test('tcp_instructions', find_program('run'), suite: 'counts', timeout: 500,
     args: ['instructions', '--tcp', '--program', segment_path])
@@ -32,6 +35,9 @@ if get_option('buildtype') == 'release' and get_option('march') == 'auto'
     args: ['ring_instructions', '--program', ring_path])
   if have_port
     test('nic_instructions', find_program('run'), suite: 'counts', timeout: 500,
+      args: ['nic_instructions', '--program', nic_path, '1→1 16 B', '10×(1→10)', 'a lone message',
+        'a published tick', 'a request, alone', 'without offloads, 128 B'])
+    test('all_nic_instructions', find_program('run'), suite: 'system', timeout: 500,
       args: ['nic_instructions', '--program', nic_path])
   endif
 endif

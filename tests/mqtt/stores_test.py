@@ -49,7 +49,7 @@ def test_the_stored_wills_of_releases():
     assert paths
     for path in paths:
         with tarfile.open(path) as archive:
-            archive.extractall(root := folder(), filter='data')
+            archive.extractall(root := folder())
         will_stores.check(Broker(store=root / 'store'))
 
 
